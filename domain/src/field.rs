@@ -11,14 +11,15 @@ use std::ops::RangeInclusive;
 
 use serde::Serialize;
 
+use crate::api_key::row::NETWORKS_MAX;
 use crate::kernel::value::{
     LINE_QUANTITY_MAX, LINES_MAX, Millis, Money, RowStamp, SEALED_BYTES_MAX, STOCK_QUANTITY_MAX,
     TAX_BASIS_POINTS_MAX, VARIANTS_MAX, is_allowed, is_text,
 };
-use crate::keyring::rules::{CLUSTER_KEYS_MAX, MASTER_VERSIONS_MAX};
+use crate::keyring::row::{CLUSTER_KEYS_MAX, MASTER_VERSIONS_MAX};
 use crate::outcome::Refusal;
+use crate::session::row::ISSUED_LIFE_MAX_MS;
 use crate::shop::row::{RULE_COUNTRIES_MAX, SHIPPING_RULES_MAX};
-use crate::{api_key, session};
 
 /// The cause of an `invalid` text that has control characters, or nothing that can be seen.
 pub const HIDDEN_CHARACTERS: &str = "hidden_characters";
@@ -72,15 +73,13 @@ impl Invalid {
             ("too_long", "" | "address") => error.within(0..=SEALED_BYTES_MAX),
             ("too_long", "wishlist") => error.within(1..=LINES_MAX),
             ("too_long", "shipping") => error.within(0..=SHIPPING_RULES_MAX),
-            ("too_many", "networks") => error.within(0..=api_key::rules::NETWORKS_MAX),
+            ("too_many", "networks") => error.within(0..=NETWORKS_MAX),
             ("too_many", "keys") => error.within(1..=CLUSTER_KEYS_MAX),
             ("too_many", "versions") => error.within(1..=MASTER_VERSIONS_MAX),
             ("too_many_variants", _) => error.within(0..=VARIANTS_MAX),
             ("out_of_range", "countries") => error.within(1..=RULE_COUNTRIES_MAX),
             ("out_of_range", "quantity") => error.within(1..=LINE_QUANTITY_MAX),
-            ("out_of_range", "ttl_seconds") => {
-                error.within(1..=session::rules::ISSUED_LIFE_MAX_MS / 1000)
-            }
+            ("out_of_range", "ttl_seconds") => error.within(1..=ISSUED_LIFE_MAX_MS / 1000),
             _ => error,
         }
     }

@@ -55,8 +55,8 @@ use crate::sale::row::Sale;
 use crate::session::row::{Session, SessionKind};
 use crate::stock::row::{Bucket, Pool, PoolId, Usage};
 use crate::user::row::User;
+use crate::waitlist::row::UnitsWait;
 use crate::waitlist::row::WaitlistEntry;
-use crate::waitlist::wait::UnitsWait;
 
 /// The rows of one state, one kind after the other. Storage reads its tables, in key order.
 pub trait Rows {

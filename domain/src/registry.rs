@@ -63,11 +63,11 @@ use crate::user::row::{
 };
 use crate::waitlist::pace::Pace;
 use crate::waitlist::row::EntryRemoval;
+use crate::waitlist::row::UnitsWait;
 use crate::waitlist::row::{
     EntriesByPool, WaitingBySize, WaitingByTicket, WaitingWithoutCountry, WaitlistByCustomer,
     WaitlistEnded, WaitlistEntry,
 };
-use crate::waitlist::wait::UnitsWait;
 use crate::webhook::row::{Webhook, WebhookProgress};
 use crate::wishlist::row::{WishlistByCustomer, WishlistItem};
 

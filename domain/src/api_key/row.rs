@@ -9,6 +9,9 @@ use crate::kernel::id::{ApiKeyId, UserId};
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Revision, RowStamp};
 
+/// Networks of one key.
+pub(crate) const NETWORKS_MAX: usize = 32;
+
 /// How long an expired key is still listed, so that staff see why a program was refused: 30 days.
 const LISTED_MS: i64 = 30 * 24 * 60 * 60 * 1000;
 

@@ -1,7 +1,7 @@
 //! Creating and revoking API keys, and the permissions that a key has now.
 
 use super::command::{ApiKeyCreate, ApiKeyRevoke};
-use super::row::{ApiKey, ApiKeysByTicket};
+use super::row::{ApiKey, ApiKeysByTicket, NETWORKS_MAX};
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission, Role, Scopes};
@@ -18,8 +18,6 @@ use crate::view::View;
 pub const LIFE_MAX_MS: i64 = 365 * 24 * 60 * 60 * 1000;
 /// Keys of a cluster, expired ones included while they are listed.
 const KEYS_MAX: usize = 1_000;
-/// Networks of one key.
-pub(crate) const NETWORKS_MAX: usize = 32;
 
 impl Rule for ApiKeyCreate {
     fn needs(&self) -> Needs {

@@ -6,6 +6,11 @@ use crate::email_code::row::{CODE_LIFE_MS, PROOF_LIFE_MS};
 use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{Millis, RowStamp, Sealed};
 
+/// Versions of the master key, retired ones included.
+pub(crate) const MASTER_VERSIONS_MAX: usize = 256;
+/// Keys of the cluster.
+pub(crate) const CLUSTER_KEYS_MAX: usize = 64;
+
 /// What a version of the master key is used for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum MasterState {

@@ -6,7 +6,8 @@ use super::command::{
     MasterVersionAdd, MasterVersionRetire, REKEYED_MAX, RekeyedUser, UsersRekey,
 };
 use super::row::{
-    ClusterKey, KeyState, Keyring, KeyringEntry, MasterState, MasterVersion, Purpose,
+    CLUSTER_KEYS_MAX, ClusterKey, KeyState, Keyring, KeyringEntry, MASTER_VERSIONS_MAX,
+    MasterState, MasterVersion, Purpose,
 };
 use crate::draft::Draft;
 use crate::email_code::row::{CodePurpose, EmailCode};
@@ -21,10 +22,6 @@ use crate::rule::Rule;
 use crate::user::row::{Account, User, UsersByEmailKey};
 use crate::view::View;
 
-/// Versions of the master key, retired ones included.
-pub(crate) const MASTER_VERSIONS_MAX: usize = 256;
-/// Keys of the cluster.
-pub(crate) const CLUSTER_KEYS_MAX: usize = 64;
 /// Nodes of which it is kept that they have a version. Those that reported first go first: a member
 /// among them reports again.
 const NODES_MAX: usize = 128;

@@ -6,21 +6,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::row::Provider;
-use super::settle::CODE_CHARS_MAX;
-use crate::draft::Draft;
-use crate::field;
-use crate::kernel::actor::Actor;
-use crate::kernel::feature::Feature;
 use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
-use crate::kernel::version::{Level, Versioned};
-use crate::outcome::{Done, Refusal};
-use crate::permission::Needs;
-use crate::rule::Rule;
-use crate::view::View;
-
-/// More than all providers have subjects.
-const INCIDENTS_MAX: usize = 64;
+use crate::kernel::version::Versioned;
 
 /// The latest failure of each subject that has not worked since, newest first.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -46,25 +34,4 @@ impl Row for Incidents {
     type Key = ();
 
     fn key(&self) {}
-}
-
-impl Rule for IncidentReport {
-    const SINCE: Level = Feature::ProviderIncidents.level();
-
-    fn needs(&self) -> Needs {
-        Needs::Node
-    }
-
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
-        field::text("/subject", &self.subject, CODE_CHARS_MAX)?;
-        field::text_if_any("/code", self.code.as_ref(), CODE_CHARS_MAX)?;
-        let mut all = draft.get::<Incidents>(()).map(|all| all.0.clone()).unwrap_or_default();
-        all.retain(|(_, it)| (it.provider, &it.subject) != (self.provider, &self.subject));
-        if self.code.is_some() {
-            all.insert(0, (draft.now(), self.clone()));
-        }
-        all.truncate(INCIDENTS_MAX);
-        draft.put(Incidents(all));
-        Ok(Done::Accepted)
-    }
 }

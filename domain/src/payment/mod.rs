@@ -19,6 +19,7 @@ pub mod command;
 pub mod facts;
 pub mod hold;
 pub mod incident;
+mod incident_rules;
 pub mod refunds;
 pub(crate) mod report;
 pub(crate) mod review;

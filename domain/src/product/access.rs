@@ -57,3 +57,14 @@ pub(super) fn variant_rows<V: View>(
 ) -> Vec<Arc<Product>> {
     parent.extra.variants.iter().filter_map(|id| draft.get::<Product>(*id)).collect()
 }
+
+impl Variant {
+    /// The variants of a product with their general stock; none unless it is a parent.
+    pub fn all_of(view: &impl View, parent: &Product) -> Vec<Self> {
+        let variant = |id: &ProductId| {
+            let (product, pool) = (view.get::<Product>(*id)?, view.get(PoolId::Product(*id))?);
+            Some(Self::of(&product, product.price, *pool))
+        };
+        parent.extra.variants.iter().filter_map(variant).collect()
+    }
+}

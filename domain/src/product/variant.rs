@@ -5,8 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::row::{Options, Product};
 use crate::kernel::id::ProductId;
 use crate::kernel::value::Money;
-use crate::stock::row::{Pool, PoolId};
-use crate::view::View;
+use crate::stock::row::Pool;
 
 /// A variant as its parent shows it: in general stock, or in a sale.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -35,15 +34,6 @@ impl Variant {
             discontinued: product.discontinued,
             pool,
         }
-    }
-
-    /// The variants of a product with their general stock; none unless it is a parent.
-    pub fn all_of(view: &impl View, parent: &Product) -> Vec<Self> {
-        let variant = |id: &ProductId| {
-            let (product, pool) = (view.get::<Product>(*id)?, view.get(PoolId::Product(*id))?);
-            Some(Self::of(&product, product.price, *pool))
-        };
-        parent.extra.variants.iter().filter_map(variant).collect()
     }
 
     /// The units of it that can be ordered.

@@ -8,6 +8,9 @@ use crate::kernel::value::{Millis, Revision, RowStamp};
 use crate::kernel::version::Level;
 use crate::user::row::User;
 
+/// The longest life of an issued session.
+pub(crate) const ISSUED_LIFE_MAX_MS: i64 = 60 * 60 * 1000;
+
 /// How long the token before the last one still gives the same successor, counted from its first use.
 /// A phone that lost the response may take minutes to be online again.
 pub const fn rotation_grace_ms(level: Level) -> i64 {

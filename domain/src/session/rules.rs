@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::closing::{end, make_room};
 use super::command::{SessionClose, SessionIssue, SessionOpen, SessionOpenWithCode, SessionRotate};
-use super::row::{Session, SessionKind, rotation_grace_ms};
+use super::row::{ISSUED_LIFE_MAX_MS, Session, SessionKind, rotation_grace_ms};
 use crate::api_key::row::ApiKey;
 use crate::api_key::rules::granted;
 use crate::draft::Draft;
@@ -25,9 +25,6 @@ use crate::seeded::accounts as seeded;
 use crate::throttle::rules as throttle;
 use crate::user::row::{Account, User};
 use crate::view::View;
-
-/// The longest life of an issued session.
-pub(crate) const ISSUED_LIFE_MAX_MS: i64 = 60 * 60 * 1000;
 
 impl Rule for SessionOpen {
     fn needs(&self) -> Needs {

@@ -1,6 +1,7 @@
 //! Settings: replicated values that decisions depend on.
 
 pub mod command;
+mod fields;
 pub mod row;
 pub(crate) mod rules;
 

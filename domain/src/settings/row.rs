@@ -4,7 +4,6 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
-use crate::field::{self, Errors};
 use crate::kernel::extra::optional_fields;
 use crate::kernel::identity::LimitBy;
 use crate::kernel::row::{Row, TableId, stamped};
@@ -12,10 +11,10 @@ use crate::kernel::value::{Revision, RowStamp};
 use crate::kernel::version::Versioned;
 use crate::order::row::Status;
 
-const SECOND: i64 = 1_000;
-const MINUTE: i64 = 60 * SECOND;
-const HOUR: i64 = 60 * MINUTE;
-const DAY: i64 = 24 * HOUR;
+pub(super) const SECOND: i64 = 1_000;
+pub(super) const MINUTE: i64 = 60 * SECOND;
+pub(super) const HOUR: i64 = 60 * MINUTE;
+pub(super) const DAY: i64 = 24 * HOUR;
 
 /// The one settings row. Spans are milliseconds; a changed value counts for statuses entered
 /// later, and stored due instants stay. From level 2 on, a timer that is switched off stops at once.
@@ -101,9 +100,6 @@ impl Default for Settings {
     }
 }
 
-/// More than any order can cost: 2000 units at the highest price.
-const TOTAL_MAX: i64 = 2_000 * 1_000_000_000_000;
-
 /// Shortest and longest hold that a sale or the setting may ask for.
 pub const PAY_WITHIN_MS: RangeInclusive<i64> = MINUTE..=14 * DAY;
 /// The longest hold at level 1.
@@ -126,32 +122,6 @@ impl Settings {
             return_after_ms: None,
             ..Self::default()
         }
-    }
-
-    /// The fields that are out of range.
-    pub fn check(&self) -> Errors {
-        const MONTH: i64 = 30 * DAY;
-        const CENTURY: i64 = 36_500 * DAY;
-        field::check()
-            .span("/pay_within_seconds", Some(self.pay_within_ms), PAY_WITHIN_MS)
-            .span("/confirm_grace_seconds", Some(self.confirm_grace_ms), MINUTE..=10 * MINUTE)
-            .span("/outage_grace_min_seconds", Some(self.outage_grace_min_ms), SECOND..=HOUR)
-            .span("/outage_grace_max_seconds", Some(self.outage_grace_max_ms), 0..=DAY)
-            .span("/ship_after_seconds", self.ship_after_ms, MINUTE..=MONTH)
-            .span("/deliver_after_seconds", self.deliver_after_ms, MINUTE..=MONTH)
-            .span("/return_window_seconds", Some(self.return_window_ms), MINUTE..=3 * MONTH)
-            .span("/return_after_seconds", self.return_after_ms, MINUTE..=MONTH)
-            .span("/receipt_retention_seconds", Some(self.receipt_retention_ms), HOUR..=7 * DAY)
-            .span("/event_retention_seconds", Some(self.event_retention_ms), HOUR..=3 * MONTH)
-            .span("/access_token_seconds", Some(self.access_token_ms), MINUTE..=HOUR)
-            .span("/refresh_idle_seconds", Some(self.refresh_idle_ms), HOUR..=3 * MONTH)
-            .span("/refresh_absolute_seconds", Some(self.refresh_absolute_ms), HOUR..=365 * DAY)
-            .span("/order_retention_seconds", self.order_retention_ms, DAY..=CENTURY)
-            .span("/ledger_retention_seconds", self.ledger_retention_ms, DAY..=CENTURY)
-            .range("/pay_attempts", self.pay_attempts, 1..=10)
-            .range("/max_pending_orders", self.max_pending_orders, 1..=100)
-            .range("/waitlist_cap", u64::from(self.waitlist_cap), 1..=u64::from(WAITLIST_CAP_MAX))
-            .range("/refund_limit", self.refund_limit, 0..=TOTAL_MAX)
     }
 
     /// How long an order stays in a status that it enters after `payment_pending`, if time ends it.
@@ -213,6 +183,5 @@ mod tests {
     #[test]
     fn pay_within_is_fifteen_minutes() {
         assert_eq!(Settings::default().pay_within_ms, 15 * 60 * 1000);
-        assert_eq!(Settings::default().check().0, []);
     }
 }

@@ -1,23 +1,10 @@
 //! Who the seller was, for the receipts of earlier orders.
 
-use serde::{Deserialize, Serialize};
-
-use super::row::{Profile, Seller};
+use super::row::{FormerSeller, Profile, Seller};
 use crate::draft::Draft;
 use crate::kernel::feature::Feature;
-use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
-use crate::kernel::version::Versioned;
 use crate::view::View;
-
-/// The seller until staff changed the profile.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct FormerSeller {
-    /// The last instant at which it held.
-    pub until: Millis,
-    /// What the profile said. Without a legal name, that is the shop's name.
-    pub seller: Seller,
-}
 
 impl FormerSeller {
     /// The seller at an instant, if it is another one by now.
@@ -40,17 +27,5 @@ impl FormerSeller {
         {
             draft.put(Self { until, seller });
         }
-    }
-}
-
-impl Versioned for FormerSeller {}
-
-impl Row for FormerSeller {
-    const TABLE: TableId = TableId(114);
-    const NAME: &'static str = "former_sellers";
-    type Key = Millis;
-
-    fn key(&self) -> Millis {
-        self.until
     }
 }

@@ -6,6 +6,5 @@ pub mod row;
 pub(crate) mod rules;
 pub mod terms;
 
-pub use former::FormerSeller;
-pub use row::{Pages, Profile, Seller, ShippingRule, Shop};
+pub use row::{FormerSeller, Pages, Profile, Seller, ShippingRule, Shop};
 pub use terms::Terms;

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::ImageId;
 use crate::kernel::row::{Row, TableId, stamped};
+use crate::kernel::value::Millis;
 use crate::kernel::value::{CountryCode, Currency, Money, RowStamp};
 use crate::kernel::version::Versioned;
 
@@ -154,4 +155,25 @@ impl Row for Shop {
     fn key(&self) {}
 
     stamped!(row);
+}
+
+/// The seller until staff changed the profile.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct FormerSeller {
+    /// The last instant at which it held.
+    pub until: Millis,
+    /// What the profile said. Without a legal name, that is the shop's name.
+    pub seller: Seller,
+}
+
+impl Versioned for FormerSeller {}
+
+impl Row for FormerSeller {
+    const TABLE: TableId = TableId(114);
+    const NAME: &'static str = "former_sellers";
+    type Key = Millis;
+
+    fn key(&self) -> Millis {
+        self.until
+    }
 }

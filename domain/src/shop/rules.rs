@@ -3,11 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::command::ShopUpdate;
-use super::former::FormerSeller;
-use super::row::TEXT_CHARS_MAX;
 use super::row::{
-    NAME_CHARS_MAX, PAGE_CHARS_MAX, Profile, RULE_COUNTRIES_MAX, SELLER_CHARS_MAX,
-    SHIPPING_RULES_MAX, Shop, URL_CHARS_MAX,
+    FormerSeller, NAME_CHARS_MAX, PAGE_CHARS_MAX, Profile, RULE_COUNTRIES_MAX, SELLER_CHARS_MAX,
+    SHIPPING_RULES_MAX, Shop, TEXT_CHARS_MAX, URL_CHARS_MAX,
 };
 use super::terms::Terms;
 use crate::draft::Draft;

@@ -13,6 +13,6 @@ pub(crate) mod promotion;
 pub(crate) mod queue;
 pub mod row;
 pub(crate) mod rules;
-pub mod wait;
+pub(crate) mod wait;
 
 pub use row::{EntryEnd, EntryStatus, WaitlistEntry};

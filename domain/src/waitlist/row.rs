@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::draw::row::Lot;
-use crate::kernel::id::{AddressId, OrderId, UserId, WaitlistEntryId};
+use crate::kernel::id::{AddressId, OrderId, SaleId, UserId, WaitlistEntryId};
 use crate::kernel::identity::Digest;
 use crate::kernel::row::{IndexKind, IndexRows, REVISIONS, Row, TableId, indexes, stamped};
 use crate::kernel::value::{CountryCode, Millis, Revision, RowStamp, Sealed};
@@ -208,5 +208,27 @@ impl Row for EntryRemoval {
 
     fn key(&self) -> WaitlistEntryId {
         self.entry
+    }
+}
+
+/// The last wait of one line.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct UnitsWait {
+    /// The sale of the line.
+    pub sale: SaleId,
+    /// When it is over.
+    pub until: Millis,
+}
+
+impl Versioned for UnitsWait {}
+
+impl Row for UnitsWait {
+    const TABLE: TableId = TableId(115);
+    const NAME: &'static str = "units_waits";
+    const HOT: bool = true;
+    type Key = SaleId;
+
+    fn key(&self) -> SaleId {
+        self.sale
     }
 }

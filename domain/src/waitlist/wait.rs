@@ -2,29 +2,16 @@
 //!
 //! They wait once, for the sale's time to pay, ahead of later entries and direct orders.
 
-use serde::{Deserialize, Serialize};
-
 use super::heads;
+use super::row::UnitsWait;
 use crate::draft::Draft;
 use crate::draw::row::Draw;
 use crate::kernel::feature::Feature;
-use crate::kernel::id::SaleId;
-use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
-use crate::kernel::version::Versioned;
 use crate::order::row::Order;
 use crate::sale::row::Sale;
 use crate::stock::row::{Bucket, Pool, PoolId};
 use crate::view::View;
-
-/// The last wait of one line.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct UnitsWait {
-    /// The sale of the line.
-    pub sale: SaleId,
-    /// When it is over.
-    pub until: Millis,
-}
 
 /// Until when the free units of a line wait, if they do.
 pub(crate) fn until<V: View>(draft: &mut Draft<'_, V>, draw: &Draw) -> Option<Millis> {
@@ -61,17 +48,4 @@ fn are_new<V: View>(draft: &mut Draft<'_, V>, last: UnitsWait) -> bool {
     let mut orders = orders.into_iter().map(|id| id.and_then(|id| draft.get::<Order>(id)));
     orders.any(|order| order.is_none_or(|order| order.ticket.now < last.until))
         && draft.base().get::<Pool>(pool).is_some_and(|pool| pool.balances.available == 0)
-}
-
-impl Versioned for UnitsWait {}
-
-impl Row for UnitsWait {
-    const TABLE: TableId = TableId(115);
-    const NAME: &'static str = "units_waits";
-    const HOT: bool = true;
-    type Key = SaleId;
-
-    fn key(&self) -> SaleId {
-        self.sale
-    }
 }

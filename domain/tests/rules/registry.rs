@@ -39,7 +39,7 @@ use firstcome_domain::testing::memory::Memory;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::value::{Revision, RowStamp, Sealed, Stamp};
 use firstcome_domain::waitlist::pace::Pace;
-use firstcome_domain::waitlist::wait::UnitsWait;
+use firstcome_domain::waitlist::row::UnitsWait;
 use firstcome_domain::{
     ApiKeyId, EffectId, MessageId, Millis, SaleId, SessionId, UserId, WebhookId,
 };

@@ -6,7 +6,7 @@
 use std::fs;
 use std::path::Path;
 
-use firstcome_domain::waitlist::wait::UnitsWait;
+use firstcome_domain::waitlist::row::UnitsWait;
 
 use firstcome_domain::mailing::row::{MailingQuota, Recipient};
 use firstcome_domain::mailing::{Content, Mailing, Stage};

@@ -14,8 +14,6 @@ use crate::drive::client_loop::LiveRun;
 use crate::record::invocation::Customer;
 use crate::record::visit::{VISIT, Visit};
 
-/// The units of the sale. About half are left when a host vanishes.
-pub const UNITS: u64 = 160;
 /// Enough to sell out although a third of them then find no shop.
 pub const BUYERS: usize = 220;
 /// The time between two buyers.

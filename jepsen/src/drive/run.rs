@@ -19,6 +19,7 @@ use crate::drive::binary;
 use crate::drive::client_loop::{CLIENT_DEADLINE, ClientLoop, LiveRun, client_loops};
 use crate::drive::cluster::network::Backend;
 use crate::drive::cluster::process::Cluster;
+use crate::drive::cluster::wan::Wan;
 use crate::drive::crowd;
 use crate::drive::final_phase;
 use crate::drive::inspection;
@@ -159,7 +160,7 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     if let Err(error) = cluster.wait_ready(START_LIMIT) {
         // Data directories that the product wrote must work, and so must distant hosts; any other
         // start may fail because of this machine.
-        let must_work = plan.previous.is_some() || cluster.network.wan().is_some();
+        let must_work = plan.previous.is_some() || Wan::of(&*cluster.network).is_some();
         ensure!(must_work, "the cluster did not start: {error:#}");
         live.record_event(NOT_RECOVERED, json!(format!("{error:#}")));
         return stop_and_judge(plan, cluster, &live, &TimedStock::default(), dir);
@@ -368,7 +369,7 @@ fn customer(token: &str) -> anyhow::Result<Customer> {
 }
 
 fn set_round_trip(cluster: &Cluster, ms: u64) {
-    if let Some(wan) = cluster.network.wan() {
+    if let Some(wan) = Wan::of(&*cluster.network) {
         wan.relay.set_round_trip(Duration::from_millis(ms));
     }
 }

@@ -2,10 +2,9 @@
 
 use firstcome_domain::Millis;
 use firstcome_domain::payment::Provider;
-use firstcome_domain::payment::incident::IncidentReport;
 use firstcome_storage::query::{Attention, Direction, ReadView};
 
-use super::incidents::{EVENT, KEY, REPLY, SIGNATURE, STATUS, THIN_SIGNATURE, current};
+use super::incidents::{KEY, current, sentence};
 
 /// How long a provider is not offered after it has refused the account. Then a buyer may try again.
 const UNAVAILABLE_MS: i64 = 60_000;
@@ -38,18 +37,4 @@ pub fn refuses_account(rows: &ReadView, provider: Provider, now: Millis) -> bool
             && matches!(&*it.subject, KEY | "create")
             && now < at.plus(UNAVAILABLE_MS)
     })
-}
-
-pub(super) fn sentence(IncidentReport { provider, subject, code }: &IncidentReport) -> String {
-    let (name, code) = (provider.as_str(), code.as_deref().unwrap_or_default());
-    match subject.as_str() {
-        KEY => format!("{name} refuses the key in payments.{name}.secret_file ({code})"),
-        SIGNATURE | THIN_SIGNATURE => format!(
-            "the signatures of {name}'s webhooks ({code}) do not match payments.{name}.webhook_secret_file"
-        ),
-        EVENT => format!("{name} sent a webhook event that cannot be read ({code})"),
-        REPLY => format!("{name} sent a reply that cannot be read ({code})"),
-        STATUS => format!("{name} answered with an unknown status or code ({code})"),
-        endpoint => format!("{name} refuses the account at the endpoint {endpoint} ({code})"),
-    }
 }

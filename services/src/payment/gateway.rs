@@ -295,10 +295,3 @@ pub(super) fn name_in_path(name: &str) -> Result<&str, CallError> {
     }
     Err(CallError::refused("reference_invalid"))
 }
-
-/// A provider's code in a form that is safe to store and to log.
-pub(super) fn plain_code(code: &str) -> String {
-    let plain = code.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '_');
-    let plain: String = plain.take(64).collect();
-    if plain.is_empty() { "unknown".to_owned() } else { plain.to_ascii_lowercase() }
-}

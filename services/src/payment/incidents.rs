@@ -14,7 +14,6 @@ use firstcome_storage::query::ReadView;
 use parking_lot::Mutex;
 
 use super::Providers;
-use super::gateway::plain_code;
 
 /// Subjects. Any other is an endpoint that refuses the account.
 pub(super) const KEY: &str = "key";
@@ -82,7 +81,7 @@ async fn record(node: &Node, report: IncidentReport) -> Option<()> {
     match (&report.code, known) {
         (None, None) => return Some(()),
         (Some(_), Some((at, it))) if *it == report && now < at.plus(REFRESH_MS) => return Some(()),
-        (Some(_), _) => tracing::error!("{}", super::alarms::sentence(&report)),
+        (Some(_), _) => tracing::error!("{}", sentence(&report)),
         (None, Some(_)) => {}
     }
     if level.has(Feature::ProviderIncidents) {
@@ -92,4 +91,26 @@ async fn record(node: &Node, report: IncidentReport) -> Option<()> {
             .ok()?;
     }
     Some(())
+}
+
+/// An incident in words, for the log and the alarm.
+pub(super) fn sentence(IncidentReport { provider, subject, code }: &IncidentReport) -> String {
+    let (name, code) = (provider.as_str(), code.as_deref().unwrap_or_default());
+    match subject.as_str() {
+        KEY => format!("{name} refuses the key in payments.{name}.secret_file ({code})"),
+        SIGNATURE | THIN_SIGNATURE => format!(
+            "the signatures of {name}'s webhooks ({code}) do not match payments.{name}.webhook_secret_file"
+        ),
+        EVENT => format!("{name} sent a webhook event that cannot be read ({code})"),
+        REPLY => format!("{name} sent a reply that cannot be read ({code})"),
+        STATUS => format!("{name} answered with an unknown status or code ({code})"),
+        endpoint => format!("{name} refuses the account at the endpoint {endpoint} ({code})"),
+    }
+}
+
+/// A provider's code in a form that is safe to store and to log.
+pub(super) fn plain_code(code: &str) -> String {
+    let plain = code.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '_');
+    let plain: String = plain.take(64).collect();
+    if plain.is_empty() { "unknown".to_owned() } else { plain.to_ascii_lowercase() }
 }

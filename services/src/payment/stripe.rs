@@ -29,9 +29,10 @@ use super::credentials::{check_pair, read_secret, read_secrets};
 use super::gateway::{
     CallError, CallbackResponse, ChargeList, ChargeRecord, Checkout, Created, Failure, Gateway,
     ListedCharge, PaymentState, Progress, ProviderRequest, RefundResult, Response, description,
-    name_in_path, plain_code,
+    name_in_path,
 };
 use super::http::{Content, HttpClient, Outgoing, with_retries};
+use super::incidents::plain_code;
 use super::incidents::{Notes, STATUS};
 use super::limiter::{Limiter, Permit};
 use super::options::{PaymentSetupError, StripeOptions};

@@ -32,9 +32,9 @@ use super::credentials::{check_pair, read_secret};
 use super::gateway::{
     CallError, CallbackResponse, ChargeList, ChargeRecord, Checkout, Failure, Gateway,
     ListedCharge, PaymentState, Progress, ProviderRequest, RefundResult, Response, name_in_path,
-    plain_code,
 };
 use super::http::{Content, HttpClient, Outgoing, with_retries};
+use super::incidents::plain_code;
 use super::incidents::{KEY, Notes, STATUS};
 use super::limiter::{Limiter, Permit};
 use super::options::{PaymentSetupError, TossOptions};

@@ -10,14 +10,11 @@ use firstcome_domain::kernel::row::Row;
 use firstcome_domain::registry::AnyRow;
 use firstcome_domain::session::Session;
 use firstcome_domain::user::User;
-use firstcome_domain::{AddressId, Change, SessionId, UserId};
-use firstcome_fault::{Bug, armed};
+use firstcome_domain::{AddressId, UserId};
 use parking_lot::RwLock;
 
+use super::cached_rows::{CachedRow, Entries};
 use super::memtable::RowKey;
-use super::row_cache::{CachedRow, Entries};
-use crate::error::Error;
-use crate::read::view::RowReader;
 
 /// Room for more than 100 000 buyers. Those who signed in or renewed longest ago leave first.
 const BYTES_MAX: usize = 256 * 1024 * 1024;
@@ -25,27 +22,6 @@ const BYTES_MAX: usize = 256 * 1024 * 1024;
 /// A default address, or that there is none, is kept under the key of its owner alone.
 #[derive(Default)]
 pub(crate) struct BuyerCache(RwLock<Entries>);
-
-/// A change of a row that the cache has to follow.
-#[derive(Clone, Copy)]
-pub(crate) enum BuyerChange {
-    SignedIn(SessionId, UserId),
-    SignedOut(SessionId),
-    User(UserId),
-    Address(UserId),
-}
-
-impl BuyerChange {
-    pub(crate) fn of(change: &Change) -> Option<Self> {
-        Some(match change.after.as_ref().or(change.before.as_ref())? {
-            AnyRow::Session(it) if change.after.is_some() => Self::SignedIn(it.id, it.user),
-            AnyRow::Session(it) => Self::SignedOut(it.id),
-            AnyRow::User(it) => Self::User(it.id),
-            AnyRow::Address(it) => Self::Address(it.customer),
-            _ => return None,
-        })
-    }
-}
 
 impl BuyerCache {
     pub(super) fn get<R: Row>(&self, key: &Key) -> Option<CachedRow> {
@@ -64,41 +40,16 @@ impl BuyerCache {
         self.0.read().get(&(Address::TABLE, Key::of(&owner)))
     }
 
-    /// Follows a change by the entry at revision `at`, whose writes are all in `rows`.
-    pub(crate) fn follow(
-        &self,
-        change: BuyerChange,
-        rows: &RowReader<'_>,
-        at: u64,
-    ) -> Result<(), Error> {
-        let has = |table, id: UserId| self.0.read().get(&(table, Key::of(&id))).is_some();
-        let keep_user = |id: UserId| {
-            let key = Key::of(&id);
-            rows.load::<User>(&key, at, &mut Vec::new())
-                .map(|row| self.keep((User::TABLE, key), row))
-        };
-        let keep_address = |id: UserId| {
-            rows.default_address(id, at).map(|row| self.keep((Address::TABLE, Key::of(&id)), row))
-        };
-        match change {
-            BuyerChange::SignedIn(id, user) => {
-                let key = Key::of(&id);
-                self.keep((Session::TABLE, key), rows.load::<Session>(&key, at, &mut Vec::new())?);
-                keep_user(user)?;
-                keep_address(user)?;
-            }
-            BuyerChange::SignedOut(id) if !armed(Bug::ClosedSessionStaysCached) => {
-                self.0.write().remove(&(Session::TABLE, Key::of(&id)));
-            }
-            BuyerChange::User(id) if has(User::TABLE, id) => keep_user(id)?,
-            BuyerChange::Address(id) if has(Address::TABLE, id) => keep_address(id)?,
-            BuyerChange::SignedOut(_) | BuyerChange::User(_) | BuyerChange::Address(_) => {}
-        }
-        Ok(())
+    pub(crate) fn has(&self, key: &RowKey) -> bool {
+        self.0.read().get(key).is_some()
     }
 
-    /// As the youngest entry.
-    fn keep(&self, key: RowKey, row: CachedRow) {
+    pub(crate) fn forget(&self, key: &RowKey) {
+        self.0.write().remove(key);
+    }
+
+    /// Keeps a row as the youngest entry.
+    pub(crate) fn keep(&self, key: RowKey, row: CachedRow) {
         let mut entries = self.0.write();
         entries.remove(&key);
         entries.insert(key, row, BYTES_MAX);

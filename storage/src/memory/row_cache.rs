@@ -9,46 +9,15 @@
 //!
 //! Signed-in buyers have a part of their own, so that a crowd evicts no sale: see [`BuyerCache`].
 
-use std::collections::{BTreeMap, HashMap};
-use std::hash::{BuildHasher, Hasher, RandomState};
-use std::sync::Arc;
-
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{Row, TableId};
-use firstcome_domain::registry::{AnyRow, Declared};
 use parking_lot::RwLock;
 
 use super::buyer_cache::BuyerCache;
-use super::memtable::RowKey;
+use super::cached_rows::{CachedRow, Entries};
 
 /// Memory for rows, estimated from their encoded length: room for far more sales than run at once.
 const BYTES_MAX: usize = 32 * 1024 * 1024;
-
-/// What a row costs besides its bytes: its key, its entry here, and the overhead of decoded fields.
-const ROW_OVERHEAD_BYTES: usize = 512;
-
-/// One row as apply last read or wrote it.
-#[derive(Clone, Default)]
-pub(crate) struct CachedRow {
-    /// `None`: there is no such row.
-    pub(crate) row: Option<AnyRow>,
-    /// Hash of its bytes.
-    pub(crate) hash: u128,
-    /// The revision from which on it stands.
-    pub(crate) since: u64,
-    /// How long it is when encoded.
-    pub(crate) bytes: usize,
-}
-
-impl CachedRow {
-    pub(crate) fn typed<R: Declared>(&self) -> Option<Arc<R>> {
-        self.row.as_ref().and_then(R::from_any).cloned()
-    }
-
-    const fn cost(&self) -> usize {
-        self.bytes + ROW_OVERHEAD_BYTES
-    }
-}
 
 /// Decoded rows by table and key.
 #[derive(Default)]
@@ -72,169 +41,30 @@ impl RowCache {
     }
 }
 
-/// Rows within a budget of bytes; the oldest entry is evicted first.
-#[derive(Default)]
-pub(super) struct Entries {
-    /// Each with its place in `order`.
-    rows: HashMap<RowKey, (CachedRow, u64), KeyHashBuilder>,
-    /// The order of the map differs between processes, and so would what is read from disk.
-    order: BTreeMap<u64, RowKey>,
-    bytes: usize,
-}
-
-impl Entries {
-    pub(super) fn get(&self, key: &RowKey) -> Option<CachedRow> {
-        self.rows.get(key).map(|(row, _)| row.clone())
-    }
-
-    pub(super) fn remove(&mut self, key: &RowKey) {
-        if let Some((old, place)) = self.rows.remove(key) {
-            self.bytes -= old.cost();
-            self.order.remove(&place);
-        }
-    }
-
-    /// A row that is there already keeps its age.
-    pub(super) fn insert(&mut self, key: RowKey, row: CachedRow, bytes_max: usize) {
-        self.bytes += row.cost();
-        if let Some((old, _)) = self.rows.get_mut(&key) {
-            self.bytes -= std::mem::replace(old, row).cost();
-        } else {
-            let place = self.order.last_key_value().map_or(0, |(last, _)| last + 1);
-            self.order.insert(place, key);
-            self.rows.insert(key, (row, place));
-        }
-        while self.bytes > bytes_max
-            && let Some((_, oldest)) = self.order.pop_first()
-        {
-            self.remove(&oldest);
-        }
-    }
-}
-
-/// Makes hashers with seeds that nobody outside this process knows: customers choose the keys that
-/// are looked up here.
-struct KeyHashBuilder {
-    seed: u64,
-    factor: u64,
-}
-
-impl Default for KeyHashBuilder {
-    fn default() -> Self {
-        let random = RandomState::new();
-        Self { seed: random.hash_one(0), factor: random.hash_one(1) | 1 }
-    }
-}
-
-impl BuildHasher for KeyHashBuilder {
-    type Hasher = KeyHasher;
-
-    fn build_hasher(&self) -> KeyHasher {
-        KeyHasher { state: self.seed, factor: self.factor }
-    }
-}
-
-/// Hashes keys of a few dozen bytes faster than the standard hasher would. Both halves of each
-/// product count, so without the seeds nobody knows which keys collide.
-struct KeyHasher {
-    state: u64,
-    factor: u64,
-}
-
-impl Hasher for KeyHasher {
-    fn write(&mut self, bytes: &[u8]) {
-        for chunk in bytes.chunks(8) {
-            let mut word = [0; 8];
-            word.iter_mut().zip(chunk).for_each(|(to, from)| *to = *from);
-            self.write_u64(u64::from_le_bytes(word));
-        }
-    }
-
-    fn write_u64(&mut self, word: u64) {
-        let (low, high) = (self.state ^ word).carrying_mul(self.factor, 0);
-        self.state = low ^ high.rotate_left(23);
-    }
-
-    fn write_u16(&mut self, word: u16) {
-        self.write_u64(word.into());
-    }
-
-    fn write_usize(&mut self, word: usize) {
-        self.write_u64(u64::try_from(word).unwrap_or(u64::MAX));
-    }
-
-    fn finish(&self) -> u64 {
-        self.state
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+
+    use firstcome_domain::registry::Declared as _;
     use firstcome_domain::settings::row::Settings;
 
     use super::*;
 
-    fn row(bytes: usize) -> CachedRow {
-        let row = Some(Settings::into_any(Arc::new(Settings::default())));
-        CachedRow { row, hash: 0, since: 0, bytes }
-    }
-
-    fn key(n: u128) -> (TableId, Key) {
-        (TableId(3), Key::of(&firstcome_domain::SaleId::new(n)))
-    }
-
     /// Story: orders of sales that do not exist filled the cache until it was emptied.
     #[test]
     fn absent_rows_take_no_room() {
-        let absent = || CachedRow { row: None, bytes: 0, ..row(0) };
-        let cache = RowCache::default();
-        let insert = |(table, key), row| cache.insert(table, key, row);
-        insert(key(1), row(100));
-        for n in 2..100 {
-            insert(key(n), absent());
-        }
-        assert_eq!(cache.hot.read().rows.len(), 1);
-        // Nearly every decision asks for the settings, set or not.
-        insert((TableId(1), Key::EMPTY), absent());
-        assert_eq!(cache.hot.read().rows.len(), 2);
+        let row = Some(Settings::into_any(Arc::new(Settings::default())));
+        let (cache, key) = (RowCache::default(), Key::of(&1u128));
+        let is_kept = |key| cache.hot.read().get(&(TableId(3), key)).is_some();
+        cache.insert(TableId(3), key, CachedRow::default());
+        assert!(!is_kept(key));
+        cache.insert(TableId(3), key, CachedRow { row, ..CachedRow::default() });
+        assert!(is_kept(key));
         // A row that is removed must not be found any more.
-        insert(key(1), absent());
-        let kept = cache.hot.read();
-        assert!(!kept.rows.contains_key(&key(1)));
-        assert_eq!((kept.order.len(), kept.bytes), (1, ROW_OVERHEAD_BYTES));
-    }
-
-    #[test]
-    fn the_oldest_rows_leave_when_there_are_too_many_bytes() {
-        const ROWS: u128 = 10;
-        let bytes_max = 10 * (1000 + ROW_OVERHEAD_BYTES);
-        let mut kept = Entries::default();
-        for n in 0..ROWS {
-            kept.insert(key(n), row(1000), bytes_max);
-        }
-        kept.insert(key(0), row(1000), bytes_max);
-        assert_eq!(kept.rows.len(), 10, "the same row again takes no more room");
-        kept.insert(key(ROWS), row(1000), bytes_max);
-        assert_eq!(kept.rows.len(), 10, "only one had to go");
-        assert!(!kept.rows.contains_key(&key(0)) && kept.rows.contains_key(&key(ROWS)));
-        kept.insert(key(5), row(3000), bytes_max);
-        assert!(kept.bytes <= bytes_max && kept.rows.contains_key(&key(5)));
-        let cost: usize = kept.rows.values().map(|(row, _)| row.cost()).sum();
-        assert_eq!((kept.bytes, kept.order.len()), (cost, kept.rows.len()));
-    }
-
-    #[test]
-    fn every_process_hashes_in_its_own_way() {
-        let hash = || KeyHashBuilder::default().hash_one(key(1));
-        assert_ne!(hash(), hash());
-        // Keys that would collide under every seed if only the lower half of a product counted.
-        let (seeded, top) = (KeyHashBuilder::default(), 1u64 << 63);
-        let words = |first: u64, second: u64| {
-            let mut hasher = seeded.build_hasher();
-            hasher.write_u64(first);
-            hasher.write_u64(second);
-            hasher.finish()
-        };
-        assert_ne!(words(7, 9), words(7 ^ top, 9 ^ top.rotate_left(23)));
+        cache.insert(TableId(3), key, CachedRow::default());
+        assert!(!is_kept(key));
+        // Nearly every decision asks for the settings, set or not.
+        cache.insert(TableId(3), Key::EMPTY, CachedRow::default());
+        assert!(is_kept(Key::EMPTY));
     }
 }

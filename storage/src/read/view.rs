@@ -17,10 +17,11 @@ use crate::db::hash::row_hash;
 use crate::db::stored::Applied;
 use crate::db::table::{self, Table};
 use crate::error::Error;
+use crate::memory::cached_rows::CachedRow;
 use crate::memory::live_index::IndexCursor;
 use crate::memory::memtable::{NEWEST, ReadHorizon};
 use crate::memory::range::Direction;
-use crate::memory::row_cache::{CachedRow, RowCache};
+use crate::memory::row_cache::RowCache;
 use crate::read::scan::{Layers, RowBytes, Scan};
 
 /// Reads of rows at one revision; the base of both views.

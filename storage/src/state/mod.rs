@@ -10,6 +10,7 @@
 //! An error is never an answer: the state is poisoned, every later call returns the error, and
 //! the hook given to [`State::on_failure`] stops the node.
 
+mod buyers;
 pub(crate) mod checkpoint;
 pub(crate) mod index_file;
 pub(crate) mod reindex;

@@ -18,14 +18,15 @@ use firstcome_domain::kernel::version::Level;
 use firstcome_domain::registry::{AnyRow, Declared, RowVisitor};
 use firstcome_domain::value::Revision;
 
+use super::buyers::BuyerChange;
 use crate::codec::{self, RELEASE};
 use crate::db::hash::row_hash;
 use crate::db::stored::{StateHash, StateMeta};
 use crate::db::table::{self, Table};
 use crate::error::Error;
-use crate::memory::buyer_cache::BuyerChange;
+use crate::memory::cached_rows::CachedRow;
 use crate::memory::memtable::{NEWEST, ReadHorizon, RowKey, Slot};
-use crate::memory::row_cache::{CachedRow, RowCache};
+use crate::memory::row_cache::RowCache;
 use crate::read::scan::Layers;
 use crate::read::view::{ReadSet, RowReader};
 use crate::state::index_file::Changes;
@@ -199,7 +200,7 @@ impl Applier {
         drop(active);
         self.writes = writes;
         let rows = RowReader { layers: &self.layers, cache: &self.cache, revision: NEWEST };
-        of_buyers.into_iter().try_for_each(|change| self.cache.buyers.follow(change, &rows, at))
+        of_buyers.into_iter().try_for_each(|change| change.apply(&rows, at))
     }
 
     fn encode(&mut self, row: &AnyRow, level: Level, is_new: bool) -> Bytes {

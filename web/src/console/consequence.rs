@@ -3,7 +3,7 @@
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
-use firstcome_api_types::words::Availability;
+use firstcome_api_types::words::{Availability, SaleState};
 use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use serde_json::Value;
@@ -89,4 +89,9 @@ pub(super) fn of_price(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Vec
     let others = sale.variants.iter().filter(|it| it.price != product.price);
     let others = others.map(|it| keeps(&full_name(&sale.title, &it.options), &it.price));
     [text!(v, "plans-takes-price", title = &sale.title)].into_iter().chain(others).collect()
+}
+
+/// Whether its opening has passed. Of a paused sale, the state does not tell; but the opening writes it.
+pub(super) fn has_opened(sale: &SaleBody) -> bool {
+    matches!(sale.state, SaleState::Open | SaleState::SoldOut) || sale.opens_at <= sale.updated_at
 }

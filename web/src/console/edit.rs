@@ -24,9 +24,7 @@ use self::list::{PAY_WITHIN, PRICE, PRODUCT, SALE, VARIANT};
 use self::reach::Subject;
 use super::field::Kind::{Number, Time};
 use super::field::{self, Field};
-use super::{
-    admission, cell, consequence, pictures, redisplay, require_staff, sale, table, titled,
-};
+use super::{admission, cell, consequence, pictures, redisplay, require_staff, table, titled};
 use crate::error::PageError;
 use crate::form::{self, Errors};
 use crate::page::Page;
@@ -97,12 +95,12 @@ fn of_sale(
     all: &[Field],
 ) -> (Vec<Field>, Option<String>) {
     let corrects = v.shop.level.has(Feature::SaleCorrections);
-    let is_price_fixed = sale::has_opened(sale) && !(corrects && sale.paused);
+    let is_price_fixed = consequence::has_opened(sale) && !(corrects && sale.paused);
     let mut fields = all.to_vec();
     let mut note = (corrects && is_price_fixed).then(|| text!(v, "plans-pause-first"));
     if sale.parent_id.is_some() && corrects {
         fields = vec![PRICE];
-    } else if sale::has_opened(sale) {
+    } else if consequence::has_opened(sale) {
         let corrected: &[Field] = if corrects { &[PRICE, PAY_WITHIN] } else { &[] };
         fields = [SALE, corrected, admission::TERMS].concat();
     } else if is_entered {

@@ -16,6 +16,7 @@ use maud::{Markup, html};
 use serde_json::json;
 
 use super::cluster::{self};
+use super::consequence::has_opened;
 use super::{
     access_codes, action, audience, call_off, cell, consequence, edit, if_allowed, line, message,
     orders, product, stock, table, titled, totals, traffic,
@@ -110,11 +111,6 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
 /// Its state, which for a closed one says whether it was called off.
 pub(super) fn state(v: &Visit, sale: &SaleBody) -> Markup {
     badge(v, if sale.called_off_at.is_some() { "called_off" } else { sale.state.as_str() })
-}
-
-/// Whether its opening has passed. Of a paused sale, the state does not tell; but the opening writes it.
-pub(super) fn has_opened(sale: &SaleBody) -> bool {
-    matches!(sale.state, SaleState::Open | SaleState::SoldOut) || sale.opens_at <= sale.updated_at
 }
 
 /// The buttons. The script replaces them only when others are offered, so that none closes in use.

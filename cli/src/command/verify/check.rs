@@ -11,8 +11,9 @@ use sha2::{Digest as _, Sha256};
 
 use super::document::{Announced, Document, Receipt};
 use super::leaves;
+use super::outcome::Finding;
 use super::outcome::{Outcome, Reported};
-use super::report::{Check, Finding, Placed, Report, Verdict};
+use super::report::{Check, Placed, Report, Verdict};
 
 /// What the user brings, for all lines of a sale.
 pub(super) struct Evidence {

@@ -9,7 +9,9 @@ use firstcome_secrets::fairness::Statement;
 use serde_json::Value;
 
 use super::document::Document;
-use super::report::Finding;
+
+/// A sentence on what holds, or on what does not.
+pub(super) type Finding = Result<String, String>;
 
 /// What a shop says became of a draw.
 pub(super) struct Outcome {

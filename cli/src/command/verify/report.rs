@@ -4,12 +4,9 @@ use firstcome_api_types::words::Fate;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::outcome::{count, own_place};
+use super::outcome::{Finding, count, own_place};
 use crate::exit::Exit;
 use crate::output::{self, Format};
-
-/// A sentence on what holds, or on what does not.
-pub(super) type Finding = Result<String, String>;
 
 /// From best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]

@@ -5,6 +5,7 @@
 //! order keep it, so no rule can leave a gap. Its rows name nobody, and refer to no entry and no order:
 //! they outlast erasure and retention. `docs/sell/fairness.md` defines each number.
 
+mod access;
 pub(crate) mod places;
 pub mod preview;
 pub mod row;

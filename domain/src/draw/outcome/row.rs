@@ -1,18 +1,13 @@
 //! The rows of an outcome: its sums, its places, and what happened to places before their turn.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::draft::Draft;
-use crate::kernel::feature::Feature;
 use crate::kernel::id::{ProductId, SaleId};
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Money, Revision};
 use crate::kernel::version::Versioned;
-use crate::sale::row::Sale;
-use crate::view::View;
 
 /// Items of [`DrawOutcome::changes`] and of [`DrawOutcome::earlier_draws`]: each winner rewrites the row.
 pub const LISTED_MAX: usize = 1_000;
@@ -62,15 +57,6 @@ pub struct DrawTerms {
     pub per_customer_limit: u32,
     /// The sale's own, or else the setting.
     pub pay_within_ms: i64,
-}
-
-impl DrawTerms {
-    /// Those of a sale, as they are now.
-    pub(super) fn of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Self {
-        let Sale { opens_at, price, per_customer_limit, pay_within_ms, .. } = *sale;
-        let pay_within_ms = pay_within_ms.unwrap_or_else(|| draft.settings().pay_within_ms);
-        Self { opens_at, price, per_customer_limit, pay_within_ms }
-    }
 }
 
 /// One change of the terms.
@@ -176,16 +162,6 @@ impl DrawOutcome {
     /// How many places the cursor has reached.
     pub fn reached(&self) -> u32 {
         self.fates.into_iter().fold(0, u32::saturating_add)
-    }
-
-    /// The outcome of a line, if it has one.
-    pub(super) fn of<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) -> Option<Self> {
-        draft.has(Feature::DrawOutcomes).then(|| draft.get(sale))?.map(Arc::unwrap_or_clone)
-    }
-
-    /// Writes it, as changed by this decision.
-    pub(super) fn store<V: View>(self, draft: &mut Draft<'_, V>) {
-        draft.put(Self { revision: draft.stamp().revision, ..self });
     }
 }
 

@@ -5,9 +5,10 @@
 //! way and responses the other, so with a one-way cut the requests of the other direction arrive
 //! and their responses are lost. There are four back-ends: [`Direct`] (nothing can be broken), the
 //! [`proxy`](super::proxy) (no privileges), [`netns`](super::netns) (root; half-open connections
-//! and random loss) and [`Wan`] (root; distant hosts). [`NoopNetwork`] wraps any of them and breaks
+//! and random loss) and [`wan`](super::wan) (root; distant hosts). [`NoopNetwork`] wraps any of them and breaks
 //! nothing: a run that claims faults with it must not count.
 
+use std::any::Any;
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
 use std::path::Path;
@@ -16,8 +17,6 @@ use std::process::Command;
 use anyhow::bail;
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
-
-use super::wan::Wan;
 
 /// How the links between nodes are made.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, ValueEnum, Serialize, Deserialize)]
@@ -88,7 +87,7 @@ pub struct Addresses {
 }
 
 /// The links between the nodes of one run; dropping it removes what it created.
-pub trait Network: fmt::Debug + Send {
+pub trait Network: Any + fmt::Debug + Send {
     /// Where each node listens, by index.
     fn addresses(&self) -> Vec<Addresses>;
 
@@ -109,11 +108,6 @@ pub trait Network: fmt::Debug + Send {
 
     /// Traffic from `from` to `to`, since the start or, for `netns`, since the cut.
     fn traffic(&mut self, from: usize, to: usize) -> anyhow::Result<Traffic>;
-
-    /// The distant hosts, if the nodes run on such.
-    fn wan(&self) -> Option<&Wan> {
-        None
-    }
 }
 
 /// Nodes that talk to each other directly.

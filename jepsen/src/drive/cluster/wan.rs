@@ -26,6 +26,11 @@ pub struct Wan {
 }
 
 impl Wan {
+    /// The distant hosts, if the nodes of this network run on such.
+    pub fn of(network: &dyn Network) -> Option<&Self> {
+        (network as &dyn std::any::Any).downcast_ref()
+    }
+
     /// Creates a host for every node, at no distance yet.
     pub fn new(nodes: usize) -> anyhow::Result<Self> {
         let hosts = Netns::new(nodes)?;
@@ -89,9 +94,5 @@ impl Network for Wan {
 
     fn traffic(&mut self, _: usize, _: usize) -> anyhow::Result<Traffic> {
         Ok(self.relay.traffic())
-    }
-
-    fn wan(&self) -> Option<&Wan> {
-        Some(self)
     }
 }

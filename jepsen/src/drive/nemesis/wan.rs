@@ -106,7 +106,7 @@ impl FaultInjector for HostFault {
 }
 
 fn wan<'c>(context: &'c FaultContext<'_>) -> anyhow::Result<&'c Wan> {
-    context.cluster.network.wan().context("the nodes are not on distant hosts")
+    Wan::of(&*context.cluster.network).context("the nodes are not on distant hosts")
 }
 
 fn write_backlog(context: &FaultContext<'_>) -> anyhow::Result<()> {

@@ -46,11 +46,13 @@ use self::sale_workload::SaleDriver;
 use self::sessions::Sessions;
 use self::variants::Variants;
 use self::waitlist::Waitlist;
-use crate::drive::crowd;
 use crate::record;
 use crate::record::invocation::{Customer, Invocation, Reply};
 use crate::record::payment::Provider;
 use crate::seed::Seed;
+
+/// The units of the sale in `pages`. About half are left when a host vanishes.
+const PAGES_UNITS: u64 = 160;
 
 /// Clients pinned to each node.
 pub const PINNED: usize = 2;
@@ -163,7 +165,7 @@ impl Kind {
             Self::Variants => Box::new(SaleDriver::new(config, Variants::new())),
             Self::Draw => Box::new(SaleDriver::new(config, Draws::default())),
             Self::Clicks => Box::new(Clicks::new(config)),
-            Self::Pages => Box::new(Clicks::sale_only(config, crowd::UNITS)),
+            Self::Pages => Box::new(Clicks::sale_only(config, PAGES_UNITS)),
             Self::CallOff => {
                 let call_off = CallOff::new(&mut config);
                 Box::new(SaleDriver::new(config, call_off))

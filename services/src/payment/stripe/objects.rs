@@ -8,7 +8,7 @@ use firstcome_domain::value::Currency;
 use serde::Deserialize;
 
 use crate::payment::callback::Claim;
-use crate::payment::gateway::plain_code;
+use crate::payment::incidents::plain_code;
 
 type Metadata = Option<BTreeMap<String, String>>;
 

@@ -9,7 +9,8 @@ use serde_json::Value;
 
 use super::codes::DECLINED;
 use crate::payment::callback::{Callback, Claim};
-use crate::payment::gateway::{Progress, TIMED_OUT, plain_code};
+use crate::payment::gateway::{Progress, TIMED_OUT};
+use crate::payment::incidents::plain_code;
 
 /// Why a virtual account is canceled, and the code of that decline.
 pub(super) const NO_DEPOSITS: &str = "deposit_not_supported";

@@ -12,7 +12,7 @@ use firstcome_domain::value::ADDRESSES_MAX;
 
 use super::page::{Cursor, Page};
 use crate::error::Error;
-use crate::memory::row_cache::CachedRow;
+use crate::memory::cached_rows::CachedRow;
 use crate::read::scan::Direction;
 use crate::read::view::{ReadView, RowReader};
 

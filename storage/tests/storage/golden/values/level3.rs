@@ -7,7 +7,7 @@ use firstcome_domain::mailing::row::{MailingQuota, Recipient};
 use firstcome_domain::mailing::{About, Audience, Content, Mailing, MailingMail, Stage};
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::shop::FormerSeller;
-use firstcome_domain::waitlist::wait::UnitsWait;
+use firstcome_domain::waitlist::row::UnitsWait;
 
 use super::*;
 

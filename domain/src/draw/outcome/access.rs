@@ -1,0 +1,31 @@
+//! Reads and writes the rows of an outcome within a decision.
+
+use std::sync::Arc;
+
+use super::row::{DrawOutcome, DrawTerms};
+use crate::draft::Draft;
+use crate::kernel::feature::Feature;
+use crate::kernel::id::SaleId;
+use crate::sale::row::Sale;
+use crate::view::View;
+
+impl DrawTerms {
+    /// Those of a sale, as they are now.
+    pub(super) fn of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Self {
+        let Sale { opens_at, price, per_customer_limit, pay_within_ms, .. } = *sale;
+        let pay_within_ms = pay_within_ms.unwrap_or_else(|| draft.settings().pay_within_ms);
+        Self { opens_at, price, per_customer_limit, pay_within_ms }
+    }
+}
+
+impl DrawOutcome {
+    /// The outcome of a line, if it has one.
+    pub(super) fn of<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) -> Option<Self> {
+        draft.has(Feature::DrawOutcomes).then(|| draft.get(sale))?.map(Arc::unwrap_or_clone)
+    }
+
+    /// Writes it, as changed by this decision.
+    pub(super) fn store<V: View>(self, draft: &mut Draft<'_, V>) {
+        draft.put(Self { revision: draft.stamp().revision, ..self });
+    }
+}
