@@ -2,6 +2,10 @@
 //!
 //! A route of the server names its `OPERATION`, and adds who may call it. A client calls the function:
 //! `client.send(op::pause_sale(id))`.
+//!
+//! `#[since(Feature)]` marks what a cluster has only from that feature's level on: the operation, or the
+//! fields after the colon. Pages leave those out. The pipeline refuses an operation or a query
+//! parameter that is not available, and a command refuses such a field of the body.
 
 use crate::list::List;
 use crate::{
@@ -23,21 +27,32 @@ operations! {
     get_sale(id): Get "/v1/sales/{id}" => sale::SaleBody;
     get_sale_stock(id): Get "/v1/sales/{id}/stock" => stock::StockBody;
     watch_sale(id): Get "/v1/sales/{id}/events" as "text/event-stream";
+    #[since(Admission)]
     get_draw(id): Get "/v1/sales/{id}/draw" => draw::DrawBody;
+    #[since(Admission)]
     list_draw_leaves(id): Get "/v1/sales/{id}/draw/leaves" => List<draw::LeafBody>;
+    #[since(Admission)]
     download_draw_leaves(id): Get "/v1/sales/{id}/draw/leaves.txt" as "text/plain";
+    #[since(DrawOutcomes)]
     get_draw_outcome(id): Get "/v1/sales/{id}/draw/outcome" => outcome::OutcomeBody;
+    #[since(DrawOutcomes)]
     list_draw_places(id): Get "/v1/sales/{id}/draw/outcome/places" => outcome::PlacesBody;
+    #[since(Admission)]
     get_line(id): Get "/v1/sales/{id}/line" => draw::LineBody;
+    #[since(Pictures)]
     get_image(id): Get "/v1/images/{id}" as "image/*";
     create_order(): Post "/v1/orders", order::NewOrder => order::OrderBody;
     list_orders(): Get "/v1/orders" => List<order::OrderBody>;
     get_order(id): Get "/v1/orders/{id}" => order::OrderBody;
     cancel_order(id): Post "/v1/orders/{id}/cancellations" => order::OrderBody;
+    #[since(ReturnsAndExchanges: lines)]
     return_order(id): Post "/v1/orders/{id}/returns", order::NewReturn => order::OrderBody;
+    #[since(OrderCorrections)]
     withdraw_return(id): Post "/v1/orders/{id}/return-withdrawals" => order::OrderBody;
     confirm_order(id): Post "/v1/orders/{id}/receptions" => order::OrderBody;
+    #[since(OrderCorrections)]
     set_order_address(id): Put "/v1/orders/{id}/address", order::OrderAddress => order::OrderBody;
+    #[since(OrderCorrections)]
     set_any_order_address(id): Put "/v1/admin/orders/{id}/address", order::OrderAddress
         => order::OrderBody;
     create_payment(id): Post "/v1/orders/{id}/payments", payment::NewPayment
@@ -48,14 +63,19 @@ operations! {
     receive_webhook(provider): Post "/v1/webhooks/{provider}", payment_method::SandboxCallback
         => payment_method::ReceivedBody;
     list_payment_methods(): Get "/v1/payment-methods" => payment_method::MethodsBody;
+    #[since(ShopProfile)]
     get_shop(): Get "/v1/shop" => shop::ShopBody;
+    #[since(ShopProfile)]
     get_terms(version): Get "/v1/shop/terms/{version}" => shop::TermsBody;
+    #[since(ShopProfile)]
+    #[since(ProfileTexts: intro, payment_instructions)]
     update_shop(): Patch "/v1/admin/shop", shop::ShopChange => shop::ShopBody;
     join_sale_waitlist(id): Post "/v1/sales/{id}/waitlist-entries", waitlist::NewWaitlistEntry
         => waitlist::WaitlistEntryBody;
     join_product_waitlist(id): Post "/v1/products/{id}/waitlist-entries", waitlist::NewWaitlistEntry
         => waitlist::WaitlistEntryBody;
     get_waitlist_entry(id): Get "/v1/waitlist-entries/{id}" => waitlist::WaitlistEntryBody;
+    #[since(KeptPlaces)]
     update_waitlist_entry(id): Patch "/v1/waitlist-entries/{id}", waitlist::WaitlistEntryChange
         => waitlist::WaitlistEntryBody;
     leave_waitlist(id): Delete "/v1/waitlist-entries/{id}";
@@ -79,8 +99,11 @@ operations! {
     confirm_email_verification(): Post "/v1/auth/email-verifications/confirm", auth::CodeRequest
         => session::VerificationBody<'static>;
     sign_up(): Post "/v1/auth/sign-up", auth::SignUpRequest => user::UserBody;
+    #[since(SecondFactors: code)]
     log_in(): Post "/v1/auth/login", auth::LoginRequest => session::LoginBody;
+    #[since(CodeLogin)]
     request_sign_in_code(): Post "/v1/auth/sign-in-codes", auth::EmailRequest => empty::EmptyBody;
+    #[since(CodeLogin)]
     log_in_with_code(): Post "/v1/auth/code-logins", auth::CodeLoginRequest => session::LoginBody;
     refresh_session(): Post "/v1/auth/refresh", auth::RefreshRequest => session::TokensBody;
     log_out(): Post "/v1/auth/logout";
@@ -88,7 +111,9 @@ operations! {
         => empty::EmptyBody;
     confirm_password_reset(): Post "/v1/auth/password-resets/confirm", auth::ResetRequest;
     create_bench_account(): Post "/v1/bench/accounts", empty::EmptyBody => empty::EmptyBody;
+    #[since(EmailChanges)]
     request_email_change(): Post "/v1/me/email-changes", me::EmailChangeRequest => empty::EmptyBody;
+    #[since(EmailChanges)]
     confirm_email_change(): Post "/v1/me/email-changes/confirm", auth::CodeRequest
         => user::UserBody;
     export_me(): Get "/v1/me/export" => me::ExportBody;
@@ -99,19 +124,26 @@ operations! {
     list_sessions(): Get "/v1/me/sessions" => List<session::SessionBody>;
     end_session(id): Delete "/v1/me/sessions/{id}";
     prove_node(): Post "/v1/auth/node-proofs", auth::NodeProofRequest => auth::NodeProofBody;
+    #[since(SecondFactors)]
     get_second_factor(): Get "/v1/me/second-factor" => second_factor::SecondFactorBody;
+    #[since(SecondFactors)]
     begin_second_factor(): Post "/v1/me/second-factor", second_factor::SecondFactorSetupRequest
         => second_factor::SecondFactorSetupBody;
+    #[since(SecondFactors)]
     confirm_second_factor(): Post "/v1/me/second-factor/confirm",
         second_factor::SecondFactorConfirmRequest => second_factor::RecoveryCodesBody;
+    #[since(SecondFactors)]
     renew_recovery_codes(): Post "/v1/me/second-factor/recovery-codes",
         second_factor::SecondFactorChangeRequest => second_factor::RecoveryCodesBody;
+    #[since(SecondFactors)]
     remove_second_factor(): Post "/v1/me/second-factor/removals",
         second_factor::SecondFactorChangeRequest;
 
     // Staff.
+    #[since(Admission)]
     create_access_codes(id): Post "/v1/admin/sales/{id}/access-codes", access_code::NewAccessCodes
         => access_code::AccessCodesBody;
+    #[since(KeptCodeUses)]
     revoke_access_codes(id): Post "/v1/admin/sales/{id}/access-code-revocations",
         access_code::NewRevocation => access_code::RevocationBody;
     create_api_key(): Post "/v1/admin/api-keys", api_key::ApiKeyRequest
@@ -126,6 +158,7 @@ operations! {
     verify_archive_files(): Get "/v1/cluster/archive-copies" => List<order_archive::CopiesBody>;
     reveal_order(id): Post "/v1/admin/orders/{id}/reveals", audit::RevealRequest
         => audit::OrderRevealBody;
+    #[since(OrderListReveals)]
     reveal_orders(): Post "/v1/admin/order-reveals", audit::OrdersRevealRequest
         => audit::OrdersRevealBody;
     reveal_user(id): Post "/v1/admin/users/{id}/reveals", audit::RevealRequest
@@ -133,24 +166,33 @@ operations! {
     list_audit_log(): Get "/v1/admin/audit-log" => List<audit::AuditEntryBody>;
     advance_test_clock(): Post "/v1/admin/test-clock/advances", time::Advance => time::TimeBody;
     list_effects(): Get "/v1/admin/effects" => List<effect::EffectBody>;
+    #[since(MailResends)]
     resend_mail(id): Post "/v1/admin/effects/{id}/resends" => effect::ResendBody;
     list_events(): Get "/v1/admin/events" => List<event::EventBody>;
     export_orders(): Get "/v1/admin/exports/orders" as "text/csv";
     export_parcels(): Get "/v1/admin/exports/parcels" as "text/csv";
+    #[since(Revenue)]
     get_revenue(): Get "/v1/admin/revenue" => revenue::RevenueBody;
     export_products(): Get "/v1/admin/exports/products" as "text/csv";
     export_ledger(): Get "/v1/admin/exports/ledger" as "text/csv";
+    #[since(DrawOutcomes)]
     export_waitlist_entries(): Get "/v1/admin/exports/waitlist-entries" as "text/csv";
+    #[since(DrawOutcomes)]
     list_sale_entries(id): Get "/v1/admin/sales/{id}/waitlist-entries"
         => List<waitlist::LineEntryBody>;
+    #[since(DrawOutcomes)]
     remove_waitlist_entry(id): Post "/v1/admin/waitlist-entries/{id}/removals",
         waitlist::EntryRemoval => waitlist::LineEntryBody;
     extend_order(id): Post "/v1/admin/orders/{id}/extensions", extension::NewExtension
         => order::OrderBody;
     extend_sale_orders(id): Post "/v1/admin/sales/{id}/extensions", extension::NewExtension
         => extension::ExtensionBody;
+    #[since(Pictures)]
+    #[since(SmallPictures: small_of)]
     upload_image(): Post "/v1/admin/images", file::ImageFile => image::ImageBody;
+    #[since(Pictures)]
     list_images(): Get "/v1/admin/images" => List<image::ListedImageBody>;
+    #[since(Pictures)]
     remove_image(id): Delete "/v1/admin/images/{id}";
     import_products(): Post "/v1/admin/imports/products", file::ProductFile => import::ImportBody;
     import_shipments(): Post "/v1/admin/imports/shipments", file::ShipmentFile
@@ -169,16 +211,20 @@ operations! {
     get_any_order(id): Get "/v1/admin/orders/{id}" => order::OrderBody;
     settle_order(id): Post "/v1/admin/orders/{id}/settlements", order::PaidOutside
         => order::OrderBody;
+    #[since(ExactRefunds: restock)]
     cancel_any_order(id): Post "/v1/admin/orders/{id}/cancellations", order::NewCancellation
         => order::OrderBody;
+    #[since(ReturnsAndExchanges)]
     exchange_units(id): Post "/v1/admin/orders/{id}/exchanges", order::NewExchange
         => order::OrderBody;
     ship_order(id): Post "/v1/admin/orders/{id}/shipments", order::Shipment => order::OrderBody;
     deliver_order(id): Post "/v1/admin/orders/{id}/deliveries" => order::OrderBody;
     receive_return(id): Post "/v1/admin/orders/{id}/return-receipts", order::ReturnReceipt
         => order::OrderBody;
+    #[since(OrderCorrections)]
     reject_return(id): Post "/v1/admin/orders/{id}/return-rejections", order::ReturnRejection
         => order::OrderBody;
+    #[since(OrderCorrections)]
     reinstate_order(id): Post "/v1/admin/orders/{id}/reinstatements" => order::OrderBody;
     list_payments(): Get "/v1/admin/payments" => List<payment::PaymentDetailsBody>;
     get_any_payment(id): Get "/v1/admin/payments/{id}" => payment::PaymentDetailsBody;
@@ -186,11 +232,18 @@ operations! {
         => payment::PaymentDetailsBody;
     resolve_payment(id): Post "/v1/admin/payments/{id}/resolutions", payment::NewResolution
         => payment::PaymentDetailsBody;
+    #[since(PaymentReviews)]
     retry_refund(id): Post "/v1/admin/payments/{id}/refund-retries", payment::AuditReason
         => payment::PaymentDetailsBody;
+    #[since(PaymentReviews)]
     review_payment(id): Post "/v1/admin/payments/{id}/reviews", payment::AuditReason
         => payment::PaymentDetailsBody;
+    #[since(ProductDetails: parent_id, sku, images, tax_basis_points, draft, sale_only)]
+    #[since(CancellationTerms: cancel_until)]
     create_product(): Post "/v1/admin/products", product::NewProduct => product::ProductBody;
+    #[since(ProductDetails: sku, images, tax_basis_points, draft, sale_only)]
+    #[since(CancellationTerms: cancel_until)]
+    #[since(VariantOrder: variants)]
     update_product(id): Patch "/v1/admin/products/{id}", product::ProductChange
         => product::ProductBody;
     discontinue_product(id): Delete "/v1/admin/products/{id}";
@@ -199,31 +252,46 @@ operations! {
     reconcile(): Post "/v1/admin/reconciliations", reconciliation::NewReconciliation
         => reconciliation::ReconciliationBody;
     refund_order(id): Post "/v1/admin/orders/{id}/refunds", refund::NewRefund => order::OrderBody;
+    #[since(Admission: opening, admit_per_second, limit_by, access)]
     create_sale(): Post "/v1/admin/sales", sale::NewSale => sale::SaleBody;
+    #[since(Admission: opening, admit_per_second, limit_by, access)]
     update_sale(id): Patch "/v1/admin/sales/{id}", sale::SaleChange => sale::SaleBody;
     pause_sale(id): Post "/v1/admin/sales/{id}/pauses" => sale::SaleBody;
     resume_sale(id): Post "/v1/admin/sales/{id}/resumptions" => sale::SaleBody;
     close_sale(id): Post "/v1/admin/sales/{id}/closures" => sale::SaleBody;
+    #[since(Mailings)]
     call_off_sale(id): Post "/v1/admin/sales/{id}/cancellations", sale::SaleCancellation
         => sale::SaleBody;
+    #[since(SaleCorrections)]
     add_sale_variant(id): Post "/v1/admin/sales/{id}/variants", sale::AddedSaleVariant
         => sale::SaleBody;
+    #[since(Mailings)]
     send_sale_message(id): Post "/v1/admin/sales/{id}/messages", message::NewMessage
         => message::MessageBody;
+    #[since(Mailings)]
     send_product_message(id): Post "/v1/admin/products/{id}/messages", message::NewMessage
         => message::MessageBody;
+    #[since(Mailings)]
     get_message(id): Get "/v1/admin/messages/{id}" => message::MessageBody;
     test_message(): Post "/v1/admin/message-tests", message::MessageTest => diagnosis::MailTestBody;
+    #[since(Mailings)]
     get_sale_audience(id): Get "/v1/admin/sales/{id}/audience" => message::AudienceBody;
+    #[since(Mailings)]
     get_product_audience(id): Get "/v1/admin/products/{id}/audience" => message::AudienceBody;
     allot_units(id): Post "/v1/admin/sales/{id}/allotments", sale::AllotmentChange
         => sale::SaleBody;
     allot_units_of_product(id): Post "/v1/admin/products/{id}/allotments", sale::ProductAllotment
         => sale::SaleBody;
     get_sale_totals(id): Get "/v1/admin/sales/{id}/totals" => sale_totals::SaleTotalsBody;
+    #[since(SecondFactors)]
     reset_second_factor(): Post "/v1/admin/second-factor-resets",
         second_factor::SecondFactorResetRequest => user::StaffUserBody;
     get_settings(): Get "/v1/admin/settings" => settings::SettingsBody;
+    #[since(SecondFactors: require_second_factor)]
+    #[since(Admission: limit_by)]
+    #[since(Mailings: line_mails)]
+    #[since(CodeLogin: code_login)]
+    #[since(OrderListReveals: show_customers)]
     update_settings(): Patch "/v1/admin/settings", settings::SettingsChange
         => settings::SettingsBody;
     adjust_product_stock(id): Post "/v1/admin/products/{id}/stock-adjustments", stock::StockChange
@@ -284,6 +352,7 @@ operations! {
     clear_restored_alarm(): Delete "/v1/cluster/alarms/restored";
     set_up(): Post "/v1/auth/setup", setup::SetupRequest => user::UserBody;
     check_setup_token(): Post "/v1/auth/setup/checks", setup::SetupCheckRequest;
+    #[since(TestClockReset)]
     clear_test_clock_alarm(): Delete "/v1/cluster/alarms/test_clock";
     get_upgrade(): Get "/v1/cluster/upgrade" => upgrade::UpgradeBody;
     finalize_upgrade(): Post "/v1/cluster/upgrade/finalizations" => upgrade::UpgradeBody;

@@ -5,6 +5,8 @@ use std::fmt::{self, Write as _};
 use std::marker::PhantomData;
 
 use bytes::Bytes;
+pub use firstcome_domain::Feature;
+use firstcome_domain::kernel::version::Level;
 use serde::Serialize;
 use serde_json::Value;
 use utoipa::openapi::RefOr;
@@ -56,6 +58,8 @@ pub struct Operation {
     /// The media type and the schema of its request.
     pub body: Option<(&'static str, SchemaOf)>,
     pub success: Success,
+    /// Each feature with the fields that need it. Without fields, the whole operation does.
+    pub features: &'static [(Feature, &'static [&'static str])],
 }
 
 /// The schema of a type, and its name.
@@ -137,6 +141,12 @@ pub struct Call {
 }
 
 impl Operation {
+    /// A feature that `level` lacks, and that the operation or one of the fields in use needs.
+    pub fn missing_feature(&self, level: Level, is_used: impl Fn(&str) -> bool) -> Option<Feature> {
+        let is_needed = |fields: &[&str]| fields.is_empty() || fields.iter().any(|it| is_used(it));
+        self.features.iter().find(|it| !level.has(it.0) && is_needed(it.1)).map(|it| it.0)
+    }
+
     /// Whether staff change the shop with it. Such operations read [`INTERVENTIONS`].
     pub fn is_staff_write(&self) -> bool {
         self.verb != Verb::Get && self.path.starts_with("/v1/admin/")
@@ -277,7 +287,8 @@ fn escape(text: &str, into: &mut String) {
 /// `OPERATION`.
 #[macro_export]
 macro_rules! operations {
-    ($($name:ident($($id:ident),*): $verb:ident $path:literal
+    ($($(#[since($feature:ident $(: $($field:ident),+)?)])*
+        $name:ident($($id:ident),*): $verb:ident $path:literal
         $(, $body:ty)? $(=> $response:ty)? $(as $media:literal)?;)*) => {$(
         #[doc = concat!("`", stringify!($verb), " ", $path, "`")]
         pub mod $name {
@@ -294,6 +305,7 @@ macro_rules! operations {
                     $(Some((<$body as of::RequestBody>::MEDIA, of::schema_of::<$body>())),)? None,),
                 success: $crate::operations!(@first $(<$response as of::ResponseBody>::SUCCESS,)?
                     $(of::Success::Media($media),)? of::Success::Empty,),
+                features: &[$((of::Feature::$feature, &[$($(stringify!($field)),+)?])),*],
             };
         }
 
@@ -306,7 +318,12 @@ macro_rules! operations {
                 $(Some(<$body as $crate::operation::RequestBody>::to_bytes(body)),)? None,);
             $name::OPERATION.request(&[$($id),*], body)
         }
-    )*};
+        )*
+
+        /// Every operation.
+        #[allow(dead_code, reason = "only tests read it")]
+        pub const ALL: &[&$crate::operation::Operation] = &[$($name::OPERATION),*];
+    };
     (@first $first:expr, $($rest:tt)*) => { $first };
     (@type []) => { () };
     (@type [$response:ty]) => { $response };

@@ -10,7 +10,7 @@ macro_rules! release {
 #[cfg(feature = "next")]
 macro_rules! release {
     () => {
-        "0.3.0-next"
+        concat!(env!("CARGO_PKG_VERSION"), "-next")
     };
 }
 

@@ -4,6 +4,10 @@
 //! type that holds its fields. Who may send it, what it touches and what it does is that type's
 //! [`Rule`]. Ids, sealed values and hashes are made by the node that took the request, before
 //! proposing.
+//!
+//! A command gains fields in its `extra`, whose type follows its name in the list. While none is set,
+//! its bytes stay as they were. Otherwise the `extra` follows them, and the version goes up by the
+//! number of fields that a release must know, so an earlier one sees that a later one wrote it.
 
 pub use crate::access_code::command::{AccessCodesAdd, AccessCodesRevoke};
 pub use crate::address::command::{AddressAdd, AddressRemove, AddressUpdate, CountriesFill};
@@ -22,6 +26,7 @@ pub use crate::image::command::ImageShrink;
 pub use crate::image::command::{ImageAdd, ImageChunkPut, ImageRemove};
 use crate::journal::receipt::ReceiptKey;
 pub use crate::kernel::actor::{Actor, Permission, Role, Scopes};
+use crate::kernel::extra::OptionalFields as _;
 use crate::kernel::value::Sealed;
 use crate::kernel::version::{Decoder, Encoder, Level, Versioned};
 pub use crate::keyring::command::{
@@ -34,8 +39,8 @@ pub use crate::next::command::OrderAnnotate;
 pub use crate::order::command::{
     OrderAddressSet, OrderCancel, OrderCancelWithRestock, OrderConfirm, OrderCreate,
     OrderCreateFor, OrderDeliver, OrderExchange, OrderRefund, OrderReinstate, OrderReturn,
-    OrderReturnLines, OrderShip, RequestedLine, ReturnReceive, ReturnReject, ReturnWithdraw,
-    ShipTo,
+    OrderReturnLines, OrderShip, RequestedLine, ReturnReceive, ReturnReceiveExtra, ReturnReject,
+    ReturnWithdraw, ShipTo,
 };
 pub use crate::order_archive::command::ArchiveCommit;
 use crate::outcome::{Done, Refusal};
@@ -96,9 +101,9 @@ pub struct Command {
     pub action: Action,
 }
 
-/// Lists the commands: tag, type.
+/// Lists the commands: tag, type, and the type of its `extra` if it has one.
 macro_rules! commands {
-    ($($tag:literal $name:ident,)*) => {
+    ($($tag:literal $name:ident $(+ $extra:ident)?,)*) => {
         /// What is asked.
         #[derive(Clone, PartialEq, Eq, Debug)]
         #[expect(missing_docs, reason = "each variant holds the command of its name")]
@@ -127,14 +132,15 @@ macro_rules! commands {
             /// The version in which a cluster at `level` writes the command.
             pub fn version_at(&self, level: Level) -> u8 {
                 match self {
-                    $(Self::$name(_) => <$name as Versioned>::version_at(level),)*
+                    $(Self::$name(_command) => <$name as Versioned>::version_at(level)
+                        $(.saturating_add($extra::in_use(&_command.extra)))?,)*
                 }
             }
 
             /// The lowest feature level that accepts this command.
             pub fn since(&self) -> Level {
                 match self {
-                    $(Self::$name(command) => command.since(),)*
+                    $(Self::$name(command) => command.since()$(.max($extra::since(&command.extra)))?,)*
                 }
             }
 
@@ -148,7 +154,12 @@ macro_rules! commands {
             /// Encodes the fields.
             pub fn encode<E: Encoder>(&self, version: u8, encoder: E) -> E::Output {
                 match self {
-                    $(Self::$name(command) => command.encode(version, encoder),)*
+                    $(Self::$name(command) => {
+                        $(if version > <$name as Versioned>::VERSION {
+                            return encoder.value::<(_, &$extra)>(&(command, &command.extra));
+                        })?
+                        command.encode(version, encoder)
+                    })*
                 }
             }
 
@@ -160,8 +171,13 @@ macro_rules! commands {
                 decoder: D,
             ) -> Option<Result<Self, D::Error>> {
                 match tag {
-                    $($tag => <$name as Versioned>::decode(version, decoder)
-                        .map(|command| command.map(Self::$name)),)*
+                    $($tag if Self::knows(tag, version) => {
+                        $(if version > <$name as Versioned>::VERSION {
+                            let both = decoder.value::<($name, $extra)>();
+                            return Some(both.map(|(it, extra)| Self::$name($name { extra, ..it })));
+                        })?
+                        <$name as Versioned>::decode(version, decoder).map(|it| it.map(Self::$name))
+                    })*
                     _ => None,
                 }
             }
@@ -169,7 +185,11 @@ macro_rules! commands {
             /// Whether this release reads a command with this tag and version.
             pub fn knows(tag: u16, version: u8) -> bool {
                 match tag {
-                    $($tag => (1..=<$name as Versioned>::VERSION).contains(&version),)*
+                    $($tag => {
+                        let newest = usize::from(<$name as Versioned>::VERSION)
+                            $(.saturating_add($extra::FEATURES.len()))?;
+                        (1..=newest).contains(&version.into())
+                    })*
                     _ => false,
                 }
             }
@@ -224,7 +244,7 @@ macro_rules! list_commands {
     14 OrderDeliver,
     15 OrderConfirm,
     16 OrderReturn,
-    17 ReturnReceive,
+    17 ReturnReceive + ReturnReceiveExtra,
     18 PaymentSettle,
     19 SettingsUpdate,
     20 Tick,

@@ -183,59 +183,59 @@ pub trait KindVisitor {
 
 /// Lists the row kinds, in the order of their numbers.
 macro_rules! rows {
-    ($($kind:ident),*) => {
+    ($($(#[$cfg:meta])? $kind:ident),*) => {
         /// A row of any kind. Cheap to clone.
         #[derive(Clone, PartialEq, Debug)]
         #[expect(missing_docs, reason = "each variant is the row type of its name")]
         pub enum AnyRow {
-            $($kind(Arc<$kind>)),*
+            $($(#[$cfg])? $kind(Arc<$kind>)),*
         }
 
         impl AnyRow {
             /// Calls the visitor with the row behind this one.
             pub fn visit<V: RowVisitor>(&self, visitor: V) -> V::Output {
                 match self {
-                    $(Self::$kind(row) => visitor.row(&**row)),*
+                    $($(#[$cfg])? Self::$kind(row) => visitor.row(&**row)),*
                 }
             }
 
             /// Its table.
             pub const fn table(&self) -> TableId {
                 match self {
-                    $(Self::$kind(_) => <$kind as Row>::TABLE),*
+                    $($(#[$cfg])? Self::$kind(_) => <$kind as Row>::TABLE),*
                 }
             }
 
             /// Its key, as bytes.
             pub fn key(&self) -> Key {
                 match self {
-                    $(Self::$kind(row) => Key::of(&row.key())),*
+                    $($(#[$cfg])? Self::$kind(row) => Key::of(&row.key())),*
                 }
             }
 
             /// Its version and stamps.
             pub fn stamp(&self) -> Option<RowStamp> {
                 match self {
-                    $(Self::$kind(row) => row.stamp()),*
+                    $($(#[$cfg])? Self::$kind(row) => row.stamp()),*
                 }
             }
 
             /// When it wants to be looked at.
             pub fn due_at(&self) -> Option<Millis> {
                 match self {
-                    $(Self::$kind(row) => row.due_at()),*
+                    $($(#[$cfg])? Self::$kind(row) => row.due_at()),*
                 }
             }
 
             /// Every index row that follows from it.
             pub fn index_rows(&self) -> Vec<IndexRow> {
                 match self {
-                    $(Self::$kind(row) => index_rows(&**row)),*
+                    $($(#[$cfg])? Self::$kind(row) => index_rows(&**row)),*
                 }
             }
         }
 
-        $(impl Declared for $kind {
+        $($(#[$cfg])? impl Declared for $kind {
             fn into_any(row: Arc<Self>) -> AnyRow {
                 AnyRow::$kind(row)
             }
@@ -246,7 +246,7 @@ macro_rules! rows {
         })*
 
         /// Every table of rows.
-        pub const TABLES: &[TableDef] = &[$(TableDef {
+        pub const TABLES: &[TableDef] = &[$($(#[$cfg])? TableDef {
             table: <$kind as Row>::TABLE,
             name: <$kind as Row>::NAME,
             live: <$kind as Row>::LIVE,
@@ -257,14 +257,13 @@ macro_rules! rows {
         /// Calls the visitor with the kind of a table; `None` if this release has no such table.
         pub fn visit_kind<V: KindVisitor>(table: TableId, visitor: V) -> Option<V::Output> {
             match table {
-                $(<$kind as Row>::TABLE => Some(visitor.kind::<$kind>()),)*
+                $($(#[$cfg])? <$kind as Row>::TABLE => Some(visitor.kind::<$kind>()),)*
                 _ => None,
             }
         }
     };
 }
 
-#[cfg(not(feature = "next"))]
 rows! {
     Settings, Product, Sale, Pool, Order, Usage, Journal, Retention, FeatureLevel, User, Session,
     EmailCode, Effect, ApiKey, LoginFailures, WishlistItem, Address, Keyring, AuditEntry,
@@ -272,17 +271,9 @@ rows! {
     Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload,
     Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
     MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawOutcome, DrawPlace, EarlyFate,
-    RemovedAhead, EntryRemoval, Takings, SmallImage, Incidents
-}
-#[cfg(feature = "next")]
-rows! {
-    Settings, Product, Sale, Pool, Order, Usage, Journal, Retention, FeatureLevel, User, Session,
-    EmailCode, Effect, ApiKey, LoginFailures, WishlistItem, Address, Keyring, AuditEntry,
-    AuditHead, WaitlistEntry, Extension, TestClock, Webhook, WebhookProgress, Reconciliation,
-    Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload,
-    Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
-    MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawOutcome, DrawPlace, EarlyFate,
-    RemovedAhead, EntryRemoval, Takings, SmallImage, Incidents, OrderNote
+    RemovedAhead, EntryRemoval, Takings, SmallImage, Incidents,
+    #[cfg(feature = "next")]
+    OrderNote
 }
 
 /// Lists the kinds of rows that have due times.

@@ -15,6 +15,7 @@ use parking_lot::RwLock;
 
 use crate::accent::Color;
 use crate::provider_limit::ProviderLimit;
+use firstcome_api_types::operation::Operation;
 
 /// The profile, with the node's settings where it is silent. Below feature level 2 it is empty.
 pub(crate) struct Profile {
@@ -33,9 +34,15 @@ pub(crate) struct Profile {
 }
 
 impl Profile {
-    /// Whether the cluster has variants, pictures and this profile.
-    pub(crate) fn has_level_2(&self) -> bool {
-        self.level >= Level::SECOND
+    /// Whether the cluster's feature level has an operation.
+    pub(crate) fn offers(&self, operation: &Operation) -> bool {
+        operation.missing_feature(self.level, |_| false).is_none()
+    }
+
+    /// Whether it has the operation with this field. A dot leads into an object.
+    pub(crate) fn offers_field(&self, operation: &Operation, name: &str) -> bool {
+        let outermost = name.split('.').next();
+        operation.missing_feature(self.level, |field| Some(field) == outermost).is_none()
     }
 
     /// Whether parcels go to a country.

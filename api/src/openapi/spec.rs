@@ -1,7 +1,6 @@
-//! Route specs: one constant per route, which serves it and documents it.
+//! Route specs: what serves a route also documents it.
 //!
-//! A route can be registered only with its [`Spec`], so every route declares its permission and
-//! appears in the OpenAPI document.
+//! No route exists without its [`Spec`], so each has a permission and appears in the OpenAPI document.
 
 use std::time::Duration;
 
@@ -175,13 +174,18 @@ impl Spec {
     /// A write that responds with 201.
     pub(crate) const POST: Self =
         Self { key: KeyRule::Accepted, reads: Reads::None, status: 201, ..Self::GET };
-    /// A replacement that responds with 200.
-    pub(crate) const PUT: Self = Self { reads: Reads::None, ..Self::GET };
-    /// A conditional change that responds with 200.
-    pub(crate) const PATCH: Self =
-        Self { if_match: IfMatch::Required, reads: Reads::None, ..Self::GET };
-    /// A conditional removal that responds with 204.
-    pub(crate) const DELETE: Self = Self { status: 204, ..Self::PATCH };
+
+    /// The defaults of an operation's method. PATCH and DELETE are conditional.
+    pub(crate) const fn of(operation: &'static Operation) -> Self {
+        let write = Self { operation, reads: Reads::None, ..Self::GET };
+        match operation.verb {
+            Verb::Get => Self { operation, ..Self::GET },
+            Verb::Post => Self { operation, ..Self::POST },
+            Verb::Put => write,
+            Verb::Patch => Self { if_match: IfMatch::Required, ..write },
+            Verb::Delete => Self { if_match: IfMatch::Required, status: 204, ..write },
+        }
+    }
 
     /// The media type and the schema of its request. A POST without fields may take `{}`.
     pub(crate) fn body(&self) -> Option<(&'static str, SchemaOf)> {
@@ -248,6 +252,7 @@ impl Spec {
             codes.extend([Code::OutcomeUnknown, Code::BodyTooLarge, Code::RequestTimeout]);
             codes.extend([Code::DiskLow, Code::FeatureUnavailable]);
         }
+        codes.extend((!self.operation.features.is_empty()).then_some(Code::FeatureUnavailable));
         if self.operation.is_staff_write() {
             codes.push(Code::DrawIntervention);
         }

@@ -1,6 +1,7 @@
 //! The request context of a handler: the checked request, the node behind it, and the response.
 
 mod customer;
+mod features;
 mod pass;
 mod propose;
 mod read;

@@ -74,7 +74,7 @@ impl Endpoints {
         });
         if let Some((DirectRoute { app, spec, slot, handler, .. }, id)) = found {
             let ids = (code::id(id).into_owned(), String::new());
-            return serve(app, spec, *slot, ids, request, handler).await;
+            return serve(app, spec, *slot, ids, request, *handler).await;
         }
         let Ok(response) = tower::Service::call(&mut self.router.clone(), request).await;
         response

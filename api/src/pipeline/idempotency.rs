@@ -88,14 +88,14 @@ mod tests {
     }
 
     fn fingerprint_of(path_id: &str, body: &str) -> [u8; 32] {
-        let route = &Spec { operation: op::create_order::OPERATION, ..Spec::POST };
+        let route = &Spec::of(op::create_order::OPERATION);
         fingerprint(mac(&[7; 32]), route, path_id, &serde_json::from_str(body).unwrap())
     }
 
     #[test]
     fn scope_is_caller_route_and_key() {
-        let create = &Spec { operation: op::create_order::OPERATION, ..Spec::POST };
-        let cancel = &Spec { operation: op::cancel_order::OPERATION, ..Spec::POST };
+        let create = &Spec::of(op::create_order::OPERATION);
+        let cancel = &Spec::of(op::cancel_order::OPERATION);
         let (one, two) = (b"one".as_slice(), b"two".as_slice());
         assert!(scope(one, create, b"k") == scope(one, create, b"k"));
         for other in [scope(two, create, b"k"), scope(one, cancel, b"k"), scope(one, create, b"l")]

@@ -13,7 +13,8 @@ use firstcome_http::Click;
 use firstcome_secrets::token::access::Bearer;
 
 use super::direct::DirectRoute;
-use super::{ResponseContext, bearer, idempotency, identity, limited_address};
+use super::rate_limits::RateLimits;
+use super::{bearer, idempotency, identity};
 use crate::problem::Code;
 
 /// `Some` if the click is refused as sold out. `orders` is the route that would take its order.
@@ -40,14 +41,9 @@ pub(super) async fn refuse(orders: &DirectRoute, click: Click<'_>) -> Option<()>
     let is_sold_out = |it: &Outcome| matches!(it, Outcome::Refused(Refusal::SoldOut { .. }));
     app.node.answer_early(&command, is_sold_out).await?;
 
-    let limits = &app.options.limits;
-    if let Some(address) = click.peer.and_then(|it| limits.counted(it, click.headers, spec.budget))
-    {
-        let mut known = ResponseContext::default();
-        let ip = limited_address(spec, address);
-        known.keep_to(ip.and_then(|ip| app.limits.check_address(spec.budget, ip))).ok()?;
-        known.keep_to(app.limits.check_account(spec.budget, caller)).ok()?;
-    }
+    let mut limits = RateLimits::default();
+    limits.check_client(app, spec, (click.peer, click.headers), None).ok()?;
+    limits.check_caller(app, spec, Some(caller)).ok()?;
     app.metrics.count(*slot, 409, Some(Code::SoldOut), since.elapsed());
     Some(())
 }

@@ -1,6 +1,6 @@
 //! What every request passes through, in one function and in this order: rate limits, token and
-//! permission, load shedding, query, `Idempotency-Key`, `Min-Revision`, budget, body, handler; then headers,
-//! counters and one log line. So nobody makes a node wait for a body, or keep one, who may not send
+//! permission, load shedding, query, `Idempotency-Key`, `Min-Revision`, budget, body, feature level,
+//! handler; then headers, counters and one log line. So nobody makes a node wait for a body, or keep one, who may not send
 //! it.
 //!
 //! There are no tower layers: a purchase is the hot path, and each boxed layer costs an allocation.
@@ -17,9 +17,9 @@ mod loser;
 mod master_key;
 mod polling;
 pub(crate) mod priority;
+mod rate_limits;
 pub(crate) mod seeded;
 
-use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -39,11 +39,10 @@ use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, Uri, header};
 use parking_lot::Mutex;
 
+use self::rate_limits::RateLimits;
 use crate::app::App;
 use crate::caller::Caller;
 use crate::limit::budget::{Budget, Permit};
-use crate::limit::client::ClientAddress;
-use crate::limit::rate::{Checked, is_refunded, tighter};
 use crate::openapi::spec::Spec;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
@@ -72,8 +71,7 @@ const X_REVISION: HeaderName = HeaderName::from_static("x-revision");
 const X_SERVED_BY: HeaderName = HeaderName::from_static("x-served-by");
 
 /// The handler of a route. Its future is boxed so that this file is compiled once, not for each route.
-pub(crate) type Handler =
-    Arc<dyn Fn(Call) -> BoxFuture<'static, Result<ApiResponse, Problem>> + Send + Sync>;
+pub(crate) type Handler = fn(Call) -> BoxFuture<'static, Result<ApiResponse, Problem>>;
 
 /// Serves one request of a route. `slot` is the index of the route's counters, and `ids` are those in
 /// its path.
@@ -83,7 +81,7 @@ pub(crate) async fn serve(
     slot: usize,
     ids: (String, String),
     request: Request<Body>,
-    handler: &Handler,
+    handler: Handler,
 ) -> Response {
     let (parts, body) = request.into_parts();
     let sent = RequestHead::of(&parts);
@@ -99,6 +97,7 @@ pub(crate) async fn serve(
                 app.options.shedder.hold_back().await;
             }
             let (call, _place, _room) = admitted?;
+            call.require_features().await?;
             return handler(call).await;
         }
         let (mut call, place, _room) = admitted?;
@@ -111,6 +110,7 @@ pub(crate) async fn serve(
             body::require_none(&call.headers, &read)?;
         }
         call.body = read;
+        call.require_features().await?;
         handler(call).await
     });
     let guarded = AssertUnwindSafe(tokio::time::timeout(route.time_max, work)).catch_unwind();
@@ -121,11 +121,8 @@ pub(crate) async fn serve(
         Err(_) => Err(Problem::new(Code::Internal)),
     };
     let result = result.map_err(|problem| in_doubt(problem, route.operation.verb));
-    if let (Err(problem), Some(address)) = (&result, known.address)
-        && is_refunded(route.budget, problem.code())
-    {
-        app.limits.refund(route.budget, limited_address(route, address), known.caller);
-        known.limit = None;
+    if let Err(problem) = &result {
+        known.limits.refund(app, route, known.caller, problem);
     }
     let response = respond(app, slot, &sent, &known, result);
     #[cfg(feature = "otlp")]
@@ -140,23 +137,11 @@ pub(crate) async fn serve(
 #[derive(Default)]
 struct ResponseContext<'a> {
     caller: Option<Caller>,
-    /// Where the client is, if rate limits apply to it.
-    address: Option<ClientAddress>,
-    /// The rate limit that is closest to being reached.
-    limit: Option<Checked<'a>>,
+    limits: RateLimits<'a>,
     /// It is part of the visit of a winner, or of staff.
     is_first: bool,
     /// The body was not read to its end.
     leaves_body: bool,
-}
-
-impl<'a> ResponseContext<'a> {
-    /// Takes note of a limit, and refuses the request if it is over.
-    fn keep_to(&mut self, checked: Option<Checked<'a>>) -> Result<(), Problem> {
-        let refusal = checked.as_ref().and_then(Checked::refusal);
-        self.limit = tighter(self.limit.take(), checked);
-        refusal.map_or(Ok(()), Err)
-    }
 }
 
 /// An internal error of a write may come after the command was decided.
@@ -243,24 +228,15 @@ async fn admit<'a>(
 ) -> Result<(Call, Permit<'a>, Permit<'a>), Problem> {
     app.options.shedder.count();
     let peer = parts.extensions.get::<PeerAddress>().copied();
-    let limits = &app.options.limits;
-    let address = peer.and_then(|peer| limits.counted(peer, &parts.headers, route.budget));
-    known.address = address;
-    let limited = address.and_then(|address| limited_address(route, address));
     let visit = parts.extensions.get::<Priority>().copied();
-    known.keep_to(limited.and_then(|ip| match (visit, route.budget) {
-        (Some(Priority::First(user)), Budget::PublicRead) => app.limits.check_own_reads(user),
-        _ => app.limits.check_address(route.budget, ip),
-    }))?;
+    known.limits.check_client(app, route, (peer, &parts.headers), visit)?;
     if uri_is_too_long(&parts.uri) {
         return Err(Problem::new(Code::UriTooLong));
     }
     let has_keyring = route.permission == Permission::Open || app.keyring.follow()?;
     let caller = authenticate(app, route, peer, &parts.headers).await?;
     known.caller = caller;
-    if let (Some(caller), Some(_)) = (caller, address) {
-        known.keep_to(app.limits.check_account(route.budget, caller))?;
-    }
+    known.limits.check_caller(app, route, caller)?;
     let priority = match visit {
         Some(priority) => priority,
         None => shed(app, route, caller, &parts).await?,
@@ -286,7 +262,7 @@ async fn admit<'a>(
         app: Arc::clone(app),
         route,
         caller,
-        address,
+        address: known.limits.address,
         path_id,
         inner_id,
         newcomer: Mutex::default(),
@@ -330,15 +306,6 @@ async fn shed(
         return Ok(priority);
     }
     Ok(Priority::Purchase)
-}
-
-/// The address whose limit a request counts against. All clients of a bare proxy have the same, so
-/// it limits only passwords and mails: not those who are logged in, and not the callbacks of payment
-/// providers, which a stranger could otherwise crowd out.
-fn limited_address(route: &Spec, address: ClientAddress) -> Option<IpAddr> {
-    let is_open_to_abuse = matches!(route.budget, Budget::Auth | Budget::SignIn)
-        && !matches!(route.operation.name, "refresh_session" | "log_out");
-    (!address.is_shared || is_open_to_abuse).then_some(address.ip)
 }
 
 async fn authenticate(
@@ -409,7 +376,7 @@ fn respond(
         }
     };
     let headers = response.headers_mut();
-    if let Some(limit) = &known.limit {
+    if let Some(limit) = &known.limits.tightest {
         limit.show(headers);
     }
     if known.caller.is_some_and(|caller| caller.may(Permission::ClusterRead)) {

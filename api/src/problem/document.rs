@@ -64,12 +64,6 @@ impl Problem {
         self
     }
 
-    /// `feature_unavailable` unless a level has a feature: for reads, which no rule refuses.
-    pub(crate) fn require(level: Level, feature: Feature) -> Result<(), Self> {
-        let unavailable = || Self::new(Code::FeatureUnavailable).member("level", feature.level().0);
-        level.has(feature).then_some(()).ok_or_else(unavailable)
-    }
-
     /// The revision that was read or written.
     #[must_use]
     pub(crate) fn at(mut self, revision: Revision) -> Self {

@@ -12,10 +12,11 @@ use firstcome_services::issuer::{IssuerAlgorithm, IssuerKeys, Issuers};
 use http::{HeaderMap, HeaderValue};
 use jsonwebtoken::{Algorithm, EncodingKey, crypto};
 
-use crate::openapi::spec::KeyRule;
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::idempotency;
 use crate::request::json::Json;
-use crate::route::shop::order::CREATE;
+
+const CREATE: Spec = Spec::of(firstcome_api_types::op::create_order::OPERATION);
 
 /// How `POST /v1/orders` reads these `Idempotency-Key` headers: the key, or the code of the error.
 /// `None` if HTTP cannot carry such a value.

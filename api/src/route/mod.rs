@@ -7,8 +7,9 @@ mod cluster;
 #[doc(hidden)]
 pub mod fuzz;
 mod meta;
-mod routes;
+mod router;
 mod shop;
+mod table;
 
 use std::sync::Arc;
 
@@ -16,56 +17,24 @@ use axum::Router;
 use firstcome_http::Host;
 use firstcome_raft::Node;
 use firstcome_secrets::keys::Keys;
-use routes::Routes;
 
+use self::table::Route;
 use crate::app::App;
 use crate::app::options::ApiOptions;
 use crate::openapi::spec::Spec;
 use crate::pipeline::direct::Endpoints;
 use crate::pipeline::host::NodeHost;
 
-fn routes() -> Routes {
-    let routes = shop::order::register(shop::catalogue::register(Routes::new()));
-    let routes = account::me::register(account::auth::register(routes));
-    let routes = account::node_proof::register(routes);
-    let routes = admin::second_factor::register(account::second_factor::register(routes));
-    let routes = account::export::register(account::email_change::register(routes));
-    let routes = account::address::register(shop::wishlist::register(routes));
-    let routes = admin::extension::register(shop::waitlist::register(routes));
-    let routes = admin::sale::register(admin::product::register(routes));
-    let routes = admin::sale_totals::register(routes);
-    let routes = shop::draw::register(routes);
-    let routes = shop::outcome::register(routes);
-    let routes = admin::line::register(routes);
-    let routes = admin::revenue::register(routes);
-    let routes = account::sign_in::register(routes);
-    let routes = admin::access_code::register(routes);
-    let routes = admin::message::register(routes);
-    let routes = admin::order::register(admin::stock::register(routes));
-    let routes = shop::payment_method::register(shop::payment::register(routes));
-    let routes = admin::payment::register(shop::payment_callback::register(routes));
-    let routes = admin::event::register(admin::ledger::register(routes));
-    let routes = admin::archive::register(admin::reconciliation::register(routes));
-    let routes = admin::clock::register(admin::api_key::register(admin::audit::register(routes)));
-    let routes = admin::effect::register(admin::user::register(routes));
-    let routes = admin::webhook::register(admin::refund::register(routes));
-    let routes = shop::profile::register(shop::order_address::register(routes));
-    let routes = admin::image::register(shop::image::register(routes));
-    let routes = admin::export::register(admin::import::register(routes));
-    let routes = cluster::register(admin::settings::register(admin::keys::register(routes)));
-    #[cfg(feature = "next")]
-    let routes = meta::next::register(routes);
-    meta::document::register(meta::health::register(routes))
+/// Every route, in the order of the counters. Those for `bench` come last.
+fn routes(with_bench: bool) -> Vec<&'static Route> {
+    let folders = [shop::TABLES, account::TABLES, admin::TABLES, cluster::TABLES, meta::TABLES];
+    let bench = [meta::bench::ROUTES, account::bench::ROUTES].into_iter().filter(|_| with_bench);
+    folders.concat().into_iter().chain(bench).flatten().collect()
 }
 
-/// With those for `bench`.
-fn all_routes() -> Routes {
-    account::bench::register(meta::bench::register(routes()))
-}
-
-/// Every route, in the order of the counters.
+/// The specs of all routes.
 pub(crate) fn specs() -> Vec<&'static Spec> {
-    all_routes().specs()
+    routes(true).into_iter().map(|route| &route.spec).collect()
 }
 
 /// Builds the router of all routes over one node.
@@ -75,9 +44,9 @@ pub fn router(node: Node, keys: &Keys, options: ApiOptions) -> Router {
 
 /// Like [`router`], for a server. Also returns what its pages need of the node.
 pub fn endpoints(node: Node, keys: &Keys, options: ApiOptions) -> (Endpoints, Arc<dyn Host>) {
-    let routes = if options.bench_routes { all_routes() } else { routes() };
+    let routes = routes(options.bench_routes);
     let app = Arc::new(App::new(node, keys, options, specs()));
-    let api = routes.into_endpoints(Arc::clone(&app));
+    let api = router::endpoints(&routes, Arc::clone(&app));
     (api.clone(), Arc::new(NodeHost { app, api }))
 }
 
@@ -127,18 +96,19 @@ mod tests {
     fn only_what_looks_at_many_rows_or_takes_a_file_may_take_long() {
         let specs = specs();
         let long = specs.iter().filter(|spec| spec.time_max > Spec::GET.time_max);
-        let long: Vec<&str> = long.map(|spec| spec.operation.name).collect();
+        let mut long: Vec<&str> = long.map(|spec| spec.operation.name).collect();
+        long.sort_unstable();
         // deploy/nginx.conf and deploy/Caddyfile list their paths.
         assert_eq!(
             long,
             [
-                "get_sale_totals",
-                "get_sale_audience",
                 "get_product_audience",
-                "upload_image",
+                "get_sale_audience",
+                "get_sale_totals",
                 "import_products",
                 "import_shipments",
-                "retire_key_version"
+                "retire_key_version",
+                "upload_image",
             ]
         );
     }
@@ -163,6 +133,18 @@ mod tests {
         let all: BTreeSet<_> =
             Permission::ALL.iter().map(|permission| permission.as_str()).collect();
         assert_eq!(used, all);
+    }
+
+    #[test]
+    fn every_operation_has_a_route() {
+        let served: BTreeSet<_> = specs().iter().map(|spec| spec.operation.name).collect();
+        for operation in firstcome_api_types::op::ALL {
+            assert!(
+                served.contains(operation.name),
+                "{}: list its file in `TABLES`",
+                operation.name
+            );
+        }
     }
 
     #[test]
@@ -247,6 +229,20 @@ mod tests {
             assert!(operation["responses"]["500"].is_object(), "{}", spec.operation.path);
         }
         assert!(document["paths"].get("/v1/bench/noop").is_none());
+    }
+
+    #[test]
+    fn a_field_that_needs_a_feature_is_a_field_of_its_operation() {
+        let (specs, document) = document();
+        for spec in specs {
+            let body = spec.body().map(|(_, schema)| (schema.name)()).unwrap_or_default();
+            let fields = &document["components"]["schemas"][&*body]["properties"];
+            for name in spec.operation.features.iter().flat_map(|(_, names)| *names) {
+                let is_known =
+                    fields[name].is_object() || spec.query.iter().any(|it| it.name == *name);
+                assert!(is_known, "{}: {name}", spec.operation.name);
+            }
+        }
     }
 
     #[test]

@@ -109,7 +109,7 @@ mod tests {
 
     use super::*;
 
-    const ORDERS: Spec = Spec { operation: op::create_order::OPERATION, ..Spec::POST };
+    const ORDERS: Spec = Spec::of(op::create_order::OPERATION);
 
     #[test]
     fn responses_are_counted_by_route_status_and_code() {

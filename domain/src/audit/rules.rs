@@ -40,7 +40,7 @@ impl Rule for OrderReveal {
 }
 
 impl Rule for OrdersReveal {
-    const SINCE: Level = Feature::SellersDay.level();
+    const SINCE: Level = Feature::OrderListReveals.level();
 
     fn needs(&self) -> Needs {
         Needs::Staff(Permission::PiiReveal)

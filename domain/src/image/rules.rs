@@ -74,7 +74,7 @@ impl Rule for ImageAdd {
 
 /// The first small size of a picture stays, because caches keep it for good.
 impl Rule for ImageShrink {
-    const SINCE: Level = Feature::ShopWindow.level();
+    const SINCE: Level = Feature::SmallPictures.level();
 
     fn needs(&self) -> Needs {
         self.small.needs()

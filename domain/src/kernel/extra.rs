@@ -1,17 +1,43 @@
-//! Optional fields: how a row grows without a new version.
+//! Optional fields: how a row or a command grows without a new shape.
 //!
-//! A row keeps its optional fields in one struct, its `extra`. That is stored as a list of the fields
-//! that differ from their default, each behind its position in the struct. So a field that a later
-//! release appends changes no stored byte until a rule sets it, which it does only from its feature
-//! level on.
+//! It keeps them in one struct, its `extra`. That is stored as a list of the fields that differ from
+//! their default, each behind its position in the struct. So a field that a later release appends
+//! changes no stored byte until it is set, which happens only from its feature level on.
 
-/// Declares the optional fields of a row. Their order is format: append, and never remove.
+use super::feature::Feature;
+use super::version::Level;
+
+/// What follows from the declaration of optional fields.
+pub(crate) trait OptionalFields {
+    /// For each field, the feature that it is marked with.
+    const FEATURES: &'static [Option<Feature>];
+
+    /// For each field, whether it differs from its default.
+    fn are_set(&self) -> impl Iterator<Item = bool>;
+
+    /// The lowest feature level that has all fields that are set.
+    fn since(&self) -> Level {
+        let needed = self.are_set().zip(Self::FEATURES).filter(|(is_set, _)| *is_set);
+        needed.filter_map(|(_, it)| it.map(Feature::level)).fold(Level::FIRST, Level::max)
+    }
+
+    /// How many fields a release must know to read this value: all up to the last that is set.
+    fn in_use(&self) -> u8 {
+        self.are_set().zip(1..).filter(|(is_set, _)| *is_set).last().map_or(0, |(_, count)| count)
+    }
+}
+
+/// Declares optional fields. Their order is format: append, and never remove. If a command holds them,
+/// each needs `#[since(Feature)]`, unless the command itself needs that level.
 macro_rules! optional_fields {
+    (@feature) => { None };
+    (@feature $feature:ident) => { Some($crate::kernel::feature::Feature::$feature) };
     (
         $(#[doc = $doc:literal])*
         pub struct $name:ident {$(
             $(#[doc = $field_doc:literal])*
             $(#[cfg($cfg:meta)])?
+            $(#[since($feature:ident)])?
             pub $field:ident: $ty:ty,
         )*}
     ) => {
@@ -25,15 +51,27 @@ macro_rules! optional_fields {
 
         const _: () = {
             #[derive(serde::Serialize, serde::Deserialize)]
-            #[expect(non_camel_case_types, reason = "dumps show the names of the fields")]
+            #[allow(non_camel_case_types, reason = "dumps show the names of the fields")]
             enum Field {$(
                 $(#[cfg($cfg)])?
                 $field($ty),
             )*}
 
+            impl $crate::kernel::extra::OptionalFields for $name {
+                const FEATURES: &'static [Option<$crate::kernel::feature::Feature>] = &[$(
+                    $(#[cfg($cfg)])?
+                    optional_fields!(@feature $($feature)?),
+                )*];
+
+                fn are_set(&self) -> impl Iterator<Item = bool> {
+                    [$($(#[cfg($cfg)])? { self.$field != <$ty>::default() },)*].into_iter()
+                }
+            }
+
             impl serde::Serialize for $name {
                 fn serialize<S: serde::Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-                    let mut fields = Vec::new();
+                    #[allow(unused_mut, reason = "there may be no field yet")]
+                    let mut fields = Vec::<Field>::new();
                     $(
                         $(#[cfg($cfg)])?
                         if self.$field != <$ty>::default() {
@@ -46,7 +84,9 @@ macro_rules! optional_fields {
 
             impl<'de> serde::Deserialize<'de> for $name {
                 fn deserialize<D: serde::Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+                    #[allow(unused_mut, reason = "there may be no field yet")]
                     let mut extra = Self::default();
+                    #[allow(clippy::never_loop, reason = "the same")]
                     for field in <Vec<Field> as serde::Deserialize>::deserialize(from)? {
                         match field {$(
                             $(#[cfg($cfg)])?

@@ -9,8 +9,11 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 /// The release that this program is. Builds with the feature `next` stand in for a later one.
-pub const RELEASE: &str =
-    if cfg!(feature = "next") { "0.3.0-next" } else { env!("CARGO_PKG_VERSION") };
+pub const RELEASE: &str = if cfg!(feature = "next") {
+    concat!(env!("CARGO_PKG_VERSION"), "-next")
+} else {
+    env!("CARGO_PKG_VERSION")
+};
 
 /// The feature level of a cluster: raised by an operator once all nodes run a release that knows
 /// it. Release 0.1 is level 1.
@@ -20,12 +23,14 @@ pub struct Level(pub u16);
 impl Level {
     /// The level of a cluster that was never raised.
     pub const FIRST: Self = Self(1);
-    /// The level after release 0.1.0. `level1/` has the shapes of the one before.
+    /// The level of release 0.2.0. `level1/` has the shapes of the one before.
     pub const SECOND: Self = Self(2);
-    /// The level after release 0.2.0. [`Feature`](super::feature::Feature) lists what it enables.
+    /// The level of release 0.3.0. [`Feature`](super::feature::Feature) lists what it enables.
     pub const THIRD: Self = Self(3);
-    /// The highest level this release knows.
-    pub const KNOWN: Self = if cfg!(feature = "next") { Self(4) } else { Self::THIRD };
+    /// The highest level of this release.
+    pub const NEWEST: Self = Self::THIRD;
+    /// The highest level that this build knows: one more if it stands in for a later release.
+    pub const KNOWN: Self = Self(Self::NEWEST.0 + if cfg!(feature = "next") { 1 } else { 0 });
 
     /// The level of a command of release 0.1.0 that may use something that came with level 2.
     pub(crate) const fn second_if(uses_level_2: bool) -> Self {

@@ -7,7 +7,7 @@ use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::RowStamp;
 use crate::kernel::version::Versioned;
 
-/// What staff noted on an order. Written from level 4 on.
+/// What staff noted on an order.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderNote {
     /// The order.

@@ -1,11 +1,11 @@
 //! Noting something on an order.
 
-use super::NOTES;
 use super::command::OrderAnnotate;
 use super::row::OrderNote;
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::value::{NOTE_CHARS_MAX, RowStamp};
 use crate::kernel::version::Level;
 use crate::order::row::Order;
@@ -15,7 +15,7 @@ use crate::rule::{Rule, Touch};
 use crate::view::View;
 
 impl Rule for OrderAnnotate {
-    const SINCE: Level = NOTES;
+    const SINCE: Level = Feature::OrderNotes.level();
 
     fn needs(&self) -> Needs {
         Needs::Staff(Permission::OrdersAct)

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{AddressId, OrderId, UserId};
 use crate::kernel::identity::Pass;
 use crate::kernel::value::{CountryCode, Money, Sealed};
@@ -185,9 +186,23 @@ pub struct ReturnReceive {
     pub id: OrderId,
     /// Back to available, or scrapped.
     pub restock: bool,
+    /// Its optional fields.
+    #[serde(skip)]
+    pub extra: ReturnReceiveExtra,
 }
 
-/// An [`OrderCancel`] by staff who say what becomes of the units.
+optional_fields! {
+    /// The optional fields of a [`ReturnReceive`].
+    pub struct ReturnReceiveExtra {
+        /// What staff note on the order. No rule reads it.
+        #[cfg(feature = "next")]
+        #[since(OrderNotes)]
+        pub note: Option<String>,
+    }
+}
+
+/// An [`OrderCancel`] by staff who say what becomes of the units. Level 3 has this second command
+/// because it had no optional fields for commands; the same goes for [`OrderReturnLines`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderCancelWithRestock {
     /// Which order.

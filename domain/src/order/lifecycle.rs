@@ -28,7 +28,7 @@ use crate::waitlist::queue as waitlist;
 /// it; one that staff have shipped still reaches a final status.
 pub(super) fn stay_ms<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> Option<i64> {
     let is_parcel_step = order.status == Status::Paid
-        || (order.status == Status::Shipping && !draft.has(Feature::TrueRecords));
+        || (order.status == Status::Shipping && !draft.has(Feature::TimersWithoutParcel));
     // Orders of level 1 have no such mark, and keep their timers.
     let has_no_parcel = order.lines_left().all(|line| line.extra.no_shipping);
     let promised = order.extra.return_window_ms.filter(|_| order.status == Status::Delivered);

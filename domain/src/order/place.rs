@@ -68,7 +68,7 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
     let placed = draft.written::<Order>().filter(|(before, _)| before.is_none()).count();
     let position = u16::try_from(placed).ok().filter(|_| draft.level() >= Level::SECOND);
     let return_window_ms =
-        draft.has(Feature::TrueRecords).then(|| draft.settings().return_window_ms);
+        draft.has(Feature::KeptReturnWindow).then(|| draft.settings().return_window_ms);
     let is_fee_split = shipping.amount > 0 && draft.has(Feature::ExactTax);
     let order = draft.put(Order {
         id,

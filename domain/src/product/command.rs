@@ -75,9 +75,11 @@ optional_fields! {
         pub tax_basis_points: Option<Option<u16>>,
         /// Of a variant: all its options.
         pub options: Option<Options>,
-        /// New end of cancellations by buyers; `Some(None)` removes it. From level 3 on.
+        /// New end of cancellations by buyers; `Some(None)` removes it.
+        #[since(CancellationTerms)]
         pub cancel_until: Option<Option<Millis>>,
-        /// Of a parent: all its variants, in a new order. From level 3 on.
+        /// Of a parent: all its variants, in a new order.
+        #[since(VariantOrder)]
         pub variants: Option<Vec<ProductId>>,
     }
 }

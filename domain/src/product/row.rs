@@ -67,7 +67,8 @@ optional_fields! {
         pub has_own_price: bool,
         /// Of a variant: it stays discontinued when the parent is offered again.
         pub is_discontinued_alone: bool,
-        /// From then on, buyers cannot cancel a paid order. From level 3 on.
+        /// From then on, buyers cannot cancel a paid order.
+        #[since(CancellationTerms)]
         pub cancel_until: Option<Millis>,
     }
 }

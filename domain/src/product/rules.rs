@@ -8,7 +8,7 @@ use crate::draft::Draft;
 use crate::field;
 use crate::journal::event::ProductEvent;
 use crate::kernel::actor::{Actor, Permission};
-use crate::kernel::feature::Feature;
+use crate::kernel::extra::OptionalFields as _;
 use crate::kernel::value::RowStamp;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
@@ -20,7 +20,7 @@ use crate::view::View;
 impl Rule for ProductCreate {
     fn since(&self) -> Level {
         Level::second_if(self.extra != ProductExtra::default() || self.price.amount == 0)
-            .max(Feature::CancellationTerms.level_if(self.extra.cancel_until.is_some()))
+            .max(self.extra.since())
     }
 
     fn needs(&self) -> Needs {
@@ -38,8 +38,7 @@ impl Rule for ProductUpdate {
             self.extra != ProductChanges::default()
                 || self.price.is_some_and(|price| price.amount == 0),
         )
-        .max(Feature::ShopWindow.level_if(self.extra.variants.is_some()))
-        .max(Feature::CancellationTerms.level_if(self.extra.cancel_until.is_some()))
+        .max(self.extra.since())
     }
 
     fn needs(&self) -> Needs {

@@ -157,10 +157,13 @@ optional_fields! {
     /// [`Settings`].
     pub struct SettingsExtra {
         /// Whether people in line get a mail when they have entered a draw, and when all is sold.
+        #[since(Mailings)]
         pub line_mails: bool,
         /// Whether customers can sign in with a code.
+        #[since(CodeLogin)]
         pub code_login: bool,
         /// Whether staff see the customers of orders without giving a reason.
+        #[since(OrderListReveals)]
         pub show_customers: bool,
     }
 }

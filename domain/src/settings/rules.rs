@@ -6,6 +6,7 @@ use crate::draft::Draft;
 use crate::field;
 use crate::journal::event::Event;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::extra::OptionalFields as _;
 use crate::kernel::feature::Feature;
 use crate::kernel::identity::LimitBy;
 use crate::kernel::value::Revision;
@@ -37,7 +38,9 @@ impl Rule for SettingsUpdate {
 }
 
 impl Rule for SettingsExtraUpdate {
-    const SINCE: Level = Feature::Mailings.level();
+    fn since(&self) -> Level {
+        Feature::Mailings.level().max(self.extra.since())
+    }
 
     fn needs(&self) -> Needs {
         self.update.needs()

@@ -20,7 +20,7 @@ impl FormerSeller {
             ..it.seller.clone()
         };
         let (seller, until) = (named(before), draft.now());
-        if draft.has(Feature::TrueRecords)
+        if draft.has(Feature::KeptSeller)
             && before.seller != Seller::default()
             && seller != named(now)
             && draft.get::<Self>(until).is_none()

@@ -60,12 +60,14 @@ optional_fields! {
         pub shipping: Vec<ShippingRule>,
         /// The tax rate of products without their own.
         pub tax_basis_points: Option<u16>,
-        /// For each shipping rule, the rate of all that it ships, if it has one; empty if none has. From
-        /// level 3 on, as are the next.
+        /// For each shipping rule, the rate of all that it ships, if it has one; empty if none has.
+        #[since(ExactTax)]
         pub shipping_tax: Vec<Option<u16>>,
         /// A few lines for the front page.
+        #[since(ProfileTexts)]
         pub intro: Option<String>,
         /// How to pay by transfer.
+        #[since(ProfileTexts)]
         pub payment_instructions: Option<String>,
     }
 }

@@ -13,7 +13,7 @@ use crate::field::{self, Errors};
 use crate::image::Image;
 use crate::journal::event::Event;
 use crate::kernel::actor::{Actor, Permission};
-use crate::kernel::feature::Feature;
+use crate::kernel::extra::OptionalFields as _;
 use crate::kernel::value::Money;
 use crate::kernel::value::TAX_BASIS_POINTS_MAX;
 use crate::kernel::version::Level;
@@ -24,11 +24,7 @@ use crate::view::View;
 
 impl Rule for ShopUpdate {
     fn since(&self) -> Level {
-        let Profile { shipping_tax, intro, payment_instructions, .. } = &self.profile;
-        let has_texts = intro.is_some() || payment_instructions.is_some();
-        Level::SECOND
-            .max(Feature::ExactTax.level_if(!shipping_tax.is_empty()))
-            .max(Feature::ShopWindow.level_if(has_texts))
+        Level::SECOND.max(self.profile.since())
     }
 
     fn needs(&self) -> Needs {

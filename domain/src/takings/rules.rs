@@ -15,7 +15,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     let moved = draft.written::<Order>().filter(|(_, now)| now.status != Status::PaymentPending);
     let moved = moved.map(|(before, now)| (now.currency, now.is_test(), difference(before, now)));
     let moved: Vec<_> = moved.filter(|it| it.2 != Sums::default()).collect();
-    if moved.is_empty() || !draft.has(Feature::SellersDay) {
+    if moved.is_empty() || !draft.has(Feature::Revenue) {
         return;
     }
     let now = draft.now().get();

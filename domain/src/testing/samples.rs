@@ -208,7 +208,11 @@ pub fn actions() -> Vec<Action> {
         Action::OrderDeliver(OrderDeliver { id: ORDER }),
         Action::OrderConfirm(OrderConfirm { id: ORDER }),
         Action::OrderReturn(OrderReturn { id: ORDER }),
-        Action::ReturnReceive(ReturnReceive { id: ORDER, restock: true }),
+        Action::ReturnReceive(ReturnReceive {
+            id: ORDER,
+            restock: true,
+            extra: ReturnReceiveExtra::default(),
+        }),
         settle(Settlement::PaidOutside { reference: Some("bank".into()) }),
         settle(Settlement::Captured {
             provider: Provider::Sandbox,

@@ -317,7 +317,14 @@ fn ledger_rebuilds_every_balance() {
     }
     shop.deliver(1);
     shop.done(customer(1), Action::OrderReturn(OrderReturn { id: oid(1) }));
-    shop.done(STAFF, Action::ReturnReceive(ReturnReceive { id: oid(1), restock: false }));
+    shop.done(
+        STAFF,
+        Action::ReturnReceive(ReturnReceive {
+            id: oid(1),
+            restock: false,
+            extra: ReturnReceiveExtra::default(),
+        }),
+    );
     shop.pay(2);
     shop.cancel(2);
     shop.pay(3);

@@ -423,9 +423,14 @@ impl Run {
             Operation::Deliver => (STAFF, Action::OrderDeliver(OrderDeliver { id })),
             Operation::Confirm => (owner, Action::OrderConfirm(OrderConfirm { id })),
             Operation::Return => (owner, Action::OrderReturn(OrderReturn { id })),
-            Operation::Receive { restock } => {
-                (STAFF, Action::ReturnReceive(ReturnReceive { id, restock: *restock }))
-            }
+            Operation::Receive { restock } => (
+                STAFF,
+                Action::ReturnReceive(ReturnReceive {
+                    id,
+                    restock: *restock,
+                    extra: ReturnReceiveExtra::default(),
+                }),
+            ),
             Operation::Adjust { pool, adjustment, quantity } => {
                 let (pool, adjustment, quantity) = (POOLS[*pool], *adjustment, *quantity);
                 let ask = StockAdjust { pool, adjustment, quantity, note: None };

@@ -164,7 +164,11 @@ fn an_honest_draw_has_no_intervention() {
     drop.shop.pay(drop.won(7).id.get());
     drop.wait(PAY_WITHIN);
     drop.shop.done(customer(drop.order[0]), Action::OrderReturn(OrderReturn { id: first }));
-    drop.honest(Action::ReturnReceive(ReturnReceive { id: first, restock: true }));
+    drop.honest(Action::ReturnReceive(ReturnReceive {
+        id: first,
+        restock: true,
+        extra: ReturnReceiveExtra::default(),
+    }));
     drop.honest(allot(Allotment::UpFromGeneral, 4));
     drop.shop.order(99, S, 1);
     drop.honest(close(SALE));

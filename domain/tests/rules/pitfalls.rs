@@ -486,7 +486,14 @@ fn cancellations_and_returns_are_refunded() {
         shop.deliver(id);
         shop.done(customer(id), Action::OrderReturn(OrderReturn { id: oid(id) }));
         assert_eq!(shop.row(id).payment.status, PaymentStatus::Paid, "not before it came back");
-        shop.done(SUPPORT, Action::ReturnReceive(ReturnReceive { id: oid(id), restock }));
+        shop.done(
+            SUPPORT,
+            Action::ReturnReceive(ReturnReceive {
+                id: oid(id),
+                restock,
+                extra: ReturnReceiveExtra::default(),
+            }),
+        );
     }
     for id in 1..=3 {
         let payment = shop.row(id).payment;

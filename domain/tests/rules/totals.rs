@@ -250,7 +250,14 @@ fn a_whole_refund_includes_the_fee_and_one_of_some_units_does_not() {
                 }
                 shop.done(STAFF, Action::OrderDeliver(OrderDeliver { id }));
                 shop.done(customer(1), Action::OrderReturn(OrderReturn { id }));
-                (ADMIN, Action::ReturnReceive(ReturnReceive { id, restock: true }))
+                (
+                    ADMIN,
+                    Action::ReturnReceive(ReturnReceive {
+                        id,
+                        restock: true,
+                        extra: ReturnReceiveExtra::default(),
+                    }),
+                )
             }
         };
         shop.done(actor, action);

@@ -107,7 +107,8 @@ fn waitlist_follows_stock() {
         ("return", |shop| {
             shop.deliver(1);
             shop.done(customer(1), Action::OrderReturn(OrderReturn { id: oid(1) }));
-            let back = ReturnReceive { id: oid(1), restock: true };
+            let back =
+                ReturnReceive { id: oid(1), restock: true, extra: ReturnReceiveExtra::default() };
             shop.done(STAFF, Action::ReturnReceive(back));
         }),
         ("added stock", |shop| add(shop, S, 1)),

@@ -357,7 +357,15 @@ fn actions() -> Vec<(&'static str, Actor, Action)> {
         ("deliver", staff, Action::OrderDeliver(OrderDeliver { id: id(1) })),
         ("confirm", shop::customer(1), Action::OrderConfirm(OrderConfirm { id: id(1) })),
         ("return", shop::customer(1), Action::OrderReturn(OrderReturn { id: id(1) })),
-        ("receive", staff, Action::ReturnReceive(ReturnReceive { id: id(1), restock: true })),
+        (
+            "receive",
+            staff,
+            Action::ReturnReceive(ReturnReceive {
+                id: id(1),
+                restock: true,
+                extra: ReturnReceiveExtra::default(),
+            }),
+        ),
         ("sale", staff, shop::sale(9, 2, 5, Some(99))),
         ("order", shop::customer(4), shop::order(9, &[(shop::POOLS[1], 2), (shop::POOLS[0], 1)])),
         ("order_of_nothing", shop::customer(4), shop::order(9, &[])),

@@ -1,5 +1,6 @@
 //! The public handle of a node: starts its tasks, and proposes, reads and reports through them.
 
+use firstcome_domain::kernel::version::Level;
 mod compaction;
 #[cfg(simulation)]
 pub mod observe;
@@ -292,6 +293,11 @@ impl Node {
     /// Reads rows as applied here; short closures only. A storage error stops the node.
     pub fn read<R>(&self, f: impl FnOnce(&ReadView) -> R) -> Result<R, Failure> {
         self.core.read(f)
+    }
+
+    /// The feature level that this node has applied.
+    pub fn level(&self) -> Level {
+        self.core.state.level()
     }
 
     /// Last applied revision and log time here.

@@ -29,7 +29,8 @@ pub(super) fn fields(path: &str) -> Option<(&'static Operation, Vec<Field>)> {
     action(Locale::ENGLISH, path).map(|it| (it.operation, [it.required, it.optional].concat()))
 }
 
-/// The button for a path. If there is something to enter or to know first, it unfolds.
+/// The button for a path, if the cluster's feature level has its operation. If there is something to
+/// enter or to know first, it unfolds.
 pub(super) fn button(v: &Visit, path: &str) -> Markup {
     button_with(v, path, v.path(), &html! {})
 }
@@ -47,6 +48,9 @@ pub(super) fn button_filled(v: &Visit, path: &str, next: &str, values: &Value) -
 /// The same with both. Prices are in the `currency` of `values`, or else in the shop's.
 pub(super) fn render(v: &Visit, path: &str, next: &str, given: &Markup, values: &Value) -> Markup {
     let action = action(v.locale, path).expect("pages offer listed actions");
+    if !action.is_offered(v) {
+        return html! {};
+    }
     let form = action.form(v, path, next, given, values);
     if action.unfolds() { unfolding(&action.label, &form) } else { form }
 }
@@ -63,6 +67,15 @@ pub(super) fn unfolded(
 }
 
 impl Action {
+    fn is_offered(&self, v: &Visit) -> bool {
+        let has = |field: &Field| v.shop.offers_field(self.operation, field.0);
+        v.shop.offers(self.operation) && self.required.iter().all(has)
+    }
+
+    fn optional_offered(&self, v: &Visit) -> impl Iterator<Item = &Field> {
+        self.optional.iter().filter(|field| v.shop.offers_field(self.operation, field.0))
+    }
+
     const fn unfolds(&self) -> bool {
         self.note.is_some() || !self.required.is_empty() || !self.optional.is_empty()
     }
@@ -81,7 +94,7 @@ impl Action {
                 div.fields {
                     (given)
                     @for field in self.required { (input(field, true)) }
-                    @for field in self.optional.iter().filter(|it| it.is_available(v)) { (input(field, false)) }
+                    @for field in self.optional_offered(v) { (input(field, false)) }
                 }
                 button.quiet[!self.unfolds()] { (self.label) }
             }
@@ -92,8 +105,7 @@ impl Action {
 /// Shows a refused form again, if something was typed into it and other values could succeed.
 pub(super) fn redisplay(v: &Visit, path: &str, error: PageError) -> Result<Page, PageError> {
     let action = action(v.locale, path).ok_or(PageError::NotFound)?;
-    let has_inputs =
-        !action.required.is_empty() || action.optional.iter().any(|it| it.is_available(v));
+    let has_inputs = !action.required.is_empty() || action.optional_offered(v).next().is_some();
     let problem = match error {
         PageError::Refused(problem) if has_inputs && problem.is_about_input() => problem,
         error => return Err(error),

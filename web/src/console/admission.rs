@@ -15,6 +15,7 @@ use super::field::Kind::{NumberOr, Pick, Time};
 use super::local_time;
 use crate::form::{self, Errors};
 use crate::visit::Visit;
+use firstcome_api_types::op;
 
 const MODE: Field = Field("opening.mode", Pick(&["first_come", "beacon", "local"]));
 const ENTRIES_OPEN_AT: Field = Field("opening.entries_open_at", Time);
@@ -33,7 +34,7 @@ pub(super) const SETTING: Field =
 
 /// The inputs for a new sale, as they were sent. None below feature level 2.
 pub(super) fn inputs(v: &Visit) -> Markup {
-    html! { @for field in OPENING.iter().chain(TERMS).filter(|field| field.is_available(v)) {
+    html! { @for field in OPENING.iter().chain(TERMS).filter(|field| v.shop.offers_field(op::create_sale::OPERATION, field.0)) {
         (field.input(v, v.form_value(field.name()), false))
     } }
 }

@@ -3,7 +3,6 @@
 use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::sale_totals::CallOffBody;
-use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::Value;
@@ -16,7 +15,7 @@ use crate::visit::Visit;
 
 /// Whether the visitor can call this sale off.
 pub(super) async fn is_offered(v: &Visit, sale: &SaleBody) -> bool {
-    v.shop.level.has(Feature::Mailings)
+    v.shop.offers(op::call_off_sale::OPERATION)
         && sale.called_off_at.is_none()
         && require_admin(v).await.is_ok()
 }

@@ -7,9 +7,7 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
 
-use super::{
-    action, cell, has_level_2, more, new_sale, product, require_staff, stock, table, titled,
-};
+use super::{action, cell, more, new_sale, product, require_staff, stock, table, titled};
 use crate::error::{PageError, or_nothing};
 use crate::format::{money, time};
 use crate::page::Page;
@@ -76,7 +74,7 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
         div.steps {
             (new_drop(v))
             (action::button_filled(v, "products", v.path(), &defaults))
-            @if has_level_2(v) { a.button.quiet href="/console/pictures" { (text!(v, "pictures-title")) } }
+            @if v.shop.offers(op::list_images::OPERATION) { a.button.quiet href="/console/pictures" { (text!(v, "pictures-title")) } }
         }
         (super::search(v, ("q", &word(v, "name")), ("status", &["available", "out_of_stock", "discontinued"])))
         (table(v, ["name", "status", "price", "available"], rows))
@@ -86,5 +84,5 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
 }
 
 fn new_drop(v: &Visit) -> Markup {
-    html! { @if has_level_2(v) { a.button href="/console/drops/new" { (text!(v, "console-drop-new")) } } }
+    html! { @if v.shop.offers_field(op::create_sale::OPERATION, "opening") { a.button href="/console/drops/new" { (text!(v, "console-drop-new")) } } }
 }

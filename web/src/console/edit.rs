@@ -164,7 +164,7 @@ impl Edit {
                 (None, admission::to_form(json!(settings)), version)
             }
         };
-        offered.retain(|field| field.is_available(v));
+        offered.retain(|field| v.shop.offers_field(operation, field.0));
         Ok(Self { subject, operation, path, name, current, version, fields, offered, note })
     }
 

@@ -3,7 +3,6 @@
 use firstcome_api_types::op;
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::words::WaitlistEntryStatus;
-use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use firstcome_input::code;
 use maud::html;
@@ -40,7 +39,7 @@ pub(super) async fn list(v: &Visit, id: &str) -> Result<Page, PageError> {
                 @if let Some(order) = &it.order_id { " " (link(order)) }
                 @if let Some(reason) = &it.removal_reason { ": " q { (reason) } }
             },
-            html! { @if it.status == WaitlistEntryStatus::Waiting && v.shop.level.has(Feature::DrawOutcomes) {
+            html! { @if it.status == WaitlistEntryStatus::Waiting && v.shop.offers(op::remove_waitlist_entry::OPERATION) {
                 (action::button_with(v, &removal, &v.uri().to_string(), &html! {}))
             } @else { "–" } },
         ]

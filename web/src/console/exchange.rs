@@ -4,7 +4,6 @@ use firstcome_api_types::op;
 use firstcome_api_types::order::{LineBody, OrderBody};
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::words::{Availability, OrderStatus};
-use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
@@ -21,7 +20,7 @@ pub(super) fn link(v: &Visit, order: &OrderBody, line: &LineBody) -> Markup {
     let is_possible = matches!(order.status, OrderStatus::PaymentPending | OrderStatus::Paid)
         && !line.options.is_empty()
         && line.refunded_quantity < line.quantity
-        && v.shop.level.has(Feature::ReturnsAndExchanges);
+        && v.shop.offers(op::exchange_units::OPERATION);
     html! { @if is_possible {
         " · " a.inline href={ (path_of(order)) "/exchanges?from=" (id_of(line)) } { (text!(v, "plans-exchange")) "…" }
     } }

@@ -36,7 +36,7 @@ pub(super) fn forms(v: &Visit) -> Markup {
 
 /// The courier's file.
 pub(super) fn parcels_button(v: &Visit) -> Markup {
-    html! { @if v.shop.level.has(Feature::SellersDay) { (unfolding(&text!(v, "console-export-parcels"), &addresses_form(v, "parcels"))) } }
+    html! { @if v.shop.level.has(Feature::OrderListReveals) { (unfolding(&text!(v, "console-export-parcels"), &addresses_form(v, "parcels"))) } }
 }
 
 /// It posts, because an export of addresses is written to the audit log.

@@ -8,16 +8,14 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::product_flag::PRODUCT_FLAGS;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::variant::{Options, options_text};
-use firstcome_domain::Feature;
 use firstcome_domain::Permission;
-use firstcome_domain::kernel::version::Level;
 use firstcome_i18n::text;
 use firstcome_input::{blank, date, number};
 use maud::{Markup, html};
 use serde::Deserialize as _;
 use serde_json::{Map, Value, json};
 
-use super::{cell, decimal, has_level_2, local_time, pictures};
+use super::{cell, decimal, local_time, pictures};
 use crate::error::PageError;
 use crate::form::Errors;
 use crate::visit::Visit;
@@ -104,30 +102,6 @@ impl Field {
     /// The name of its input.
     pub(super) const fn name(self) -> &'static str {
         if matches!(self.1, Kind::Percent) { "tax_percent" } else { self.0 }
-    }
-
-    /// Whether the cluster's feature level has it.
-    pub(super) fn is_available(self, v: &Visit) -> bool {
-        let feature = match self.0 {
-            "cancel_until" => Some(Feature::CancellationTerms),
-            "restock" => Some(Feature::ExactRefunds),
-            "line_mails" => Some(Feature::Mailings),
-            "intro" | "payment_instructions" => Some(Feature::ShopWindow),
-            "code_login" => Some(Feature::CodeLogin),
-            "show_customers" => Some(Feature::SellersDay),
-            _ => None,
-        };
-        if let Some(feature) = feature {
-            return v.shop.level.has(feature);
-        }
-        let is_new =
-            matches!(self.0, "sku" | "images" | "tax_basis_points" | "require_second_factor")
-                || PRODUCT_FLAGS
-                    .iter()
-                    .any(|flag| flag.name == self.0 && flag.since > Level::FIRST);
-        let is_admission = self.0.starts_with("opening.")
-            || matches!(self.0, "admit_per_second" | "limit_by" | "access");
-        !(is_new || is_admission) || has_level_2(v)
     }
 
     /// Whether the form of this request has it.

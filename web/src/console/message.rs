@@ -6,7 +6,6 @@ use firstcome_api_types::message::{
 use firstcome_api_types::op;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::words::MessageStatus;
-use firstcome_domain::Feature;
 use firstcome_domain::mailing::command::{SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -22,7 +21,7 @@ use crate::visit::Visit;
 /// The link to the form, on the page of a sale or a product.
 pub(super) fn button(v: &Visit) -> Markup {
     html! {
-        @if v.shop.level.has(Feature::Mailings) {
+        @if v.shop.offers(op::send_sale_message::OPERATION) {
             a.button.quiet href={ (v.path()) "/messages" } { (text!(v, "plans-message")) }
         }
     }

@@ -157,11 +157,6 @@ async fn require_staff(v: &Visit) -> Result<(), PageError> {
     v.send(op::list_all_orders().query("limit", 1).local()).await.map(drop)
 }
 
-/// Whether the cluster has variants, drafts, pictures and the shop's profile.
-fn has_level_2(v: &Visit) -> bool {
-    v.shop.has_level_2()
-}
-
 /// Reads a part of a page that not every role may see.
 async fn if_allowed<T: DeserializeOwned>(
     v: &Visit,

@@ -6,6 +6,7 @@ use maud::{Markup, html};
 use crate::form;
 use crate::visit::Visit;
 use crate::words::word;
+use firstcome_api_types::op;
 
 /// The pages, in groups with their headings.
 const SECTIONS: [(Option<&str>, &[&str]); 3] = [
@@ -25,7 +26,7 @@ pub(crate) fn navigation(v: &Visit) -> Markup {
         nav aria-label=(text!(v, "layout-console")) { @for (heading, names) in SECTIONS {
             div role="group" aria-labelledby=[heading.map(|it| format!("nav-{it}"))] {
                 @if let Some(heading) = heading { small id={ "nav-" (heading) } { (word(v, heading)) } }
-                @for name in names.iter().filter(|it| **it != "second-factor" || v.shop.has_level_2()) {
+                @for name in names.iter().filter(|it| **it != "second-factor" || v.shop.offers(op::get_second_factor::OPERATION)) {
                     a href={ "/console" @if *name != "today" { "/" (name) } } aria-current=[(*name == current).then_some("page")] { (word(v, name)) }
                 }
             }

@@ -11,8 +11,8 @@ use serde_json::json;
 
 use super::field::IMAGES;
 use super::{
-    action, audience, cell, consequence, edit, has_level_2, new_sale, or_dash, require_staff,
-    stock, table, titled,
+    action, audience, cell, consequence, edit, new_sale, or_dash, require_staff, stock, table,
+    titled,
 };
 use crate::error::PageError;
 use crate::format::{money, time};
@@ -103,8 +103,7 @@ fn facts(v: &Visit, product: &ProductBody) -> Markup {
 fn add_variant(v: &Visit, product: &ProductBody) -> Markup {
     let is_unused =
         stock::total(product).stocked == 0 && product.sales.as_ref().is_none_or(Vec::is_empty);
-    if !has_level_2(v) || product.parent_id.is_some() || (product.variants.is_empty() && !is_unused)
-    {
+    if product.parent_id.is_some() || (product.variants.is_empty() && !is_unused) {
         return html! {};
     }
     let currency = &product.price.currency;

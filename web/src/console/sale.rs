@@ -138,7 +138,7 @@ async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Mar
                 (edit::button(v))
                 @if sale.access == SaleAccess::Code {
                     (access_codes::button(v, &sale.id))
-                    @if v.shop.level.has(Feature::KeptCodeUses) { (button("access-code-revocations")) }
+                    (button("access-code-revocations"))
                 }
                 @for step in ["allotments", "stock-adjustments"] { (button_with(step, &variant)) }
                 @if let Some(button) = add_variant { (button) }
@@ -157,7 +157,7 @@ fn add_variant(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Option<Mark
     let others = product.variants.iter().filter(|it| it.status != Availability::Discontinued);
     let others: Vec<_> = others.filter(|it| lacks(&it.id)).collect();
     let is_too_late = sale.opening.is_draw() && has_opened(sale);
-    if others.is_empty() || is_too_late || !v.shop.level.has(Feature::SaleCorrections) {
+    if others.is_empty() || is_too_late {
         return None;
     }
     let currency = &sale.price.currency;

@@ -127,7 +127,7 @@ fn shop_form(v: &Visit, shop: &ShopBody, version: &str, line: u64) -> Markup {
         html! { section id=(id) { h2 { (title) } p.hint { (hint) } (content) } }
     };
     let inputs = |fields: &[Field]| {
-        html! { div.fields { @for field in fields.iter().filter(|it| it.is_available(v)) { (field.input(v, &field.typed_or(v, &current), false)) } } }
+        html! { div.fields { @for field in fields.iter().filter(|it| v.shop.offers_field(op::update_shop::OPERATION, it.0)) { (field.input(v, &field.typed_or(v, &current), false)) } } }
     };
     let rules = html! {
         @if consequence::is_mailed(v, line) { p.waiting { (text!(v, "plans-mail-shipping", number = number(v, line))) } }

@@ -9,7 +9,7 @@ use firstcome_api_types::list::List;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::revenue::RevenueBody;
-use firstcome_domain::{Feature, Permission, Role};
+use firstcome_domain::{Permission, Role};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -61,7 +61,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let days = v.query_param("days").filter(|days| PERIODS.contains(&days.as_str()));
     let days = days.as_deref().unwrap_or(PERIODS[1]);
     let mut revenue = None;
-    if v.shop.level.has(Feature::SellersDay) {
+    if v.shop.offers(op::get_revenue::OPERATION) {
         revenue = Some(v.send(op::get_revenue().query("days", days).local()).await?);
     }
     let body = html! {

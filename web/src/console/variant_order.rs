@@ -3,7 +3,6 @@
 use firstcome_api_types::op;
 use firstcome_api_types::product::{ProductBody, ProductChange};
 use firstcome_api_types::variant::options_text;
-use firstcome_domain::Feature;
 use firstcome_domain::value::VARIANTS_MAX;
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -16,7 +15,7 @@ use crate::visit::Visit;
 
 pub(super) fn button(v: &Visit, product: &ProductBody) -> Markup {
     html! {
-        @if v.shop.level.has(Feature::ShopWindow) && product.variants.len() > 1 {
+        @if v.shop.offers_field(op::update_product::OPERATION, "variants") && product.variants.len() > 1 {
             (unfolding(&text!(v, "console-variants-sort"), &order_form(v, product)))
         }
     }

@@ -6,7 +6,6 @@ use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::waitlist::{NewWaitlistEntry, WaitlistEntryBody, WaitlistEntryChange};
-use firstcome_domain::Feature;
 use firstcome_domain::value::LINE_QUANTITY_MAX;
 use firstcome_i18n::text;
 use http::StatusCode;
@@ -90,7 +89,7 @@ fn buy_instead(v: &Visit) -> Page {
 
 /// The form that lowers the quantity of an entry that waits, if it asks for more than one unit.
 pub(super) fn lower_form(v: &Visit, entry: &WaitlistEntryBody, next: &str) -> Markup {
-    html! { @if entry.quantity > 1 && v.shop.level.has(Feature::KeptPlaces) {
+    html! { @if entry.quantity > 1 && v.shop.offers(op::update_waitlist_entry::OPERATION) {
         details.lower {
             summary { (text!(v, "plans-lower")) }
             p.hint { (text!(v, "plans-lower-hint")) }

@@ -57,7 +57,7 @@ impl Call {
         })
     }
 
-    async fn be_consistent(&self) -> Result<(), Problem> {
+    pub(super) async fn be_consistent(&self) -> Result<(), Problem> {
         if self.consistency()? == Consistency::Linearizable {
             self.linearize().await?;
             // A node that just joined may have met the keyring only now.

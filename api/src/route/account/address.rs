@@ -3,7 +3,6 @@
 //! The log carries sealed bodies only: a change of single fields opens the body on this node and
 //! proposes a new one for the version that was opened, so that no other change is lost.
 
-use firstcome_api_types::op;
 use std::time::Duration;
 
 use firstcome_api_types::address::{AddressBody, AddressChange, DeliveryAddress};
@@ -21,57 +20,33 @@ use crate::request::address::{clean_address, clean_except_phone, open_address, s
 use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
 use crate::route::shop::order::no_address;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 const TAG: &str = "addresses";
-
-const ADD: Spec = Spec {
-    operation: op::add_address::OPERATION,
-    tag: TAG,
-    summary: "Saves an address, of 20 at most. The first one becomes the default.",
-    codes: &[Code::AddressLimit, Code::IdInUse],
-    ..Spec::POST
-};
-const LIST: Spec = Spec {
-    operation: op::list_addresses::OPERATION,
-    tag: TAG,
-    summary: "Lists the caller's addresses, newest first by default.",
-    sortable: true,
-    ..Spec::GET
-};
-const GET: Spec = Spec {
-    operation: op::get_address::OPERATION,
-    tag: TAG,
-    summary: "Returns one of the caller's addresses.",
-    ..Spec::GET
-};
-const UPDATE: Spec = Spec {
-    operation: op::update_address::OPERATION,
-    tag: TAG,
-    summary: "Changes fields of an address, or makes it the default. Orders keep the address they were sent to.",
-    if_match: IfMatch::Accepted,
-    ..Spec::PATCH
-};
-const REMOVE: Spec = Spec {
-    operation: op::remove_address::OPERATION,
-    tag: TAG,
-    summary: "Removes an address. If it was the default, the oldest one left becomes it.",
-    if_match: IfMatch::Accepted,
-    ..Spec::DELETE
-};
 
 /// How long a response waits until its node has applied what was decided.
 const APPLY_MAX: Duration = Duration::from_secs(2);
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&ADD, add)
-        .with(&LIST, list)
-        .with(&GET, get)
-        .with(&UPDATE, update)
-        .with(&REMOVE, remove)
+routes! {
+    with { tag: TAG }
+
+    /// Saves an address, of 20 at most. The first one becomes the default.
+    add_address { codes: &[AddressLimit, IdInUse] } => add;
+
+    /// Lists the caller's addresses, newest first by default.
+    list_addresses { sortable: true } => list;
+
+    /// Returns one of the caller's addresses.
+    get_address => get;
+
+    /// Changes fields of an address, or makes it the default. Orders keep the address they were
+    /// sent to.
+    update_address { if_match: IfMatch::Accepted } => update;
+
+    /// Removes an address. If it was the default, the oldest one left becomes it.
+    remove_address { if_match: IfMatch::Accepted } => remove;
 }
 
 /// The address with the changed fields, unchecked but for those that cannot be removed.
@@ -117,7 +92,7 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
     let applied = call.app.node.wait_applied(reply.decided.revision, APPLY_MAX).await;
     applied.map_err(|_| Problem::outcome_unknown())?;
     let (address, answer) = answer(&call, &reply)?;
-    Ok(answer.located(format!("{}/{}", ADD.operation.path, address.id)))
+    Ok(answer.located(format!("{}/{}", call.route.operation.path, address.id)))
 }
 
 /// The address after a write.

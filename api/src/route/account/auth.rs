@@ -9,7 +9,6 @@ use firstcome_api_types::auth::{
     CodeRequest, EmailRequest, RefreshRequest, ResetRequest, SignUpRequest,
 };
 use firstcome_api_types::empty::EmptyBody;
-use firstcome_api_types::op;
 use firstcome_api_types::session::VerificationBody;
 use firstcome_domain::command::{
     AddressAdd, EmailCodeConfirm, EmailCodeRequest, PasswordReset, SessionClose, SessionRotate,
@@ -47,100 +46,52 @@ use crate::route::account::credentials::{
 };
 use crate::route::account::login::log_in;
 use crate::route::account::tokens::{decided_session, tokens_of};
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-/// Common to all routes of this file.
-const BASE: Spec = Spec {
-    tag: TAG,
-    permission: Permission::AuthPublic,
-    budget: Budget::Auth,
-    key: KeyRule::Unused,
-    ..Spec::POST
-};
-const VERIFY: Spec = Spec {
-    operation: op::request_email_verification::OPERATION,
-    summary: "Mails a code to an address. The response is the same whether or not it has an account.",
-    status: 202,
-    codes: &[Code::EmailCodeTooSoon, Code::EmailCodeTooMany],
-    ..BASE
-};
-const CONFIRM: Spec = Spec {
-    operation: op::confirm_email_verification::OPERATION,
-    summary: "Exchanges the code from the mail for a token that signs up with its address.",
-    status: 200,
-    codes: &[Code::EmailCodeInvalid],
-    ..BASE
-};
-const SIGN_UP: Spec = Spec {
-    operation: op::sign_up::OPERATION,
-    summary: "Creates an account with a verified e-mail address.",
-    key: KeyRule::Accepted,
-    codes: &[
-        Code::EmailUnverified,
-        Code::EmailTaken,
-        Code::IdInUse,
-        Code::FeatureUnavailable,
-        Code::AuthBusy,
-    ],
-    ..BASE
-};
-const LOGIN: Spec = Spec {
-    operation: op::log_in::OPERATION,
-    summary: "Opens a session. A user has at most 10; the oldest one ends. An account with a second factor needs `code`; such a login can be repeated for 5 minutes if it has an `Idempotency-Key`.",
-    status: 200,
-    codes: &[
-        Code::LoginRefused,
-        Code::SecondFactorRequired,
-        Code::SecondFactorInvalid,
-        Code::LoginThrottled,
-        Code::IdInUse,
-        Code::IdempotencyKeyInvalid,
-        Code::IdempotencyKeyReused,
-        Code::FeatureUnavailable,
-        Code::AuthBusy,
-    ],
-    ..BASE
-};
-const REFRESH: Spec = Spec {
-    operation: op::refresh_session::OPERATION,
-    summary: "Renews a session. The same token gives the same successor for 5 minutes, while that is unused (30 seconds at feature level 1); later, it ends the session.",
-    status: 200,
-    codes: &[Code::TokenInvalid, Code::TokenRevoked, Code::SessionReuse],
-    ..BASE
-};
-const LOGOUT: Spec = Spec {
-    operation: op::log_out::OPERATION,
-    summary: "Ends the session of the access token, on every node. Repeatable.",
-    body_optional: true,
-    status: 204,
-    codes: &[Code::TokenMissing, Code::TokenInvalid, Code::TokenExpired],
-    ..BASE
-};
-const RESET: Spec = Spec {
-    operation: op::request_password_reset::OPERATION,
-    summary: "Mails a link for a new password, if the address has an account. The response is always the same.",
-    status: 202,
-    ..BASE
-};
-const RESET_CONFIRM: Spec = Spec {
-    operation: op::confirm_password_reset::OPERATION,
-    summary: "Sets a new password with the token from the mail, and ends every session.",
-    status: 204,
-    codes: &[Code::EmailCodeInvalid, Code::AuthBusy],
-    ..BASE
-};
+routes! {
+    with { tag: TAG, permission: AuthPublic, budget: Auth }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&VERIFY, verify)
-        .with(&CONFIRM, confirm)
-        .with(&SIGN_UP, sign_up)
-        .with(&LOGIN, log_in)
-        .with(&REFRESH, refresh)
-        .with(&LOGOUT, log_out)
-        .with(&RESET, reset)
-        .with(&RESET_CONFIRM, confirm_reset)
+    /// Mails a code to an address. The response is the same whether or not it has an account.
+    request_email_verification {
+        key: KeyRule::Unused, status: 202, codes: &[EmailCodeTooSoon, EmailCodeTooMany],
+    } => verify;
+
+    /// Exchanges the code from the mail for a token that signs up with its address.
+    confirm_email_verification {
+        key: KeyRule::Unused, status: 200, codes: &[EmailCodeInvalid],
+    } => confirm;
+
+    /// Creates an account with a verified e-mail address.
+    sign_up { codes: &[EmailUnverified, EmailTaken, IdInUse, AuthBusy] } => sign_up;
+
+    with { tag: TAG, permission: AuthPublic, budget: Auth, key: KeyRule::Unused }
+
+    /// Opens a session. A user has at most 10; the oldest one ends. An account with a second factor
+    /// needs `code`; such a login can be repeated for 5 minutes if it has an `Idempotency-Key`.
+    log_in {
+        status: 200,
+        codes: &[
+            LoginRefused, SecondFactorRequired, SecondFactorInvalid, LoginThrottled, IdInUse,
+            IdempotencyKeyInvalid, IdempotencyKeyReused, AuthBusy,
+        ],
+    } => log_in;
+
+    /// Renews a session. The same token gives the same successor for 5 minutes, while that is
+    /// unused (30 seconds at feature level 1); later, it ends the session.
+    refresh_session { status: 200, codes: &[TokenInvalid, TokenRevoked, SessionReuse] } => refresh;
+
+    /// Ends the session of the access token, on every node. Repeatable.
+    log_out {
+        status: 204, body_optional: true, codes: &[TokenMissing, TokenInvalid, TokenExpired],
+    } => log_out;
+
+    /// Mails a link for a new password, if the address has an account. The response is always the
+    /// same.
+    request_password_reset { status: 202 } => reset;
+
+    /// Sets a new password with the token from the mail, and ends every session.
+    confirm_password_reset { status: 204, codes: &[EmailCodeInvalid, AuthBusy] } => confirm_reset;
 }
 
 async fn verify(call: Call) -> Result<ApiResponse, Problem> {

@@ -4,7 +4,6 @@
 //! which would take an hour for a benchmark's buyers; nobody knows it.
 
 use firstcome_api_types::bench::{BenchAccountBody, NewBenchAccount};
-use firstcome_api_types::op;
 use firstcome_domain::command::{
     AddressAdd, EmailCodeConfirm, EmailCodeRequest, SessionOpen, UserSignUp,
 };
@@ -27,24 +26,16 @@ use crate::problem::Problem;
 use crate::request::address::{clean_address, seal_address};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
-
-const CREATE: Spec = Spec {
-    operation: op::create_bench_account::OPERATION,
-    tag: "bench",
-    summary: "Creates a customer with a random ID, a saved address and a session.",
-    permission: Permission::UsersManage,
-    budget: Budget::Purchase,
-    key: KeyRule::Unused,
-    hidden: true,
-    ..Spec::POST
-};
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 static PASSWORD_HASH: OnceCell<String> = OnceCell::const_new();
 
-/// Adds the route of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&CREATE, create)
+routes! {
+    with { tag: "bench", permission: UsersManage, budget: Purchase }
+
+    /// Creates a customer with a random ID, a saved address and a session.
+    create_bench_account { key: KeyRule::Unused, hidden: true } => create;
 }
 
 async fn create(call: Call) -> Result<ApiResponse, Problem> {

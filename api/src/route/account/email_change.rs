@@ -3,7 +3,6 @@
 use firstcome_api_types::auth::CodeRequest;
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::me;
-use firstcome_api_types::op;
 use firstcome_domain::Action;
 use firstcome_domain::command::{EmailChangeConfirm, EmailChangeRequest};
 use firstcome_domain::value::EmailIndex;
@@ -21,43 +20,27 @@ use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const BASE: Spec =
-    Spec { tag: "accounts and sessions", budget: Budget::Auth, key: KeyRule::Unused, ..Spec::POST };
-const REQUEST: Spec = Spec {
-    operation: op::request_email_change::OPERATION,
-    summary: "Mails a code to the caller's new e-mail address. The response is the same whether or not that address has an account.",
-    status: 202,
-    codes: &[
-        Code::LoginRefused,
-        Code::LoginThrottled,
-        Code::EmailCodeInvalid,
-        Code::EmailCodeTooSoon,
-        Code::EmailCodeTooMany,
-        Code::NotFound,
-        Code::FeatureUnavailable,
-        Code::AuthBusy,
-    ],
-    ..BASE
-};
-const CONFIRM: Spec = Spec {
-    operation: op::confirm_email_change::OPERATION,
-    summary: "Changes the caller's e-mail address with the code from the mail. The old address gets a notice, and its reset links stop working.",
-    status: 200,
-    codes: &[
-        Code::EmailCodeInvalid,
-        Code::EmailTaken,
-        Code::NotFound,
-        Code::VersionMismatch,
-        Code::FeatureUnavailable,
-    ],
-    ..BASE
-};
+routes! {
+    with { tag: "accounts and sessions", budget: Auth, key: KeyRule::Unused }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&REQUEST, request).with(&CONFIRM, confirm)
+    /// Mails a code to the caller's new e-mail address. The response is the same whether or not
+    /// that address has an account.
+    request_email_change {
+        status: 202,
+        codes: &[
+            LoginRefused, LoginThrottled, EmailCodeInvalid, EmailCodeTooSoon, EmailCodeTooMany,
+            NotFound, AuthBusy,
+        ],
+    } => request;
+
+    /// Changes the caller's e-mail address with the code from the mail. The old address gets a
+    /// notice, and its reset links stop working.
+    confirm_email_change {
+        status: 200, codes: &[EmailCodeInvalid, EmailTaken, NotFound, VersionMismatch],
+    } => confirm;
 }
 
 async fn request(call: Call) -> Result<ApiResponse, Problem> {

@@ -1,6 +1,5 @@
 //! The export of what is kept of the caller.
 
-use firstcome_api_types::op;
 use firstcome_domain::WaitlistEntryId;
 use firstcome_domain::value::Sealed;
 use std::cmp::Reverse;
@@ -30,20 +29,16 @@ use crate::problem::{Code, Problem};
 use crate::request::address::open_address;
 use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
-use crate::route::routes::Routes;
 use crate::route::shop::waitlist;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const EXPORT: Spec = Spec {
-    operation: op::export_me::OPERATION,
-    tag: "accounts and sessions",
-    summary: "Returns what is kept of the caller: profile, addresses, wishlist, places in line, sessions, and the newest 1,000 orders, archived ones included.",
-    codes: &[Code::NotReady],
-    ..Spec::GET
-};
+routes! {
+    with { tag: "accounts and sessions" }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&EXPORT, export)
+    /// Returns what is kept of the caller: profile, addresses, wishlist, places in line, sessions,
+    /// and the newest 1,000 orders, archived ones included.
+    export_me { codes: &[NotReady] } => export;
 }
 
 /// Orders of an export.

@@ -12,7 +12,7 @@ use firstcome_secrets::token::device;
 use uuid::Uuid;
 
 use super::credentials::{lookup_email, refund, verify_password};
-use super::second_factor::{checked, require_level};
+use super::second_factor::checked;
 use super::tokens::{decided_session, tokens_of};
 use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::Call;
@@ -26,9 +26,7 @@ const REPEAT_MS: i64 = 5 * 60 * 1000;
 pub(super) async fn log_in(mut call: Call) -> Result<ApiResponse, Problem> {
     let body: LoginRequest = call.json()?;
     let (address, email) = lookup_email(&call, &body.email).await?;
-    if body.code.is_some() {
-        require_level(&call).await?;
-    }
+    call.require_features_of(|field| field == "code" && body.code.is_some()).await?;
     let from = (email, device::read(&call.ring()?.own, email, body.device_token.as_deref()));
     call.limit_email(from.0, from.1)?;
     let opened = open(&mut call, &address, from, body).await;

@@ -1,6 +1,5 @@
 //! The caller's account and sessions.
 
-use firstcome_api_types::op;
 use std::sync::Arc;
 
 use firstcome_api_types::me::{PasswordRequest, ProfileChange};
@@ -24,71 +23,39 @@ use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
 use crate::route::account::TAG;
 use crate::route::account::credentials::{new_password_hash, seal_password, verify_password};
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const GET: Spec = Spec {
-    operation: op::get_me::OPERATION,
-    tag: TAG,
-    summary: "Returns the caller.",
-    ..Spec::GET
-};
-const UPDATE: Spec = Spec {
-    operation: op::update_me::OPERATION,
-    tag: TAG,
-    summary: "Changes the caller's name or phone number.",
-    if_match: IfMatch::Accepted,
-    codes: &[Code::NotFound],
-    ..Spec::PATCH
-};
-const ERASE: Spec = Spec {
-    operation: op::erase_me::OPERATION,
-    tag: TAG,
-    summary: "Erases the caller: account, addresses, wishlist, places in line and sessions. For bookkeeping, their orders stay under the user's id, without a name or an address: items, amounts, times, payments, refunds, provider references, tracking numbers, and the reasons that staff gave for refunds and rejected returns. Refused while an order is not finished or the shop owes money.",
-    if_match: IfMatch::Accepted,
-    codes: &[Code::NotFound, Code::OrdersOpen, Code::LastAdmin],
-    ..Spec::DELETE
-};
-const PASSWORD: Spec = Spec {
-    operation: op::change_password::OPERATION,
-    tag: TAG,
-    summary: "Sets a new password, and ends all other sessions.",
-    budget: Budget::Auth,
-    key: KeyRule::Unused,
-    status: 204,
-    codes: &[
-        Code::LoginRefused,
-        Code::LoginThrottled,
-        Code::EmailCodeInvalid,
-        Code::NotFound,
-        Code::VersionMismatch,
-        Code::AuthBusy,
-    ],
-    ..Spec::POST
-};
-const SESSIONS: Spec = Spec {
-    operation: op::list_sessions::OPERATION,
-    tag: TAG,
-    summary: "Lists the caller's open sessions, newest first by default.",
-    sortable: true,
-    ..Spec::GET
-};
-const END_SESSION: Spec = Spec {
-    operation: op::end_session::OPERATION,
-    tag: TAG,
-    summary: "Ends one of the caller's sessions, on every node.",
-    if_match: IfMatch::Unused,
-    ..Spec::DELETE
-};
+routes! {
+    with { tag: TAG, key: KeyRule::Unused }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&GET, get)
-        .with(&UPDATE, update)
-        .with(&ERASE, erase)
-        .with(&PASSWORD, change_password)
-        .with(&SESSIONS, sessions)
-        .with(&END_SESSION, end_session)
+    /// Returns the caller.
+    get_me => get;
+
+    /// Changes the caller's name or phone number.
+    update_me { if_match: IfMatch::Accepted, codes: &[NotFound] } => update;
+
+    /// Erases the caller: account, addresses, wishlist, places in line and sessions. For
+    /// bookkeeping, their orders stay under the user's id, without a name or an address: items,
+    /// amounts, times, payments, refunds, provider references, tracking numbers, and the reasons
+    /// that staff gave for refunds and rejected returns. Refused while an order is not finished or
+    /// the shop owes money.
+    erase_me { if_match: IfMatch::Accepted, codes: &[NotFound, OrdersOpen, LastAdmin] } => erase;
+
+    /// Sets a new password, and ends all other sessions.
+    change_password {
+        budget: Auth,
+        status: 204,
+        codes: &[
+            LoginRefused, LoginThrottled, EmailCodeInvalid, NotFound, VersionMismatch, AuthBusy,
+        ],
+    } => change_password;
+
+    /// Lists the caller's open sessions, newest first by default.
+    list_sessions { sortable: true } => sessions;
+
+    /// Ends one of the caller's sessions, on every node.
+    end_session { if_match: IfMatch::Unused } => end_session;
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {

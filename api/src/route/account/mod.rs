@@ -15,3 +15,17 @@ pub(crate) mod sign_in;
 mod tokens;
 
 const TAG: &str = "accounts and sessions";
+
+use super::table::Route;
+
+/// The tables of this folder.
+pub(super) static TABLES: &[&[Route]] = &[
+    address::ROUTES,
+    auth::ROUTES,
+    email_change::ROUTES,
+    export::ROUTES,
+    me::ROUTES,
+    node_proof::ROUTES,
+    second_factor::ROUTES,
+    sign_in::ROUTES,
+];

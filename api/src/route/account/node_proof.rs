@@ -3,7 +3,6 @@
 //! No row is read, so it works without a leader, and tells nobody whether a session exists.
 
 use firstcome_api_types::auth::{NodeProofBody, NodeProofRequest};
-use firstcome_api_types::op;
 use firstcome_domain::{Permission, SessionId};
 use firstcome_secrets::token::refresh::Challenge;
 
@@ -13,24 +12,19 @@ use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::response::success::ApiResponse;
 use crate::route::account::TAG;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const PROVE: Spec = Spec {
-    operation: op::prove_node::OPERATION,
-    tag: TAG,
-    summary: "Proves to the command line that this node belongs to the cluster of a session.",
-    permission: Permission::AuthPublic,
-    // As cheap as a health check, and an operator's commands must not wait behind a rush of logins.
-    budget: Budget::Unbounded,
-    key: KeyRule::Unused,
-    body_bytes_max: 1024,
-    status: 200,
-    ..Spec::POST
-};
+routes! {
+    with {
+        tag: TAG,
+        permission: AuthPublic,
+        // As cheap as a health check, and an operator's commands must not wait behind a rush of logins.
+        budget: Unbounded,
+    }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&PROVE, prove)
+    /// Proves to the command line that this node belongs to the cluster of a session.
+    prove_node { key: KeyRule::Unused, status: 200, body_bytes_max: 1024 } => prove;
 }
 
 async fn prove(call: Call) -> Result<ApiResponse, Problem> {

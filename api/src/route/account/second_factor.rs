@@ -1,6 +1,5 @@
 //! The caller's second factor.
 
-use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::second_factor::{
     RecoveryCodesBody, SecondFactorBody, SecondFactorChangeRequest, SecondFactorConfirmRequest,
@@ -26,81 +25,38 @@ use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::{Call, Read};
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const GET: Spec = Spec {
-    operation: op::get_second_factor::OPERATION,
-    tag: TAG,
-    summary: "Says whether the caller has a second factor, and how many recovery codes are left.",
-    codes: &[Code::FeatureUnavailable],
-    ..Spec::GET
-};
-/// No keys: a receipt could not repeat the secrets in the responses.
-const BASE: Spec = Spec { tag: TAG, budget: Budget::Auth, key: KeyRule::Unused, ..Spec::POST };
-const BEGIN: Spec = Spec {
-    operation: op::begin_second_factor::OPERATION,
-    summary: "Gives a member of staff the secret for an authenticator app. Logins stay as they are until it is confirmed; asking again replaces it.",
-    codes: &[
-        Code::LoginRefused,
-        Code::LoginThrottled,
-        Code::PermissionDenied,
-        Code::SecondFactorExists,
-        Code::NotFound,
-        Code::FeatureUnavailable,
-        Code::AuthBusy,
-    ],
-    ..BASE
-};
-const CONFIRM: Spec = Spec {
-    operation: op::confirm_second_factor::OPERATION,
-    summary: "Turns the second factor on with the app's first code, and returns the recovery codes.",
-    status: 200,
-    codes: &[
-        Code::SecondFactorInvalid,
-        Code::LoginThrottled,
-        Code::SecondFactorExists,
-        Code::NotFound,
-        Code::FeatureUnavailable,
-    ],
-    ..BASE
-};
-const RENEW: Spec = Spec {
-    operation: op::renew_recovery_codes::OPERATION,
-    summary: "Replaces all of the caller's recovery codes.",
-    codes: &[
-        Code::LoginRefused,
-        Code::SecondFactorInvalid,
-        Code::LoginThrottled,
-        Code::NotFound,
-        Code::FeatureUnavailable,
-        Code::AuthBusy,
-    ],
-    ..BASE
-};
-const REMOVE: Spec = Spec {
-    operation: op::remove_second_factor::OPERATION,
-    summary: "Removes the caller's second factor and its recovery codes.",
-    status: 204,
-    ..RENEW
-};
+routes! {
+    with { tag: TAG, budget: Auth, key: KeyRule::Unused }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&GET, get)
-        .with(&BEGIN, begin)
-        .with(&CONFIRM, confirm)
-        .with(&RENEW, renew)
-        .with(&REMOVE, remove)
-}
+    /// Says whether the caller has a second factor, and how many recovery codes are left.
+    get_second_factor { budget: Customer } => get;
 
-/// Refuses below the feature level that has second factors.
-pub(crate) async fn require_level(call: &Call) -> Result<(), Problem> {
-    // Levels only rise, so only a low one needs a current read.
-    let has_it = call.app.node.read(View::level)? >= Level::SECOND
-        || call.read_current(View::level).await?.value >= Level::SECOND;
-    let unavailable = || Problem::new(Code::FeatureUnavailable).member("level", Level::SECOND.0);
-    if has_it { Ok(()) } else { Err(unavailable()) }
+    /// Gives a member of staff the secret for an authenticator app. Logins stay as they are until
+    /// it is confirmed; asking again replaces it.
+    begin_second_factor {
+        codes: &[
+            LoginRefused, LoginThrottled, PermissionDenied, SecondFactorExists, NotFound, AuthBusy,
+        ],
+    } => begin;
+
+    /// Turns the second factor on with the app's first code, and returns the recovery codes.
+    confirm_second_factor {
+        status: 200, codes: &[SecondFactorInvalid, LoginThrottled, SecondFactorExists, NotFound],
+    } => confirm;
+
+    /// Replaces all of the caller's recovery codes.
+    renew_recovery_codes {
+        codes: &[LoginRefused, SecondFactorInvalid, LoginThrottled, NotFound, AuthBusy],
+    } => renew;
+
+    /// Removes the caller's second factor and its recovery codes.
+    remove_second_factor {
+        status: 204,
+        codes: &[LoginRefused, SecondFactorInvalid, LoginThrottled, NotFound, AuthBusy],
+    } => remove;
 }
 
 /// Checks a typed code by this machine's clock: apps follow real time, and log time may not.
@@ -114,7 +70,6 @@ pub(super) fn checked(
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
-    require_level(&call).await?;
     let id = call.caller()?.id;
     let read = call.read(|rows| (rows.get::<User>(id), rows.settings()));
     let Read { value: (user, settings), revision } = read.await?;
@@ -124,7 +79,6 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
 
 async fn begin(call: Call) -> Result<ApiResponse, Problem> {
     let SecondFactorSetupRequest { current_password } = call.json()?;
-    require_level(&call).await?;
     let user = current(&call).await?;
     let opened = unlock(&call, &user)?;
     verify(&call, current_password, &opened).await?;
@@ -146,7 +100,6 @@ async fn begin(call: Call) -> Result<ApiResponse, Problem> {
 
 async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
     let SecondFactorConfirmRequest { code } = call.json()?;
-    require_level(&call).await?;
     let user = current(&call).await?;
     let key = unlock(&call, &user)?.key;
     let RecoveryCodes { texts, macs } = RecoveryCodes::draw(&key)?;
@@ -177,7 +130,6 @@ async fn remove(call: Call) -> Result<ApiResponse, Problem> {
 /// Checks the password and the code of a request. Returns the caller's key, and what was found.
 async fn both_factors(call: &Call) -> Result<(DataKey, SecondFactorRemove), Problem> {
     let SecondFactorChangeRequest { current_password, code } = call.json()?;
-    require_level(call).await?;
     let user = current(call).await?;
     let opened = unlock(call, &user)?;
     verify(call, current_password, &opened).await?;

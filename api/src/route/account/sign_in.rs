@@ -2,7 +2,6 @@
 
 use firstcome_api_types::auth::{CodeLoginRequest, EmailRequest};
 use firstcome_api_types::empty::EmptyBody;
-use firstcome_api_types::op;
 use firstcome_api_types::session::LoginBody;
 use firstcome_domain::command::{SignIn, SignInCode, SignInConfirm, SignInRequest};
 use firstcome_domain::email_code::row::CODE_LIFE_MS;
@@ -25,32 +24,23 @@ use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const REQUEST: Spec = Spec {
-    operation: op::request_sign_in_code::OPERATION,
-    tag: TAG,
-    summary: "Mails a code that signs in, whether or not the address has an account. Staff and accounts with a second factor are told by mail to use their password.",
-    permission: Permission::AuthPublic,
-    budget: Budget::SignIn,
-    key: KeyRule::Unused,
-    status: 202,
-    codes: &[Code::EmailCodeTooSoon, Code::EmailCodeTooMany, Code::CodeLoginOff],
-    ..Spec::POST
-};
+routes! {
+    with { tag: TAG, permission: AuthPublic, budget: SignIn }
 
-const LOG_IN: Spec = Spec {
-    operation: op::log_in_with_code::OPERATION,
-    summary: "Uses a code up, makes the account if there is none, and opens a session. For 10 minutes, the same `Idempotency-Key` gets the same session.",
-    key: KeyRule::Accepted,
-    status: 200,
-    codes: &[Code::EmailCodeInvalid, Code::IdInUse],
-    ..REQUEST
-};
+    /// Mails a code that signs in, whether or not the address has an account. Staff and accounts
+    /// with a second factor are told by mail to use their password.
+    request_sign_in_code {
+        key: KeyRule::Unused,
+        status: 202,
+        codes: &[EmailCodeTooSoon, EmailCodeTooMany, CodeLoginOff],
+    } => request;
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&REQUEST, request).with(&LOG_IN, log_in)
+    /// Uses a code up, makes the account if there is none, and opens a session. For 10 minutes, the
+    /// same `Idempotency-Key` gets the same session.
+    log_in_with_code { status: 200, codes: &[EmailCodeInvalid, IdInUse] } => log_in;
 }
 
 async fn request(call: Call) -> Result<ApiResponse, Problem> {
@@ -105,7 +95,6 @@ async fn typed(call: &Call, address: &EmailAddress, code: &str) -> Result<SignIn
     let scope = CodeScope::sign_in(mailbox, address);
     let Some(code) = OneTimeCode::parse(code, scope.digits()) else {
         // It cannot be the code, so it needs no log entry.
-        Problem::require(call.app.node.read(View::level)?, Feature::CodeLogin)?;
         return Err(Problem::new(Code::EmailCodeInvalid));
     };
     Ok(SignInCode { mailbox, mac: scope.typed_mac(call, &code).await? })

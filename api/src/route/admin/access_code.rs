@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use firstcome_api_types::access_code::{
     AccessCodesBody, NewAccessCodes, NewRevocation, RevocationBody,
 };
-use firstcome_api_types::op;
 use firstcome_domain::access_code::command::{AccessCodesAdd, AccessCodesRevoke, CODES_MAX};
 use firstcome_domain::field;
 use firstcome_domain::{Action, Done, Outcome, Permission};
@@ -17,30 +16,22 @@ use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const CREATE: Spec = Spec {
-    operation: op::create_access_codes::OPERATION,
-    tag: "staff: sales",
-    summary: "Makes access codes for a sale. Only this response shows them, and a repeat with the same `Idempotency-Key`.",
-    permission: Permission::SalesWrite,
-    budget: Budget::Admin,
-    codes: &[Code::PartOfSale, Code::SaleClosed, Code::IdInUse, Code::FeatureUnavailable],
-    ..Spec::POST
-};
+routes! {
+    with { tag: "staff: sales", permission: SalesWrite, budget: Admin }
 
-const REVOKE: Spec = Spec {
-    operation: op::revoke_access_codes::OPERATION,
-    // A whole batch, with room for white space.
-    body_bytes_max: 512 << 10,
-    summary: "Withdraws access codes. Orders and places that were made with them stay.",
-    codes: &[Code::PartOfSale, Code::FeatureUnavailable],
-    ..CREATE
-};
+    /// Makes access codes for a sale. Only this response shows them, and a repeat with the same
+    /// `Idempotency-Key`.
+    create_access_codes { codes: &[PartOfSale, SaleClosed, IdInUse] } => create;
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&CREATE, create).with(&REVOKE, revoke)
+    /// Withdraws access codes. Orders and places that were made with them stay.
+    revoke_access_codes {
+        // A whole batch, with room for white space.
+        body_bytes_max: 512 << 10,
+        codes: &[PartOfSale],
+    } => revoke;
 }
 
 async fn create(call: Call) -> Result<ApiResponse, Problem> {

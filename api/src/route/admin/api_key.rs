@@ -1,6 +1,5 @@
 //! Staff: keys for programs, such as a shop's own server.
 
-use firstcome_api_types::op;
 use std::net::IpAddr;
 
 use firstcome_api_types::api_key::{ApiKeyBody, ApiKeyRequest, NewApiKeyBody};
@@ -20,55 +19,39 @@ use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::account::me::require_password;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 const TAG: &str = "staff: API keys";
-
-const CREATE: Spec = Spec {
-    operation: op::create_api_key::OPERATION,
-    tag: TAG,
-    summary: "Creates a key for a program. The response is the only one that shows it.",
-    permission: Permission::ApiKeysManage,
-    // It checks a password.
-    budget: Budget::Auth,
-    // A receipt would not have the key.
-    key: KeyRule::Unused,
-    codes: &[Code::LoginRefused, Code::LoginThrottled, Code::AuthBusy, Code::IdInUse],
-    ..Spec::POST
-};
-const LIST: Spec = Spec {
-    operation: op::list_api_keys::OPERATION,
-    tag: TAG,
-    summary: "Lists API keys, newest first by default; expired ones for 30 days.",
-    permission: Permission::ApiKeysManage,
-    budget: Budget::Admin,
-    sortable: true,
-    ..Spec::GET
-};
-const GET: Spec = Spec {
-    operation: op::get_api_key::OPERATION,
-    tag: TAG,
-    summary: "Returns an API key, without its secret.",
-    permission: Permission::ApiKeysManage,
-    budget: Budget::Admin,
-    ..Spec::GET
-};
-const REVOKE: Spec = Spec {
-    operation: op::revoke_api_key::OPERATION,
-    tag: TAG,
-    summary: "Revokes an API key, on every node.",
-    permission: Permission::ApiKeysManage,
-    budget: Budget::Admin,
-    if_match: IfMatch::Unused,
-    ..Spec::DELETE
-};
 
 /// How long a key lasts unless the request says: 90 days.
 const TTL_SECONDS: i64 = 90 * 24 * 60 * 60;
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&CREATE, create).with(&LIST, list).with(&GET, get).with(&REVOKE, revoke)
+routes! {
+    with {
+        tag: TAG,
+        permission: ApiKeysManage,
+        budget: Admin,
+        // A receipt would not have the key.
+        key: KeyRule::Unused,
+        if_match: IfMatch::Unused,
+    }
+
+    /// Creates a key for a program. The response is the only one that shows it.
+    create_api_key {
+        // It checks a password.
+        budget: Auth,
+        codes: &[LoginRefused, LoginThrottled, AuthBusy, IdInUse],
+    } => create;
+
+    /// Lists API keys, newest first by default; expired ones for 30 days.
+    list_api_keys { sortable: true } => list;
+
+    /// Returns an API key, without its secret.
+    get_api_key => get;
+
+    /// Revokes an API key, on every node.
+    revoke_api_key => revoke;
 }
 
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
@@ -103,7 +86,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let reply = call.propose(Action::ApiKeyCreate(ask)).await?;
     let Outcome::Done(Done::ApiKey(key)) = &reply.outcome else { return Err(unexpected(&reply)) };
     let body = NewApiKeyBody { api_key: ApiKeyBody::of(key), key: text.as_str().into() };
-    Ok(call.wrote(&body, &reply)?.located(format!("{}/{id}", LIST.operation.path)))
+    Ok(call.wrote(&body, &reply)?.located(format!("{}/{id}", call.route.operation.path)))
 }
 
 fn scopes(names: &[String], fields: &mut Fields) -> Scopes {

@@ -1,7 +1,6 @@
 //! Staff: the order archive.
 
 use firstcome_api_types::ledger::LedgerRowBody;
-use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::order_archive::{ArchivedOrderBody, ContentsBody, CopiesBody, FileBody};
 use firstcome_api_types::payment::PaymentDetailsBody;
@@ -16,45 +15,27 @@ use crate::pipeline::call::{Call, PageRequest};
 use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const READ: Spec = Spec {
-    tag: "staff: records",
-    permission: Permission::OrdersRead,
-    budget: Budget::Admin,
-    ..Spec::GET
-};
-const LIST: Spec = Spec {
-    operation: op::list_archive_files::OPERATION,
-    summary: "Lists the files of the order archive, newest first by default.",
-    sortable: true,
-    ..READ
-};
-const FILE: Spec = Spec {
-    names: &[parameter("id", Form::Whole(1, u64::MAX), "Number of the file.")],
-    operation: op::get_archive_file::OPERATION,
-    summary: "Returns the orders and ledger rows in a file, without addresses.",
-    permission: Permission::ExportRun,
-    codes: &[Code::NotReady],
-    ..READ
-};
-const ORDER: Spec = Spec {
-    operation: op::get_archived_order::OPERATION,
-    summary: "Returns an archived order, without its address.",
-    codes: &[Code::NotReady],
-    ..READ
-};
-const VERIFY: Spec = Spec {
-    operation: op::verify_archive_files::OPERATION,
-    tag: "cluster",
-    summary: "Has every member compare its files of the order archive with their checksums.",
-    permission: Permission::ClusterRead,
-    ..LIST
-};
+routes! {
+    with { tag: "staff: records", permission: OrdersRead, budget: Admin }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&LIST, list).with(&FILE, file).with(&ORDER, order).with(&VERIFY, verify)
+    /// Lists the files of the order archive, newest first by default.
+    list_archive_files { sortable: true } => list;
+
+    /// Returns the orders and ledger rows in a file, without addresses.
+    get_archive_file {
+        permission: ExportRun,
+        names: &[parameter("id", Form::Whole(1, u64::MAX), "Number of the file.")],
+        codes: &[NotReady],
+    } => file;
+
+    /// Returns an archived order, without its address.
+    get_archived_order { codes: &[NotReady] } => order;
+
+    /// Has every member compare its files of the order archive with their checksums.
+    verify_archive_files { tag: "cluster", permission: ClusterRead, sortable: true } => verify;
 }
 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {

@@ -1,7 +1,6 @@
 //! Staff: personal data with a reason, and the log of what staff did.
 
 use firstcome_api_types::audit::{OrderCustomerBody, OrdersRevealBody, OrdersRevealRequest};
-use firstcome_api_types::op;
 use firstcome_api_types::user::UserBody;
 use firstcome_domain::command::OrdersReveal;
 use firstcome_domain::field;
@@ -31,54 +30,31 @@ use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 /// The longest reason.
 pub(crate) const REASON_CHARS_MAX: usize = 200;
 
-const REVEAL_ORDER: Spec = Spec {
-    operation: op::reveal_order::OPERATION,
-    tag: "staff: orders",
-    summary: "Shows the delivery address of an order. Who asks, and why, goes into the audit log.",
-    // A key would answer a repeat from its receipt, and the audit log would not have it.
-    key: KeyRule::Unused,
-    permission: Permission::PiiReveal,
-    budget: Budget::Admin,
-    ..Spec::POST
-};
-const REVEAL_ORDERS: Spec = Spec {
-    operation: op::reveal_orders::OPERATION,
-    summary: "Shows the customers of up to 100 orders, with one entry in the audit log.",
-    ..REVEAL_ORDER
-};
+routes! {
+    with {
+        permission: PiiReveal,
+        budget: Admin,
+        // A key would answer a repeat from its receipt, and the audit log would not have it.
+        key: KeyRule::Unused,
+    }
 
-const REVEAL_USER: Spec = Spec {
-    operation: op::reveal_user::OPERATION,
-    tag: "staff: users",
-    summary: "Shows a user's address, name and phone number. Who asks, and why, goes into the audit log.",
-    // A key would answer a repeat from its receipt, and the audit log would not have it.
-    key: KeyRule::Unused,
-    permission: Permission::PiiReveal,
-    budget: Budget::Admin,
-    ..Spec::POST
-};
-const LIST: Spec = Spec {
-    operation: op::list_audit_log::OPERATION,
-    tag: "staff: audit",
-    summary: "Lists what staff did, newest first by default. Each entry has the hash of the one before.",
-    permission: Permission::AuditRead,
-    budget: Budget::Admin,
-    sortable: true,
-    ..Spec::GET
-};
+    /// Shows the delivery address of an order. Who asks, and why, goes into the audit log.
+    reveal_order { tag: "staff: orders" } => reveal_order;
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&REVEAL_ORDER, reveal_order)
-        .with(&REVEAL_ORDERS, reveal_orders)
-        .with(&REVEAL_USER, reveal_user)
-        .with(&LIST, list)
+    /// Shows the customers of up to 100 orders, with one entry in the audit log.
+    reveal_orders { tag: "staff: orders" } => reveal_orders;
+
+    /// Shows a user's address, name and phone number. Who asks, and why, goes into the audit log.
+    reveal_user { tag: "staff: users" } => reveal_user;
+
+    /// Lists what staff did, newest first by default. Each entry has the hash of the one before.
+    list_audit_log { tag: "staff: audit", permission: AuditRead, sortable: true } => list;
 }
 
 fn entry_body(call: &Call, entry: &AuditEntry) -> AuditEntryBody {

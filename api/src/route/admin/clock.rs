@@ -1,6 +1,5 @@
 //! Admins of a test cluster: moving log time.
 
-use firstcome_api_types::op;
 use std::time::Duration;
 
 use firstcome_api_types::time::Advance;
@@ -15,22 +14,15 @@ use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
 use crate::route::shop::catalogue::time_body;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const ADVANCE: Spec = Spec {
-    operation: op::advance_test_clock::OPERATION,
-    tag: "staff: settings",
-    summary: "Moves log time forward, on nodes that were started with --test-clock.",
-    permission: Permission::ClusterAdmin,
-    budget: Budget::Admin,
-    codes: &[Code::TestClockOff],
-    ..Spec::POST
-};
+routes! {
+    with { tag: "staff: settings", permission: ClusterAdmin, budget: Admin }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&ADVANCE, advance)
+    /// Moves log time forward, on nodes that were started with --test-clock.
+    advance_test_clock { codes: &[TestClockOff] } => advance;
 }
 
 /// How long to wait for what has become due.

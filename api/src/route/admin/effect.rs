@@ -3,7 +3,6 @@
 
 use firstcome_api_types::effect::{BreakerBody, EffectBody, EffectsBody, ResendBody};
 use firstcome_api_types::empty::EmptyBody;
-use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::MailResend;
 use firstcome_domain::effect::{Effect, Lane, Mail, Notice, Work, resendable};
@@ -18,35 +17,28 @@ use crate::pipeline::call::{Call, PageRequest, Read, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
+use firstcome_domain::Feature;
 
-const LIST: Spec = Spec {
-    operation: op::list_effects::OPERATION,
-    tag: "staff: effects",
-    summary: "Lists mails that are not sent and calls to payment providers that are not done, newest first by default. Failed mails stay for 7 days.",
-    permission: Permission::PaymentsRead,
-    budget: Budget::Admin,
-    query: &[
-        parameter("state", Form::Words(&["waiting", "failed"]), "`waiting` or `failed`."),
-        parameter("kind", Form::Words(&["mail", "payment"]), "`mail` or `payment`."),
-    ],
-    sortable: true,
-    ..Spec::GET
-};
-const RESEND: Spec = Spec {
-    operation: op::resend_mail::OPERATION,
-    tag: "staff: effects",
-    summary: "Puts a failed mail back into the queue. A code can be resent until it expires.",
-    permission: Permission::OrdersAct,
-    budget: Budget::Admin,
-    body_optional: true,
-    codes: &[Code::MailNotFailed, Code::MailExpired, Code::FeatureUnavailable],
-    ..Spec::POST
-};
+routes! {
+    with { tag: "staff: effects", budget: Admin }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&LIST, list).with(&RESEND, resend)
+    /// Lists mails that are not sent and calls to payment providers that are not done, newest first
+    /// by default. Failed mails stay for 7 days.
+    list_effects {
+        permission: PaymentsRead,
+        sortable: true,
+        query: &[
+            parameter("state", Form::Words(&["waiting", "failed"]), "`waiting` or `failed`."),
+            parameter("kind", Form::Words(&["mail", "payment"]), "`mail` or `payment`."),
+        ],
+    } => list;
+
+    /// Puts a failed mail back into the queue. A code can be resent until it expires.
+    resend_mail {
+        permission: OrdersAct, body_optional: true, codes: &[MailNotFailed, MailExpired],
+    } => resend;
 }
 
 fn effect_body(effect: &Effect, resendable: bool) -> EffectBody {
@@ -122,7 +114,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     let read = call.read(|rows| {
         let page = rows.effects(failed, direction, after, limit);
         let wanted = page.items.iter().filter(|it| lane.is_none_or(|lane| it.lane() == lane));
-        let can_resend = |it| rows.level() >= Level::SECOND && resendable(rows, it, now).is_ok();
+        let can_resend =
+            |it| rows.level().has(Feature::MailResends) && resendable(rows, it, now).is_ok();
         let items = wanted.map(|it| effect_body(it, can_resend(it)));
         (items.collect(), page.next)
     });

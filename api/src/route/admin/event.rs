@@ -1,6 +1,5 @@
 //! Staff: the numbered events.
 
-use firstcome_api_types::op;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,32 +20,29 @@ use crate::request::paging::ListName;
 use crate::request::query::wrong;
 use crate::response::stream;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const LIST: Spec = Spec {
-    operation: op::list_events::OPERATION,
-    tag: "staff: records",
-    summary: "Lists events in log order, without gaps. With `Accept: text/event-stream`, streams them as they happen: behind `Last-Event-ID` or `after`, or from now on.",
-    permission: Permission::EventsRead,
-    budget: Budget::Admin,
-    query: &[
-        parameter(
-            "after",
-            Form::Pattern("^[0-9]{1,19}(:[0-9]{1,9})?$"),
-            "`REVISION:OFFSET` of the last event you read, or `REVISION` for all of its events.",
-        ),
-        parameter(
-            "order_id",
-            Form::Order,
-            "Only events of the order with this ID or number; not for streams. A page may be empty and still have a next one.",
-        ),
-    ],
-    codes: &[Code::CursorExpired],
-    ..Spec::GET
-};
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&LIST, list)
+routes! {
+    with { tag: "staff: records", permission: EventsRead, budget: Admin }
+
+    /// Lists events in log order, without gaps. With `Accept: text/event-stream`, streams them as
+    /// they happen: behind `Last-Event-ID` or `after`, or from now on.
+    list_events {
+        query: &[
+            parameter(
+                "after",
+                Form::Pattern("^[0-9]{1,19}(:[0-9]{1,9})?$"),
+                "`REVISION:OFFSET` of the last event you read, or `REVISION` for all of its events.",
+            ),
+            parameter(
+                "order_id",
+                Form::Order,
+                "Only events of the order with this ID or number; not for streams. A page may be empty and still have a next one.",
+            ),
+        ],
+        codes: &[CursorExpired],
+    } => list;
 }
 
 fn place(text: &str) -> Result<EventPosition, Problem> {

@@ -4,7 +4,6 @@
 //! that were there when it was asked for, each as it is when its turn comes.
 
 use firstcome_api_types::audit::OrderCustomerBody;
-use firstcome_api_types::op;
 use std::borrow::Cow;
 use std::io;
 
@@ -37,9 +36,10 @@ use crate::request::fields::Fields;
 use crate::request::sheet;
 use crate::request::sheet::{Sheet, optional, text};
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
 use crate::route::shop::catalogue::{pool_of, show_product};
 use crate::route::shop::order::current;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 /// Rows that are read at a time.
 pub(super) const PAGE_ROWS: usize = 200;
@@ -70,32 +70,6 @@ pub(super) const EXPORT: Spec = Spec {
     permission: Permission::ExportRun,
     budget: Budget::Admin,
     ..Spec::GET
-};
-const ORDERS: Spec = Spec {
-    operation: op::export_orders::OPERATION,
-    summary: "Returns orders as a CSV file, oldest first, with a line for each line of an order. Paid orders with addresses, the list for labels, leave out refunded units, and orders whose payment is under review. In production, sandbox orders are left out.",
-    query: &ORDER_QUERY,
-    ..EXPORT
-};
-const PARCELS: Spec = Spec {
-    operation: op::export_parcels::OPERATION,
-    summary: "Returns the paid orders that wait to be shipped as a CSV file for a courier, with one line for each parcel. It needs `pii:reveal` as well.",
-    query: &[
-        parameter("sale_id", Form::Id("sale"), "Only orders with a line of this sale."),
-        REASON,
-    ],
-    ..EXPORT
-};
-
-const PRODUCTS: Spec = Spec {
-    operation: op::export_products::OPERATION,
-    summary: "Returns all products with their general stock as a CSV file, oldest first. Variants follow their parent.",
-    ..EXPORT
-};
-const LEDGER: Spec = Spec {
-    operation: op::export_ledger::OPERATION,
-    summary: "Returns all stock movements as a CSV file, oldest first.",
-    ..EXPORT
 };
 
 const PRODUCT_COLUMNS: [&str; 22] = [
@@ -137,13 +111,29 @@ const LEDGER_COLUMNS: [&str; 12] = [
     "note",
 ];
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&ORDERS, orders)
-        .with(&PARCELS, parcels)
-        .with(&PRODUCTS, products)
-        .with(&LEDGER, ledger)
+routes! {
+    with { ..EXPORT }
+
+    /// Returns orders as a CSV file, oldest first, with a line for each line of an order. Paid
+    /// orders with addresses, the list for labels, leave out refunded units, and orders whose
+    /// payment is under review. In production, sandbox orders are left out.
+    export_orders { query: &ORDER_QUERY } => orders;
+
+    /// Returns the paid orders that wait to be shipped as a CSV file for a courier, with one line
+    /// for each parcel. It needs `pii:reveal` as well.
+    export_parcels {
+        query: &[
+            parameter("sale_id", Form::Id("sale"), "Only orders with a line of this sale."),
+            REASON,
+        ],
+    } => parcels;
+
+    /// Returns all products with their general stock as a CSV file, oldest first. Variants follow
+    /// their parent.
+    export_products => products;
+
+    /// Returns all stock movements as a CSV file, oldest first.
+    export_ledger => ledger;
 }
 
 /// A file: `page` adds the rows behind a place, up to a revision, and says where to go on.

@@ -1,7 +1,6 @@
 //! Staff: more time to pay, for one order or for all unpaid orders of a sale.
 
 use firstcome_api_types::extension::{ExtensionBody, NewExtension};
-use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::{ExtensionTarget, OrderExtend};
 use firstcome_domain::extension::ExtensionLength;
@@ -14,31 +13,21 @@ use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
 use crate::route::shop::order::answer;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const ORDER: Spec = Spec {
-    operation: op::extend_order::OPERATION,
-    tag: "staff: orders",
-    summary: "Gives an unpaid order more time to pay, at most 14 days from now.",
-    permission: Permission::OrdersCreate,
-    budget: Budget::Admin,
-    key: KeyRule::Required,
-    codes: &[Code::WrongStatus],
-    ..Spec::POST
-};
-const SALE: Spec = Spec {
-    operation: op::extend_sale_orders::OPERATION,
-    tag: "staff: sales",
-    summary: "Gives all unpaid orders of a sale more time to pay, at most 14 days from now. Those that have longer keep it.",
-    permission: Permission::SalesWrite,
-    codes: &[],
-    ..ORDER
-};
+routes! {
+    with { budget: Admin, key: KeyRule::Required }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&ORDER, extend_order).with(&SALE, extend_sale)
+    /// Gives an unpaid order more time to pay, at most 14 days from now.
+    extend_order {
+        tag: "staff: orders", permission: OrdersCreate, codes: &[WrongStatus],
+    } => extend_order;
+
+    /// Gives all unpaid orders of a sale more time to pay, at most 14 days from now. Those that
+    /// have longer keep it.
+    extend_sale_orders { tag: "staff: sales", permission: SalesWrite } => extend_sale;
 }
 
 fn more(call: &Call) -> Result<ExtensionLength, Problem> {

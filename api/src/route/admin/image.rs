@@ -1,6 +1,5 @@
 //! Staff: uploading, listing and removing pictures.
 
-use firstcome_api_types::op;
 use firstcome_domain::command::ImageShrink;
 use firstcome_domain::image::full_sizes;
 use firstcome_domain::kernel::feature::Feature;
@@ -27,8 +26,8 @@ use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
 use crate::request::picture;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
-use crate::route::shop::image::unavailable;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 /// Chunks of one upload that are proposed at the same time.
 const AT_ONCE: usize = 4;
@@ -36,47 +35,30 @@ const AT_ONCE: usize = 4;
 const PATIENCE: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(100);
 
-const UPLOAD: Spec = Spec {
-    operation: op::upload_image::OPERATION,
-    tag: "staff: products",
-    summary: "Stores a picture, without the coordinates of where it was taken. The same file gets the same ID, and is stored once.",
-    query: &[parameter(
-        "small_of",
-        Form::Id("image"),
-        "Makes it the small size of this picture, unless that has one. It is not listed.",
-    )],
-    permission: Permission::ProductsWrite,
-    budget: Budget::Admin,
-    body_bytes_max: IMAGE_BYTES_MAX,
-    codes: &[Code::NotReady, Code::NotFound],
-    // A slow line may take a minute for the body alone.
-    time_max: Duration::from_secs(90),
-    ..Spec::POST
-};
-const LIST: Spec = Spec {
-    operation: op::list_images::OPERATION,
-    tag: "staff: products",
-    summary: "Lists pictures, newest first by default.",
-    permission: Permission::ProductsWrite,
-    budget: Budget::Admin,
-    sortable: true,
-    codes: &[Code::FeatureUnavailable],
-    ..Spec::GET
-};
-const REMOVE: Spec = Spec {
-    operation: op::remove_image::OPERATION,
-    tag: "staff: products",
-    summary: "Removes a picture that no product shows and that is not the shop's logo.",
-    permission: Permission::ProductsWrite,
-    budget: Budget::Admin,
-    if_match: IfMatch::Unused,
-    codes: &[Code::ImageInUse],
-    ..Spec::DELETE
-};
+routes! {
+    with {
+        tag: "staff: products", permission: ProductsWrite, budget: Admin, if_match: IfMatch::Unused,
+    }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&UPLOAD, upload).with(&LIST, list).with(&REMOVE, remove)
+    /// Stores a picture, without the coordinates of where it was taken. The same file gets the same
+    /// ID, and is stored once.
+    upload_image {
+        body_bytes_max: IMAGE_BYTES_MAX,
+        // A slow line may take a minute for the body alone.
+        time_max: Duration::from_secs(90),
+        query: &[parameter(
+            "small_of",
+            Form::Id("image"),
+            "Makes it the small size of this picture, unless that has one. It is not listed.",
+        )],
+        codes: &[NotReady, NotFound],
+    } => upload;
+
+    /// Lists pictures, newest first by default.
+    list_images { sortable: true } => list;
+
+    /// Removes a picture that no product shows and that is not the shop's logo.
+    remove_image { codes: &[ImageInUse] } => remove;
 }
 
 async fn upload(mut call: Call) -> Result<ApiResponse, Problem> {
@@ -86,9 +68,6 @@ async fn upload(mut call: Call) -> Result<ApiResponse, Problem> {
     call.body = clean.await.map_err(|_| Problem::new(Code::Internal))?;
     let add = picture::recognise(&call.body)?;
     let full: Option<ImageId> = call.query.typed("small_of", "the id of a picture")?;
-    if full.is_some() {
-        Problem::require(call.read_current(View::level).await?.value, Feature::ShopWindow)?;
-    }
     // The key is for the last command alone, and the file is what a repeat must have in common.
     let key = call.key.take();
     call.fingerprint.get_or_init(|| {
@@ -143,8 +122,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
         let listed = listed.map(|image| (**image, is_in_use(rows, image.id)));
         (listed.collect::<Vec<_>>(), page.next)
     };
-    let read = call.read(|rows| (rows.level() >= Level::SECOND).then(|| page(rows))).await?;
-    let (items, next) = read.value.ok_or_else(unavailable)?;
+    let read = call.read(page).await?;
+    let (items, next) = read.value;
     let node = call.app.node.clone();
     let body = move |(image, in_use)| {
         let has_location = node.read(|rows| has_location(rows, &image))?;

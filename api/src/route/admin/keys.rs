@@ -2,7 +2,6 @@
 //! the cluster itself.
 
 use firstcome_api_types::empty::EmptyBody;
-use firstcome_api_types::op;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -25,57 +24,44 @@ use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const GET: Spec = Spec {
-    operation: op::get_keyring::OPERATION,
-    tag: "staff: keys",
-    summary: "Returns the versions of the master key and the keys of the cluster, with what each is used for.",
-    permission: Permission::ClusterRead,
-    budget: Budget::Admin,
-    ..Spec::GET
-};
-const CHANGE: Spec = Spec {
-    tag: "staff: keys",
-    permission: Permission::KeysRotate,
-    budget: Budget::Admin,
-    body_optional: true,
-    ..Spec::POST
-};
 const VERSION: Parameter =
     parameter("version", Form::Whole(1, 4_294_967_295), "Its number in the key files.");
-const ACTIVATE: Spec = Spec {
-    names: &[VERSION],
-    operation: op::activate_key_version::OPERATION,
-    summary: "Makes a version of the master key that every member has the one that signs and seals.",
-    codes: &[Code::NotFound, Code::KeyVersionMissing, Code::KeyVersionRetired],
-    ..CHANGE
-};
-const RETIRE: Spec = Spec {
-    names: &[VERSION],
-    operation: op::retire_key_version::OPERATION,
-    summary: "Ends the use of a version of the master key that no row needs. Its tokens are refused from then on. Earlier backups still need it.",
-    codes: &[Code::NotFound, Code::KeyVersionInUse],
-    // It looks at every row.
-    time_max: Duration::from_mins(10),
-    ..CHANGE
-};
 
-const ROTATE: Spec = Spec {
-    names: &[parameter(
-        "name",
-        Form::Words(&["access_token", "refresh_token", "email_code", "email_index"]),
-        "What the key is for.",
-    )],
-    operation: op::rotate_cluster_key::OPERATION,
-    summary: "Replaces a key of the cluster: `access_token`, `refresh_token`, `email_code` or `email_index`. Nobody is logged out.",
-    ..CHANGE
-};
+routes! {
+    with { tag: "staff: keys", permission: ClusterRead, budget: Admin }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    let routes = routes.with(&GET, get).with(&ACTIVATE, activate).with(&RETIRE, retire);
-    routes.with(&ROTATE, rotate)
+    /// Returns the versions of the master key and the keys of the cluster, with what each is used
+    /// for.
+    get_keyring => get;
+
+    with { tag: "staff: keys", permission: KeysRotate, budget: Admin, body_optional: true }
+
+    /// Makes a version of the master key that every member has the one that signs and seals.
+    activate_key_version {
+        names: &[VERSION], codes: &[NotFound, KeyVersionMissing, KeyVersionRetired],
+    } => activate;
+
+    /// Ends the use of a version of the master key that no row needs. Its tokens are refused from
+    /// then on. Earlier backups still need it.
+    retire_key_version {
+        // It looks at every row.
+        time_max: Duration::from_mins(10),
+        names: &[VERSION],
+        codes: &[NotFound, KeyVersionInUse],
+    } => retire;
+
+    /// Replaces a key of the cluster: `access_token`, `refresh_token`, `email_code` or
+    /// `email_index`. Nobody is logged out.
+    rotate_cluster_key {
+        names: &[parameter(
+            "name",
+            Form::Words(&["access_token", "refresh_token", "email_code", "email_index"]),
+            "What the key is for.",
+        )],
+    } => rotate;
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {

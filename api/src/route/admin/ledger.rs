@@ -1,7 +1,6 @@
 //! Staff: the ledger of stock movements.
 
 use firstcome_api_types::ledger::{LedgerRowBody, OpeningBody};
-use firstcome_api_types::op;
 use firstcome_api_types::words::pool_of;
 use firstcome_domain::journal::LedgerRow;
 use firstcome_domain::order_archive::CarryForward;
@@ -16,34 +15,25 @@ use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
 use crate::request::query::wrong;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const LIST: Spec = Spec {
-    operation: op::list_ledger::OPERATION,
-    tag: "staff: records",
-    summary: "Lists stock movements, oldest first: those of one pool, or of all pools, in the order of the log.",
-    permission: Permission::StockAdjust,
-    budget: Budget::Admin,
-    query: &[parameter(
-        "pool",
-        Form::Id("pool"),
-        "ID of the product or sale; all pools by default.",
-    )],
-    codes: &[Code::CursorExpired],
-    ..Spec::GET
-};
-const OPENING: Spec = Spec {
-    operation: op::get_opening_balance::OPERATION,
-    tag: "staff: records",
-    summary: "Returns the sums of a pool's archived movements, from which its ledger continues.",
-    permission: Permission::StockAdjust,
-    budget: Budget::Admin,
-    ..Spec::GET
-};
+routes! {
+    with { tag: "staff: records", permission: StockAdjust, budget: Admin }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&LIST, list).with(&OPENING, opening)
+    /// Lists stock movements, oldest first: those of one pool, or of all pools, in the order of the
+    /// log.
+    list_ledger {
+        query: &[parameter(
+            "pool",
+            Form::Id("pool"),
+            "ID of the product or sale; all pools by default.",
+        )],
+        codes: &[CursorExpired],
+    } => list;
+
+    /// Returns the sums of a pool's archived movements, from which its ledger continues.
+    get_opening_balance => opening;
 }
 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {

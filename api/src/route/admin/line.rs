@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use firstcome_api_types::op;
 use firstcome_api_types::waitlist::{EntryRemoval, LineEntryBody};
 use firstcome_domain::command::WaitlistRemove;
 use firstcome_domain::draw::Draw;
@@ -25,39 +24,10 @@ use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::request::sheet::{optional, text};
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
 use crate::route::shop::catalogue::missing;
 use crate::route::shop::waitlist::removal_reason;
-
-const LIST: Spec = Spec {
-    operation: op::list_sale_entries::OPERATION,
-    tag: "waitlists",
-    summary: "Lists the entries in the line of a sale and its variants, newest first by default. Ended ones are kept for 30 days.",
-    permission: Permission::OrdersRead,
-    budget: Budget::Admin,
-    query: &[parameter("customer_id", Form::Id("customer"), "Only the entries of this customer.")],
-    sortable: true,
-    codes: &[Code::FeatureUnavailable],
-    ..Spec::GET
-};
-
-const FILE: Spec = Spec {
-    operation: op::export_waitlist_entries::OPERATION,
-    summary: "Returns the entries in the line of a sale as a CSV file, oldest first.",
-    query: &[parameter("sale_id", Form::Id("sale"), "The sale, or one of its variants. Required.")],
-    codes: &[Code::NotFound, Code::FeatureUnavailable],
-    ..EXPORT
-};
-
-const REMOVE: Spec = Spec {
-    operation: op::remove_waitlist_entry::OPERATION,
-    tag: "waitlists",
-    summary: "Ends a place in line, and mails its owner the reason. The outcome of a draw shows it as `removed_by_shop`.",
-    permission: Permission::OrdersAct,
-    budget: Budget::Admin,
-    codes: &[Code::NotWaiting],
-    ..Spec::POST
-};
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 const COLUMNS: [&str; 11] = [
     "entry_id",
@@ -73,15 +43,34 @@ const COLUMNS: [&str; 11] = [
     "ticket",
 ];
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&LIST, list).with(&FILE, export).with(&REMOVE, remove)
+routes! {
+    with { tag: "waitlists", permission: OrdersRead, budget: Admin }
+
+    /// Lists the entries in the line of a sale and its variants, newest first by default. Ended
+    /// ones are kept for 30 days.
+    list_sale_entries {
+        sortable: true,
+        query: &[parameter("customer_id", Form::Id("customer"), "Only the entries of this customer.")],
+    } => list;
+
+    with { ..EXPORT }
+
+    /// Returns the entries in the line of a sale as a CSV file, oldest first.
+    export_waitlist_entries {
+        query: &[parameter("sale_id", Form::Id("sale"), "The sale, or one of its variants. Required.")],
+        codes: &[NotFound],
+    } => export;
+
+    with { tag: "waitlists", permission: OrdersAct, budget: Admin }
+
+    /// Ends a place in line, and mails its owner the reason. The outcome of a draw shows it as
+    /// `removed_by_shop`.
+    remove_waitlist_entry { codes: &[NotWaiting] } => remove;
 }
 
 /// The lines of a sale: its own, or those of its variants.
 async fn lines_of(call: &Call, sale: SaleId) -> Result<Vec<PoolId>, Problem> {
-    let (level, sale) = call.read(|view| (view.level(), view.get::<Sale>(sale))).await?.value;
-    Problem::require(level, Feature::DrawOutcomes)?;
+    let sale = call.read(|view| view.get::<Sale>(sale)).await?.value;
     Ok(sale.ok_or_else(|| missing("sale"))?.lines().map(PoolId::Sale).collect())
 }
 

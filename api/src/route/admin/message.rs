@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use firstcome_api_types::message::{AudienceBody, MessageBody, MessageTest, NewMessage};
-use firstcome_api_types::op;
 use firstcome_domain::command::MessageSend;
 use firstcome_domain::mailing::{Mailing, people};
 use firstcome_domain::stock::{Pool, PoolId};
@@ -22,69 +21,40 @@ use crate::request::fields::Fields;
 use crate::request::language;
 use crate::response::success::ApiResponse;
 use crate::route::cluster::checklist::{mailer, tested};
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 /// Orders that are read at a time.
 const PAGE_ROWS: usize = 200;
 
-const SEND: Spec = Spec {
-    operation: op::send_sale_message::OPERATION,
-    tag: "staff: messages",
-    summary: "Mails a text to the buyers of a sale, to those in its line, or to both. Each person gets it once.",
-    permission: Permission::SalesWrite,
-    budget: Budget::Admin,
-    codes: &[Code::IdInUse, Code::FeatureUnavailable],
-    ..Spec::POST
-};
-const SEND_OF_PRODUCT: Spec = Spec {
-    operation: op::send_product_message::OPERATION,
-    summary: "Mails a text to the people of a product, its variants and all its sales.",
-    ..SEND
-};
-const TEST: Spec = Spec {
-    operation: op::test_message::OPERATION,
-    summary: "Sends a message to the caller's own address at once, and returns what the mail server said.",
-    key: KeyRule::Unused,
-    status: 200,
-    codes: &[],
-    ..SEND
-};
-const GET: Spec = Spec {
-    operation: op::get_message::OPERATION,
-    tag: "staff: messages",
-    summary: "Returns how far a message is.",
-    permission: Permission::SalesWrite,
-    budget: Budget::Admin,
-    codes: &[Code::FeatureUnavailable],
-    ..Spec::GET
-};
-const AUDIENCE: Spec = Spec {
-    operation: op::get_sale_audience::OPERATION,
-    summary: "Counts the people of a sale. Reads all of its orders.",
-    time_max: Duration::from_mins(1),
-    ..GET
-};
-const AUDIENCE_OF_PRODUCT: Spec = Spec {
-    operation: op::get_product_audience::OPERATION,
-    summary: "Counts the people of a product, its variants and all its sales. Reads all of their orders.",
-    ..AUDIENCE
-};
+routes! {
+    with { tag: "staff: messages", permission: SalesWrite, budget: Admin }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    let of_sale = |call: &Call| call.id().map(PoolId::Sale);
-    let of_product = |call: &Call| call.id().map(PoolId::Product);
-    routes
-        .with(&SEND, move |call: Call| send(call, of_sale))
-        .with(&SEND_OF_PRODUCT, move |call: Call| send(call, of_product))
-        .with(&GET, get)
-        .with(&TEST, test)
-        .with(&AUDIENCE, move |call: Call| audience(call, of_sale))
-        .with(&AUDIENCE_OF_PRODUCT, move |call: Call| audience(call, of_product))
+    /// Mails a text to the buyers of a sale, to those in its line, or to both. Each person gets it
+    /// once.
+    send_sale_message { codes: &[IdInUse] } => |call| send(call, OF_SALE);
+
+    /// Mails a text to the people of a product, its variants and all its sales.
+    send_product_message { codes: &[IdInUse] } => |call| send(call, OF_PRODUCT);
+
+    /// Returns how far a message is.
+    get_message => get;
+
+    /// Sends a message to the caller's own address at once, and returns what the mail server said.
+    test_message { key: KeyRule::Unused, status: 200 } => test;
+
+    /// Counts the people of a sale. Reads all of its orders.
+    get_sale_audience { time_max: Duration::from_mins(1) } => |call| audience(call, OF_SALE);
+
+    /// Counts the people of a product, its variants and all its sales. Reads all of their orders.
+    get_product_audience { time_max: Duration::from_mins(1) } => |call| audience(call, OF_PRODUCT);
 }
 
 /// Reads the sale or the product of a path.
 type Target = fn(&Call) -> Result<PoolId, Problem>;
+
+const OF_SALE: Target = |call| call.id().map(PoolId::Sale);
+const OF_PRODUCT: Target = |call| call.id().map(PoolId::Product);
 
 /// The subject and the text as they are stored.
 fn checked(subject: &str, text: &str) -> Result<(String, String), Problem> {
@@ -109,16 +79,11 @@ async fn send(call: Call, target: Target) -> Result<ApiResponse, Problem> {
     Ok(answer.located(format!("/v1/admin/messages/{}", mailing.id)))
 }
 
-/// What a read has found, if the cluster has messages.
-fn found<T>(view: &ReadView, row: Option<T>) -> Result<T, Problem> {
-    Problem::require(view.level(), Feature::Mailings)?;
-    row.ok_or_else(|| Problem::new(Code::NotFound))
-}
-
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let id = call.path_id.parse::<MessageId>().ok();
-    let read = call.read(|view| found(view, id.and_then(|id| view.get::<Mailing>(id)))).await?;
-    call.shown(&MessageBody::of(&*read.value?), read.revision)
+    let read = call.read(|view| view.get::<Mailing>(id?)).await?;
+    let message = read.value.ok_or_else(|| Problem::new(Code::NotFound))?;
+    call.shown(&MessageBody::of(&message), read.revision)
 }
 
 async fn test(call: Call) -> Result<ApiResponse, Problem> {
@@ -140,7 +105,8 @@ async fn test(call: Call) -> Result<ApiResponse, Problem> {
 async fn audience(call: Call, target: Target) -> Result<ApiResponse, Problem> {
     let target = target(&call)?;
     let read = call.read(|view| {
-        let pools = found(view, people::pools_of(view, target))?.into_iter();
+        let pools =
+            people::pools_of(view, target).ok_or_else(|| Problem::new(Code::NotFound))?.into_iter();
         Ok::<u64, Problem>(
             pools.filter_map(|id| view.get::<Pool>(id)).map(|it| u64::from(it.waiting)).sum(),
         )

@@ -31,3 +31,37 @@ pub(crate) mod settings;
 pub(crate) mod stock;
 pub(crate) mod user;
 pub(crate) mod webhook;
+
+use super::table::Route;
+
+/// The tables of this folder.
+pub(super) static TABLES: &[&[Route]] = &[
+    access_code::ROUTES,
+    api_key::ROUTES,
+    archive::ROUTES,
+    audit::ROUTES,
+    clock::ROUTES,
+    effect::ROUTES,
+    event::ROUTES,
+    export::ROUTES,
+    extension::ROUTES,
+    image::ROUTES,
+    import::ROUTES,
+    keys::ROUTES,
+    ledger::ROUTES,
+    line::ROUTES,
+    message::ROUTES,
+    order::ROUTES,
+    payment::ROUTES,
+    product::ROUTES,
+    reconciliation::ROUTES,
+    refund::ROUTES,
+    revenue::ROUTES,
+    sale::ROUTES,
+    sale_totals::ROUTES,
+    second_factor::ROUTES,
+    settings::ROUTES,
+    stock::ROUTES,
+    user::ROUTES,
+    webhook::ROUTES,
+];

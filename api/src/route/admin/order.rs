@@ -1,14 +1,14 @@
 //! Staff: the orders of all customers, without their addresses.
 
 use firstcome_api_types::empty::EmptyBody;
-use firstcome_api_types::op;
 use firstcome_api_types::order::{
     NewCancellation, NewExchange, NewOrder, NewOrderFor, OrderBody, PaidOutside, ReturnReceipt,
     ReturnRejection, Shipment,
 };
 use firstcome_domain::command::{
     OrderCancel, OrderCancelWithRestock, OrderCreateFor, OrderDeliver, OrderExchange,
-    OrderReinstate, OrderShip, PaymentSettle, ReturnReceive, ReturnReject, Settlement,
+    OrderReinstate, OrderShip, PaymentSettle, ReturnReceive, ReturnReceiveExtra, ReturnReject,
+    Settlement,
 };
 use firstcome_domain::field;
 use firstcome_domain::id::OrderId;
@@ -27,137 +27,74 @@ use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::shop::order::PLACE_ORDER;
 use crate::route::shop::order::{answer, current, fresh_id, order_command, read_order};
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const LIST: Spec = Spec {
-    operation: op::list_all_orders::OPERATION,
-    tag: "staff: orders",
-    summary: "Lists the orders of all customers by ticket, newest first by default.",
-    permission: Permission::OrdersRead,
-    budget: Budget::Admin,
-    query: &FILTERS,
-    sortable: true,
-    ..Spec::GET
-};
-const CREATE: Spec = Spec {
-    operation: op::create_order_for::OPERATION,
-    tag: "staff: orders",
-    summary: "Places an order for a customer, by the same rules as their own.",
-    permission: Permission::OrdersCreate,
-    budget: Budget::Admin,
-    ..crate::route::shop::order::CREATE
-};
-const GET: Spec = Spec {
-    operation: op::get_any_order::OPERATION,
-    tag: "staff: orders",
-    summary: "Returns any customer's order, without its address.",
-    permission: Permission::OrdersRead,
-    budget: Budget::Admin,
-    ..Spec::GET
-};
-const STEP: Spec = Spec {
-    tag: "staff: orders",
-    permission: Permission::OrdersAct,
-    budget: Budget::Admin,
-    body_optional: true,
-    codes: &[Code::WrongStatus],
-    ..Spec::POST
-};
-const SETTLE: Spec = Spec {
-    operation: op::settle_order::OPERATION,
-    summary: "Records that an unpaid order was paid outside the shop, for example by bank transfer.",
-    key: KeyRule::Required,
-    codes: &[Code::OrderNotPayable, Code::AddressRequired],
-    ..STEP
-};
-const CANCEL: Spec = Spec {
-    operation: op::cancel_any_order::OPERATION,
-    summary: "Cancels an unpaid or paid order.",
-    key: KeyRule::Required,
-    codes: &[Code::NotCancelable, Code::RefundLimitExceeded, Code::FeatureUnavailable],
-    ..STEP
-};
-const EXCHANGE: Spec = Spec {
-    operation: op::exchange_units::OPERATION,
-    summary: "Exchanges units of an order that is not shipped for another variant at the same price, if that has free units and nobody waits for them.",
-    key: KeyRule::Required,
-    body_optional: false,
-    codes: &[
-        Code::WrongStatus,
-        Code::SoldOut,
-        Code::SaleClosed,
-        Code::ShopClosed,
-        Code::ProductDiscontinued,
-        Code::FeatureUnavailable,
-    ],
-    ..STEP
-};
-const SHIP: Spec = Spec {
-    operation: op::ship_order::OPERATION,
-    summary: "Marks a paid order as shipped, or corrects the tracking number and the carrier of a shipped one.",
-    codes: &[Code::WrongStatus, Code::PaymentUnderReview, Code::FeatureUnavailable],
-    ..STEP
-};
-const DELIVER: Spec = Spec {
-    operation: op::deliver_order::OPERATION,
-    summary: "Marks a shipped order as delivered, or a paid one that needs no shipping.",
-    codes: &[Code::WrongStatus, Code::PaymentUnderReview],
-    ..STEP
-};
-const RECEIVE: Spec = Spec {
-    operation: op::receive_return::OPERATION,
-    summary: "Records that a returned order has arrived.",
-    key: KeyRule::Required,
-    body_optional: false,
-    codes: &[Code::WrongStatus, Code::RefundLimitExceeded],
-    ..STEP
-};
-const REJECT: Spec = Spec {
-    operation: op::reject_return::OPERATION,
-    summary: "Refuses a return. The order goes back to its earlier status and deadline.",
-    body_optional: false,
-    codes: &[Code::WrongStatus, Code::FeatureUnavailable],
-    ..STEP
-};
-const REINSTATE: Spec = Spec {
-    operation: op::reinstate_order::OPERATION,
-    summary: "Places a new, unpaid order with the lines, prices and address of an expired one, if the units are free and nobody waits for them.",
-    permission: Permission::OrdersCreate,
-    codes: &[
-        Code::WrongStatus,
-        Code::AlreadyReinstated,
-        Code::AccessCodeInvalid,
-        Code::ProductDiscontinued,
-        Code::SalePaused,
-        Code::ShopClosed,
-        Code::VariantRequired,
-        Code::AlreadyHolding,
-        Code::TooManyPendingOrders,
-        Code::LimitReached,
-        Code::SoldOut,
-        Code::IdInUse,
-        Code::FeatureUnavailable,
-    ],
-    ..STEP
-};
+routes! {
+    with { tag: "staff: orders", permission: OrdersRead, budget: Admin }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&LIST, list)
-        .with(&CREATE, create)
-        .with(&GET, get)
-        .with(&SETTLE, settle)
-        .with(&CANCEL, cancel)
-        .with(&EXCHANGE, exchange)
-        .with(&SHIP, ship)
-        .with(&DELIVER, |call: Call| step(call, |id| Action::OrderDeliver(OrderDeliver { id })))
-        .with(&RECEIVE, receive)
-        .with(&REJECT, reject)
-        .with(&REINSTATE, |call: Call| {
-            step(call, |expired| Action::OrderReinstate(OrderReinstate { expired, id: fresh_id() }))
-        })
+    /// Lists the orders of all customers by ticket, newest first by default.
+    list_all_orders { sortable: true, query: &FILTERS } => list;
+
+    with { tag: "staff: orders", permission: OrdersCreate, budget: Admin, ..PLACE_ORDER }
+
+    /// Places an order for a customer, by the same rules as their own.
+    create_order_for => create;
+
+    with { tag: "staff: orders", permission: OrdersAct, budget: Admin }
+
+    /// Returns any customer's order, without its address.
+    get_any_order { permission: OrdersRead } => get;
+
+    /// Records that an unpaid order was paid outside the shop, for example by bank transfer.
+    settle_order {
+        key: KeyRule::Required, body_optional: true, codes: &[OrderNotPayable, AddressRequired],
+    } => settle;
+
+    /// Cancels an unpaid or paid order.
+    cancel_any_order {
+        key: KeyRule::Required, body_optional: true, codes: &[NotCancelable, RefundLimitExceeded],
+    } => cancel;
+
+    /// Exchanges units of an order that is not shipped for another variant at the same price, if
+    /// that has free units and nobody waits for them.
+    exchange_units {
+        key: KeyRule::Required,
+        codes: &[WrongStatus, SoldOut, SaleClosed, ShopClosed, ProductDiscontinued],
+    } => exchange;
+
+    /// Marks a paid order as shipped, or corrects the tracking number and the carrier of a shipped
+    /// one.
+    ship_order { body_optional: true, codes: &[WrongStatus, PaymentUnderReview] } => ship;
+
+    /// Marks a shipped order as delivered, or a paid one that needs no shipping.
+    deliver_order {
+        body_optional: true, codes: &[WrongStatus, PaymentUnderReview],
+    } => |call| step(call, |id| Action::OrderDeliver(OrderDeliver { id }));
+
+    /// Records that a returned order has arrived.
+    receive_return {
+        key: KeyRule::Required, codes: &[WrongStatus, RefundLimitExceeded],
+    } => receive;
+
+    /// Refuses a return. The order goes back to its earlier status and deadline.
+    reject_return { codes: &[WrongStatus] } => reject;
+
+    /// Places a new, unpaid order with the lines, prices and address of an expired one, if the
+    /// units are free and nobody waits for them.
+    reinstate_order {
+        permission: OrdersCreate,
+        body_optional: true,
+        codes: &[
+            WrongStatus, AlreadyReinstated, AccessCodeInvalid, ProductDiscontinued, SalePaused,
+            ShopClosed, VariantRequired, AlreadyHolding, TooManyPendingOrders, LimitReached,
+            SoldOut, IdInUse,
+        ],
+    } => |call| {
+        step(call, |expired| Action::OrderReinstate(OrderReinstate { expired, id: fresh_id() }))
+    };
 }
 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {
@@ -280,7 +217,11 @@ async fn ship(call: Call) -> Result<ApiResponse, Problem> {
 async fn receive(call: Call) -> Result<ApiResponse, Problem> {
     let id = call.order_id().await?;
     let ReturnReceipt { restock } = call.json()?;
-    act(&call, Action::ReturnReceive(ReturnReceive { id, restock })).await
+    act(
+        &call,
+        Action::ReturnReceive(ReturnReceive { id, restock, extra: ReturnReceiveExtra::default() }),
+    )
+    .await
 }
 
 async fn reject(call: Call) -> Result<ApiResponse, Problem> {

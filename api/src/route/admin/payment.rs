@@ -1,6 +1,5 @@
 //! Staff: payments that need review or whose outcome is unknown, and failed refunds.
 
-use firstcome_api_types::op;
 use firstcome_api_types::payment::{
     AuditReason, NewResolution, PaymentDetailsBody, ResolutionKind,
 };
@@ -21,70 +20,40 @@ use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
 use crate::route::shop::order::read_order;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const LIST: Spec = Spec {
-    operation: op::list_payments::OPERATION,
-    tag: "staff: payments",
-    summary: "Lists the payments that need attention, by the ticket of their order.",
-    permission: Permission::PaymentsRead,
-    budget: Budget::Admin,
-    query: &[parameter(
-        "attention",
-        Form::Words(&["owed", "review"]),
-        "`owed`, the default: money has to go back and is not confirmed back, also money that was paid by transfer. `review`: staff have to decide.",
-    )],
-    sortable: true,
-    ..Spec::GET
-};
-const GET: Spec = Spec {
-    operation: op::get_any_payment::OPERATION,
-    tag: "staff: payments",
-    summary: "Returns any payment, with the provider's names for it.",
-    permission: Permission::PaymentsRead,
-    budget: Budget::Admin,
-    ..Spec::GET
-};
-const LOOK: Spec = Spec {
-    operation: op::look_up_payment::OPERATION,
-    tag: "staff: payments",
-    summary: "Has the provider asked what became of a payment.",
-    permission: Permission::PaymentsResolve,
-    budget: Budget::Admin,
-    ..Spec::POST
-};
-const RESOLVE: Spec = Spec {
-    operation: op::resolve_payment::OPERATION,
-    tag: "staff: payments",
-    summary: "Closes by hand what no provider can tell. It cannot undo what is known.",
-    permission: Permission::PaymentsResolve,
-    budget: Budget::Admin,
-    codes: &[Code::NothingToResolve, Code::AddressRequired],
-    ..Spec::POST
-};
-const RETRY: Spec = Spec {
-    operation: op::retry_refund::OPERATION,
-    tag: "staff: payments",
-    summary: "Makes a new refund for the money that a failed one did not give back.",
-    permission: Permission::RefundsCreate,
-    budget: Budget::Admin,
-    codes: &[Code::NothingToResolve, Code::TooManyRefunds, Code::FeatureUnavailable],
-    ..Spec::POST
-};
-const REVIEW: Spec = Spec {
-    operation: op::review_payment::OPERATION,
-    tag: "staff: payments",
-    summary: "Closes the review of a payment, so that its order can be shipped.",
-    permission: Permission::OrdersAct,
-    budget: Budget::Admin,
-    codes: &[Code::NothingToResolve, Code::FeatureUnavailable],
-    ..Spec::POST
-};
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    let routes = routes.with(&LIST, list).with(&GET, get).with(&LOOK, look).with(&RESOLVE, resolve);
-    routes.with(&RETRY, retry).with(&REVIEW, review)
+routes! {
+    with { tag: "staff: payments", budget: Admin }
+
+    /// Lists the payments that need attention, by the ticket of their order.
+    list_payments {
+        permission: PaymentsRead,
+        sortable: true,
+        query: &[parameter(
+            "attention",
+            Form::Words(&["owed", "review"]),
+            "`owed`, the default: money has to go back and is not confirmed back, also money that was paid by transfer. `review`: staff have to decide.",
+        )],
+    } => list;
+
+    /// Returns any payment, with the provider's names for it.
+    get_any_payment { permission: PaymentsRead } => get;
+
+    /// Has the provider asked what became of a payment.
+    look_up_payment { permission: PaymentsResolve } => look;
+
+    /// Closes by hand what no provider can tell. It cannot undo what is known.
+    resolve_payment {
+        permission: PaymentsResolve, codes: &[NothingToResolve, AddressRequired],
+    } => resolve;
+
+    /// Makes a new refund for the money that a failed one did not give back.
+    retry_refund { permission: RefundsCreate, codes: &[NothingToResolve, TooManyRefunds] } => retry;
+
+    /// Closes the review of a payment, so that its order can be shipped.
+    review_payment { permission: OrdersAct, codes: &[NothingToResolve] } => review;
 }
 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {

@@ -2,7 +2,6 @@
 
 use std::iter;
 
-use firstcome_api_types::op;
 use firstcome_api_types::product::{
     NewProduct, NewProductImage, ProductBody, ProductChange, ProductStatus,
 };
@@ -23,42 +22,20 @@ use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const CREATE: Spec = Spec {
-    operation: op::create_product::OPERATION,
-    tag: "staff: products",
-    summary: "Creates a product, or a variant of one, with its initial stock.",
-    permission: Permission::ProductsWrite,
-    budget: Budget::Admin,
-    codes: &[Code::NotFound, Code::SkuTaken, Code::IdInUse, Code::FeatureUnavailable],
-    ..Spec::POST
-};
-const UPDATE: Spec = Spec {
-    operation: op::update_product::OPERATION,
-    tag: "staff: products",
-    summary: "Changes a product and what its variants inherit. A change of status must be the only change.",
-    permission: Permission::ProductsWrite,
-    budget: Budget::Admin,
-    codes: &[
-        Code::CurrencyFixed,
-        Code::SkuTaken,
-        Code::ProductDiscontinued,
-        Code::FeatureUnavailable,
-    ],
-    ..Spec::PATCH
-};
-const DISCONTINUE: Spec = Spec {
-    operation: op::discontinue_product::OPERATION,
-    tag: "staff: products",
-    summary: "Discontinues a product: it and its sales accept no new orders; existing orders continue.",
-    permission: Permission::ProductsWrite,
-    budget: Budget::Admin,
-    ..Spec::DELETE
-};
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&CREATE, create).with(&UPDATE, update).with(&DISCONTINUE, discontinue)
+routes! {
+    with { tag: "staff: products", permission: ProductsWrite, budget: Admin }
+
+    /// Creates a product, or a variant of one, with its initial stock.
+    create_product { codes: &[NotFound, SkuTaken, IdInUse] } => create;
+
+    /// Changes a product and what its variants inherit. A change of status must be the only change.
+    update_product { codes: &[CurrencyFixed, SkuTaken, ProductDiscontinued] } => update;
+
+    /// Discontinues a product: it and its sales accept no new orders; existing orders continue.
+    discontinue_product => discontinue;
 }
 
 /// The command, with a new id, unless a field is wrong.

@@ -1,6 +1,5 @@
 //! Staff: reconciliation reports.
 
-use firstcome_api_types::op;
 use firstcome_api_types::reconciliation::{NewReconciliation, ReconciliationBody, day_text};
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::ReconciliationRequest;
@@ -16,34 +15,27 @@ use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::request::query::wrong;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const LIST: Spec = Spec {
-    operation: op::list_reconciliations::OPERATION,
-    tag: "staff: payments",
-    summary: "Lists what the books of payment providers say about each day, against the orders; the latest day first by default.",
-    permission: Permission::PaymentsRead,
-    budget: Budget::Admin,
-    query: &[parameter(
-        "day",
-        Form::Pattern("^[0-9]{4}-[0-9]{2}-[0-9]{2}$"),
-        "A day in UTC, such as 2026-12-21; all days by default.",
-    )],
-    sortable: true,
-    ..Spec::GET
-};
-const CREATE: Spec = Spec {
-    operation: op::reconcile::OPERATION,
-    tag: "staff: payments",
-    summary: "Has the books of a payment provider compared with the orders, for one day. The report is there when `requested_at` is `null` again.",
-    permission: Permission::PaymentsResolve,
-    budget: Budget::Admin,
-    ..Spec::POST
-};
+routes! {
+    with { tag: "staff: payments", budget: Admin }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&LIST, list).with(&CREATE, create)
+    /// Lists what the books of payment providers say about each day, against the orders; the latest
+    /// day first by default.
+    list_reconciliations {
+        permission: PaymentsRead,
+        sortable: true,
+        query: &[parameter(
+            "day",
+            Form::Pattern("^[0-9]{4}-[0-9]{2}-[0-9]{2}$"),
+            "A day in UTC, such as 2026-12-21; all days by default.",
+        )],
+    } => list;
+
+    /// Has the books of a payment provider compared with the orders, for one day. The report is
+    /// there when `requested_at` is `null` again.
+    reconcile { permission: PaymentsResolve } => create;
 }
 
 /// Reads a date. Time zones and times of day have no place in it.

@@ -1,6 +1,5 @@
 //! Staff: refunds, whole or in part.
 
-use firstcome_api_types::op;
 use firstcome_api_types::refund::NewRefund;
 use firstcome_domain::command::OrderRefund;
 use firstcome_domain::value::NOTE_CHARS_MAX;
@@ -12,31 +11,23 @@ use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
 use crate::route::shop::order::{answer, lines_of_order};
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const REFUND: Spec = Spec {
-    operation: op::refund_order::OPERATION,
-    tag: "staff: orders",
-    summary: "Gives money back: an amount, some units, or all that is left. For an order that has ended, that retries a failed refund.",
-    permission: Permission::RefundsCreate,
-    budget: Budget::Admin,
-    key: KeyRule::Required,
-    body_optional: true,
-    codes: &[
-        Code::WrongStatus,
-        Code::RefundExceedsPayment,
-        Code::RefundLimitExceeded,
-        Code::TooManyRefunds,
-        Code::PaymentUnderReview,
-        Code::FeatureUnavailable,
-    ],
-    ..Spec::POST
-};
+routes! {
+    with { tag: "staff: orders", permission: RefundsCreate, budget: Admin }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&REFUND, refund)
+    /// Gives money back: an amount, some units, or all that is left. For an order that has ended,
+    /// that retries a failed refund.
+    refund_order {
+        key: KeyRule::Required,
+        body_optional: true,
+        codes: &[
+            WrongStatus, RefundExceedsPayment, RefundLimitExceeded, TooManyRefunds,
+            PaymentUnderReview,
+        ],
+    } => refund;
 }
 
 async fn refund(call: Call) -> Result<ApiResponse, Problem> {

@@ -18,29 +18,21 @@ use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
 
-const GET: Spec = Spec {
-    operation: op::get_revenue::OPERATION,
-    tag: "staff: sales",
-    summary: "Returns what the whole shop has taken and given back on each day. It reads no orders.",
-    permission: Permission::PaymentsRead,
-    budget: Budget::Admin,
-    query: &[parameter("days", Form::Whole(1, 366), "How many days, today included; default 30.")],
-    codes: &[Code::FeatureUnavailable],
-    ..Spec::GET
-};
+routes! {
+    with { tag: "staff: sales", permission: PaymentsRead, budget: Admin }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&GET, get)
+    /// Returns what the whole shop has taken and given back on each day. It reads no orders.
+    get_revenue {
+        query: &[parameter("days", Form::Whole(1, 366), "How many days, today included; default 30.")],
+    } => get;
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let days: u16 = call.query.typed("days", "a number from 1 to 366")?.unwrap_or(30);
     fields::require(field::check().range("/query/days", days, 1..=366))?;
     let read = call.read(|view| {
-        Problem::require(view.level(), Feature::SellersDay)?;
         revenue(view, call.now(), days, !call.app.options.production)
             .ok_or_else(|| Problem::new(Code::Internal))
     });

@@ -1,7 +1,6 @@
 //! Staff: sales and their units.
 
 use firstcome_api_types::empty::EmptyBody;
-use firstcome_api_types::op;
 use firstcome_api_types::sale::{
     AddedSaleVariant, AllotFrom, AllotmentChange, NewSale, NewSaleVariant, ProductAllotment,
     SaleBody, SaleCancellation, SaleChange, SaleContext,
@@ -26,109 +25,59 @@ use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const CREATE: Spec = Spec {
-    operation: op::create_sale::OPERATION,
-    tag: "staff: sales",
-    summary: "Creates a sale. Its units come out of the available stock of the product, or of each variant.",
-    permission: Permission::SalesWrite,
-    budget: Budget::Admin,
-    codes: &[
-        Code::FeatureUnavailable,
-        Code::NotFound,
-        Code::ProductDiscontinued,
-        Code::NotEnoughUnits,
-        Code::IdInUse,
-    ],
-    ..Spec::POST
-};
-const UPDATE: Spec = Spec {
-    operation: op::update_sale::OPERATION,
-    tag: "staff: sales",
-    summary: "Changes a sale. Once it is open, its opening is fixed, and its price unless it is paused. People in line get a notice of new terms.",
-    permission: Permission::SalesWrite,
-    budget: Budget::Admin,
-    codes: &[Code::SaleOpen, Code::SaleClosed, Code::PartOfSale],
-    ..Spec::PATCH
-};
-const STEP: Spec = Spec {
-    tag: "staff: sales",
-    permission: Permission::SalesWrite,
-    budget: Budget::Admin,
-    body_optional: true,
-    codes: &[Code::SaleClosed, Code::PartOfSale, Code::VersionMismatch],
-    ..Spec::POST
-};
-const PAUSE: Spec = Spec {
-    operation: op::pause_sale::OPERATION,
-    summary: "Pauses new orders for a sale. Payments and timers continue.",
-    ..STEP
-};
-const RESUME: Spec =
-    Spec { operation: op::resume_sale::OPERATION, summary: "Resumes a paused sale.", ..STEP };
-const CLOSE: Spec = Spec {
-    operation: op::close_sale::OPERATION,
-    summary: "Closes a sale now. Unsold units return to the product.",
-    ..STEP
-};
-const CALL_OFF: Spec = Spec {
-    operation: op::call_off_sale::OPERATION,
-    summary: "Calls a sale off: closes it, ends its line, cancels its unpaid orders, refunds its units in orders that are not shipped, and mails everybody the reason.",
-    permission: Permission::PaymentsResolve,
-    key: KeyRule::Required,
-    body_optional: false,
-    codes: &[Code::SaleClosed, Code::PartOfSale, Code::FeatureUnavailable],
-    ..STEP
-};
-const ADD_VARIANT: Spec = Spec {
-    operation: op::add_sale_variant::OPERATION,
-    summary: "Adds a variant to a sale that has not opened, or that has no draw.",
-    body_optional: false,
-    codes: &[
-        Code::SaleOpen,
-        Code::SaleClosed,
-        Code::PartOfSale,
-        Code::ProductDiscontinued,
-        Code::NotEnoughUnits,
-        Code::FeatureUnavailable,
-    ],
-    ..STEP
-};
-const ALLOT: Spec = Spec {
-    operation: op::allot_units::OPERATION,
-    tag: "staff: stock",
-    summary: "Moves units between a sale and its product's general stock.",
-    permission: Permission::StockAdjust,
-    budget: Budget::Admin,
-    key: KeyRule::Required,
-    codes: &[Code::SaleClosed, Code::NotEnoughUnits, Code::VariantRequired],
-    ..Spec::POST
-};
-const ALLOT_OF_PRODUCT: Spec = Spec {
-    operation: op::allot_units_of_product::OPERATION,
-    summary: "Moves units between a product's general stock and one of its sales.",
-    ..ALLOT
-};
+routes! {
+    with { tag: "staff: sales", permission: SalesWrite, budget: Admin }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&CREATE, create)
-        .with(&UPDATE, update)
-        .with(&PAUSE, |call: Call| {
-            step(call, |id, if_version| Action::SalePause(SalePause { id, if_version }))
-        })
-        .with(&RESUME, |call: Call| {
-            step(call, |id, if_version| Action::SaleResume(SaleResume { id, if_version }))
-        })
-        .with(&CLOSE, |call: Call| {
-            step(call, |id, if_version| Action::SaleClose(SaleClose { id, if_version }))
-        })
-        .with(&CALL_OFF, call_off)
-        .with(&ADD_VARIANT, add_variant)
-        .with(&ALLOT, allot)
-        .with(&ALLOT_OF_PRODUCT, allot_of_product)
+    /// Creates a sale. Its units come out of the available stock of the product, or of each
+    /// variant.
+    create_sale { codes: &[NotFound, ProductDiscontinued, NotEnoughUnits, IdInUse] } => create;
+
+    /// Changes a sale. Once it is open, its opening is fixed, and its price unless it is paused.
+    /// People in line get a notice of new terms.
+    update_sale { codes: &[SaleOpen, SaleClosed, PartOfSale] } => update;
+
+    /// Pauses new orders for a sale. Payments and timers continue.
+    pause_sale {
+        body_optional: true, codes: &[SaleClosed, PartOfSale, VersionMismatch],
+    } => |call| step(call, |id, if_version| Action::SalePause(SalePause { id, if_version }));
+
+    /// Resumes a paused sale.
+    resume_sale {
+        body_optional: true, codes: &[SaleClosed, PartOfSale, VersionMismatch],
+    } => |call| step(call, |id, if_version| Action::SaleResume(SaleResume { id, if_version }));
+
+    /// Closes a sale now. Unsold units return to the product.
+    close_sale {
+        body_optional: true, codes: &[SaleClosed, PartOfSale, VersionMismatch],
+    } => |call| step(call, |id, if_version| Action::SaleClose(SaleClose { id, if_version }));
+
+    /// Calls a sale off: closes it, ends its line, cancels its unpaid orders, refunds its units in
+    /// orders that are not shipped, and mails everybody the reason.
+    call_off_sale {
+        permission: PaymentsResolve, key: KeyRule::Required, codes: &[SaleClosed, PartOfSale],
+    } => call_off;
+
+    /// Adds a variant to a sale that has not opened, or that has no draw.
+    add_sale_variant {
+        codes: &[SaleOpen, SaleClosed, PartOfSale, ProductDiscontinued, NotEnoughUnits],
+    } => add_variant;
+
+    with {
+        tag: "staff: stock",
+        permission: StockAdjust,
+        budget: Admin,
+        key: KeyRule::Required,
+        codes: &[SaleClosed, NotEnoughUnits, VariantRequired],
+    }
+
+    /// Moves units between a sale and its product's general stock.
+    allot_units => allot;
+
+    /// Moves units between a product's general stock and one of its sales.
+    allot_units_of_product => allot_of_product;
 }
 
 /// The order in which a response lists invalid fields.

@@ -5,7 +5,6 @@
 //! shipping fee.
 
 use firstcome_api_types::message::MessageBody;
-use firstcome_api_types::op;
 use firstcome_domain::mailing::{Content, Mailing};
 use firstcome_domain::order::tax::included_tax;
 use std::sync::Arc;
@@ -28,24 +27,18 @@ use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, Read};
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 /// Orders that are read at a time.
 const PAGE_ROWS: usize = 200;
 
-const GET: Spec = Spec {
-    operation: op::get_sale_totals::OPERATION,
-    tag: "staff: sales",
-    summary: "Returns what was paid for a sale, what was refunded, and what is owed. Reads all of its orders.",
-    permission: Permission::PaymentsRead,
-    budget: Budget::Admin,
-    time_max: Duration::from_mins(1),
-    ..Spec::GET
-};
+routes! {
+    with { tag: "staff: sales", permission: PaymentsRead, budget: Admin }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&GET, get)
+    /// Returns what was paid for a sale, what was refunded, and what is owed. Reads all of its
+    /// orders.
+    get_sale_totals { time_max: Duration::from_mins(1) } => get;
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {

@@ -1,6 +1,5 @@
 //! Admins: resetting the second factor of someone who has lost it.
 
-use firstcome_api_types::op;
 use firstcome_api_types::second_factor::SecondFactorResetRequest;
 use firstcome_domain::command::SecondFactorReset;
 use firstcome_domain::user::by_email;
@@ -14,28 +13,19 @@ use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::response::user::staff_user_body;
 use crate::route::account::credentials::lookup_email;
-use crate::route::account::second_factor::require_level;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const RESET: Spec = Spec {
-    operation: op::reset_second_factor::OPERATION,
-    tag: "staff: users",
-    summary: "Removes another user's second factor, and ends their sessions. In production, a token of `firstcome token` may do this for the only admin.",
-    permission: Permission::UsersManage,
-    budget: Budget::Admin,
-    status: 200,
-    codes: &[Code::NotFound, Code::FeatureUnavailable],
-    ..Spec::POST
-};
+routes! {
+    with { tag: "staff: users", permission: UsersManage, budget: Admin }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&RESET, reset)
+    /// Removes another user's second factor, and ends their sessions. In production, a token of
+    /// `firstcome token` may do this for the only admin.
+    reset_second_factor { status: 200, codes: &[NotFound] } => reset;
 }
 
 async fn reset(call: Call) -> Result<ApiResponse, Problem> {
     let body = call.json()?;
-    require_level(&call).await?;
     let (caller, user) = (call.caller()?, named(&call, body).await?);
     let denied = |detail| Err(Problem::new(Code::PermissionDenied).detail(detail));
     if user == Some(caller.id) {

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use firstcome_api_types::op;
 use firstcome_api_types::settings::{SettingsBody, SettingsChange};
 use firstcome_domain::command::{SettingsExtraUpdate, SettingsUpdate};
 use firstcome_domain::settings::SettingsExtra;
@@ -13,29 +12,18 @@ use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const GET: Spec = Spec {
-    operation: op::get_settings::OPERATION,
-    tag: "staff: settings",
-    summary: "Returns the replicated settings.",
-    permission: Permission::SettingsWrite,
-    budget: Budget::Admin,
-    ..Spec::GET
-};
-const UPDATE: Spec = Spec {
-    operation: op::update_settings::OPERATION,
-    tag: "staff: settings",
-    summary: "Changes settings. They apply to statuses that orders enter from then on; a timer that is switched off stops at once.",
-    permission: Permission::SettingsWrite,
-    budget: Budget::Admin,
-    codes: &[Code::FeatureUnavailable],
-    ..Spec::PATCH
-};
+routes! {
+    with { tag: "staff: settings", permission: SettingsWrite, budget: Admin }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&GET, get).with(&UPDATE, update)
+    /// Returns the replicated settings.
+    get_settings => get;
+
+    /// Changes settings. They apply to statuses that orders enter from then on; a timer that is
+    /// switched off stops at once.
+    update_settings => update;
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {

@@ -1,6 +1,5 @@
 //! Staff: stock adjustments of a product or a sale.
 
-use firstcome_api_types::op;
 use std::str::FromStr;
 
 use firstcome_api_types::stock::{StockBody, StockChange};
@@ -14,32 +13,23 @@ use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const ADJUST: Spec = Spec {
-    tag: "staff: stock",
-    permission: Permission::StockAdjust,
-    budget: Budget::Admin,
-    key: KeyRule::Required,
-    codes: &[Code::NotEnoughUnits, Code::SaleClosed, Code::VariantRequired],
-    ..Spec::POST
-};
-const ADJUST_PRODUCT: Spec = Spec {
-    operation: op::adjust_product_stock::OPERATION,
-    summary: "Adds or removes units of a product's general stock.",
-    ..ADJUST
-};
-const ADJUST_SALE: Spec = Spec {
-    operation: op::adjust_sale_stock::OPERATION,
-    summary: "Adds or removes units of a sale.",
-    ..ADJUST
-};
+routes! {
+    with {
+        tag: "staff: stock",
+        permission: StockAdjust,
+        budget: Admin,
+        key: KeyRule::Required,
+        codes: &[NotEnoughUnits, SaleClosed, VariantRequired],
+    }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&ADJUST_PRODUCT, |call: Call| adjust(call, PoolId::Product))
-        .with(&ADJUST_SALE, |call: Call| adjust(call, PoolId::Sale))
+    /// Adds or removes units of a product's general stock.
+    adjust_product_stock => |call| adjust(call, PoolId::Product);
+
+    /// Adds or removes units of a sale.
+    adjust_sale_stock => |call| adjust(call, PoolId::Sale);
 }
 
 /// Adjusts one pool.

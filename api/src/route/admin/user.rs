@@ -1,6 +1,5 @@
 //! Staff: users, their roles, and blocking. E-mail addresses are masked.
 
-use firstcome_api_types::op;
 use std::sync::Arc;
 
 use firstcome_api_types::rfc3339;
@@ -29,103 +28,52 @@ use crate::response::success::ApiResponse;
 use crate::response::user::{staff_user_body, user_body};
 use crate::route::account::credentials::{NewAccount, email_index, mailbox};
 use crate::route::account::me::sessions_of;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 const TAG: &str = "staff: users";
 
-const LIST: Spec = Spec {
-    operation: op::list_users::OPERATION,
-    tag: TAG,
-    summary: "Lists users, newest first by default. Users without a row are not listed.",
-    permission: Permission::UsersManage,
-    budget: Budget::Admin,
-    query: &[
-        parameter(
-            "role",
-            Form::Words(&["customer", "support", "operator", "admin"]),
-            "`customer`, `support`, `operator` or `admin`.",
-        ),
-        parameter("email", Form::Text, "The one user with this e-mail address."),
-    ],
-    sortable: true,
-    ..Spec::GET
-};
-const GET: Spec = Spec {
-    operation: op::get_user::OPERATION,
-    tag: TAG,
-    summary: "Returns a user. An unknown ID is an active customer: a shop's own users have no row at first.",
-    permission: Permission::UsersManage,
-    budget: Budget::Admin,
-    ..Spec::GET
-};
-const MANAGE: Spec = Spec {
-    operation: op::manage_user::OPERATION,
-    tag: TAG,
-    summary: "Changes a user's role, or blocks or unblocks them. Blocking ends their sessions on every node.",
-    permission: Permission::UsersManage,
-    budget: Budget::Admin,
-    codes: &[Code::LastAdmin],
-    ..Spec::PATCH
-};
-const ERASE: Spec = Spec {
-    operation: op::erase_user::OPERATION,
-    tag: TAG,
-    summary: "Erases a user, as `DELETE /v1/me` does. Their orders, payments and refunds stay for bookkeeping, without a name or an address. Refused while an order is not finished or the shop owes money.",
-    permission: Permission::UsersManage,
-    budget: Budget::Admin,
-    codes: &[Code::OrdersOpen, Code::LastAdmin],
-    ..Spec::DELETE
-};
-const SESSIONS: Spec = Spec {
-    operation: op::list_user_sessions::OPERATION,
-    tag: TAG,
-    summary: "Lists a user's open sessions, newest first by default: logins, and those of issued tokens.",
-    permission: Permission::UsersManage,
-    budget: Budget::Admin,
-    sortable: true,
-    ..Spec::GET
-};
-const END_SESSION: Spec = Spec {
-    operation: op::end_user_session::OPERATION,
-    tag: TAG,
-    summary: "Ends one of a user's sessions, and with it its token, on every node.",
-    permission: Permission::UsersManage,
-    budget: Budget::Admin,
-    if_match: IfMatch::Unused,
-    ..Spec::DELETE
-};
-const BOOTSTRAP: Spec = Spec {
-    operation: op::create_first_admin::OPERATION,
-    tag: TAG,
-    summary: "Creates the first admin. Needs a token of `firstcome token --role admin`, which takes the master key. Refused once there is an admin.",
-    permission: Permission::UsersManage,
-    budget: Budget::Admin,
-    key: KeyRule::Unused,
-    codes: &[Code::AdminExists, Code::EmailTaken, Code::IdInUse, Code::AuthBusy],
-    ..Spec::POST
-};
-const ISSUE: Spec = Spec {
-    operation: op::issue_token::OPERATION,
-    tag: TAG,
-    summary: "Makes a short-lived token for a customer, so that a shop's own server needs no keys.",
-    permission: Permission::TokensIssue,
-    budget: Budget::Admin,
-    key: KeyRule::Unused,
-    codes: &[Code::IdInUse],
-    ..Spec::POST
-};
+routes! {
+    with { tag: TAG, permission: UsersManage, budget: Admin, key: KeyRule::Unused }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&LIST, list)
-        .with(&GET, get)
-        .with(&MANAGE, manage)
-        .with(&ERASE, erase)
-        .with(&SESSIONS, sessions)
-        .with(&END_SESSION, end_session)
-        .with(&BOOTSTRAP, bootstrap)
-        .with(&ISSUE, issue)
+    /// Lists users, newest first by default. Users without a row are not listed.
+    list_users {
+        sortable: true,
+        query: &[
+            parameter(
+                "role",
+                Form::Words(&["customer", "support", "operator", "admin"]),
+                "`customer`, `support`, `operator` or `admin`.",
+            ),
+            parameter("email", Form::Text, "The one user with this e-mail address."),
+        ],
+    } => list;
+
+    /// Returns a user. An unknown ID is an active customer: a shop's own users have no row at
+    /// first.
+    get_user => get;
+
+    /// Changes a user's role, or blocks or unblocks them. Blocking ends their sessions on every
+    /// node.
+    manage_user { codes: &[LastAdmin] } => manage;
+
+    /// Erases a user, as `DELETE /v1/me` does. Their orders, payments and refunds stay for
+    /// bookkeeping, without a name or an address. Refused while an order is not finished or the
+    /// shop owes money.
+    erase_user { codes: &[OrdersOpen, LastAdmin] } => erase;
+
+    /// Lists a user's open sessions, newest first by default: logins, and those of issued tokens.
+    list_user_sessions { sortable: true } => sessions;
+
+    /// Ends one of a user's sessions, and with it its token, on every node.
+    end_user_session { if_match: IfMatch::Unused } => end_session;
+
+    /// Creates the first admin. Needs a token of `firstcome token --role admin`, which takes the
+    /// master key. Refused once there is an admin.
+    create_first_admin { codes: &[AdminExists, EmailTaken, IdInUse, AuthBusy] } => bootstrap;
+
+    /// Makes a short-lived token for a customer, so that a shop's own server needs no keys.
+    issue_token { permission: TokensIssue, codes: &[IdInUse] } => issue;
 }
 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {
@@ -217,7 +165,9 @@ async fn bootstrap(call: Call) -> Result<ApiResponse, Problem> {
     let reply = call.propose(Action::AdminBootstrap(ask)).await?;
     let user = call.decided_user(&reply).await?;
     let answer = call.wrote(&user_body(keys, &user)?, &reply)?;
-    Ok(answer.located(format!("{}/{}", LIST.operation.path, user.id)).tagged(user.row.version))
+    Ok(answer
+        .located(format!("{}/{}", op::list_users::OPERATION.path, user.id))
+        .tagged(user.row.version))
 }
 
 async fn issue(call: Call) -> Result<ApiResponse, Problem> {

@@ -1,7 +1,6 @@
 //! Staff: webhooks, which tell a shop's own server of events.
 
 use firstcome_api_types::event::{EventBody, event_position};
-use firstcome_api_types::op;
 use firstcome_api_types::webhook::{
     DeliveriesBody, DeliveryBody, NewWebhook, Replay, Rotation, WebhookBody, WebhookChange,
     WebhookWithSecret,
@@ -28,100 +27,51 @@ use crate::problem::{Code, Problem};
 use crate::request::fields::{self, Fields};
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 const TAG: &str = "staff: webhooks";
-
-const CREATE: Spec = Spec {
-    operation: op::create_webhook::OPERATION,
-    tag: TAG,
-    summary: "Has events sent to a server from now on, signed by the rules of Standard Webhooks. The response is the only one that shows the secret.",
-    permission: Permission::WebhooksWrite,
-    budget: Budget::Admin,
-    // A receipt would not have the secret.
-    key: KeyRule::Unused,
-    codes: &[Code::IdInUse],
-    ..Spec::POST
-};
-const LIST: Spec = Spec {
-    operation: op::list_webhooks::OPERATION,
-    tag: TAG,
-    summary: "Lists webhooks, newest first by default.",
-    permission: Permission::WebhooksWrite,
-    budget: Budget::Admin,
-    sortable: true,
-    ..Spec::GET
-};
-const GET: Spec = Spec {
-    operation: op::get_webhook::OPERATION,
-    tag: TAG,
-    summary: "Returns a webhook, and how far its deliveries are.",
-    permission: Permission::WebhooksWrite,
-    budget: Budget::Admin,
-    ..Spec::GET
-};
-const UPDATE: Spec = Spec {
-    operation: op::update_webhook::OPERATION,
-    tag: TAG,
-    summary: "Changes, enables or disables a webhook. Deliveries that failed are tried again at once.",
-    permission: Permission::WebhooksWrite,
-    budget: Budget::Admin,
-    ..Spec::PATCH
-};
-const REMOVE: Spec = Spec {
-    operation: op::remove_webhook::OPERATION,
-    tag: TAG,
-    summary: "Removes a webhook.",
-    permission: Permission::WebhooksWrite,
-    budget: Budget::Admin,
-    if_match: IfMatch::Unused,
-    ..Spec::DELETE
-};
-const ROTATE: Spec = Spec {
-    operation: op::rotate_webhook_secret::OPERATION,
-    tag: TAG,
-    summary: "Replaces the secret of a webhook. For a while, both sign. The response is the only one that shows the new one.",
-    permission: Permission::WebhooksWrite,
-    budget: Budget::Admin,
-    key: KeyRule::Unused,
-    body_optional: true,
-    ..Spec::POST
-};
-const TEST: Spec = Spec {
-    operation: op::test_webhook::OPERATION,
-    tag: TAG,
-    summary: "Sends an event of the type `webhook.test` at once, also to a disabled webhook, and returns what became of it.",
-    permission: Permission::WebhooksWrite,
-    budget: Budget::Admin,
-    key: KeyRule::Unused,
-    status: 200,
-    ..Spec::POST
-};
-const DELIVERIES: Spec = Spec {
-    operation: op::list_webhook_deliveries::OPERATION,
-    tag: TAG,
-    summary: "Lists the last attempts to deliver events, 20 that succeeded and 20 that failed, newest first. They appear about a second late.",
-    permission: Permission::WebhooksWrite,
-    budget: Budget::Admin,
-    ..Spec::GET
-};
-const REPLAY: Spec = Spec {
-    operation: op::replay_webhook::OPERATION,
-    tag: TAG,
-    summary: "Goes on behind an event: what came later is sent again, with the same ids, or skipped.",
-    permission: Permission::WebhooksWrite,
-    budget: Budget::Admin,
-    ..Spec::POST
-};
 
 /// How long an old secret signs unless the request says: a day.
 const OVERLAP_SECONDS: i64 = 24 * 60 * 60;
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    let routes = routes.with(&CREATE, create).with(&LIST, list).with(&GET, get);
-    let routes = routes.with(&UPDATE, update).with(&REMOVE, remove).with(&ROTATE, rotate);
-    routes.with(&TEST, test).with(&DELIVERIES, deliveries).with(&REPLAY, replay)
+routes! {
+    with { tag: TAG, permission: WebhooksWrite, budget: Admin }
+
+    /// Has events sent to a server from now on, signed by the rules of Standard Webhooks. The
+    /// response is the only one that shows the secret.
+    create_webhook {
+        // A receipt would not have the secret.
+        key: KeyRule::Unused,
+        codes: &[IdInUse],
+    } => create;
+
+    /// Lists webhooks, newest first by default.
+    list_webhooks { sortable: true } => list;
+
+    /// Returns a webhook, and how far its deliveries are.
+    get_webhook => get;
+
+    /// Changes, enables or disables a webhook. Deliveries that failed are tried again at once.
+    update_webhook => update;
+
+    /// Removes a webhook.
+    remove_webhook { if_match: IfMatch::Unused } => remove;
+
+    /// Replaces the secret of a webhook. For a while, both sign. The response is the only one that
+    /// shows the new one.
+    rotate_webhook_secret { key: KeyRule::Unused, body_optional: true } => rotate;
+
+    /// Sends an event of the type `webhook.test` at once, also to a disabled webhook, and returns
+    /// what became of it.
+    test_webhook { key: KeyRule::Unused, status: 200 } => test;
+
+    /// Lists the last attempts to deliver events, 20 that succeeded and 20 that failed, newest
+    /// first. They appear about a second late.
+    list_webhook_deliveries => deliveries;
+
+    /// Goes on behind an event: what came later is sent again, with the same ids, or skipped.
+    replay_webhook => replay;
 }
 
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
@@ -136,7 +86,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let ask = WebhookCreate { id, url, events, secret: sealed };
     let reply = call.propose(Action::WebhookCreate(ask)).await?;
     let answer = with_secret(&call, &reply, &secret)?;
-    Ok(answer.located(format!("{}/{id}", LIST.operation.path)))
+    Ok(answer.located(format!("{}/{id}", call.route.operation.path)))
 }
 
 fn url(call: &Call, url: &str, fields: &mut Fields) -> String {

@@ -3,7 +3,6 @@
 
 use firstcome_api_types::certificate::{Certificate, CertificatesBody, MemberCertificates};
 use firstcome_api_types::empty::EmptyBody;
-use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::ClusterRequest;
 use firstcome_raft::{CertificateInfo, ClusterStatus, Member};
@@ -13,26 +12,19 @@ use crate::openapi::spec::{Reads, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const STATUS: Spec = Spec {
-    operation: op::get_certificates::OPERATION,
-    summary: "Returns the certificates that each member shows and trusts.",
-    reads: Reads::None,
-    ..READ
-};
-const RELOAD: Spec = Spec {
-    operation: op::reload_certificates::OPERATION,
-    summary: "Has every member read its certificates again. Open connections stay.",
-    is_for_outages: true,
-    status: 200,
-    codes: &[],
-    ..CHANGE
-};
+routes! {
+    with { ..READ }
 
-/// Adds the routes of this file.
-pub(super) fn register(routes: Routes) -> Routes {
-    routes.with(&STATUS, status).with(&RELOAD, reload)
+    /// Returns the certificates that each member shows and trusts.
+    get_certificates { reads: Reads::None } => status;
+
+    with { ..CHANGE }
+
+    /// Has every member read its certificates again. Open connections stay.
+    reload_certificates { status: 200, is_for_outages: true, codes: &[] } => reload;
 }
 
 fn certificate_of(

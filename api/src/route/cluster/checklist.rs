@@ -1,6 +1,5 @@
 //! The checklist for going live, and its test mail.
 
-use firstcome_api_types::op;
 use firstcome_services::mail::Mailer;
 use std::time::Duration;
 
@@ -21,31 +20,23 @@ use crate::request::fields::Fields;
 use crate::request::language;
 use crate::request::query::Consistency;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 /// Longer than the default of `mail.smtp.timeout`, and shorter than a request may take.
 const RELAY_TIMEOUT: Duration = Duration::from_secs(12);
 
-const CHECKLIST: Spec = Spec {
-    operation: op::get_checklist::OPERATION,
-    tag: "staff: settings",
-    summary: "Lists what the shop needs before it sells, what of it is missing, and where to set it.",
-    ..READ
-};
-const TEST_MAIL: Spec = Spec {
-    operation: op::send_test_mail::OPERATION,
-    tag: "staff: settings",
-    summary: "Sends a test mail from this node at once, and returns what the relay said. A mail that the relay refuses is a 200 too, with `accepted: false`.",
-    permission: Permission::SettingsWrite,
-    budget: Budget::Admin,
-    key: KeyRule::Unused,
-    status: 200,
-    ..Spec::POST
-};
+routes! {
+    with { tag: "staff: settings", ..READ }
 
-/// Adds the routes of this file.
-pub(super) fn register(routes: Routes) -> Routes {
-    routes.with(&CHECKLIST, show).with(&TEST_MAIL, test_mail)
+    /// Lists what the shop needs before it sells, what of it is missing, and where to set it.
+    get_checklist => show;
+
+    with { tag: "staff: settings", permission: SettingsWrite, budget: Admin }
+
+    /// Sends a test mail from this node at once, and returns what the relay said. A mail that the
+    /// relay refuses is a 200 too, with `accepted: false`.
+    send_test_mail { key: KeyRule::Unused, status: 200 } => test_mail;
 }
 
 /// The items, as this node sees them.

@@ -1,7 +1,6 @@
 //! Diagnostics of the cluster. All of them work without a leader.
 
 use firstcome_api_types::diagnosis::{DiagnosisBody, DumpBody};
-use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Permission;
 use firstcome_services::{advice, alarm};
@@ -13,31 +12,22 @@ use crate::problem::Problem;
 use crate::response::cluster::{cluster_body, leader_change_body, link_body, quorum_body};
 use crate::response::success::ApiResponse;
 use crate::route::meta::health::metrics_text;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
 use crate::telemetry::recent_log;
+use firstcome_api_types::op;
 
-const ALARMS: Spec = Spec {
-    operation: op::list_alarms::OPERATION,
-    summary: "Lists the alarms of the cluster and its members, the most urgent first, on one page unless `limit` is sent.",
-    reads: Reads::None,
-    ..READ
-};
-const DIAGNOSIS: Spec = Spec {
-    operation: op::get_diagnosis::OPERATION,
-    summary: "Checks the cluster, and returns what fails with its remedy.",
-    ..ALARMS
-};
-const DUMP: Spec = Spec {
-    operation: op::get_dump::OPERATION,
-    summary: "Returns what a bug report needs from this node: no secrets and no rows.",
-    permission: Permission::ClusterAdmin,
-    is_for_outages: true,
-    ..ALARMS
-};
+routes! {
+    with { reads: Reads::None, ..READ }
 
-/// Adds the routes of this file.
-pub(super) fn register(routes: Routes) -> Routes {
-    routes.with(&ALARMS, alarms).with(&DIAGNOSIS, diagnosis).with(&DUMP, dump)
+    /// Lists the alarms of the cluster and its members, the most urgent first, on one page unless
+    /// `limit` is sent.
+    list_alarms => alarms;
+
+    /// Checks the cluster, and returns what fails with its remedy.
+    get_diagnosis => diagnosis;
+
+    /// Returns what a bug report needs from this node: no secrets and no rows.
+    get_dump { permission: ClusterAdmin, is_for_outages: true } => dump;
 }
 
 async fn alarms(call: Call) -> Result<ApiResponse, Problem> {

@@ -1,7 +1,6 @@
 //! Changes of members, and what each would do to the majority.
 
 use firstcome_api_types::empty::EmptyBody;
-use firstcome_api_types::op;
 use std::num::NonZeroU64;
 
 use firstcome_api_types::membership::{
@@ -18,79 +17,50 @@ use crate::request::fields::Fields;
 use crate::request::query;
 use crate::response::cluster::quorum_body;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const ADD: Spec = Spec {
-    operation: op::add_member::OPERATION,
-    summary: "Adds a node that is waiting to join, as a learner.",
-    body_optional: false,
-    ..CHANGE
-};
 const MEMBER: Parameter = parameter("id", Form::Whole(1, u64::MAX), "ID of the member.");
-const REMOVE: Spec = Spec {
-    names: &[MEMBER],
-    operation: op::remove_member::OPERATION,
-    summary: "Removes a member. Its ID is never used again.",
-    status: 204,
-    ..CHANGE
-};
-const PROMOTE: Spec = Spec {
-    names: &[MEMBER],
-    operation: op::promote_member::OPERATION,
-    summary: "Makes a learner that is in sync a voter.",
-    ..CHANGE
-};
-const MOVE: Spec = Spec {
-    names: &[MEMBER],
-    operation: op::move_member::OPERATION,
-    summary: "Changes where a member is reached. It has to answer there already.",
-    body_optional: false,
-    ..CHANGE
-};
-const DEMOTE: Spec = Spec {
-    operation: op::demote_member::OPERATION,
-    summary: "Makes a voter a learner: it still serves requests, but does not count for a majority.",
-    ..PROMOTE
-};
-const REPLACE: Spec = Spec {
-    operation: op::replace_member::OPERATION,
-    summary: "Removes a voter and promotes a learner, in one change.",
-    body_optional: false,
-    ..PROMOTE
-};
-const DRAIN: Spec = Spec {
-    operation: op::drain_member::OPERATION,
-    summary: "Prepares a member for a stop: it fails `/readyz` and hands leadership over.",
-    ..PROMOTE
-};
-const UNDRAIN: Spec = Spec {
-    operation: op::undrain_member::OPERATION,
-    summary: "Makes a drained member ready again.",
-    ..REMOVE
-};
 const CHANGES: &[&str] = &["promote", "demote", "remove", "replace", "drain", "undrain"];
-const PLAN: Spec = Spec {
-    names: &[MEMBER, parameter("change", Form::Words(CHANGES), "What would be done.")],
-    query: &[parameter("with", Form::Whole(1, u64::MAX), "For `replace`: ID of the learner.")],
-    operation: op::plan_member_change::OPERATION,
-    summary: "A dry run: counts the voters before and after a change, or refuses it.",
-    reads: Reads::None,
-    codes: &[Code::ClusterChangeRejected, Code::NoQuorum],
-    ..READ
-};
 
-/// Adds the routes of this file.
-pub(super) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&ADD, add)
-        .with(&REMOVE, remove)
-        .with(&PROMOTE, promote)
-        .with(&DEMOTE, demote)
-        .with(&REPLACE, replace)
-        .with(&DRAIN, drain)
-        .with(&UNDRAIN, undrain)
-        .with(&MOVE, relocate)
-        .with(&PLAN, plan)
+routes! {
+    with { ..CHANGE }
+
+    /// Adds a node that is waiting to join, as a learner.
+    add_member { body_optional: false } => add;
+
+    with { names: &[MEMBER], ..CHANGE }
+
+    /// Removes a member. Its ID is never used again.
+    remove_member { status: 204 } => remove;
+
+    /// Makes a learner that is in sync a voter.
+    promote_member => promote;
+
+    /// Makes a voter a learner: it still serves requests, but does not count for a majority.
+    demote_member => demote;
+
+    /// Removes a voter and promotes a learner, in one change.
+    replace_member { body_optional: false } => replace;
+
+    /// Prepares a member for a stop: it fails `/readyz` and hands leadership over.
+    drain_member => drain;
+
+    /// Makes a drained member ready again.
+    undrain_member { status: 204 } => undrain;
+
+    /// Changes where a member is reached. It has to answer there already.
+    move_member { body_optional: false } => relocate;
+
+    with { ..READ }
+
+    /// A dry run: counts the voters before and after a change, or refuses it.
+    plan_member_change {
+        reads: Reads::None,
+        names: &[MEMBER, parameter("change", Form::Words(CHANGES), "What would be done.")],
+        query: &[parameter("with", Form::Whole(1, u64::MAX), "For `replace`: ID of the learner.")],
+        codes: &[ClusterChangeRejected, NoQuorum],
+    } => plan;
 }
 
 async fn add(call: Call) -> Result<ApiResponse, Problem> {

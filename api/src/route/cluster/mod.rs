@@ -11,7 +11,6 @@ mod test_clock;
 mod upgrade;
 
 use firstcome_api_types::empty::EmptyBody;
-use firstcome_api_types::op;
 use std::io;
 
 use axum::body::Body;
@@ -24,7 +23,6 @@ use firstcome_raft::ClusterStatus;
 use futures_util::stream;
 use serde::Serialize;
 
-use super::routes::Routes;
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, KeyRule, Reads, Spec, parameter};
 use crate::pipeline::call::{Call, PageRequest};
@@ -33,34 +31,27 @@ use crate::request::paging::ListName;
 use crate::request::query::Consistency;
 use crate::response::cluster::{cluster_body, hash_body, member_body};
 use crate::response::success::ApiResponse;
+use crate::route::table::{Route, routes};
+use firstcome_api_types::op;
+
+/// The tables of this folder.
+pub(super) static TABLES: &[&[Route]] = &[
+    certs::ROUTES,
+    checklist::ROUTES,
+    diagnosis::ROUTES,
+    member::ROUTES,
+    restored::ROUTES,
+    setup::ROUTES,
+    test_clock::ROUTES,
+    upgrade::ROUTES,
+    ROUTES,
+];
 
 const READ: Spec = Spec {
     tag: "cluster",
     permission: Permission::ClusterRead,
     budget: Budget::ClusterStatus,
     ..Spec::GET
-};
-const STATUS: Spec = Spec {
-    operation: op::get_cluster::OPERATION,
-    summary: "Returns the status of the cluster. `?consistency=local` works without a leader.",
-    ..READ
-};
-const MEMBERS: Spec = Spec {
-    operation: op::list_members::OPERATION,
-    summary: "Lists all members by ID, on one page unless `limit` is sent.",
-    ..READ
-};
-const HASH: Spec = Spec {
-    operation: op::get_hash::OPERATION,
-    summary: "Returns the state hash of every member at one revision.",
-    query: &[parameter(
-        "revision",
-        Form::Whole(0, u64::MAX),
-        "The revision; default: the last one this node has applied.",
-    )],
-    budget: Budget::StateHash,
-    reads: Reads::None,
-    ..READ
 };
 const CHANGE: Spec = Spec {
     tag: "cluster",
@@ -72,37 +63,39 @@ const CHANGE: Spec = Spec {
     codes: &[Code::ClusterChangeRejected, Code::NoQuorum, Code::NodeDraining, Code::Overloaded],
     ..Spec::POST
 };
-const TRANSFER: Spec = Spec {
-    operation: op::transfer_leader::OPERATION,
-    summary: "Transfers leadership and waits until the new leader is known.",
-    ..CHANGE
-};
-const SNAPSHOT: Spec = Spec {
-    operation: op::take_snapshot::OPERATION,
-    summary: "Takes a snapshot of this node now and compacts its log as far as retention allows.",
-    ..CHANGE
-};
 
-const BACKUP: Spec = Spec {
-    operation: op::get_backup::OPERATION,
-    summary: "Returns everything this node has applied as a file for `firstcome backup restore`.",
-    permission: Permission::ClusterAdmin,
-    is_for_outages: true,
-    reads: Reads::None,
-    ..READ
-};
+routes! {
+    with { ..READ }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    let routes = certs::register(restored::register(test_clock::register(routes)));
-    let routes = checklist::register(setup::register(routes));
-    upgrade::register(diagnosis::register(member::register(routes)))
-        .with(&STATUS, status)
-        .with(&MEMBERS, members)
-        .with(&HASH, hash)
-        .with(&TRANSFER, transfer)
-        .with(&SNAPSHOT, snapshot)
-        .with(&BACKUP, backup)
+    /// Returns the status of the cluster. `?consistency=local` works without a leader.
+    get_cluster => status;
+
+    /// Lists all members by ID, on one page unless `limit` is sent.
+    list_members => members;
+
+    /// Returns the state hash of every member at one revision.
+    get_hash {
+        budget: StateHash,
+        reads: Reads::None,
+        query: &[parameter(
+            "revision",
+            Form::Whole(0, u64::MAX),
+            "The revision; default: the last one this node has applied.",
+        )],
+    } => hash;
+
+    with { ..CHANGE }
+
+    /// Transfers leadership and waits until the new leader is known.
+    transfer_leader => transfer;
+
+    /// Takes a snapshot of this node now and compacts its log as far as retention allows.
+    take_snapshot => snapshot;
+
+    with { permission: ClusterAdmin, ..READ }
+
+    /// Returns everything this node has applied as a file for `firstcome backup restore`.
+    get_backup { reads: Reads::None, is_for_outages: true } => backup;
 }
 
 async fn cluster(call: &Call) -> Result<ClusterStatus, Problem> {

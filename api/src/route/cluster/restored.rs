@@ -1,6 +1,5 @@
 //! Ends the alarm of a cluster that was restored or recovered.
 
-use firstcome_api_types::op;
 use firstcome_api_types::reconciliation::day_text;
 use firstcome_domain::command::EffectsRelease;
 use firstcome_domain::payment::Provider;
@@ -12,23 +11,19 @@ use crate::openapi::spec::{Form, IfMatch, Spec, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const CLEAR: Spec = Spec {
-    operation: op::clear_restored_alarm::OPERATION,
-    tag: "cluster",
-    summary: "Opens the shop after a restore or a recovery, and releases the payments, mail and webhooks that are held.",
-    permission: Permission::ClusterAdmin,
-    budget: Budget::Admin,
-    if_match: IfMatch::Unused,
-    query: &[parameter("force", Form::Flag, "Do not wait until payments are reconciled.")],
-    codes: &[Code::ClusterChangeRejected],
-    ..Spec::DELETE
-};
+routes! {
+    with { tag: "cluster", permission: ClusterAdmin, budget: Admin }
 
-/// Adds the routes of this file.
-pub(super) fn register(routes: Routes) -> Routes {
-    routes.with(&CLEAR, clear)
+    /// Opens the shop after a restore or a recovery, and releases the payments, mail and webhooks
+    /// that are held.
+    clear_restored_alarm {
+        if_match: IfMatch::Unused,
+        query: &[parameter("force", Form::Flag, "Do not wait until payments are reconciled.")],
+        codes: &[ClusterChangeRejected],
+    } => clear;
 }
 
 async fn clear(call: Call) -> Result<ApiResponse, Problem> {

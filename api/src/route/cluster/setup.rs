@@ -1,6 +1,5 @@
 //! Creates the first admin from the set-up link, which nodes print until there is one.
 
-use firstcome_api_types::op;
 use firstcome_api_types::setup::{SetupCheckRequest, SetupRequest};
 use firstcome_domain::command::{AdminBootstrap, ShopUpdate};
 use firstcome_domain::kernel::version::Level;
@@ -18,29 +17,20 @@ use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
 use crate::route::account::credentials::{NewAccount, email_index, mailbox};
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const CREATE: Spec = Spec {
-    operation: op::set_up::OPERATION,
-    tag: "accounts and sessions",
-    summary: "Creates the first admin, with the token of the link that a node prints at its start. Refused once there is an admin.",
-    permission: Permission::AuthPublic,
-    budget: Budget::Auth,
-    key: KeyRule::Unused,
-    codes: &[Code::SetupLinkInvalid, Code::AdminExists, Code::EmailTaken, Code::AuthBusy],
-    ..Spec::POST
-};
-const CHECK: Spec = Spec {
-    operation: op::check_setup_token::OPERATION,
-    summary: "Checks that the token of such a link still works, and changes nothing.",
-    status: 204,
-    codes: &[Code::SetupLinkInvalid, Code::AdminExists],
-    ..CREATE
-};
+routes! {
+    with {
+        tag: "accounts and sessions", permission: AuthPublic, budget: Auth, key: KeyRule::Unused,
+    }
 
-/// Adds the routes of this file.
-pub(super) fn register(routes: Routes) -> Routes {
-    routes.with(&CREATE, create).with(&CHECK, check)
+    /// Creates the first admin, with the token of the link that a node prints at its start. Refused
+    /// once there is an admin.
+    set_up { codes: &[SetupLinkInvalid, AdminExists, EmailTaken, AuthBusy] } => create;
+
+    /// Checks that the token of such a link still works, and changes nothing.
+    check_setup_token { status: 204, codes: &[SetupLinkInvalid, AdminExists] } => check;
 }
 
 async fn check(call: Call) -> Result<ApiResponse, Problem> {

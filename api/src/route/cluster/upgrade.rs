@@ -1,7 +1,6 @@
 //! The last step of a rolling upgrade: raising the feature level once every member knows the next one.
 
 use firstcome_api_types::empty::EmptyBody;
-use firstcome_api_types::op;
 use firstcome_api_types::upgrade::UpgradeBody;
 use firstcome_domain::Action;
 use firstcome_domain::command::FeatureLevelRaise;
@@ -14,24 +13,19 @@ use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::cluster::member_body;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const STATUS: Spec = Spec {
-    operation: op::get_upgrade::OPERATION,
-    summary: "Returns the feature level, the release of each member, and what blocks a finalization.",
-    reads: Reads::None,
-    codes: &[Code::NoQuorum],
-    ..READ
-};
-const FINALIZE: Spec = Spec {
-    operation: op::finalize_upgrade::OPERATION,
-    summary: "Raises the feature level to the highest one. Earlier releases cannot run afterwards.",
-    ..CHANGE
-};
+routes! {
+    with { ..READ }
 
-/// Adds the routes of this file.
-pub(super) fn register(routes: Routes) -> Routes {
-    routes.with(&STATUS, status).with(&FINALIZE, finalize)
+    /// Returns the feature level, the release of each member, and what blocks a finalization.
+    get_upgrade { reads: Reads::None, codes: &[NoQuorum] } => status;
+
+    with { ..CHANGE }
+
+    /// Raises the feature level to the highest one. Earlier releases cannot run afterwards.
+    finalize_upgrade => finalize;
 }
 
 fn upgrade_body(cluster: &ClusterStatus) -> UpgradeBody {
@@ -73,5 +67,5 @@ async fn finalize(call: Call) -> Result<ApiResponse, Problem> {
         let raise = FeatureLevelRaise { to: upgrade.feature_level, release: RELEASE.to_owned() };
         call.propose(Action::FeatureLevelRaise(raise)).await?;
     }
-    Ok(ApiResponse::json(call.route, &upgrade)?.located(STATUS.operation.path.to_owned()))
+    Ok(ApiResponse::json(call.route, &upgrade)?.located(op::get_upgrade::OPERATION.path.to_owned()))
 }

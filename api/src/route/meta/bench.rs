@@ -1,7 +1,6 @@
 //! The upper bound of the HTTP side: does everything a purchase does here, except propose it.
 //! Served only if the options enable it, never in production.
 
-use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use serde::Serialize;
 
@@ -10,24 +9,15 @@ use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::{Call, Customer};
 use crate::problem::Problem;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
 use crate::route::shop::order::order_command;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-/// `POST /v1/bench/noop`
-const NOOP: Spec = Spec {
-    operation: op::noop::OPERATION,
-    is_direct: true,
-    tag: "bench",
-    summary: "Parses an order and responds without proposing it.",
-    budget: Budget::Purchase,
-    key: KeyRule::Accepted,
-    hidden: true,
-    ..Spec::POST
-};
+routes! {
+    with { tag: "bench", budget: Purchase }
 
-/// Adds the route of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&NOOP, noop)
+    /// Parses an order and responds without proposing it.
+    noop { is_direct: true, hidden: true } => noop;
 }
 
 /// A response as large as an order.

@@ -3,7 +3,6 @@
 //! The viewer is Swagger UI, as npm has it: `assets/swagger-ui` holds its files, compressed.
 //! `just swagger-ui VERSION` replaces them.
 
-use firstcome_api_types::op;
 use std::fmt::Write as _;
 use std::sync::OnceLock;
 
@@ -17,39 +16,29 @@ use crate::openapi::spec::{Reads, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const OPEN: Spec = Spec {
-    tag: "documents",
-    permission: Permission::Open,
-    budget: Budget::Unbounded,
-    reads: Reads::None,
-    is_cacheable: true,
-    ..Spec::GET
-};
-const OPENAPI: Spec =
-    Spec { operation: op::openapi::OPERATION, summary: "Returns this document.", ..OPEN };
-const VIEWER: Spec = Spec {
-    operation: op::viewer::OPERATION,
-    summary: "Shows this document as a web page, from which requests can be sent.",
-    ..OPEN
-};
-const FILE: Spec = Spec {
-    operation: op::viewer_file::OPERATION,
-    summary: "What the web pages load.",
-    codes: &[Code::NotFound],
-    hidden: true,
-    ..OPEN
-};
-const ERRORS: Spec = Spec {
-    operation: op::error_codes::OPERATION,
-    summary: "Explains each error code: what happened, whether the request ran, and what to do.",
-    ..OPEN
-};
+routes! {
+    with {
+        tag: "documents",
+        permission: Open,
+        budget: Unbounded,
+        reads: Reads::None,
+        is_cacheable: true,
+    }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&OPENAPI, document).with(&VIEWER, viewer).with(&FILE, file).with(&ERRORS, errors)
+    /// Returns this document.
+    openapi => document;
+
+    /// Shows this document as a web page, from which requests can be sent.
+    viewer => viewer;
+
+    /// What the web pages load.
+    viewer_file { hidden: true, codes: &[NotFound] } => file;
+
+    /// Explains each error code: what happened, whether the request ran, and what to do.
+    error_codes => errors;
 }
 
 const HTML: &str = "text/html; charset=utf-8";

@@ -1,7 +1,6 @@
 //! Health and counters, for monitoring. Tokens are ignored.
 
 use firstcome_api_types::health::HealthBody;
-use firstcome_api_types::op;
 use firstcome_domain::Permission;
 use firstcome_domain::kernel::version::RELEASE;
 use firstcome_services::alarm;
@@ -14,36 +13,21 @@ use crate::openapi::spec::{Reads, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
 use crate::telemetry::metrics::{process, sales};
+use firstcome_api_types::op;
 
-const OPEN: Spec = Spec {
-    tag: "health",
-    permission: Permission::Open,
-    budget: Budget::Unbounded,
-    reads: Reads::None,
-    ..Spec::GET
-};
-const LIVE: Spec = Spec {
-    operation: op::live::OPERATION,
-    summary: "Whether the process serves requests, with or without a quorum.",
-    ..OPEN
-};
-const READY: Spec = Spec {
-    operation: op::ready::OPERATION,
-    summary: "Whether the node is ready for traffic; otherwise 503 lists what it is waiting for.",
-    codes: &[Code::NotReady],
-    ..OPEN
-};
-const METRICS: Spec = Spec {
-    operation: op::metrics::OPERATION,
-    summary: "Returns metrics as Prometheus text.",
-    ..OPEN
-};
+routes! {
+    with { tag: "health", permission: Open, budget: Unbounded, reads: Reads::None }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&LIVE, live).with(&READY, ready).with(&METRICS, metrics)
+    /// Whether the process serves requests, with or without a quorum.
+    live => live;
+
+    /// Whether the node is ready for traffic; otherwise 503 lists what it is waiting for.
+    ready { codes: &[NotReady] } => ready;
+
+    /// Returns metrics as Prometheus text.
+    metrics => metrics;
 }
 
 async fn live(call: Call) -> Result<ApiResponse, Problem> {

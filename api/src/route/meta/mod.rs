@@ -5,3 +5,13 @@ pub(crate) mod document;
 pub(crate) mod health;
 #[cfg(feature = "next")]
 pub(crate) mod next;
+
+use super::table::Route;
+
+/// The tables of this folder.
+pub(super) static TABLES: &[&[Route]] = &[
+    document::ROUTES,
+    health::ROUTES,
+    #[cfg(feature = "next")]
+    next::ROUTES,
+];

@@ -13,8 +13,8 @@ use crate::openapi::spec::Spec;
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
 use crate::route::shop::order::answer;
+use crate::route::table::routes;
 
 mod op {
     use super::{Note, OrderBody, Raise};
@@ -25,28 +25,14 @@ mod op {
     }
 }
 
-const NOTE: Spec = Spec {
-    operation: op::annotate_order::OPERATION,
-    tag: "next",
-    summary: "Notes something on an order.",
-    permission: Permission::OrdersAct,
-    budget: Budget::Admin,
-    hidden: true,
-    ..Spec::POST
-};
-const RAISE: Spec = Spec {
-    operation: op::raise_feature_level::OPERATION,
-    tag: "next",
-    summary: "Raises the feature level of the cluster by one.",
-    permission: Permission::ClusterAdmin,
-    budget: Budget::Admin,
-    hidden: true,
-    ..Spec::POST
-};
+routes! {
+    with { tag: "next", budget: Admin, hidden: true }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&NOTE, note).with(&RAISE, raise)
+    /// Notes something on an order.
+    annotate_order { permission: OrdersAct } => note;
+
+    /// Raises the feature level of the cluster by one.
+    raise_feature_level { permission: ClusterAdmin } => raise;
 }
 
 /// A note.

@@ -1,6 +1,5 @@
 //! Public reads: log time, products, sales, stock.
 
-use firstcome_api_types::op;
 use std::sync::Arc;
 
 use firstcome_api_types::money::{CurrenciesBody, CurrencyBody};
@@ -33,7 +32,8 @@ use crate::request::query::wrong;
 use crate::response::cache::ReadTime;
 use crate::response::stream;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 pub(super) const READ: Spec = Spec {
     tag: "catalogue",
@@ -43,98 +43,66 @@ pub(super) const READ: Spec = Spec {
     ..Spec::GET
 };
 
-const TIME: Spec = Spec {
-    operation: op::get_time::OPERATION,
-    is_direct: true,
-    summary: "Returns log time, for countdowns.",
-    is_cacheable: false,
-    ..READ
-};
-const CURRENCIES: Spec = Spec {
-    operation: op::list_currencies::OPERATION,
-    summary: "Lists the currencies that prices can have, with their number of decimals. All are on one page.",
-    reads: Reads::None,
-    ..READ
-};
-const PRODUCTS: Spec = Spec {
-    operation: op::list_products::OPERATION,
-    is_direct: true,
-    summary: "Lists products without their variants, newest first unless asked otherwise; staff also see drafts, and find discontinued ones with `status=discontinued`. A filtered page may be short: go on while there is a `next_cursor`.",
-    reads: Reads::Local,
-    sortable: true,
-    query: &[
-        parameter(
-            "status",
-            Form::Words(&["available", "out_of_stock", "discontinued"]),
-            "Only products with this status: `available`, `out_of_stock` or, for staff, `discontinued`.",
-        ),
-        parameter(
-            "q",
-            Form::Text,
-            "Only products whose name contains this text, ignoring case. It must have a letter or a digit.",
-        ),
-    ],
-    codes: &[Code::TokenMissing, Code::PermissionDenied],
-    ..READ
-};
-const PRODUCT: Spec = Spec {
-    operation: op::get_product::OPERATION,
-    is_direct: true,
-    summary: "Returns a product with its current stock and its open and upcoming sales.",
-    ..READ
-};
-const PRODUCT_STOCK: Spec = Spec {
-    operation: op::get_product_stock::OPERATION,
-    is_direct: true,
-    summary: "Returns the general stock of a product.",
-    ..READ
-};
-const SALES: Spec = Spec {
-    operation: op::list_sales::OPERATION,
-    is_direct: true,
-    summary: "Lists sales without those of their variants, newest first unless asked otherwise. A filtered page may be short: go on while there is a `next_cursor`.",
-    reads: Reads::Local,
-    sortable: true,
-    query: &[parameter(
-        "state",
-        Form::Words(&["scheduled", "open", "closed", "sold_out", "paused", "discontinued"]),
-        "Only sales in this state: `scheduled`, `open`, `closed`, `sold_out`, `paused` or `discontinued`.",
-    )],
-    ..READ
-};
-const SALE: Spec = Spec {
-    operation: op::get_sale::OPERATION,
-    is_direct: true,
-    summary: "Returns a sale with its opening times, state and stock.",
-    is_polled: true,
-    ..READ
-};
-const SALE_STOCK: Spec = Spec {
-    operation: op::get_sale_stock::OPERATION,
-    is_direct: true,
-    summary: "Returns the stock of a sale, as far as it is disclosed.",
-    ..READ
-};
+routes! {
+    with { ..READ }
 
-const SALE_EVENTS: Spec = Spec {
-    operation: op::watch_sale::OPERATION,
-    summary: "Streams what happens to a sale, as server-sent events: its stock, and when it opens, sells out or closes. The first event shows how it is now.",
-    is_cacheable: false,
-    ..READ
-};
+    /// Returns log time, for countdowns.
+    get_time { is_cacheable: false, is_direct: true } => time;
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&TIME, time)
-        .with(&CURRENCIES, list_currencies)
-        .with(&PRODUCTS, products)
-        .with(&PRODUCT, product)
-        .with(&PRODUCT_STOCK, product_stock)
-        .with(&SALES, sales)
-        .with(&SALE, sale)
-        .with(&SALE_STOCK, sale_stock)
-        .with(&SALE_EVENTS, sale_events)
+    /// Lists the currencies that prices can have, with their number of decimals. All are on one
+    /// page.
+    list_currencies { reads: Reads::None } => list_currencies;
+
+    /// Lists products without their variants, newest first unless asked otherwise; staff also see
+    /// drafts, and find discontinued ones with `status=discontinued`. A filtered page may be short:
+    /// go on while there is a `next_cursor`.
+    list_products {
+        reads: Reads::Local,
+        sortable: true,
+        is_direct: true,
+        query: &[
+            parameter(
+                "status",
+                Form::Words(&["available", "out_of_stock", "discontinued"]),
+                "Only products with this status: `available`, `out_of_stock` or, for staff, `discontinued`.",
+            ),
+            parameter(
+                "q",
+                Form::Text,
+                "Only products whose name contains this text, ignoring case. It must have a letter or a digit.",
+            ),
+        ],
+        codes: &[TokenMissing, PermissionDenied],
+    } => products;
+
+    /// Returns a product with its current stock and its open and upcoming sales.
+    get_product { is_direct: true } => product;
+
+    /// Returns the general stock of a product.
+    get_product_stock { is_direct: true } => product_stock;
+
+    /// Lists sales without those of their variants, newest first unless asked otherwise. A filtered
+    /// page may be short: go on while there is a `next_cursor`.
+    list_sales {
+        reads: Reads::Local,
+        sortable: true,
+        is_direct: true,
+        query: &[parameter(
+            "state",
+            Form::Words(&["scheduled", "open", "closed", "sold_out", "paused", "discontinued"]),
+            "Only sales in this state: `scheduled`, `open`, `closed`, `sold_out`, `paused` or `discontinued`.",
+        )],
+    } => sales;
+
+    /// Returns a sale with its opening times, state and stock.
+    get_sale { is_polled: true, is_direct: true } => sale;
+
+    /// Returns the stock of a sale, as far as it is disclosed.
+    get_sale_stock { is_direct: true } => sale_stock;
+
+    /// Streams what happens to a sale, as server-sent events: its stock, and when it opens, sells
+    /// out or closes. The first event shows how it is now.
+    watch_sale { is_cacheable: false } => sale_events;
 }
 
 pub(crate) fn time_body(call: &Call, revision: Revision) -> TimeBody {

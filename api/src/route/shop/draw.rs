@@ -1,6 +1,5 @@
 //! Public reads of a fair opening: a draw, its leaves, and how the lines of a sale move.
 
-use firstcome_api_types::op;
 use std::io;
 use std::ops::Range;
 use std::sync::Arc;
@@ -20,7 +19,6 @@ use firstcome_storage::query::ReadView;
 use futures_util::{StreamExt as _, stream};
 
 use super::catalogue::{READ, is_staff, missing, visible};
-use super::image::unavailable;
 use crate::app::App;
 use crate::openapi::spec::{Form, Parameter, Spec, parameter};
 use crate::pipeline::call::{Call, Read};
@@ -28,7 +26,8 @@ use crate::problem::{Code, Problem};
 use crate::request::fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 /// Leaves of a page, and of a chunk of the file: about as many bytes as a chunk of a picture.
 const LEAVES_MAX: u32 = 1_000;
@@ -39,36 +38,25 @@ const TEXT: &str = "text/plain";
 pub(super) const LIMIT: Parameter =
     parameter("limit", Form::Whole(1, 1_000), "Maximum number of rows; default 1000.");
 
-pub(super) const DRAW: Spec = Spec {
-    operation: op::get_draw::OPERATION,
-    tag: "waitlists",
-    summary: "Returns the draw of a sale or of one variant: its state, root, randomness and signature. Once drawn, it never changes.",
-    codes: &[Code::FeatureUnavailable, Code::VariantRequired],
-    ..READ
-};
-const LEAVES: Spec = Spec {
-    operation: op::list_draw_leaves::OPERATION,
-    summary: "Lists the leaves of a draw, oldest first.",
-    query: &[LIMIT],
-    ..DRAW
-};
-const LEAVES_FILE: Spec = Spec {
-    operation: op::download_draw_leaves::OPERATION,
-    summary: "Returns all leaves of a draw as one file: one in hex on each line, oldest first. Once frozen, it never changes.",
-    ..DRAW
-};
-const LINE: Spec = Spec {
-    operation: op::get_line::OPERATION,
-    is_direct: true,
-    summary: "Returns how the lines of a whole sale move, the same for every buyer. The ID of a variant's sale gives the whole sale.",
-    is_polled: true,
-    codes: &[Code::FeatureUnavailable],
-    ..DRAW
-};
+pub(super) const DRAW: Spec = Spec { tag: "waitlists", codes: &[Code::VariantRequired], ..READ };
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&DRAW, draw).with(&LEAVES, leaves).with(&LEAVES_FILE, file).with(&LINE, line)
+routes! {
+    with { ..DRAW }
+
+    /// Returns the draw of a sale or of one variant: its state, root, randomness and signature.
+    /// Once drawn, it never changes.
+    get_draw => draw;
+
+    /// Lists the leaves of a draw, oldest first.
+    list_draw_leaves { query: &[LIMIT] } => leaves;
+
+    /// Returns all leaves of a draw as one file: one in hex on each line, oldest first. Once
+    /// frozen, it never changes.
+    download_draw_leaves => file;
+
+    /// Returns how the lines of a whole sale move, the same for every buyer. The ID of a variant's
+    /// sale gives the whole sale.
+    get_line { is_polled: true, is_direct: true, codes: &[] } => line;
 }
 
 /// Reads what belongs to the sale that the path names, if the caller may see that.
@@ -84,9 +72,6 @@ pub(super) async fn read_sale<R>(
 
 /// A draw that took place stays public when its product becomes a draft.
 fn visible_sale(view: &ReadView, id: SaleId, staff: bool) -> Result<Arc<Sale>, Problem> {
-    if view.level() < Level::SECOND {
-        return Err(unavailable());
-    }
     let took_place =
         |id| view.get::<Draw>(id).is_some_and(|it| it.root.is_some() && it.entries > 0);
     let is_visible = |sale: &Arc<Sale>| {

@@ -1,6 +1,5 @@
 //! Pictures, for anyone.
 
-use firstcome_api_types::op;
 use firstcome_domain::image::row::SmallImage;
 use std::io;
 use std::sync::Arc;
@@ -19,33 +18,26 @@ use crate::openapi::spec::{Form, Reads, Spec, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const GET: Spec = Spec {
-    operation: op::get_image::OPERATION,
-    tag: "catalogue",
-    summary: "Returns a picture. It never changes, so caches may keep it for good.",
-    // A token would make the response private.
-    permission: Permission::Open,
-    budget: Budget::Image,
-    reads: Reads::Local,
-    query: &[parameter(
-        "size",
-        Form::Words(&["small"]),
-        "`small`: its small size, or else the picture itself, which caches then keep for an hour.",
-    )],
-    codes: &[Code::FeatureUnavailable],
-    ..Spec::GET
-};
+routes! {
+    with {
+        tag: "catalogue",
+        // A token would make the response private.
+        permission: Open,
+        budget: Image,
+    }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&GET, get)
-}
-
-/// The refusal of a cluster that cannot store pictures yet.
-pub(crate) fn unavailable() -> Problem {
-    Problem::new(Code::FeatureUnavailable).member("level", Level::SECOND.0)
+    /// Returns a picture. It never changes, so caches may keep it for good.
+    get_image {
+        reads: Reads::Local,
+        query: &[parameter(
+            "size",
+            Form::Words(&["small"]),
+            "`small`: its small size, or else the picture itself, which caches then keep for an hour.",
+        )],
+    } => get;
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
@@ -53,18 +45,14 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let wants_small = call.query.word("size", &[("small", ())])?.is_some();
     let find = |rows: &ReadView| {
         let small = wants_small.then(|| rows.get::<SmallImage>(id)).flatten();
-        (rows.get::<Image>(small.map_or(id, |it| it.small)), rows.level())
+        rows.get::<Image>(small.map_or(id, |it| it.small))
     };
     let mut read = call.read(find).await?;
-    if read.value.0.is_none() {
+    if read.value.is_none() {
         // Another node may have taken it just now.
         read = call.read_current(find).await?;
     }
-    let image = match read.value {
-        (Some(image), _) => image,
-        (None, level) if level < Level::SECOND => return Err(unavailable()),
-        (None, _) => return Err(Problem::new(Code::NotFound).at(read.revision)),
-    };
+    let image = read.value.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
     // It may still get a small size.
     let cache_control = (wants_small && image.id == id).then_some("public, max-age=3600");
     let id = image.id;

@@ -13,3 +13,21 @@ pub(crate) mod payment_method;
 pub(crate) mod profile;
 pub(crate) mod waitlist;
 pub(crate) mod wishlist;
+
+use super::table::Route;
+
+/// The tables of this folder.
+pub(super) static TABLES: &[&[Route]] = &[
+    catalogue::ROUTES,
+    draw::ROUTES,
+    image::ROUTES,
+    order::ROUTES,
+    order_address::ROUTES,
+    outcome::ROUTES,
+    payment::ROUTES,
+    payment_callback::ROUTES,
+    payment_method::ROUTES,
+    profile::ROUTES,
+    waitlist::ROUTES,
+    wishlist::ROUTES,
+];

@@ -1,7 +1,6 @@
 //! The caller's orders. Another customer's order gives the same 404 as no order.
 
 use firstcome_api_types::empty::EmptyBody;
-use firstcome_api_types::op;
 use firstcome_api_types::shop::SellerBody;
 use firstcome_domain::shop::FormerSeller;
 use std::sync::Arc;
@@ -32,14 +31,13 @@ use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::request::query::Query;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-/// `POST /v1/orders`: the hot path.
-pub(crate) const CREATE: Spec = Spec {
-    operation: op::create_order::OPERATION,
+/// What the routes that place an order share.
+pub(crate) const PLACE_ORDER: Spec = Spec {
     is_direct: true,
     tag: "orders",
-    summary: "Places an order: holds its units until `pay_by`, all lines or none.",
     budget: Budget::Purchase,
     key: KeyRule::Required,
     codes: &[
@@ -61,7 +59,6 @@ pub(crate) const CREATE: Spec = Spec {
         Code::AccessCodeInvalid,
         Code::SoldOut,
         Code::IdInUse,
-        Code::FeatureUnavailable,
     ],
     ..Spec::POST
 };
@@ -75,60 +72,40 @@ const STATUS_WORDS: [&str; Status::ALL.len()] = {
     }
     words
 };
-const LIST: Spec = Spec {
-    operation: op::list_orders::OPERATION,
-    tag: "orders",
-    summary: "Lists the caller's orders by ticket, newest first by default.",
-    query: &[parameter("status", STATUS, "Only orders in this status.")],
-    sortable: true,
-    ..Spec::GET
-};
-const GET: Spec = Spec {
-    operation: op::get_order::OPERATION,
-    tag: "orders",
-    summary: "Returns one of the caller's orders, with its address.",
-    ..Spec::GET
-};
-const STEP: Spec = Spec { tag: "orders", body_optional: true, ..Spec::POST };
-const CANCEL: Spec = Spec {
-    operation: op::cancel_order::OPERATION,
-    summary: "Cancels an unpaid or paid order.",
-    key: KeyRule::Required,
-    codes: &[Code::NotCancelable],
-    ..STEP
-};
-const RETURN: Spec = Spec {
-    operation: op::return_order::OPERATION,
-    summary: "Requests the return of an order that is on its way or delivered.",
-    key: KeyRule::Required,
-    codes: &[Code::NotReturnable, Code::FeatureUnavailable],
-    ..STEP
-};
-const WITHDRAW: Spec = Spec {
-    operation: op::withdraw_return::OPERATION,
-    summary: "Withdraws a return. The order goes back to its earlier status and deadline.",
-    codes: &[Code::WrongStatus, Code::FeatureUnavailable],
-    ..STEP
-};
-const RECEIVE: Spec = Spec {
-    operation: op::confirm_order::OPERATION,
-    summary: "Confirms a delivered order; it can no longer be returned.",
-    codes: &[Code::WrongStatus],
-    ..STEP
-};
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&CREATE, create)
-        .with(&LIST, list)
-        .with(&GET, get)
-        .with(&CANCEL, |call: Call| step(call, |id| Action::OrderCancel(OrderCancel { id })))
-        .with(&RETURN, request_return)
-        .with(&WITHDRAW, |call: Call| {
-            step(call, |id| Action::ReturnWithdraw(ReturnWithdraw { id }))
-        })
-        .with(&RECEIVE, |call: Call| step(call, |id| Action::OrderConfirm(OrderConfirm { id })))
+routes! {
+    with { ..PLACE_ORDER }
+
+    /// Places an order: holds its units until `pay_by`, all lines or none.
+    create_order => create;
+
+    with { tag: "orders" }
+
+    /// Lists the caller's orders by ticket, newest first by default.
+    list_orders {
+        sortable: true, query: &[parameter("status", STATUS, "Only orders in this status.")],
+    } => list;
+
+    /// Returns one of the caller's orders, with its address.
+    get_order => get;
+
+    /// Cancels an unpaid or paid order.
+    cancel_order {
+        key: KeyRule::Required, body_optional: true, codes: &[NotCancelable],
+    } => |call| step(call, |id| Action::OrderCancel(OrderCancel { id }));
+
+    /// Requests the return of an order that is on its way or delivered.
+    return_order {
+        key: KeyRule::Required, body_optional: true, codes: &[NotReturnable],
+    } => request_return;
+
+    with { tag: "orders", body_optional: true, codes: &[WrongStatus] }
+
+    /// Withdraws a return. The order goes back to its earlier status and deadline.
+    withdraw_return => |call| step(call, |id| Action::ReturnWithdraw(ReturnWithdraw { id }));
+
+    /// Confirms a delivered order; it can no longer be returned.
+    confirm_order => |call| step(call, |id| Action::OrderConfirm(OrderConfirm { id }));
 }
 
 /// The line of the command; `None` if its target cannot exist.

@@ -1,6 +1,5 @@
 //! The address of an order: given late or corrected, by its customer or by staff.
 
-use firstcome_api_types::op;
 use firstcome_api_types::order::{OrderAddress, OrderBody};
 use firstcome_domain::command::OrderAddressSet;
 use firstcome_domain::order::Order;
@@ -15,34 +14,19 @@ use crate::pipeline::call::{Call, Customer, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const SET: Spec = Spec {
-    operation: op::set_order_address::OPERATION,
-    tag: "orders",
-    summary: "Gives an order its address, or another one, until it is shipped. Before the payment, the shipping fee follows, and a changed total voids the chosen payment.",
-    codes: &[
-        Code::WrongStatus,
-        Code::CountryNotServed,
-        Code::CurrencyMixed,
-        Code::PriceChanged,
-        Code::PaymentInProgress,
-        Code::FeatureUnavailable,
-    ],
-    ..Spec::PUT
-};
-const SET_ANY: Spec = Spec {
-    operation: op::set_any_order_address::OPERATION,
-    tag: "staff: orders",
-    summary: "Gives any customer's order its address, or another one, until it is shipped. A paid order keeps its total.",
-    permission: Permission::OrdersAct,
-    budget: Budget::Admin,
-    ..SET
-};
+routes! {
+    with { codes: &[WrongStatus, CountryNotServed, CurrencyMixed, PriceChanged, PaymentInProgress] }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&SET, set_own).with(&SET_ANY, set_any)
+    /// Gives an order its address, or another one, until it is shipped. Before the payment, the
+    /// shipping fee follows, and a changed total voids the chosen payment.
+    set_order_address { tag: "orders" } => set_own;
+
+    /// Gives any customer's order its address, or another one, until it is shipped. A paid order
+    /// keeps its total.
+    set_any_order_address { tag: "staff: orders", permission: OrdersAct, budget: Admin } => set_any;
 }
 
 async fn set_own(call: Call) -> Result<ApiResponse, Problem> {

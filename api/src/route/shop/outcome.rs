@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use firstcome_api_types::op;
 use firstcome_api_types::outcome::{PlaceBody, PlacesBody};
 use firstcome_domain::View as _;
 use firstcome_domain::draw::outcome::DrawOutcome;
@@ -16,39 +15,29 @@ use crate::problem::{Code, Problem};
 use crate::request::query::Consistency;
 use crate::response::outcomes::SignedOutcome;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const OUTCOME: Spec = Spec {
-    operation: op::get_draw_outcome::OPERATION,
-    summary: "Returns what became of the units and places of a draw, signed. In a crowd it may be a second old, unless the request names a consistency or a `Min-Revision`.",
-    codes: &[Code::FeatureUnavailable, Code::VariantRequired, Code::NotDisclosed],
-    ..DRAW
-};
+routes! {
+    with { ..DRAW }
 
-const PLACES: Spec = Spec {
-    operation: op::list_draw_places::OPERATION,
-    summary: "Lists the fate of each place that has had its turn, from the first. It names nobody.",
-    query: &[
-        LIMIT,
-        CURSOR,
-        parameter(
-            "revision",
-            Form::Whole(0, u64::MAX),
-            "That of the outcome which you have read: the page is of it too, if the node still has it.",
-        ),
-    ],
-    codes: &[
-        Code::FeatureUnavailable,
-        Code::VariantRequired,
-        Code::NotDisclosed,
-        Code::CursorInvalid,
-    ],
-    ..DRAW
-};
+    /// Returns what became of the units and places of a draw, signed. In a crowd it may be a second
+    /// old, unless the request names a consistency or a `Min-Revision`.
+    get_draw_outcome { codes: &[VariantRequired, NotDisclosed] } => outcome;
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&OUTCOME, outcome).with(&PLACES, places)
+    /// Lists the fate of each place that has had its turn, from the first. It names nobody.
+    list_draw_places {
+        query: &[
+            LIMIT,
+            CURSOR,
+            parameter(
+                "revision",
+                Form::Whole(0, u64::MAX),
+                "That of the outcome which you have read: the page is of it too, if the node still has it.",
+            ),
+        ],
+        codes: &[VariantRequired, NotDisclosed, CursorInvalid],
+    } => places;
 }
 
 async fn outcome(call: Call) -> Result<ApiResponse, Problem> {
@@ -78,7 +67,6 @@ async fn places(call: Call) -> Result<ApiResponse, Problem> {
 /// The outcome of the sale in the path: as it is now, or at the revision that is `named`.
 async fn signed(call: &Call, named: Option<u64>) -> Result<Arc<SignedOutcome>, Problem> {
     let read = read_sale(call, |view, sale| {
-        Problem::require(view.level(), Feature::DrawOutcomes)?;
         let draw = draw_of(view, &sale)?;
         let row = view.get::<DrawOutcome>(sale.id).filter(|_| draw.randomness.is_some());
         let row = row.ok_or_else(|| {

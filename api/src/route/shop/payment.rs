@@ -1,6 +1,5 @@
 //! Paying for an order: choosing a provider, confirming, and what became of it.
 
-use firstcome_api_types::op;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -24,45 +23,8 @@ use crate::pipeline::call::{Call, Customer, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
-
-const SELECT: Spec = Spec {
-    operation: op::create_payment::OPERATION,
-    tag: "payments",
-    summary: "Chooses how an unpaid order is paid. No money moves before the payment is confirmed. If the provider has to prepare the payment, this waits up to 8 seconds for it.",
-    budget: Budget::Payment,
-    key: KeyRule::Required,
-    codes: &[
-        Code::OrderNotPayable,
-        Code::AddressRequired,
-        Code::PaymentInProgress,
-        Code::ProviderUnavailable,
-    ],
-    ..Spec::POST
-};
-const GET: Spec = Spec {
-    operation: op::get_payment::OPERATION,
-    tag: "payments",
-    summary: "Returns the payment of one of the caller's orders.",
-    ..Spec::GET
-};
-const CONFIRM: Spec = Spec {
-    operation: op::confirm_payment::OPERATION,
-    tag: "payments",
-    summary: "Has the provider take the money, and waits up to 8 seconds for the result.",
-    budget: Budget::Payment,
-    key: KeyRule::Required,
-    status: 200,
-    codes: &[
-        Code::PaymentDeclined,
-        Code::OrderNotPayable,
-        Code::AddressRequired,
-        Code::AmountMismatch,
-        Code::PaymentInProgress,
-        Code::PaymentMethodMissing,
-    ],
-    ..Spec::POST
-};
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 /// How long a request waits for the provider.
 const PATIENCE: Duration = Duration::from_secs(8);
@@ -71,9 +33,30 @@ const FIRST_LOOK: Duration = Duration::from_millis(5);
 /// The longest.
 const LAST_LOOK: Duration = Duration::from_millis(250);
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&SELECT, select).with(&GET, get).with(&CONFIRM, confirm)
+routes! {
+    with { tag: "payments" }
+
+    /// Chooses how an unpaid order is paid. No money moves before the payment is confirmed. If the
+    /// provider has to prepare the payment, this waits up to 8 seconds for it.
+    create_payment {
+        budget: Payment,
+        key: KeyRule::Required,
+        codes: &[OrderNotPayable, AddressRequired, PaymentInProgress, ProviderUnavailable],
+    } => select;
+
+    /// Returns the payment of one of the caller's orders.
+    get_payment => get;
+
+    /// Has the provider take the money, and waits up to 8 seconds for the result.
+    confirm_payment {
+        budget: Payment,
+        key: KeyRule::Required,
+        status: 200,
+        codes: &[
+            PaymentDeclined, OrderNotPayable, AddressRequired, AmountMismatch, PaymentInProgress,
+            PaymentMethodMissing,
+        ],
+    } => confirm;
 }
 
 fn select_command(body: NewPayment, call: &Call, order: OrderId) -> Result<PaymentSelect, Problem> {

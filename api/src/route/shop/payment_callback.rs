@@ -3,7 +3,6 @@
 //! A callback never says what became of money: at most it has the provider called. So a forged one
 //! does no harm.
 
-use firstcome_api_types::op;
 use std::sync::Arc;
 
 use firstcome_api_types::payment_method::{ReceivedBody, SandboxCallback};
@@ -25,27 +24,22 @@ use crate::openapi::spec::{Form, KeyRule, Spec, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
-
-const WEBHOOK: Spec = Spec {
-    names: &[parameter("provider", Form::Words(&["sandbox", "toss", "stripe"]), "Who sends them.")],
-    operation: op::receive_webhook::OPERATION,
-    tag: "payments",
-    summary: "Takes a payment provider's word that there is news, and has the provider asked.",
-    permission: Permission::ProviderCallback,
-    budget: Budget::Callback,
-    key: KeyRule::Unused,
-    status: 200,
-    codes: &[Code::ProviderUnavailable],
-    ..Spec::POST
-};
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 /// Orders whose charges share the end of their name.
 const SAME_KEY_MAX: usize = 16;
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&WEBHOOK, webhook)
+routes! {
+    with { tag: "payments", permission: ProviderCallback, budget: Callback }
+
+    /// Takes a payment provider's word that there is news, and has the provider asked.
+    receive_webhook {
+        key: KeyRule::Unused,
+        status: 200,
+        names: &[parameter("provider", Form::Words(&["sandbox", "toss", "stripe"]), "Who sends them.")],
+        codes: &[ProviderUnavailable],
+    } => webhook;
 }
 
 async fn webhook(call: Call) -> Result<ApiResponse, Problem> {

@@ -1,6 +1,5 @@
 //! Which payment providers a buyer can choose.
 
-use firstcome_api_types::op;
 use firstcome_api_types::payment_method::{MethodBody, MethodsBody};
 use firstcome_domain::Permission;
 use firstcome_domain::field;
@@ -16,32 +15,27 @@ use crate::problem::Problem;
 use crate::request::fields;
 use crate::request::query::wrong;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
-
-const LIST: Spec = Spec {
-    operation: op::list_payment_methods::OPERATION,
-    tag: "payments",
-    summary: "Lists the payment providers, and whether each can be used now, or for a given total.",
-    permission: Permission::PublicRead,
-    budget: Budget::PublicRead,
-    reads: Reads::None,
-    query: &[
-        parameter("amount", Form::Whole(0, AMOUNT_MAX), "A total in minor units; with `currency`."),
-        parameter(
-            "currency",
-            Form::Pattern("^[A-Z]{3}$"),
-            "Its currency, such as `EUR`; with `amount`.",
-        ),
-    ],
-    ..Spec::GET
-};
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 /// More than any order can cost.
 const AMOUNT_MAX: u64 = 2_000_000_000_000_000;
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&LIST, list)
+routes! {
+    with { tag: "payments", permission: PublicRead, budget: PublicRead }
+
+    /// Lists the payment providers, and whether each can be used now, or for a given total.
+    list_payment_methods {
+        reads: Reads::None,
+        query: &[
+            parameter("amount", Form::Whole(0, AMOUNT_MAX), "A total in minor units; with `currency`."),
+            parameter(
+                "currency",
+                Form::Pattern("^[A-Z]{3}$"),
+                "Its currency, such as `EUR`; with `amount`.",
+            ),
+        ],
+    } => list;
 }
 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {

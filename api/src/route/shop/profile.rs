@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use firstcome_api_types::op;
 use firstcome_api_types::shop::{ShopBody, ShopChange, TermsBody};
 use firstcome_domain::command::ShopUpdate;
 use firstcome_domain::kernel::version::Level;
@@ -17,41 +16,27 @@ use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::profile;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
-const GET: Spec = Spec {
-    operation: op::get_shop::OPERATION,
-    tag: "catalogue",
-    summary: "Returns the shop's profile.",
-    permission: Permission::PublicRead,
-    budget: Budget::PublicRead,
-    codes: &[Code::FeatureUnavailable],
-    ..Spec::GET
-};
-const TERMS: Spec = Spec {
-    operation: op::get_terms::OPERATION,
-    summary: "Returns one version of the shop's terms, such as the one that a user accepted.",
-    ..GET
-};
-const UPDATE: Spec = Spec {
-    operation: op::update_shop::OPERATION,
-    tag: "staff: settings",
-    summary: "Changes the shop's profile. `If-Match` comes from `GET /v1/shop`. An API key cannot change `url`.",
-    permission: Permission::SettingsWrite,
-    budget: Budget::Admin,
-    // Three legal pages, in a script with three bytes a letter.
-    body_bytes_max: 512 * 1024,
-    codes: &[Code::FeatureUnavailable],
-    ..Spec::PATCH
-};
+routes! {
+    with { tag: "catalogue", permission: PublicRead, budget: PublicRead }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&GET, get).with(&TERMS, terms).with(&UPDATE, update)
-}
+    /// Returns the shop's profile.
+    get_shop => get;
 
-fn unavailable() -> Problem {
-    Problem::new(Code::FeatureUnavailable).member("level", Level::SECOND.0)
+    /// Returns one version of the shop's terms, such as the one that a user accepted.
+    get_terms => terms;
+
+    /// Changes the shop's profile. `If-Match` comes from `GET /v1/shop`. An API key cannot change
+    /// `url`.
+    update_shop {
+        tag: "staff: settings",
+        permission: SettingsWrite,
+        budget: Admin,
+        // Three legal pages, in a script with three bytes a letter.
+        body_bytes_max: 512 * 1024,
+    } => update;
 }
 
 fn extra(rows: &ReadView) -> Arc<SettingsExtra> {
@@ -59,20 +44,15 @@ fn extra(rows: &ReadView) -> Arc<SettingsExtra> {
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
-    let read = call
-        .read(|rows| (rows.level() >= Level::SECOND).then(|| (rows.shop(), extra(rows))))
-        .await?;
-    let (shop, settings) = read.value.ok_or_else(unavailable)?;
+    let read = call.read(|rows| (rows.shop(), extra(rows))).await?;
+    let (shop, settings) = read.value;
     Ok(call.shown(&ShopBody::of(&shop, &settings), read.revision)?.tagged(shop.row.version))
 }
 
 async fn terms(call: Call) -> Result<ApiResponse, Problem> {
     let version: u64 = call.id()?;
-    let read =
-        call.read(|rows| (rows.level() >= Level::SECOND).then(|| rows.get::<Terms>(version)));
-    let read = read.await?;
-    let terms = read.value.ok_or_else(unavailable)?;
-    let terms = terms.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
+    let read = call.read(|rows| rows.get::<Terms>(version)).await?;
+    let terms = read.value.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
     call.shown(&TermsBody::of(&terms), read.revision)
 }
 

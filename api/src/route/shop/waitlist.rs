@@ -1,7 +1,6 @@
 //! The caller's places in line: for sold-out stock, or in a draw.
 
 use firstcome_api_types::draw::EntryDrawBody;
-use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::waitlist::{
@@ -35,110 +34,58 @@ use crate::request::address::open_address;
 use crate::request::fields::{self, Fields};
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 const TAG: &str = "waitlists";
 
-const JOIN: Spec = Spec {
-    operation: op::join_sale_waitlist::OPERATION,
-    is_direct: true,
-    tag: TAG,
-    summary: "Enters the draw of a sale before its opening, or takes a place in its line. When its turn comes, it becomes an unpaid order.",
-    budget: Budget::Purchase,
-    codes: &[
-        Code::WaitlistOff,
-        Code::CurrencyMixed,
-        Code::VariantRequired,
-        Code::SaleOnly,
-        Code::CountryNotServed,
-        Code::ProductDiscontinued,
-        Code::SalePaused,
-        Code::ShopClosed,
-        Code::SaleNotOpen,
-        Code::SaleClosed,
-        Code::AlreadyHolding,
-        Code::AlreadyWaiting,
-        Code::LimitReached,
-        Code::AccessCodeInvalid,
-        Code::EntryRemoved,
-        Code::NotSoldOut,
-        Code::WaitlistFull,
-        Code::IdInUse,
-        Code::FeatureUnavailable,
-    ],
-    ..Spec::POST
-};
-const JOIN_PRODUCT: Spec = Spec {
-    operation: op::join_product_waitlist::OPERATION,
-    summary: "Takes a place in line for the sold-out general stock of a product.",
-    codes: &[
-        Code::WaitlistOff,
-        Code::CurrencyMixed,
-        Code::VariantRequired,
-        Code::SaleOnly,
-        Code::CountryNotServed,
-        Code::ProductDiscontinued,
-        Code::AlreadyWaiting,
-        Code::NotSoldOut,
-        Code::WaitlistFull,
-        Code::IdInUse,
-        Code::FeatureUnavailable,
-    ],
-    ..JOIN
-};
-const GET: Spec = Spec {
-    operation: op::get_waitlist_entry::OPERATION,
-    is_direct: true,
-    tag: TAG,
-    summary: "Returns one of the caller's places with its position and address, and after a draw with its place and proof. Ended ones are kept for 30 days.",
-    ..Spec::GET
-};
-const UPDATE: Spec = Spec {
-    operation: op::update_waitlist_entry::OPERATION,
-    tag: TAG,
-    summary: "Lowers the quantity of an entry, which keeps its place.",
-    if_match: IfMatch::Unused,
-    codes: &[Code::NotWaiting, Code::FeatureUnavailable],
-    ..Spec::PATCH
-};
-const LEAVE: Spec = Spec {
-    operation: op::leave_waitlist::OPERATION,
-    tag: TAG,
-    summary: "Gives up a place in line.",
-    if_match: IfMatch::Unused,
-    ..Spec::DELETE
-};
-const LIST: Spec = Spec {
-    operation: op::list_waitlist_entries::OPERATION,
-    tag: TAG,
-    summary: "Lists the caller's places, newest first by default.",
-    query: &[parameter(
-        "status",
-        Form::Words(&["waiting", "ended"]),
-        "`waiting` for places in line only, `ended` for all others.",
-    )],
-    sortable: true,
-    ..Spec::GET
-};
+routes! {
+    with { tag: TAG, budget: Purchase, is_direct: true }
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&JOIN, |call: Call| {
-            let target = call.path_id.parse().ok().map(PoolId::Sale);
-            join(call, target)
-        })
-        .with(&JOIN_PRODUCT, |call: Call| {
-            let target = call.path_id.parse().ok().map(PoolId::Product);
-            join(call, target)
-        })
-        .with(&GET, get)
-        .with(&UPDATE, update)
-        .with(&LEAVE, leave)
-        .with(&LIST, list)
+    /// Enters the draw of a sale before its opening, or takes a place in its line. When its turn
+    /// comes, it becomes an unpaid order.
+    join_sale_waitlist {
+        codes: &[
+            WaitlistOff, CurrencyMixed, VariantRequired, SaleOnly, CountryNotServed,
+            ProductDiscontinued, SalePaused, ShopClosed, SaleNotOpen, SaleClosed, AlreadyHolding,
+            AlreadyWaiting, LimitReached, AccessCodeInvalid, EntryRemoved, NotSoldOut, WaitlistFull,
+            IdInUse,
+        ],
+    } => |call| join(call, |id| id.parse().ok().map(PoolId::Sale));
+
+    /// Takes a place in line for the sold-out general stock of a product.
+    join_product_waitlist {
+        codes: &[
+            WaitlistOff, CurrencyMixed, VariantRequired, SaleOnly, CountryNotServed,
+            ProductDiscontinued, AlreadyWaiting, NotSoldOut, WaitlistFull, IdInUse,
+        ],
+    } => |call| join(call, |id| id.parse().ok().map(PoolId::Product));
+
+    with { tag: TAG, if_match: IfMatch::Unused }
+
+    /// Returns one of the caller's places with its position and address, and after a draw with its
+    /// place and proof. Ended ones are kept for 30 days.
+    get_waitlist_entry { is_direct: true } => get;
+
+    /// Lowers the quantity of an entry, which keeps its place.
+    update_waitlist_entry { codes: &[NotWaiting] } => update;
+
+    /// Gives up a place in line.
+    leave_waitlist => leave;
+
+    /// Lists the caller's places, newest first by default.
+    list_waitlist_entries {
+        sortable: true,
+        query: &[parameter(
+            "status",
+            Form::Words(&["waiting", "ended"]),
+            "`waiting` for places in line only, `ended` for all others.",
+        )],
+    } => list;
 }
 
-async fn join(call: Call, target: Option<PoolId>) -> Result<ApiResponse, Problem> {
+async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiResponse, Problem> {
+    let target = target(&call.path_id);
     let make = || {
         let NewWaitlistEntry { quantity, address_id, address, address_later, access_code } =
             call.json()?;

@@ -1,6 +1,5 @@
 //! The caller's wishlist: what they keep for later, at the prices of now.
 
-use firstcome_api_types::op;
 use firstcome_api_types::wishlist::{NewQuantity, NewWishlistOrder, WishBody};
 use firstcome_api_types::words;
 use firstcome_domain::command::{WishlistClear, WishlistOrder, WishlistRemove, WishlistSet};
@@ -22,62 +21,39 @@ use crate::problem::{Code, Problem};
 use crate::request::fields::{self, Fields};
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 const TAG: &str = "wishlist";
 
-const LIST: Spec = Spec {
-    operation: op::list_wishlist::OPERATION,
-    tag: TAG,
-    summary: "Lists what is on the wishlist with current prices and stock, newest first by default.",
-    sortable: true,
-    ..Spec::GET
-};
-const SET: Spec = Spec {
-    operation: op::set_wishlist_item::OPERATION,
-    tag: TAG,
-    summary: "Puts a sale or product on the wishlist, or changes its quantity. Stock is not checked.",
-    codes: &[Code::ProductDiscontinued, Code::VariantRequired, Code::WishlistFull],
-    ..Spec::PUT
-};
-const REMOVE: Spec = Spec {
-    operation: op::remove_wishlist_item::OPERATION,
-    tag: TAG,
-    summary: "Removes a sale or product from the wishlist.",
-    if_match: IfMatch::Unused,
-    ..Spec::DELETE
-};
-const CLEAR: Spec = Spec {
-    operation: op::clear_wishlist::OPERATION,
-    summary: "Removes everything from the wishlist.",
-    ..REMOVE
-};
-const ORDER: Spec = Spec {
-    operation: op::order_wishlist::OPERATION,
-    tag: TAG,
-    summary: "Orders everything on the wishlist at its current prices, or nothing; at most 20 items. What was bought leaves the wishlist.",
-    budget: Budget::Purchase,
-    key: KeyRule::Required,
-    body_optional: true,
-    codes: &ORDER_CODES,
-    ..Spec::POST
-};
 /// Those of any order, and one more.
-const ORDER_CODES: [Code; order::CREATE.codes.len() + 1] = {
-    let mut codes = [Code::WishlistEmpty; order::CREATE.codes.len() + 1];
+const ORDER_CODES: [Code; order::PLACE_ORDER.codes.len() + 1] = {
+    let mut codes = [Code::WishlistEmpty; order::PLACE_ORDER.codes.len() + 1];
     let (_, of_orders) = codes.split_at_mut(1);
-    of_orders.copy_from_slice(order::CREATE.codes);
+    of_orders.copy_from_slice(order::PLACE_ORDER.codes);
     codes
 };
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&LIST, list)
-        .with(&SET, set)
-        .with(&REMOVE, remove)
-        .with(&CLEAR, |call: Call| take_off(call, Action::WishlistClear(WishlistClear)))
-        .with(&ORDER, order)
+routes! {
+    with { tag: TAG, if_match: IfMatch::Unused }
+
+    /// Lists what is on the wishlist with current prices and stock, newest first by default.
+    list_wishlist { sortable: true } => list;
+
+    /// Puts a sale or product on the wishlist, or changes its quantity. Stock is not checked.
+    set_wishlist_item { codes: &[ProductDiscontinued, VariantRequired, WishlistFull] } => set;
+
+    /// Removes a sale or product from the wishlist.
+    remove_wishlist_item => remove;
+
+    /// Removes everything from the wishlist.
+    clear_wishlist => |call| take_off(call, Action::WishlistClear(WishlistClear));
+
+    /// Orders everything on the wishlist at its current prices, or nothing; at most 20 items. What
+    /// was bought leaves the wishlist.
+    order_wishlist {
+        budget: Purchase, key: KeyRule::Required, body_optional: true, codes: &ORDER_CODES,
+    } => order;
 }
 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {

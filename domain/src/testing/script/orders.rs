@@ -7,7 +7,8 @@ use super::{Parsed, Script, Store};
 use crate::command::{
     Action, ExtensionTarget, OrderAddressSet, OrderCancel, OrderConfirm, OrderCreate, OrderDeliver,
     OrderExtend, OrderRefund, OrderReinstate, OrderReturn, OrderShip, PaymentBegin, PaymentSelect,
-    PaymentSettle, RequestedLine, ReturnReceive, ReturnReject, ReturnWithdraw, Settlement,
+    PaymentSettle, RequestedLine, ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw,
+    Settlement,
 };
 use crate::extension::ExtensionLength;
 use crate::kernel::identity::Pass;
@@ -55,7 +56,11 @@ impl<S: Store> Script<S> {
             "return" => Action::OrderReturn(OrderReturn { id: self.order(name(args)?) }),
             "receive" => {
                 let (id, way) = (self.order(name(args)?), name(args)?);
-                Action::ReturnReceive(ReturnReceive { id, restock: way == "restock" })
+                Action::ReturnReceive(ReturnReceive {
+                    id,
+                    restock: way == "restock",
+                    extra: ReturnReceiveExtra::default(),
+                })
             }
             "reject" => Action::ReturnReject(ReturnReject {
                 id: self.order(name(args)?),

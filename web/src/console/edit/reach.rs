@@ -6,7 +6,6 @@ use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::words::Availability;
-use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use serde_json::{Map, Value};
 
@@ -87,7 +86,7 @@ async fn of_product(
         line = line.max(stock::total(product).waiting.into());
     }
     let is_for_all = was_offered != is_offered || PRODUCT_TERMS.into_iter().any(has);
-    if is_for_all && v.shop.level.has(Feature::Mailings) {
+    if is_for_all && v.shop.offers(op::get_product_audience::OPERATION) {
         let people = if_allowed(v, op::get_product_audience(&product.id)).await?;
         let people = people.unwrap_or_default();
         line = people.line;

@@ -5,7 +5,6 @@ use std::time::Duration;
 use firstcome_api_types::file::ImageFile;
 use firstcome_api_types::image::ImageBody;
 use firstcome_api_types::op;
-use firstcome_domain::Feature;
 use firstcome_domain::image::IMAGE_BYTES_MAX;
 use firstcome_domain::value::IMAGES_MAX;
 use firstcome_i18n::text;
@@ -137,8 +136,9 @@ async fn add(
             }
             _ => text!(v, "pictures-failed", file = file),
         })?;
-    if let Some(small) =
-        small.and_then(|it| it.content.clone()).filter(|_| v.shop.level.has(Feature::ShopWindow))
+    if let Some(small) = small
+        .and_then(|it| it.content.clone())
+        .filter(|_| v.shop.offers_field(op::upload_image::OPERATION, "small_of"))
     {
         // Without it, pages get the full picture.
         drop(v.send(op::upload_image(&ImageFile(small)).query("small_of", &id)).await);

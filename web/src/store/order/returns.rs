@@ -1,7 +1,6 @@
 //! Which units of an order go back, as its buyer chooses them.
 
 use firstcome_api_types::order::{LineBody, NewReturn, OrderBody};
-use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -10,10 +9,11 @@ use crate::form::{self, Errors};
 use crate::format::money;
 use crate::order_lines::{named, units_left};
 use crate::visit::Visit;
+use firstcome_api_types::op;
 
 /// Whether there is more than one unit to choose from.
 pub(super) fn has_choice(v: &Visit, order: &OrderBody) -> bool {
-    v.shop.level.has(Feature::ReturnsAndExchanges)
+    v.shop.offers_field(op::return_order::OPERATION, "lines")
         && order.lines.iter().map(returnable).sum::<u32>() > 1
 }
 

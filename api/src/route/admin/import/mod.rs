@@ -10,7 +10,6 @@ mod report;
 mod shipments;
 mod step;
 
-use firstcome_api_types::op;
 use std::time::Duration;
 
 use firstcome_domain::Permission;
@@ -19,7 +18,8 @@ use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, KeyRule, Parameter, Spec, parameter};
 use crate::problem::Code;
 use crate::request::sheet;
-use crate::route::routes::Routes;
+use crate::route::table::routes;
+use firstcome_api_types::op;
 
 const DRY_RUN: Parameter = parameter(
     "dry_run",
@@ -41,33 +41,27 @@ const SHEET: Parameter = parameter(
     Form::Text,
     "The sheet of a workbook; by default the first visible one with a header.",
 );
-const IMPORT: Spec = Spec {
-    tag: "staff: files",
-    budget: Budget::Import,
-    query: &[DRY_RUN, COLUMN, SHEET],
-    // What a line says is its key.
-    key: KeyRule::Unused,
-    body_bytes_max: sheet::FILE_BYTES_MAX,
-    status: 200,
-    time_max: Duration::from_mins(5),
-    ..Spec::POST
-};
-const PRODUCTS: Spec = Spec {
-    operation: op::import_products::OPERATION,
-    summary: "Creates the products of a file, and updates those whose ID or SKU exists. An update never changes stock, and a line that was imported before changes nothing.",
-    permission: Permission::ProductsWrite,
-    query: &[DRY_RUN, COLUMN, SHEET, SAME_NAME],
-    codes: &[Code::FeatureUnavailable],
-    ..IMPORT
-};
-const SHIPMENTS: Spec = Spec {
-    operation: op::import_shipments::OPERATION,
-    summary: "Marks the order of each line of a file as shipped, or corrects its tracking number and carrier.",
-    permission: Permission::OrdersAct,
-    ..IMPORT
-};
 
-/// Adds the routes of this file.
-pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&PRODUCTS, products::import).with(&SHIPMENTS, shipments::import)
+routes! {
+    with {
+        tag: "staff: files",
+        budget: Import,
+        // What a line says is its key.
+        key: KeyRule::Unused,
+        status: 200,
+        body_bytes_max: sheet::FILE_BYTES_MAX,
+        time_max: Duration::from_mins(5),
+    }
+
+    /// Creates the products of a file, and updates those whose ID or SKU exists. An update never
+    /// changes stock, and a line that was imported before changes nothing.
+    import_products {
+        permission: ProductsWrite, query: &[DRY_RUN, COLUMN, SHEET, SAME_NAME],
+    } => products::import;
+
+    /// Marks the order of each line of a file as shipped, or corrects its tracking number and
+    /// carrier.
+    import_shipments {
+        permission: OrdersAct, query: &[DRY_RUN, COLUMN, SHEET],
+    } => shipments::import;
 }

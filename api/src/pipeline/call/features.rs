@@ -1,0 +1,35 @@
+//! Refuses what the cluster's feature level does not have, as the operation declares it.
+
+use firstcome_api_types::operation::Verb;
+use firstcome_domain::Refusal;
+
+use super::Call;
+use crate::problem::Problem;
+
+impl Call {
+    /// `feature_unavailable` if the operation or one of its query parameters is not available.
+    pub(crate) async fn require_features(&self) -> Result<(), Problem> {
+        self.require_features_of(|name| self.query.get(name).is_some()).await
+    }
+
+    /// The same with fields of the body, for a handler that needs them before it has a command.
+    pub(crate) async fn require_features_of(
+        &self,
+        is_used: impl Fn(&str) -> bool,
+    ) -> Result<(), Problem> {
+        let (operation, node) = (self.route.operation, &self.app.node);
+        let missing = || operation.missing_feature(node.level(), &is_used);
+        // Levels only rise, so only a refusal needs current rows.
+        if operation.features.is_empty() || missing().is_none() {
+            return Ok(());
+        }
+        if operation.verb == Verb::Get {
+            Box::pin(self.be_consistent()).await?;
+        } else {
+            Box::pin(self.app.linearize()).await?;
+        }
+        let Some(feature) = missing() else { return Ok(()) };
+        let refusal = Refusal::FeatureUnavailable { level: feature.level().0 };
+        Err(Problem::refused(&refusal, node.applied(), true))
+    }
+}

@@ -1,0 +1,84 @@
+//! Counts one request against the rate limits: a call of the API, or a click that finds no units.
+
+use std::net::IpAddr;
+
+use firstcome_http::{PeerAddress, Priority};
+use http::HeaderMap;
+
+use crate::app::App;
+use crate::caller::Caller;
+use crate::limit::budget::Budget;
+use crate::limit::client::ClientAddress;
+use crate::limit::rate::{Checked, is_refunded, tighter};
+use crate::openapi::spec::Spec;
+use crate::problem::Problem;
+
+/// What a request was counted against so far.
+#[derive(Default)]
+pub(super) struct RateLimits<'a> {
+    /// Where the client is, if rate limits apply to it.
+    pub(super) address: Option<ClientAddress>,
+    /// The limit that is closest to being reached.
+    pub(super) tightest: Option<Checked<'a>>,
+}
+
+impl<'a> RateLimits<'a> {
+    /// Counts it against the client's address. The reads of a winner's page count against the winner.
+    pub(super) fn check_client(
+        &mut self,
+        app: &'a App,
+        route: &Spec,
+        (peer, headers): (Option<PeerAddress>, &HeaderMap),
+        visit: Option<Priority>,
+    ) -> Result<(), Problem> {
+        self.address = peer.and_then(|it| app.options.limits.counted(it, headers, route.budget));
+        let limited = self.address.and_then(|address| limited_address(route, address));
+        self.keep_to(limited.and_then(|ip| match (visit, route.budget) {
+            (Some(Priority::First(user)), Budget::PublicRead) => app.limits.check_own_reads(user),
+            _ => app.limits.check_address(route.budget, ip),
+        }))
+    }
+
+    /// Counts it against the caller's account, after [`Self::check_client`].
+    pub(super) fn check_caller(
+        &mut self,
+        app: &'a App,
+        route: &Spec,
+        caller: Option<Caller>,
+    ) -> Result<(), Problem> {
+        let caller = caller.filter(|_| self.address.is_some());
+        self.keep_to(caller.and_then(|caller| app.limits.check_account(route.budget, caller)))
+    }
+
+    /// Takes both counts back if the problem is not the client's fault.
+    pub(super) fn refund(
+        &mut self,
+        app: &App,
+        route: &Spec,
+        caller: Option<Caller>,
+        problem: &Problem,
+    ) {
+        if let Some(address) = self.address
+            && is_refunded(route.budget, problem.code())
+        {
+            app.limits.refund(route.budget, limited_address(route, address), caller);
+            self.tightest = None;
+        }
+    }
+
+    /// Notes a limit, and refuses the request if it is over.
+    fn keep_to(&mut self, checked: Option<Checked<'a>>) -> Result<(), Problem> {
+        let refusal = checked.as_ref().and_then(Checked::refusal);
+        self.tightest = tighter(self.tightest.take(), checked);
+        refusal.map_or(Ok(()), Err)
+    }
+}
+
+/// The address whose limit a request counts against. All clients of a bare proxy have the same, so
+/// it limits only passwords and mails: not those who are logged in, and not the callbacks of payment
+/// providers, which a stranger could otherwise crowd out.
+fn limited_address(route: &Spec, address: ClientAddress) -> Option<IpAddr> {
+    let is_open_to_abuse = matches!(route.budget, Budget::Auth | Budget::SignIn)
+        && !matches!(route.operation.name, "refresh_session" | "log_out");
+    (!address.is_shared || is_open_to_abuse).then_some(address.ip)
+}

@@ -1,0 +1,68 @@
+//! Puts the routes into a router.
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::body::Body;
+use axum::extract::{RawPathParams, Request, State};
+use axum::routing::{MethodFilter, on};
+use firstcome_api_types::operation::Verb;
+use firstcome_input::code;
+
+use super::table::Route;
+use crate::app::App;
+use crate::pipeline;
+use crate::pipeline::direct::{DirectRoute, Endpoints, Pattern};
+use crate::problem::Code;
+
+/// A route's position is the slot of its counters. Other requests get a problem document too.
+pub(super) fn endpoints(routes: &[&'static Route], app: Arc<App>) -> Endpoints {
+    let (mut router, mut direct) = (Router::new(), Vec::new());
+    for (slot, &&Route { ref spec, handler }) in routes.iter().enumerate() {
+        let filter = match spec.operation.verb {
+            Verb::Get => MethodFilter::GET,
+            Verb::Post => MethodFilter::POST,
+            Verb::Put => MethodFilter::PUT,
+            Verb::Patch => MethodFilter::PATCH,
+            Verb::Delete => MethodFilter::DELETE,
+        };
+        let serve = move |State(app): State<Arc<App>>, path: Path, request: Request<Body>| async move {
+            pipeline::serve(&app, spec, slot, path.ids(), request, handler).await
+        };
+        router = router.route(spec.operation.path, on(filter, serve));
+        if spec.is_direct {
+            let (app, pattern) = (Arc::clone(&app), Pattern::of(spec));
+            direct.push(DirectRoute { app, spec, pattern, slot, handler });
+        }
+    }
+    let unknown = |State(app): State<Arc<App>>, request: Request<Body>| async move {
+        pipeline::unmatched(&app, request, Code::NotFound).await
+    };
+    let wrong_method = |State(app): State<Arc<App>>, request: Request<Body>| async move {
+        pipeline::unmatched(&app, request, Code::MethodNotAllowed).await
+    };
+    let router = router.fallback(unknown).method_not_allowed_fallback(wrong_method);
+    Endpoints { router: router.with_state(app), direct: direct.into() }
+}
+
+/// Path parameters, or none if they are not UTF-8: such a path names nothing.
+struct Path(Option<RawPathParams>);
+
+impl Path {
+    /// The first two, tidied; empty where there is none.
+    fn ids(self) -> (String, String) {
+        let mut ids = self.0.iter().flatten().map(|(_, id)| code::id(id).into_owned());
+        (ids.next().unwrap_or_default(), ids.next().unwrap_or_default())
+    }
+}
+
+impl<S: Send + Sync> axum::extract::FromRequestParts<S> for Path {
+    type Rejection = std::convert::Infallible;
+
+    async fn from_request_parts(
+        parts: &mut http::request::Parts,
+        state: &S,
+    ) -> Result<Self, Self::Rejection> {
+        Ok(Self(RawPathParams::from_request_parts(parts, state).await.ok()))
+    }
+}
