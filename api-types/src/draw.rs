@@ -176,7 +176,7 @@ impl EntryDrawBody {
 /// How the lines of a whole sale move. It is the same for every buyer.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Line)]
-pub struct LineBody {
+pub struct WaitlistsBody {
     /// Always `line`.
     #[schema(example = "line")]
     pub object: Cow<'static, str>,
@@ -186,13 +186,13 @@ pub struct LineBody {
     /// The most entries that become orders in one second, over all lines; `null`: any number.
     pub admit_per_second: Option<u32>,
     /// One for each variant, or the sale's only one.
-    pub lines: Vec<LineStateBody>,
+    pub lines: Vec<WaitlistBody>,
 }
 
 /// One line of a sale.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = LineState)]
-pub struct LineStateBody {
+pub struct WaitlistBody {
     /// `sal_...`: what its entries name.
     pub sale_id: String,
     /// `null` without a draw.

@@ -33,12 +33,12 @@ operations! {
     list_draw_leaves(id): Get "/v1/sales/{id}/draw/leaves" => List<draw::LeafBody>;
     #[since(Admission)]
     download_draw_leaves(id): Get "/v1/sales/{id}/draw/leaves.txt" as "text/plain";
-    #[since(DrawOutcomes)]
+    #[since(DrawReports)]
     get_draw_outcome(id): Get "/v1/sales/{id}/draw/outcome" => outcome::OutcomeBody;
-    #[since(DrawOutcomes)]
+    #[since(DrawReports)]
     list_draw_places(id): Get "/v1/sales/{id}/draw/outcome/places" => outcome::PlacesBody;
     #[since(Admission)]
-    get_line(id): Get "/v1/sales/{id}/line" => draw::LineBody;
+    get_line(id): Get "/v1/sales/{id}/line" => draw::WaitlistsBody;
     #[since(Pictures)]
     get_image(id): Get "/v1/images/{id}" as "image/*";
     create_order(): Post "/v1/orders", order::NewOrder => order::OrderBody;
@@ -175,14 +175,14 @@ operations! {
     get_revenue(): Get "/v1/admin/revenue" => revenue::RevenueBody;
     export_products(): Get "/v1/admin/exports/products" as "text/csv";
     export_ledger(): Get "/v1/admin/exports/ledger" as "text/csv";
-    #[since(DrawOutcomes)]
+    #[since(DrawReports)]
     export_waitlist_entries(): Get "/v1/admin/exports/waitlist-entries" as "text/csv";
-    #[since(DrawOutcomes)]
+    #[since(DrawReports)]
     list_sale_entries(id): Get "/v1/admin/sales/{id}/waitlist-entries"
-        => List<waitlist::LineEntryBody>;
-    #[since(DrawOutcomes)]
+        => List<waitlist::StaffEntryBody>;
+    #[since(DrawReports)]
     remove_waitlist_entry(id): Post "/v1/admin/waitlist-entries/{id}/removals",
-        waitlist::EntryRemoval => waitlist::LineEntryBody;
+        waitlist::EntryRemoval => waitlist::StaffEntryBody;
     extend_order(id): Post "/v1/admin/orders/{id}/extensions", extension::NewExtension
         => order::OrderBody;
     extend_sale_orders(id): Post "/v1/admin/sales/{id}/extensions", extension::NewExtension

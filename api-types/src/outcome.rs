@@ -2,8 +2,8 @@
 
 use std::borrow::Cow;
 
-use firstcome_domain::draw::outcome::row::{OutcomeState, Term, TermsChange};
-use firstcome_domain::draw::outcome::{DrawOutcome, DrawTerms, Fate};
+use firstcome_domain::draw::report::row::{ReportState, Term, TermsChange};
+use firstcome_domain::draw::report::{DrawReport, DrawTerms, PlaceStatus};
 use firstcome_domain::draw::tree::Hash;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -14,7 +14,7 @@ use crate::{rfc3339, words};
 
 /// The shop's signed statement of what it did with the order of a draw. It names nobody.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = DrawOutcome)]
+#[schema(as = DrawReport)]
 pub struct OutcomeBody {
     /// Always `draw_outcome`.
     #[schema(example = "draw_outcome")]
@@ -44,16 +44,16 @@ pub struct OutcomeBody {
 
 impl OutcomeBody {
     /// Shows an outcome, not signed yet.
-    pub fn of(row: &DrawOutcome, places_root: &Hash) -> Self {
+    pub fn of(row: &DrawReport, places_root: &Hash) -> Self {
         let [holding, paid, unpaid, left, over_limit, waiting, removed_by_shop] =
-            Fate::ALL.map(|fate| row.count(fate));
+            PlaceStatus::ALL.map(|fate| row.count(fate));
         Self {
             object: "draw_outcome".into(),
             sale_id: row.sale.to_string(),
             state: match row.state {
-                OutcomeState::Serving => words::OutcomeState::Serving,
-                OutcomeState::Closed => words::OutcomeState::Closed,
-                OutcomeState::CalledOff => words::OutcomeState::CalledOff,
+                ReportState::Serving => words::OutcomeState::Serving,
+                ReportState::Closed => words::OutcomeState::Closed,
+                ReportState::CalledOff => words::OutcomeState::CalledOff,
             },
             revision: row.revision.get(),
             terms: DrawTermsBody::of(&row.terms),

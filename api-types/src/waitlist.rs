@@ -163,7 +163,7 @@ pub struct NewWaitlistEntry {
 /// A place in the line of a sale, as staff see it.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = LineEntry)]
-pub struct LineEntryBody {
+pub struct StaffEntryBody {
     /// Always `waitlist_entry`.
     #[schema(example = "waitlist_entry")]
     pub object: Cow<'static, str>,
@@ -190,7 +190,7 @@ pub struct LineEntryBody {
     pub ticket: u64,
 }
 
-impl LineEntryBody {
+impl StaffEntryBody {
     /// Shows an entry.
     pub fn of(entry: &WaitlistEntry, place: Option<u32>, removal_reason: Option<String>) -> Self {
         let WaitlistEntryBody {

@@ -39,7 +39,7 @@ use std::fmt;
 
 use crate::address::row::Address;
 use crate::audit::row::{AuditEntry, AuditHead};
-use crate::draw::outcome::row::{DrawOutcome, DrawPlace, Fate, OutcomeState};
+use crate::draw::report::row::{DrawPlace, DrawReport, PlaceStatus, ReportState};
 use crate::draw::row::{Draw, DrawLeaf};
 use crate::effect::row::{Effect, Work};
 use crate::journal::row::{Journal, LedgerEntry};
@@ -132,7 +132,7 @@ pub fn check<R: Rows>(rows: &R) -> Result<Vec<Violation>, R::Error> {
     rows.each::<DrawLeaf>(&mut |leaf| check.leaf(leaf))?;
     rows.each::<Draw>(&mut |draw| check.draw(draw))?;
     rows.each::<DrawPlace>(&mut |place| check.place(place))?;
-    rows.each::<DrawOutcome>(&mut |outcome| check.outcome(outcome))?;
+    rows.each::<DrawReport>(&mut |outcome| check.outcome(outcome))?;
     rows.each::<UnitsWait>(&mut |wait| {
         check.undrawn.extend((check.now < wait.until).then_some(wait.sale));
     })?;
@@ -457,11 +457,11 @@ impl Check {
         *count = count.saturating_add(1);
     }
 
-    fn outcome(&mut self, outcome: &DrawOutcome) {
+    fn outcome(&mut self, outcome: &DrawReport) {
         let fates =
-            Fate::ALL.map(|it| self.fates.remove(&(outcome.sale, it.as_str())).unwrap_or(0));
+            PlaceStatus::ALL.map(|it| self.fates.remove(&(outcome.sale, it.as_str())).unwrap_or(0));
         let free = self.pools.get(&PoolId::Sale(outcome.sale)).map(|it| it.balances.available);
-        let is_free = outcome.state != OutcomeState::Serving || free == Some(outcome.units.free());
+        let is_free = outcome.state != ReportState::Serving || free == Some(outcome.units.free());
         self.require(fates == outcome.fates && is_free, Rule::W3, || {
             format!("{outcome:?} has the places {fates:?}, and {free:?} available")
         });

@@ -36,14 +36,16 @@
 //! | address | where orders go: saved by a customer, or sent with an order; always sealed |
 //! | wishlist, item | what a customer keeps for later; one target of it with a quantity |
 //! | master key, keyring | the secret that is in the nodes' key files, in versions; what the cluster keeps of it |
-//! | waitlist, entry | the queue behind a sold-out pool; one customer's place in it |
+//! | waitlist, entry | the queue behind a sold-out pool, which buyers and the API also call its line; one customer's place in it |
 //! | draw, leaf, place | the shuffle of those who entered before the opening; an entry's hash in its list; where that came |
+//! | draw report; place status | what became of a draw's units and places; of one place. The API says "outcome" and "fate" |
 //! | identity; access code | a keyed hash that stands for a person; what lets a buyer into a presale |
 //! | promotion | an entry becomes an unpaid order, because units are there for it |
 //! | reconciliation, finding | a provider's transaction list for one day, compared with the orders; a difference |
 //! | extension; outage | a later payment deadline; a period without a quorum |
 //! | capture, void, refund | a provider takes the money; releases an authorisation; gives money back |
 //! | granted; owed | what staff decided to give back of money that is otherwise kept; what is not confirmed back |
+//! | revenue | the money that came in and went back, summed by time |
 //! | shop | the public profile of the shop, with its shipping rules and tax rate |
 //! | image | an uploaded picture, named by its hash |
 //! | usage | the units of one sale, over all its variants, that one customer holds or bought |
@@ -90,6 +92,7 @@ pub mod person;
 pub mod product;
 pub mod reconciliation;
 pub mod restore;
+pub mod revenue;
 pub mod sale;
 pub mod second_factor;
 pub mod session;
@@ -97,7 +100,6 @@ pub mod settings;
 pub mod shop;
 pub mod sign_in;
 pub mod stock;
-pub mod takings;
 pub mod test_clock;
 pub mod throttle;
 pub mod user;

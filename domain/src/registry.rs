@@ -13,8 +13,8 @@ use crate::address::row::{Address, AddressesByCustomer, AddressesWithoutCountry}
 use crate::api_key::row::{ApiKey, ApiKeysByEnd, ApiKeysByTicket};
 use crate::audit::row::{AuditEntry, AuditHead};
 use crate::cluster::row::FeatureLevel;
-use crate::draw::outcome::row::{
-    DrawOutcome, DrawPlace, DrawsPastEntrants, EarlyFate, RemovedAhead,
+use crate::draw::report::row::{
+    DrawPlace, DrawReport, DrawsPastEntrants, EarlyStatus, RemovedAhead,
 };
 use crate::draw::row::{Draw, DrawLeaf, DrawsAwaited, Entrant};
 use crate::effect::queue::MailByPriority;
@@ -46,6 +46,7 @@ use crate::product::row::{
 };
 use crate::reconciliation::row::{Reconciliation, ReconciliationsWanted};
 use crate::restore::row::Restored;
+use crate::revenue::row::Revenue;
 use crate::sale::row::{Sale, SalesByClosed, SalesByProduct, SalesByTicket};
 use crate::session::row::{IssuedByUser, LoginsByUser, Session, SessionsByEnd};
 use crate::settings::row::Settings;
@@ -54,7 +55,6 @@ use crate::shop::FormerSeller;
 use crate::shop::row::Shop;
 use crate::shop::terms::Terms;
 use crate::stock::row::{Pool, Usage};
-use crate::takings::row::Takings;
 use crate::test_clock::row::TestClock;
 use crate::throttle::row::{LoginFailures, LoginFailuresByEnd};
 use crate::user::row::{
@@ -270,8 +270,8 @@ rows! {
     AuditHead, WaitlistEntry, Extension, TestClock, Webhook, WebhookProgress, Reconciliation,
     Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload,
     Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
-    MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawOutcome, DrawPlace, EarlyFate,
-    RemovedAhead, EntryRemoval, Takings, SmallImage, Incidents,
+    MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawReport, DrawPlace, EarlyStatus,
+    RemovedAhead, EntryRemoval, Revenue, SmallImage, Incidents,
     #[cfg(feature = "next")]
     OrderNote
 }

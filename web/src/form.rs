@@ -116,7 +116,7 @@ fn label(v: &Visit, pointer: &str) -> Option<String> {
         ("/", "line1") => text!(v, "account-street-and-number"),
         ("/", "line2") => text!(v, "account-apartment-floor"),
         (_, "quantity") => text!(v, "common-quantity"),
-        (_, "to") if v.path().ends_with("/exchanges") => text!(v, "plans-exchange-for"),
+        (_, "to") if v.path().ends_with("/exchanges") => text!(v, "console-exchange-for"),
         (_, "to") => text!(v, "checklist-test-to"),
         (_, "sale_id") => text!(v, "console-export-sale"),
         _ => lookup(v, &field)?,

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::outcome::{OutcomeBody, canonical};
-use firstcome_domain::draw::outcome::{DrawOutcome, DrawPlace, Fate};
+use firstcome_domain::draw::report::{DrawPlace, DrawReport, PlaceStatus};
 use firstcome_domain::draw::{Draw, tree};
 use firstcome_domain::{Revision, SaleId, View as _};
 use firstcome_secrets::fairness::{FairnessKeys, Statement};
@@ -27,7 +27,7 @@ const PAGE_ROWS: u32 = 1_000;
 pub(crate) struct SignedOutcome {
     pub(crate) body: OutcomeBody,
     /// The quantity and the fate of each.
-    pub(crate) places: Vec<(u8, Fate)>,
+    pub(crate) places: Vec<(u8, PlaceStatus)>,
     /// The revision of the rows that it was read from.
     pub(crate) read_at: Revision,
     made: Instant,
@@ -36,7 +36,7 @@ pub(crate) struct SignedOutcome {
 impl SignedOutcome {
     /// `None` if the line has no outcome.
     pub(crate) fn read(view: &ReadView, keys: &FairnessKeys, sale: SaleId) -> Option<Self> {
-        let (row, root) = (view.get::<DrawOutcome>(sale)?, view.get::<Draw>(sale)?.root?);
+        let (row, root) = (view.get::<DrawReport>(sale)?, view.get::<Draw>(sale)?.root?);
         let (made, reached) = (Instant::now(), row.reached());
         let page = |first: u32| {
             view.rows::<DrawPlace>((sale, first), PAGE_ROWS.min(reached - first) as usize)

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use clap::Subcommand;
 use firstcome_api_types::access_code::{AccessCodesBody, NewAccessCodes, NewRevocation};
-use firstcome_api_types::draw::LineStateBody;
+use firstcome_api_types::draw::WaitlistBody;
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_api_types::sale::{
@@ -16,7 +16,7 @@ use firstcome_api_types::sale::{
 };
 use firstcome_api_types::stock::StockChange;
 use firstcome_api_types::variant::options_text;
-use firstcome_api_types::waitlist::{EntryRemoval, LineEntryBody};
+use firstcome_api_types::waitlist::{EntryRemoval, StaffEntryBody};
 use firstcome_domain::Role;
 use serde_json::Value;
 
@@ -306,13 +306,13 @@ fn shown(sale: &Value) -> String {
 
 fn lines(line: &Value) -> String {
     let headers = ["SALE", "DRAW", "ENTRIES", "CURSOR", "WAITING", "AVAILABLE"];
-    object_with_table(line, "lines", &headers, |it: &LineStateBody| {
+    object_with_table(line, "lines", &headers, |it: &WaitlistBody| {
         let available = it.stock.numbers.map(|units| units.available);
         cells![it.sale_id, it.draw, it.entries, it.cursor, it.waiting, available]
     })
 }
 
-fn entries(page: &List<LineEntryBody>) -> String {
+fn entries(page: &List<StaffEntryBody>) -> String {
     page_table(page, &["ID", "SALE", "CUSTOMER", "QUANTITY", "PLACE", "STATUS", "REASON"], |it| {
         cells![it.id, it.sale_id, it.customer_id, it.quantity, it.place, it.status, it.reason]
     })

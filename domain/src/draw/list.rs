@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::outcome::units;
+use super::report::units;
 use super::row::{Draw, DrawLeaf, Entrant, Leaves, Lot};
 use super::tree::{self, Tree};
 use crate::draft::Draft;
@@ -74,5 +74,5 @@ pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u
 
 /// Whether anybody has entered the draw of a sale, or of one of its variants.
 pub(crate) fn is_entered<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> bool {
-    sale.lines().any(|id| draft.get::<Draw>(id).is_some_and(|draw| draw.entries > 0))
+    sale.sales_with_stock().any(|id| draft.get::<Draw>(id).is_some_and(|draw| draw.entries > 0))
 }

@@ -3,13 +3,13 @@
 //! A draw is the first part of a sale's waitlist. Each entry before `opens_at` adds a leaf to a Merkle
 //! tree ([`tree`]), and the opening fixes its root. One command then brings the randomness, from which
 //! every node computes any place ([`shuffle`]), so nothing is sorted or rewritten. A cursor walks the
-//! places as the line is served, and the [`outcome`] says what became of them.
+//! places as the line is served, and the [`report`] says what became of them.
 //! `docs/sell/fairness.md` has the formats.
 
 pub mod command;
 pub(crate) mod list;
-pub mod outcome;
 pub mod plan;
+pub mod report;
 pub mod row;
 pub(crate) mod rules;
 pub mod shuffle;

@@ -42,7 +42,7 @@ impl Rule for DrawThrow {
         }
         let randomness = Some(self.randomness(&sale)?);
         let mut is_new = false;
-        for id in sale.lines() {
+        for id in sale.sales_with_stock() {
             let Some(line) = draft.get::<Sale>(id) else { continue };
             // The timer of a variant may still be due.
             list::follow(draft, &line);

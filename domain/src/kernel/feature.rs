@@ -77,7 +77,7 @@ features! {
     /// A new cluster counts mailboxes, and has `line_mails`, `code_login` and `show_customers` on.
     NewClusterDefaults,
     /// A draw keeps its outcome from its freeze on, and staff can remove an entry from a line.
-    DrawOutcomes,
+    DrawReports,
     /// Customers sign in with a code from a mail, and need no password.
     CodeLogin,
     /// The shipping fee has the tax rates of its goods, a shipping rule may have its own, and a refund

@@ -18,7 +18,9 @@ use crate::waitlist::row::{EntriesByPool, EntryEnd, EntryStatus, WaitlistEntry};
 /// sales. `None` if there is no such sale or product.
 pub fn pools_of(view: &impl View, target: PoolId) -> Option<Vec<PoolId>> {
     let product = match target {
-        PoolId::Sale(id) => return Some(view.get::<Sale>(id)?.lines().map(PoolId::Sale).collect()),
+        PoolId::Sale(id) => {
+            return Some(view.get::<Sale>(id)?.sales_with_stock().map(PoolId::Sale).collect());
+        }
         PoolId::Product(id) => view.get::<Product>(id)?,
     };
     let own = (!product.is_parent()).then_some(product.id);

@@ -77,7 +77,8 @@ pub fn is_too_late(view: &impl View, mailing: &Mailing) -> bool {
 
 /// Has the orders of a sale undone, and its people told why.
 pub(crate) fn call_off<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, reason: &str) {
-    let (content, pools) = (Content::CalledOff(reason.into()), sale.lines().map(PoolId::Sale));
+    let (content, pools) =
+        (Content::CalledOff(reason.into()), sale.sales_with_stock().map(PoolId::Sale));
     let mailing = Mailing::new(PoolId::Sale(sale.id), content, pools.collect(), draft.stamp());
     walk::start(draft, mailing);
 }

@@ -11,7 +11,7 @@ use crate::effect::rules::{has_account, notify};
 use crate::kernel::id::{EffectId, OrderId, UserId, WaitlistEntryId};
 use crate::kernel::row::Row as _;
 use crate::kernel::value::Millis;
-use crate::order::plans;
+use crate::order::mailing_steps;
 use crate::order::row::Order;
 use crate::stock::row::PoolId;
 use crate::sweep;
@@ -123,9 +123,9 @@ impl Walk {
             return false;
         }
         let is_changed = if let Content::CalledOff(reason) = &mailing.content {
-            plans::call_off(draft, &order, mailing.target, reason)
+            mailing_steps::call_off(draft, &order, mailing.target, reason)
         } else {
-            plans::follow_ships_from(draft, &order, pool)
+            mailing_steps::follow_ships_from(draft, &order, pool)
         };
         self.orders = self.orders.saturating_sub(is_changed.into());
         true

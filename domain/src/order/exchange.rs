@@ -7,7 +7,7 @@ use super::lifecycle::{amend, change_usage, done, load};
 use super::refund::position_of;
 use super::row::{Line, LineExtra, Order, Status};
 use crate::draft::Draft;
-use crate::draw::outcome::{Fate, places};
+use crate::draw::report::{PlaceStatus, places};
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::field;
@@ -69,7 +69,7 @@ impl Rule for OrderExchange {
         }
         let back = if order.status == Status::Paid { Reason::Cancel } else { Reason::Release };
         shift(draft, old.pool, back, units, Cause::line(order.id, &old));
-        places::settle(draft, &old, Fate::RemovedByShop);
+        places::settle(draft, &old, PlaceStatus::RemovedByShop);
         if !stays {
             change_usage(draft, &order, &old, units);
         }

@@ -7,7 +7,7 @@ use super::lifecycle::{
 use super::refund::require_within_limit;
 use super::row::{EndReason, Order, Status};
 use crate::draft::Draft;
-use crate::draw::outcome::units::Party;
+use crate::draw::report::units::Party;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::field::{self, Errors};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::row::{EndReason, Line, Order, Status};
 use crate::access_code::uses;
 use crate::draft::Draft;
-use crate::draw::outcome::{Fate, places};
+use crate::draw::report::{PlaceStatus, places};
 use crate::effect::rules::notify_of_order;
 use crate::journal::event::{Event, OrderEvent, PaymentEvent};
 use crate::kernel::actor::{Actor, Permission};
@@ -58,7 +58,7 @@ pub(crate) fn pay<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order>
     for line in &order.lines {
         shift(draft, line.pool, Reason::Pay, u64::from(line.quantity), Cause::order(order.id));
         change_usage(draft, &order, line, 0);
-        places::settle(draft, line, Fate::Paid);
+        places::settle(draft, line, PlaceStatus::Paid);
     }
     transition(draft, order, Status::Paid)
 }

@@ -6,7 +6,7 @@ use super::lifecycle::pay_if_free;
 use super::row::{Line, Order, OrderExtra, ShippingFee, Source, Status};
 use crate::access_code::uses;
 use crate::draft::Draft;
-use crate::draw::outcome::places;
+use crate::draw::report::places;
 use crate::effect::row::Notice;
 use crate::effect::rules::notify_customer;
 use crate::journal::event::{Event, EventLine};

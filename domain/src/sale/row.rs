@@ -105,8 +105,8 @@ impl Sale {
         seeded::parent_sale(self.extra.parent).unwrap_or(self.id)
     }
 
-    /// The sales that have its units and lines: those of its variants, or itself.
-    pub fn lines(&self) -> impl Iterator<Item = SaleId> {
+    /// The sales that have its units and waitlists: those of its variants, or itself.
+    pub fn sales_with_stock(&self) -> impl Iterator<Item = SaleId> {
         self.extra.variants.iter().copied().chain((!self.is_parent()).then_some(self.id))
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use firstcome_fault::{Bug, armed};
 
 use crate::draft::Draft;
-use crate::draw::outcome::row::Fate;
+use crate::draw::report::row::PlaceStatus;
 use crate::draw::row::{Draw, DrawLeaf, Leaves, Lot};
 use crate::draw::tree::{self, Tree as _};
 use crate::kernel::id::{SaleId, WaitlistEntryId};
@@ -63,6 +63,6 @@ pub(crate) fn throw_again<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) {
 }
 
 /// [`Bug::RemovedWinnerUnpaid`]: the fate of a winner whose order staff have ended.
-pub(crate) fn removed_winner() -> Fate {
-    if armed(Bug::RemovedWinnerUnpaid) { Fate::Unpaid } else { Fate::RemovedByShop }
+pub(crate) fn removed_winner() -> PlaceStatus {
+    if armed(Bug::RemovedWinnerUnpaid) { PlaceStatus::Unpaid } else { PlaceStatus::RemovedByShop }
 }

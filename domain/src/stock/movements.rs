@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::row::{Balances, Bucket, Movement, Pool, PoolId, Reason};
 use crate::draft::Draft;
-use crate::draw::outcome::units::{self, Party};
+use crate::draw::report::units::{self, Party};
 use crate::journal::row::LedgerEntry;
 use crate::kernel::id::OrderId;
 use crate::kernel::value::RowStamp;

@@ -8,14 +8,14 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-use crate::draw::outcome::row::{
-    DrawOutcome, DrawPlace, DrawTerms, EarlyFate, Fate, OutcomeState, RemovedAhead, Term,
+use crate::draw::report::row::{
+    DrawPlace, DrawReport, DrawTerms, EarlyStatus, PlaceStatus, RemovedAhead, ReportState, Term,
     TermsChange, Units,
 };
 use crate::image::row::{ImageFormat, SmallImage};
 use crate::mailing::Audience;
 use crate::payment::incident::Incidents;
-use crate::takings::{Sums, Takings};
+use crate::revenue::{Revenue, Sums};
 use crate::waitlist::row::EntryRemoval;
 
 use crate::api_key::Network;
@@ -631,6 +631,12 @@ fn image_actions() -> Vec<Action> {
     ]
 }
 
+/// At least one of each command.
+pub fn all_actions() -> Vec<Action> {
+    [actions(), level_2_actions(), second_factor_actions(), opening_actions(), level_3_actions()]
+        .concat()
+}
+
 pub fn level_2_actions() -> Vec<Action> {
     let resend = vec![Action::MailResend(MailResend { id: EFFECT })];
     [resend, payment_actions(), order_actions(), shop_actions(), account_actions(), image_actions()]
@@ -790,14 +796,14 @@ pub fn level_3_actions() -> Vec<Action> {
 }
 
 /// The rows that outcomes and removals added at level 3.
-pub fn outcome_rows() -> (DrawOutcome, DrawPlace, EarlyFate, RemovedAhead, EntryRemoval) {
+pub fn report_rows() -> (DrawReport, DrawPlace, EarlyStatus, RemovedAhead, EntryRemoval) {
     let (sale, opens_at, price) = (SALE, Millis::new(140), money(141));
     let terms = DrawTerms { opens_at, price, per_customer_limit: 2, pay_within_ms: 142 };
     let changes = [Term::Price, Term::Limit, Term::PayWithin, Term::Shipping];
-    let outcome = DrawOutcome {
+    let outcome = DrawReport {
         sale,
         product: PRODUCT,
-        state: OutcomeState::CalledOff,
+        state: ReportState::CalledOff,
         revision: Revision::new(143),
         terms,
         changes: changes.map(|what| TermsChange { at: Millis::new(144), what, terms }).into(),
@@ -814,18 +820,24 @@ pub fn outcome_rows() -> (DrawOutcome, DrawPlace, EarlyFate, RemovedAhead, Entry
     };
     (
         outcome,
-        DrawPlace { sale, place: 0, quantity: 3, fate: Fate::RemovedByShop, is_hindered: true },
-        EarlyFate { sale, index: 145, quantity: 4, fate: Fate::Left },
+        DrawPlace {
+            sale,
+            place: 0,
+            quantity: 3,
+            fate: PlaceStatus::RemovedByShop,
+            is_blocked_by_staff: true,
+        },
+        EarlyStatus { sale, index: 145, quantity: 4, fate: PlaceStatus::Left },
         RemovedAhead { sale, entries: [(1, 146)].into() },
         EntryRemoval { entry: ENTRY, reason: "a bot".into() },
     )
 }
 
 /// The rows that the seller's day and small pictures added at level 3.
-pub fn shop_rows() -> (Takings, SmallImage) {
+pub fn shop_rows() -> (Revenue, SmallImage) {
     let sums = vec![(money(0).currency, true, Sums { orders: 157, paid: 158, refunded: 159 })];
     let small = SmallImage { image: ImageId::new(160), small: ImageId::new(161) };
-    (Takings { from: Millis::new(900_000), sums }, small)
+    (Revenue { from: Millis::new(900_000), sums }, small)
 }
 
 /// A provider that refuses the key.

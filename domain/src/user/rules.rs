@@ -10,7 +10,7 @@ use super::find::by_email;
 use super::row::{Account, ActiveAdmins, User, UserExtra, UserStatus};
 use crate::address::rules as address;
 use crate::draft::Draft;
-use crate::draw::outcome::places;
+use crate::draw::report::places;
 use crate::effect::row::Notice;
 use crate::effect::rules as effect;
 use crate::email_code::row::{CodePurpose, EmailCode};
@@ -312,7 +312,7 @@ fn manage<V: View>(
         return Err(Refusal::LastAdmin);
     }
     let next = if is_blocked_now {
-        places::hinder_customer(draft, command.id);
+        places::mark_customer_blocked(draft, command.id);
         session::close_all(draft, command.id, None);
         User { role, status, ..next_epoch(&user, draft) }
     } else {

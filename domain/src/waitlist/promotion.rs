@@ -12,8 +12,8 @@ use super::row::{EntryEnd, EntryStatus, WaitlistEntry};
 use super::{queue, wait};
 use crate::draft::Draft;
 use crate::draw::list as draw;
-use crate::draw::outcome::places;
-use crate::draw::outcome::row::{DrawOutcome, RemovedAhead};
+use crate::draw::report::places;
+use crate::draw::report::row::{DrawReport, RemovedAhead};
 use crate::draw::row::{Draw, DrawLeaf, Lot};
 use crate::draw::shuffle::Shuffle;
 use crate::effect::row::Notice;
@@ -86,7 +86,7 @@ fn changed<V: View>(draft: &mut Draft<'_, V>) -> Vec<PoolId> {
     pools.extend(draft.written::<Sale>().map(|(_, sale)| PoolId::Sale(sale.id)));
     pools.extend(draft.written::<Draw>().map(|(_, draw)| PoolId::Sale(draw.sale)));
     // Its line may be empty but for entries that staff removed.
-    pools.extend(draft.written::<DrawOutcome>().map(|(_, it)| PoolId::Sale(it.sale)));
+    pools.extend(draft.written::<DrawReport>().map(|(_, it)| PoolId::Sale(it.sale)));
     pools.extend(draft.written::<RemovedAhead>().map(|(_, it)| PoolId::Sale(it.sale)));
     if draft.has(Feature::KeptPlaces) {
         // It may want less now, or be passed over no more.
@@ -284,7 +284,7 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
         Ok(Done::Order(order)) => {
             queue::promote(draft, entry, &order);
             if is_not_served {
-                places::hinder_order(draft, &order);
+                places::mark_order_blocked(draft, &order);
             }
             // A free order is paid at once, and has its confirmation.
             let waits = order.status == Status::PaymentPending;

@@ -9,7 +9,7 @@ use super::wait;
 use crate::access_code::uses;
 use crate::address::row::Address;
 use crate::draw::list as draw;
-use crate::draw::outcome::places;
+use crate::draw::report::places;
 use crate::draw::row::Draw;
 use crate::effect::row::Notice;
 use crate::effect::rules::notify_customer;
@@ -200,7 +200,7 @@ pub(crate) fn follow_hold<V: View>(
         let is_sibling = sale_of(draft, &entry).is_some_and(|sale| sale.whole() == whole);
         if is_sibling && entry.status != status && !(is_holding && entry.pool == line.pool) {
             if is_holding && draft.is_staff_act_on(customer) {
-                places::hinder_entry(draft, &entry);
+                places::mark_entry_blocked(draft, &entry);
             }
             rewrite(draft, &entry, WaitlistEntry { status, ..(*entry).clone() });
         }

@@ -11,7 +11,7 @@ use super::row::{EntryEnd, EntryStatus, WaitlistEntry};
 use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::draw::list as draw;
-use crate::draw::outcome::places;
+use crate::draw::report::places;
 use crate::draw::row::{DrawState, Entrant};
 use crate::field;
 use crate::field::Errors;
@@ -106,7 +106,7 @@ impl WaitlistRemove {
 }
 
 impl Rule for WaitlistRemove {
-    const SINCE: Level = Feature::DrawOutcomes.level();
+    const SINCE: Level = Feature::DrawReports.level();
 
     fn needs(&self) -> Needs {
         Needs::Staff(Permission::OrdersAct)

@@ -198,14 +198,14 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(UnitsWait { sale: SALE, until });
     memory.put(KeptUse { sale: SALE, holder: [1; 16], uses: 1 });
     let (outcome, place, early, removed, removal) =
-        firstcome_domain::testing::samples::outcome_rows();
+        firstcome_domain::testing::samples::report_rows();
     memory.put(outcome);
     memory.put(place);
     memory.put(early);
     memory.put(removed);
     memory.put(removal);
-    let (takings, small) = firstcome_domain::testing::samples::shop_rows();
-    memory.put(takings);
+    let (revenue, small) = firstcome_domain::testing::samples::shop_rows();
+    memory.put(revenue);
     memory.put(small);
     memory.put(firstcome_domain::testing::samples::incidents());
 }

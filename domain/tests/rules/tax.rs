@@ -7,9 +7,9 @@ use firstcome_domain::command::*;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::RefundStatus;
+use firstcome_domain::revenue::Revenue;
 use firstcome_domain::shop::{Profile, ShippingRule};
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::takings::Takings;
 use firstcome_domain::value::{CountryCode, Sealed};
 use firstcome_domain::{ProductId, UserId, View as _};
 use proptest::prelude::*;
@@ -190,7 +190,7 @@ fn history(
     let taxes = refund_taxes(&shop.row(1));
     prop_assert_eq!(taxes.iter().sum::<i64>(), paid.tax(), "{:?}", taxes);
     *met.entry("three refunds").or_default() += u32::from(taxes.len() >= 3);
-    let sums = shop.memory.all::<Takings>().flat_map(|row| &row.sums).map(|it| it.2);
+    let sums = shop.memory.all::<Revenue>().flat_map(|row| &row.sums).map(|it| it.2);
     let sums =
         sums.fold((0, 0, 0), |all, it| (all.0 + it.orders, all.1 + it.paid, all.2 + it.refunded));
     prop_assert_eq!(sums, (1, paid.total, paid.total));

@@ -62,13 +62,27 @@ console-audit-verified = Chain verified: entries { $first }–{ $last }
 console-audit-verify-hint = To check the whole log from outside: { $command }
 
 console-catalogue-start-with-product = Start with a product
+console-call-off = Call the sale off
+console-call-off-orders = Orders that will be canceled, and refunded if paid: { $count }. Shipped ones stay, and so do items of other sales.
+console-call-off-line = Places in line that will end: { $count }.
+console-call-off-left = This sale is called off. Orders left to undo: { $orders }. Places left to end: { $entries }.
+console-call-off-mail = Each of these people gets one mail with your reason.
+console-call-off-units = The units go back to the product. Unless that is sold only in sales, they can be bought at once.
+console-call-off-shipped = Orders that were shipped or handed over, and are not refunded: { $count }.
 
 console-chart-leader = { $node } leads
 console-chart-seconds-ago = { $seconds } s ago
+console-checklist-one-per-person = One share per person
+console-checklist-accounts-alone = Limits count accounts alone, so ann@ and ann+1@ both get a share.
 
 console-cluster-alarms = Alarms
 console-cluster-backup-hint = Followers make backups if backup.dir is set. The certificate is that of tls.api.cert.
 console-cluster-backups-and-certificates = Backups and certificates
+console-close-line = { $count ->
+    [one] 1 person in line will lose their place and get a mail.
+   *[other] { $number } people in line will lose their places and get a mail.
+}
+console-close-units = After closing, the units that are left (now { $number }) can be bought at once from general stock, without a limit per customer. To prevent that, set the product to “Only in sales”.
 
 console-confirm-back = Back to the order
 console-confirm-button = Refund { $amount }
@@ -80,6 +94,8 @@ console-confirm-restock = These units go on sale again.
 console-confirm-scrap = These units are scrapped, and not sold again.
 console-confirm-title = Refund { $amount }?
 console-confirm-with-fee = This is all that is left of the payment, including the shipping fee of { $fee }.
+console-codes-revoke = Withdraw codes
+console-codes-revoke-note = Orders and places that were made with these codes stay.
 
 console-customers-unavailable = Customers cannot be shown right now, because that is noted in the audit log. Reload the page to try again.
 
@@ -103,6 +119,9 @@ console-drop-sizes-or-units = Enter either sizes with their units, or the units 
 console-drop-to-profile = Set them first
 console-drop-units-without-sizes = Or units, if it has no sizes
 console-drop-waitlist-hint = Buyers who come too late can wait in line for units that are not paid for.
+console-draw-fixed-note = Buyers enter before the opening, and the sale has a waitlist. After the first entry, the draw is fixed, and the opening can only be put off.
+console-draw-entered = Buyers have entered the draw, so it can no longer be changed. You can put the opening off.
+console-draw-postpone-note = Entries and receipts stay valid. Anybody who checks the draw sees that it was put off.
 
 console-edit-archive-note = Customers no longer see archived orders. This cannot be undone.
 console-edit-block-note = The user can no longer log in or order.
@@ -133,6 +152,11 @@ console-export-parcels = Parcels for the courier
 console-export-parcels-note = One row for each paid order with a parcel, with its address. This is noted in the audit log.
 console-export-sale = Only this sale (ID)
 console-export-title = Export
+console-exchange = Exchange
+console-exchange-note = For another variant at the same price, if it has free units. The buyer gets a mail.
+console-exchange-none = This product has no other variant on offer.
+console-exchange-no-free-units = This variant has too few free units, or people are in line for them.
+console-exchange-for = Exchange for
 
 console-field-invalid-options = Write each option once, as a name and a value, such as “Size: 42”.
 
@@ -142,6 +166,19 @@ console-history-keep-searching = There may be more in between: keep searching
 
 console-member-no-spare-voter = After this, one more failure stops all sales.
 console-member-voters-unchanged = The voters stay the same. May still fail: { $count }
+console-message-write = Write to buyers
+console-message-to = To
+console-message-to-buyers = Buyers ({ $count })
+console-message-to-line = People in line ({ $count })
+console-message-to-all = Both (at most { $count })
+console-message-preview = Preview
+console-message-send = Send to all of them
+console-message-send-test = Send a test to me
+console-message-sending = Mails queued so far: { $count }.
+console-message-sent = All mails are queued: { $count }.
+console-message-edit = Edit
+console-message-outbox = See what is still in the outbox
+console-message-no-account = People without an account get no mail.
 
 console-new-sale-no-variant = Enter the units of at least one variant.
 console-new-sale-units = { $name } (up to { $left })
@@ -151,6 +188,15 @@ console-new-sale-with-variants = For a product with variants:
 console-next-page = Next page
 
 console-nothing-here = Nothing here.
+console-notice-line = { $count ->
+    [one] 1 person in line will get a mail.
+   *[other] { $number } people in line will get a mail.
+}
+console-notice-buyers = { $count ->
+    [one] 1 order that is not shipped gets the new date, and its buyer a mail.
+   *[other] { $number } orders that are not shipped get the new date, and their buyers a mail.
+}
+console-notice-shipping = People in line: { $number }. Each gets a mail if you change the fee for their parcel, or stop shipping to their country.
 
 console-order-address-required = The address is still to follow. Until then, this order cannot be paid.
 console-order-assumed = assumed by a timer
@@ -166,6 +212,7 @@ console-outbox-intro = Mail and payment calls that are not done yet.
 console-outbox-latest-deliveries = Latest deliveries
 
 console-payments-under-review = This order is not shipped until you decide.
+console-pay-within-default = If the time to pay is empty, it is { $time }, or { $draw } in a draw, whose winners first have to read their mail.
 
 console-percent-invalid = Enter a percentage from 0 to 100, such as 19 or 7.7.
 
@@ -173,6 +220,13 @@ console-price-ambiguous = “{ $typed }” can be read in two ways. Write it wit
 console-price-invalid = Write an amount such as { $example }.
 console-price-no-currency = Add the currency, for example 12.50EUR.
 console-price-unknown-currency = { $code } is not a currency.
+console-price-sale-keeps = The sale “{ $title }” keeps its own price: { $price }.
+console-price-sale-takes = The sale “{ $title }” takes the new price.
+console-price-stops-following = From now on, this sale keeps its own price when the product's changes.
+console-price-of-all-variants = Every variant gets this price, also those that have another one now.
+console-price-follows-product = Follows the product's price until it opens
+console-price-pause-first = To change the price, pause the sale first.
+console-price-change = Change price
 
 console-product-all-variants = All variants
 console-product-draft = This is a draft: buyers see neither the product nor its sales.
@@ -185,8 +239,10 @@ console-product-variants = { $count ->
 
 console-refund-default = Default ({ $choice })
 console-refund-fee-note = Refunding everything, or the last unit, includes the shipping fee of { $fee }.
+console-refund-fee-last-unit = The shipping fee of { $fee } goes back with the last unit, or as soon as nothing is left to ship.
 console-refund-invalid-amount = Write an amount above zero in the order's currency, such as { $example }.
 console-refund-invalid-units = Enter a whole number of units, from 1 to what is left ({ $left }).
+console-refund-includes-fee = Nothing is left to ship, so this includes the shipping fee of { $fee }.
 console-refund-note = { $left } is left. Enter an amount, units, or both; leave both empty to refund everything. Units without an amount are refunded at their price. The buyer sees the reason.
 console-refund-restock = Refunded units
 console-refund-review = Review the refund

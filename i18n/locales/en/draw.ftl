@@ -16,6 +16,7 @@ draw-no-entry-hint = If you entered with another account, log in with that one.
 draw-to-sale = To the sale
 draw-units-free = There is no need to wait
 draw-units-free-hint = Units are free, so you can buy now. Nothing has been ordered yet.
+draw-check-postponed = The shop put this draw off after people had entered. Their entries and receipts stay valid. It was first set for:
 
 access-code-label = Access code
 access-code-hint = This sale is for people with a code.

@@ -62,13 +62,24 @@ console-audit-verified = 체인 검증 완료: 항목 { $first }–{ $last }
 console-audit-verify-hint = 외부에서 전체 기록 검증: { $command }
 
 console-catalogue-start-with-product = 상품부터 만들기
+console-call-off = 판매 취소
+console-call-off-orders = 취소 및 환불될 주문: { $count }건. 발송된 주문과 다른 판매의 상품은 유지됩니다.
+console-call-off-line = 종료될 대기: { $count }건.
+console-call-off-left = 취소된 판매입니다. 처리할 주문: { $orders }건, 종료할 대기: { $entries }건.
+console-call-off-mail = 해당 고객에게 사유가 담긴 메일이 한 통씩 발송됩니다.
+console-call-off-units = 수량은 상품 재고로 돌아갑니다. 판매 전용 상품이 아니면 바로 구매할 수 있게 됩니다.
+console-call-off-shipped = 이미 발송 또는 전달되어 환불되지 않은 주문: { $count }건.
 
 console-chart-leader = 리더 { $node }
 console-chart-seconds-ago = { $seconds }초 전
+console-checklist-one-per-person = 1인 1회 제한
+console-checklist-accounts-alone = 한도가 계정만 기준으로 적용되어 ann@과 ann+1@이 각각 구매할 수 있습니다.
 
 console-cluster-alarms = 경보
 console-cluster-backup-hint = backup.dir을 설정하면 팔로워가 백업을 만듭니다. 인증서는 tls.api.cert의 인증서입니다.
 console-cluster-backups-and-certificates = 백업과 인증서
+console-close-line = 대기 중인 { $number }명의 대기가 종료되고 메일이 발송됩니다.
+console-close-units = 종료 후에는 남은 수량(현재 { $number }개)을 일반 재고에서 1인당 한도 없이 바로 구매할 수 있습니다. 이를 막으려면 상품을 ‘판매로만 구매 가능’으로 설정하세요.
 
 console-confirm-back = 주문으로 돌아가기
 console-confirm-button = { $amount } 환불
@@ -80,6 +91,8 @@ console-confirm-restock = 이 수량은 다시 판매됩니다.
 console-confirm-scrap = 이 수량은 폐기되며, 다시 판매되지 않습니다.
 console-confirm-title = { $amount } 환불을 진행할까요?
 console-confirm-with-fee = 배송비 { $fee } 포함, 남은 결제 금액을 모두 환불합니다.
+console-codes-revoke = 코드 회수
+console-codes-revoke-note = 이 코드로 한 주문과 대기는 유지됩니다.
 
 console-customers-unavailable = 지금은 감사 기록을 남길 수 없어 고객 정보를 표시하지 못합니다. 페이지를 새로 고쳐 다시 시도하세요.
 
@@ -103,6 +116,9 @@ console-drop-sizes-or-units = 사이즈별 수량과 사이즈가 없는 상품�
 console-drop-to-profile = 먼저 설정하기
 console-drop-units-without-sizes = 사이즈가 없으면 전체 수량
 console-drop-waitlist-hint = 품절 후에 온 구매자가 결제되지 않은 수량을 순서대로 기다릴 수 있습니다.
+console-draw-fixed-note = 구매자는 시작 전에 응모하고, 대기 신청이 켜집니다. 첫 응모가 들어오면 추첨 방식은 바꿀 수 없고, 시작 시각은 늦출 수만 있습니다.
+console-draw-entered = 이미 응모한 구매자가 있어 추첨 방식은 바꿀 수 없습니다. 시작 시각은 늦출 수 있습니다.
+console-draw-postpone-note = 응모와 응모 확인증은 그대로 유효합니다. 추첨을 검증하는 사람은 누구나 연기된 사실을 볼 수 있습니다.
 
 console-edit-archive-note = 보관된 주문은 고객에게 표시되지 않으며, 되돌릴 수 없습니다.
 console-edit-block-note = 이 사용자는 로그인하거나 주문할 수 없게 됩니다.
@@ -133,6 +149,11 @@ console-export-parcels = 택배사용 목록
 console-export-parcels-note = 배송할 결제 완료 주문마다 배송지와 함께 한 행입니다. 감사 기록에 남습니다.
 console-export-sale = 특정 판매만 (ID)
 console-export-title = 내보내기
+console-exchange = 교환
+console-exchange-note = 가격이 같고 재고가 있는 다른 옵션으로 교환합니다. 구매자에게 메일이 발송됩니다.
+console-exchange-none = 이 상품에는 판매 중인 다른 옵션이 없습니다.
+console-exchange-no-free-units = 이 옵션은 남은 수량이 부족하거나 대기 중인 고객이 있습니다.
+console-exchange-for = 교환할 옵션
 
 console-field-invalid-options = “사이즈: 270”처럼 옵션마다 이름과 값을 한 번씩 입력하세요.
 
@@ -142,6 +163,19 @@ console-history-keep-searching = 사이에 내역이 더 있을 수 있습니다
 
 console-member-no-spare-voter = 변경 후에는 노드가 하나만 더 멈춰도 판매가 중단됩니다.
 console-member-voters-unchanged = 투표 노드는 그대로입니다. 잃어도 되는 노드: { $count }
+console-message-write = 고객에게 메일 쓰기
+console-message-to = 받는 사람
+console-message-to-buyers = 구매자 ({ $count }명)
+console-message-to-line = 대기자 ({ $count }명)
+console-message-to-all = 모두 (최대 { $count }명)
+console-message-preview = 미리 보기
+console-message-send = 모두에게 보내기
+console-message-send-test = 나에게 테스트 메일 보내기
+console-message-sending = 지금까지 등록된 메일: { $count }통.
+console-message-sent = 모든 메일이 발송 대기열에 등록되었습니다: { $count }통.
+console-message-edit = 수정
+console-message-outbox = 발송 대기열 보기
+console-message-no-account = 계정이 없는 고객에게는 메일이 발송되지 않습니다.
 
 console-new-sale-no-variant = 옵션 하나 이상의 수량을 입력하세요.
 console-new-sale-units = { $name } (최대 { $left }개)
@@ -151,6 +185,9 @@ console-new-sale-with-variants = 옵션이 있는 상품:
 console-next-page = 다음 페이지
 
 console-nothing-here = 내역이 없습니다.
+console-notice-line = 대기 중인 { $number }명에게 메일이 발송됩니다.
+console-notice-buyers = 발송 전인 주문 { $number }건에 새 날짜가 적용되고, 구매자에게 메일이 발송됩니다.
+console-notice-shipping = 대기 중인 고객은 { $number }명입니다. 배송비가 바뀌거나 배송 국가에서 빠지는 고객에게는 메일이 발송됩니다.
 
 console-order-address-required = 아직 배송지가 없습니다. 배송지를 입력해야 결제할 수 있습니다.
 console-order-assumed = 자동 처리
@@ -166,6 +203,7 @@ console-outbox-intro = 아직 끝나지 않은 메일과 결제 요청입니다.
 console-outbox-latest-deliveries = 최근 전송
 
 console-payments-under-review = 결정하기 전에는 이 주문이 발송되지 않습니다.
+console-pay-within-default = 결제 기한을 비워 두면 { $time }입니다. 추첨에서는 당첨자가 메일을 확인할 수 있도록 { $draw }입니다.
 
 console-percent-invalid = 0부터 100까지의 백분율을 입력하세요 (예: 10, 7.7).
 
@@ -173,6 +211,13 @@ console-price-ambiguous = “{ $typed }”: 두 가지로 읽힐 수 있습니�
 console-price-invalid = 금액을 숫자로 입력하세요 (예: { $example }).
 console-price-no-currency = 통화를 함께 입력하세요 (예: 15000KRW).
 console-price-unknown-currency = 알 수 없는 통화입니다: { $code }
+console-price-sale-keeps = ‘{ $title }’ 판매는 자체 가격({ $price })을 유지합니다.
+console-price-sale-takes = ‘{ $title }’ 판매에도 새 가격이 적용됩니다.
+console-price-stops-following = 이제 상품 가격이 바뀌어도 이 판매는 자체 가격을 유지합니다.
+console-price-of-all-variants = 지금 가격이 다른 옵션을 포함해 모든 옵션에 이 가격이 적용됩니다.
+console-price-follows-product = 시작 전까지 상품 가격을 따름
+console-price-pause-first = 가격을 바꾸려면 먼저 판매를 일시 중단하세요.
+console-price-change = 가격 변경
 
 console-product-all-variants = 모든 옵션
 console-product-draft = 초안입니다. 구매자에게는 상품과 판매가 보이지 않습니다.
@@ -182,8 +227,10 @@ console-product-variants = 옵션 { $count }개
 
 console-refund-default = 기본값 ({ $choice })
 console-refund-fee-note = 전액 또는 마지막 수량을 환불하면 배송비 { $fee }도 함께 환불됩니다.
+console-refund-fee-last-unit = 마지막 수량을 환불하거나 발송할 상품이 남지 않으면 배송비 { $fee }도 함께 환불됩니다.
 console-refund-invalid-amount = 0보다 큰 금액을 주문의 통화로 입력하세요 (예: { $example }).
 console-refund-invalid-units = 1부터 남은 수량({ $left }개)까지의 정수를 입력하세요.
+console-refund-includes-fee = 발송할 상품이 남지 않아 배송비 { $fee }도 포함됩니다.
 console-refund-note = 환불 가능 금액은 { $left }입니다. 금액이나 수량을 입력하고, 전액 환불하려면 둘 다 비워 두세요. 수량만 입력하면 그 가격만큼 환불합니다. 사유는 구매자에게 표시됩니다.
 console-refund-restock = 환불한 상품 처리
 console-refund-review = 환불 내용 확인

@@ -16,6 +16,7 @@ draw-no-entry-hint = 다른 계정으로 응모했다면 그 계정으로 로그
 draw-to-sale = 판매 페이지로
 draw-units-free = 기다리지 않아도 됩니다
 draw-units-free-hint = 재고가 있어 바로 구매할 수 있습니다. 아직 주문되지는 않았습니다.
+draw-check-postponed = 응모가 시작된 뒤 상점이 이 추첨을 연기했습니다. 기존 응모와 응모 확인증은 그대로 유효합니다. 원래 예정된 시각:
 
 access-code-label = 입장 코드
 access-code-hint = 코드가 있는 분만 참여할 수 있는 판매입니다.

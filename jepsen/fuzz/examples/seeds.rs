@@ -953,7 +953,7 @@ fn rows_of_level_3() -> Vec<(u16, Vec<u8>, Vec<u8>)> {
         next: (Revision::new(0), 0),
         queued: 1,
     };
-    let (outcome, place, early, removed, removal) = samples::outcome_rows();
+    let (outcome, place, early, removed, removal) = samples::report_rows();
     vec![
         record(&mailing),
         record(&Recipient { mailing: id, user: samples::USER, since: Revision::new(1) }),

@@ -6,7 +6,7 @@ use firstcome_domain::View as _;
 use firstcome_domain::address::row::AddressesByCustomer;
 use firstcome_domain::address::row::AddressesWithoutCountry;
 use firstcome_domain::api_key::row::{ApiKeysByEnd, ApiKeysByTicket};
-use firstcome_domain::draw::outcome::row::DrawsPastEntrants;
+use firstcome_domain::draw::report::row::DrawsPastEntrants;
 use firstcome_domain::draw::row::DrawsAwaited;
 use firstcome_domain::effect::queue::MailByPriority;
 use firstcome_domain::effect::row::{CallsByQueue, EffectsByNext, EffectsByTicket, EffectsFailed};

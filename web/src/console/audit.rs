@@ -12,7 +12,7 @@ use crate::error::PageError;
 use crate::format::exact_time;
 use crate::page::Page;
 use crate::visit::Visit;
-use crate::words::{SLOT, fill, word};
+use crate::words::{SLOT, fill, lookup, word};
 
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let list = v.send(v.page(op::list_audit_log(), 100, &[])).await?;
@@ -29,7 +29,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
             } else {
                 link(&entry.actor.to_string())
             },
-            html! { code { (entry.action) } },
+            action(v, &entry.action),
             targets(v, &entry.target),
             or_dash(shown.reason.as_ref()),
         ]
@@ -48,6 +48,11 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         @if let Some(oldest) = entries.last() { (more(v, &list, &format!("&hash={}", hex::encode(oldest.previous)))) }
     };
     Ok(titled(&word(v, "audit"), &body))
+}
+
+/// What was done, above the name that the entry has in the API and in its hash.
+fn action(v: &Visit, name: &str) -> Markup {
+    html! { @if let Some(done) = lookup(v, &format!("done.{name}")) { (done) br; } small { code { (name) } } }
 }
 
 /// What an entry is about. A reveal names all orders of its page.

@@ -35,22 +35,22 @@ pub(super) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
     let body = html! {
         p.hint { a href=(page) { (sale.title) } }
         ul {
-            li { (text!(v, "plans-call-off-orders", count = number(v, people.unshipped_orders))) }
-            li { (text!(v, "plans-call-off-line", count = number(v, people.line))) }
-            li { (text!(v, "plans-call-off-mail")) }
-            li { (text!(v, "plans-call-off-units")) }
+            li { (text!(v, "console-call-off-orders", count = number(v, people.unshipped_orders))) }
+            li { (text!(v, "console-call-off-line", count = number(v, people.line))) }
+            li { (text!(v, "console-call-off-mail")) }
+            li { (text!(v, "console-call-off-units")) }
         }
         (action::unfolded(v, &format!("sales/{id}/cancellations"), &page, &html! {}, &Value::Null))
     };
-    Ok(titled(&text!(v, "plans-call-off"), &body))
+    Ok(titled(&text!(v, "console-call-off"), &body))
 }
 
 /// What is left to do.
 pub(super) fn progress(v: &Visit, it: &CallOffBody) -> Markup {
     html! {
         div.waiting {
-            p { (text!(v, "plans-call-off-left", orders = it.orders_left, entries = it.entries_left)) }
-            @if it.orders_shipped > 0 { p { (text!(v, "plans-call-off-shipped", count = it.orders_shipped)) } }
+            p { (text!(v, "console-call-off-left", orders = it.orders_left, entries = it.entries_left)) }
+            @if it.orders_shipped > 0 { p { (text!(v, "console-call-off-shipped", count = it.orders_shipped)) } }
             p { (message::state(v, &it.message)) }
         }
     }

@@ -123,7 +123,7 @@ fn title_and_remedy(v: &Visit, name: &str) -> (String, Markup) {
             link("/console/second-factor", text!(v, "checklist-add-second-factor")),
         ),
         "one_per_person" => (
-            text!(v, "plans-one-per-person"),
+            text!(v, "console-checklist-one-per-person"),
             link("/console/settings", text!(v, "checklist-edit-settings")),
         ),
         other => (word(v, other), html! {}),
@@ -156,7 +156,7 @@ fn finding(v: &Visit, finding: &ChecklistFinding) -> String {
         "return_window_seconds" => text!(v, "checklist-short-returns"),
         "return_after_seconds" => text!(v, "checklist-refunds-by-timer"),
         "second_factor" => text!(v, "checklist-password-only"),
-        "limit_by" => text!(v, "plans-accounts-alone"),
+        "limit_by" => text!(v, "console-checklist-accounts-alone"),
         _ => finding.advice.clone(),
     }
 }

@@ -113,7 +113,7 @@ impl Preview<'_> {
                 @else { li { (text!(v, "console-confirm-scrap")) } }
                 @if ends { li { (text!(v, "console-confirm-ends")) } }
                 @if kept == 0 && order.shipping.amount > 0 { li { (text!(v, "console-confirm-with-fee", fee = money(order.shipping.amount))) } }
-                @else if has_fee { li { (text!(v, "plans-with-fee", fee = money(fee))) } }
+                @else if has_fee { li { (text!(v, "console-refund-includes-fee", fee = money(fee))) } }
                 @if kept > 0 { li { (text!(v, "console-confirm-kept", amount = money(kept))) } }
                 @if order.payment.provider.is_none() && *amount > 0 { li { (text!(v, "console-confirm-outside")) } }
                 @if !v.form_value("reason").is_empty() { li { (word(v, "reason")) ": " (v.form_value("reason")) } }

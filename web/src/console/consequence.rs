@@ -25,7 +25,7 @@ pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
         }
         "opens_at" => text!(v, "console-edit-opening-note"),
         "opening.mode" if new != "first_come" && has(Feature::SaleCorrections) => {
-            text!(v, "plans-draw-note")
+            text!(v, "console-draw-fixed-note")
         }
         "opening.mode" if new != "first_come" => text!(v, "console-edit-draw-note"),
         "limit_by" => text!(v, "console-edit-limit-by-note"),
@@ -55,19 +55,19 @@ pub(super) fn is_mailed(v: &Visit, count: u64) -> bool {
 /// That people in line get a notice.
 pub(super) fn line_mail(v: &Visit, count: u64) -> Option<String> {
     is_mailed(v, count)
-        .then(|| text!(v, "plans-mail-line", count = count, number = number(v, count)))
+        .then(|| text!(v, "console-notice-line", count = count, number = number(v, count)))
 }
 
 /// That orders get a new first day of shipping.
 pub(super) fn new_date(v: &Visit, count: u64) -> Option<String> {
     is_mailed(v, count)
-        .then(|| text!(v, "plans-mail-buyers", count = count, number = number(v, count)))
+        .then(|| text!(v, "console-notice-buyers", count = count, number = number(v, count)))
 }
 
 /// That the line of a sale ends with it.
 pub(super) fn line_end(v: &Visit, count: u64) -> Option<String> {
     is_mailed(v, count)
-        .then(|| text!(v, "plans-close-line", count = count, number = number(v, count)))
+        .then(|| text!(v, "console-close-line", count = count, number = number(v, count)))
 }
 
 /// That anybody can buy what a sale leaves.
@@ -75,20 +75,20 @@ pub(super) fn leftovers(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Op
     let left = sale.stock.numbers.unwrap_or_default().available;
     let is_for_sale =
         !product.sale_only && !product.draft && product.status != Availability::Discontinued;
-    (is_for_sale && left > 0).then(|| text!(v, "plans-close-units", number = number(v, left)))
+    (is_for_sale && left > 0).then(|| text!(v, "console-close-units", number = number(v, left)))
 }
 
 /// Whether a sale takes the new price of its product. Variants at another price are named.
 pub(super) fn of_price(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Vec<String> {
     let keeps = |title: &str, price| {
-        text!(v, "plans-keeps-price", title = title.to_owned(), price = money(v, price))
+        text!(v, "console-price-sale-keeps", title = title.to_owned(), price = money(v, price))
     };
     if sale.keeps_its_price() {
         return vec![keeps(&sale.title, &sale.price)];
     }
     let others = sale.variants.iter().filter(|it| it.price != product.price);
     let others = others.map(|it| keeps(&full_name(&sale.title, &it.options), &it.price));
-    [text!(v, "plans-takes-price", title = &sale.title)].into_iter().chain(others).collect()
+    [text!(v, "console-price-sale-takes", title = &sale.title)].into_iter().chain(others).collect()
 }
 
 /// Whether its opening has passed. Of a paused sale, the state does not tell; but the opening writes it.

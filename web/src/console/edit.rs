@@ -97,7 +97,7 @@ fn of_sale(
     let corrects = v.shop.level.has(Feature::SaleCorrections);
     let is_price_fixed = consequence::has_opened(sale) && !(corrects && sale.paused);
     let mut fields = all.to_vec();
-    let mut note = (corrects && is_price_fixed).then(|| text!(v, "plans-pause-first"));
+    let mut note = (corrects && is_price_fixed).then(|| text!(v, "console-price-pause-first"));
     if sale.parent_id.is_some() && corrects {
         fields = vec![PRICE];
     } else if consequence::has_opened(sale) {
@@ -106,7 +106,7 @@ fn of_sale(
     } else if is_entered {
         fields.retain(|it| (corrects || it.0 != "opens_at") && !it.0.starts_with("opening."));
         note = Some(if corrects {
-            text!(v, "plans-entered")
+            text!(v, "console-draw-entered")
         } else {
             text!(v, "console-admission-entered")
         });

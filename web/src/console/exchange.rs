@@ -22,7 +22,7 @@ pub(super) fn link(v: &Visit, order: &OrderBody, line: &LineBody) -> Markup {
         && line.refunded_quantity < line.quantity
         && v.shop.offers(op::exchange_units::OPERATION);
     html! { @if is_possible {
-        " · " a.inline href={ (path_of(order)) "/exchanges?from=" (id_of(line)) } { (text!(v, "plans-exchange")) "…" }
+        " · " a.inline href={ (path_of(order)) "/exchanges?from=" (id_of(line)) } { (text!(v, "console-exchange")) "…" }
     } }
 }
 
@@ -31,7 +31,7 @@ fn id_of(line: &LineBody) -> &str {
 }
 
 pub(super) async fn page(v: &Visit, id: &str, is_form: bool) -> Result<Page, PageError> {
-    let (path, title) = (format!("orders/{id}/exchanges"), text!(v, "plans-exchange"));
+    let (path, title) = (format!("orders/{id}/exchanges"), text!(v, "console-exchange"));
     let problem = match is_form.then(|| action::send::<OrderBody>(v, &path)) {
         None => None,
         Some(sent) => match sent.await {
@@ -54,7 +54,7 @@ pub(super) async fn page(v: &Visit, id: &str, is_form: bool) -> Result<Page, Pag
     let body = || {
         let given = html! {
             (form::hidden("from", id_of(line)))
-            div.field { label { span { (text!(v, "plans-exchange-for")) }
+            div.field { label { span { (text!(v, "console-exchange-for")) }
                 select name="to" aria-invalid=[form::is_invalid(v, "to")] required { @for it in &others {
                     option value=(it.id) selected[v.form_value("to") == it.id] { (options_text(&it.options)) }
                 } }
@@ -63,7 +63,7 @@ pub(super) async fn page(v: &Visit, id: &str, is_form: bool) -> Result<Page, Pag
         };
         html! {
             p.facts { a href=(path_of(&order)) { code { (order.name()) } } span { (line.full_name()) " × " (left) } }
-            @if others.is_empty() { p.empty { (text!(v, "plans-exchange-none")) } }
+            @if others.is_empty() { p.empty { (text!(v, "console-exchange-none")) } }
             @else { (action::unfolded(v, &path, &path_of(&order), &given, &json!({ "quantity": quantity }))) }
         }
     };

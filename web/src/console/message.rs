@@ -22,7 +22,7 @@ use crate::visit::Visit;
 pub(super) fn button(v: &Visit) -> Markup {
     html! {
         @if v.shop.offers(op::send_sale_message::OPERATION) {
-            a.button.quiet href={ (v.path()) "/messages" } { (text!(v, "plans-message")) }
+            a.button.quiet href={ (v.path()) "/messages" } { (text!(v, "console-message-write")) }
         }
     }
 }
@@ -39,7 +39,7 @@ pub(super) async fn page(
         let product = v.send(op::get_product(id)).await?;
         (v.send(op::get_product_audience(id)).await?, full_name(&product.name, &product.options))
     };
-    let title = text!(v, "plans-message");
+    let title = text!(v, "console-message-write");
     let form = || html! { p.hint { a href={ "/console/" (kind) "/" (id) } { (name) } } (editor(v, &people)) };
     if !is_form || v.form_value("step") == "edit" {
         return Ok(titled(&title, &form()));
@@ -55,9 +55,21 @@ pub(super) async fn page(
 fn audiences(v: &Visit, people: &AudienceBody) -> [(&'static str, MessageAudience, String); 3] {
     let AudienceBody { buyers, line, .. } = *people;
     [
-        ("buyers", MessageAudience::Buyers, text!(v, "plans-to-buyers", count = number(v, buyers))),
-        ("line", MessageAudience::Line, text!(v, "plans-to-line", count = number(v, line))),
-        ("all", MessageAudience::All, text!(v, "plans-to-all", count = number(v, buyers + line))),
+        (
+            "buyers",
+            MessageAudience::Buyers,
+            text!(v, "console-message-to-buyers", count = number(v, buyers)),
+        ),
+        (
+            "line",
+            MessageAudience::Line,
+            text!(v, "console-message-to-line", count = number(v, line)),
+        ),
+        (
+            "all",
+            MessageAudience::All,
+            text!(v, "console-message-to-all", count = number(v, buyers + line)),
+        ),
     ]
 }
 
@@ -65,9 +77,9 @@ fn editor(v: &Visit, people: &AudienceBody) -> Markup {
     let input = |field: Field| field.input(v, v.form_value(field.0), true);
     html! {
         form.message method="post" action=(v.path()) {
-            p.hint { (text!(v, "plans-no-account")) }
+            p.hint { (text!(v, "console-message-no-account")) }
             div.fields {
-                div.field { label { span { (text!(v, "plans-to")) }
+                div.field { label { span { (text!(v, "console-message-to")) }
                     select name="to" aria-invalid=[form::is_invalid(v, "to")] { @for (name, _, label) in audiences(v, people) {
                         option value=(name) selected[v.form_value("to") == name] { (label) }
                     } }
@@ -76,7 +88,7 @@ fn editor(v: &Visit, people: &AudienceBody) -> Markup {
                 (input(Field("subject", Kind::Text)))
                 (input(Field("text", Kind::Paragraphs)))
             }
-            button { (text!(v, "plans-preview")) }
+            button { (text!(v, "console-message-preview")) }
         }
     }
 }
@@ -104,7 +116,7 @@ async fn submit(v: &Visit, kind: &str, id: &str, people: &AudienceBody) -> Resul
     }
     let body = html! {
         @if let Some(trial) = &trial { (checklist::report(v, trial)) }
-        p { (text!(v, "plans-to")) ": " strong { (label) } }
+        p { (text!(v, "console-message-to")) ": " strong { (label) } }
         div.waiting.message {
             h2 { (v.form_value("subject")) }
             p { @for line in v.form_value("text").lines() { (line) br; } }
@@ -112,27 +124,27 @@ async fn submit(v: &Visit, kind: &str, id: &str, people: &AudienceBody) -> Resul
         form.steps method="post" action=(v.path()) {
             (form::key())
             @for name in ["to", "subject", "text"] { (form::hidden(name, v.form_value(name))) }
-            button name="step" value="send" { (text!(v, "plans-send")) }
-            button.quiet name="step" value="test" { (text!(v, "plans-send-test")) }
-            button.quiet name="step" value="edit" { (text!(v, "plans-edit")) }
+            button name="step" value="send" { (text!(v, "console-message-send")) }
+            button.quiet name="step" value="test" { (text!(v, "console-message-send-test")) }
+            button.quiet name="step" value="edit" { (text!(v, "console-message-edit")) }
         }
     };
-    Ok(titled(&text!(v, "plans-preview"), &body))
+    Ok(titled(&text!(v, "console-message-preview"), &body))
 }
 
 pub(super) async fn progress(v: &Visit, id: &str) -> Result<Page, PageError> {
     let message = v.send(op::get_message(id)).await?;
     let body = html! {
         section data-live { p role="status" { (state(v, &message)) } }
-        p { a href="/console/outbox" { (text!(v, "plans-outbox")) } }
+        p { a href="/console/outbox" { (text!(v, "console-message-outbox")) } }
     };
-    Ok(titled(&message.subject.unwrap_or_else(|| text!(v, "plans-message")), &body))
+    Ok(titled(&message.subject.unwrap_or_else(|| text!(v, "console-message-write")), &body))
 }
 
 pub(super) fn state(v: &Visit, message: &MessageBody) -> String {
     if message.status == MessageStatus::Sent {
-        text!(v, "plans-sent", count = number(v, message.queued))
+        text!(v, "console-message-sent", count = number(v, message.queued))
     } else {
-        text!(v, "plans-sending", count = number(v, message.queued))
+        text!(v, "console-message-sending", count = number(v, message.queued))
     }
 }

@@ -27,7 +27,6 @@ mod history;
 mod import;
 mod intervention;
 mod ledger;
-mod line;
 mod local_time;
 mod member;
 mod message;
@@ -52,6 +51,7 @@ mod totals;
 mod traffic;
 mod users;
 mod variant_order;
+mod waitlist;
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::list::List;

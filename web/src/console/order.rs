@@ -152,7 +152,7 @@ fn lines(v: &Visit, order: &OrderBody) -> Markup {
                 @if !line.returnable { " " small { "· " (word(v, "not_returnable")) } }
                 @if let Some(day) = &line.ships_from { " " small { "· " (text!(v, "console-ships-from", day = day)) } }
                 @if line.called_off { " " (badge(v, "called_off")) }
-                @if line.returning_quantity > 0 { " · " strong { (text!(v, "plans-returning", count = line.returning_quantity)) } }
+                @if line.returning_quantity > 0 { " · " strong { (text!(v, "order-returning", count = line.returning_quantity)) } }
                 (exchange::link(v, order, line))
             },
             cell(line.quantity),

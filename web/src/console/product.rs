@@ -143,7 +143,7 @@ fn sales(v: &Visit, product: &ProductBody) -> Markup {
         [
             html! { a href={ "/console/sales/" (sale.id) } { (sale.title) } },
             badge(v, &sale.state),
-            html! { (money(v, &sale.price)) @if !sale.keeps_its_price() { br; small { (text!(v, "plans-follows")) } } },
+            html! { (money(v, &sale.price)) @if !sale.keeps_its_price() { br; small { (text!(v, "console-price-follows-product")) } } },
             time(v, &sale.opens_at),
             or_dash(sale.stock.numbers.map(|it| it.available)),
         ]

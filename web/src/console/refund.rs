@@ -62,7 +62,7 @@ fn refund_form(v: &Visit, order: &OrderBody, values: &Value) -> Markup {
             p.hint { (text!(v, "console-refund-note", left = money(v, &order.payment.refundable))) }
             @if order.shipping.amount > 0 { p.hint {
                 @let fee = money(v, &order.shipping);
-                @if order.status == OrderStatus::Paid && v.shop.level.has(Feature::ExactRefunds) { (text!(v, "plans-refund-fee-note", fee = fee)) }
+                @if order.status == OrderStatus::Paid && v.shop.level.has(Feature::ExactRefunds) { (text!(v, "console-refund-fee-last-unit", fee = fee)) }
                 @else { (text!(v, "console-refund-fee-note", fee = fee)) }
             } }
             div.fields {

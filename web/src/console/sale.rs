@@ -18,8 +18,8 @@ use serde_json::json;
 use super::cluster::{self};
 use super::consequence::has_opened;
 use super::{
-    access_codes, action, audience, call_off, cell, consequence, edit, if_allowed, line, message,
-    orders, product, stock, table, titled, totals, traffic,
+    access_codes, action, audience, call_off, cell, consequence, edit, if_allowed, message, orders,
+    product, stock, table, titled, totals, traffic, waitlist,
 };
 use crate::error::PageError;
 use crate::format::{countdown, money, time};
@@ -62,7 +62,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
     let steps = steps(v, &sale, product.as_ref()).await;
     let totals = totals::section(v, &sale).await;
-    let lines = line::section(v, &sale).await;
+    let lines = waitlist::section(v, &sale).await;
     let body = html! {
         section data-live {
             p.facts {
@@ -79,10 +79,10 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
                 span { (word(v, "opens_at")) ": " (time(v, &sale.opens_at)) }
                 @if let Some(end) = &sale.closes_at { span { (word(v, "closes_at")) ": " (time(v, end)) } }
                 @if let Some(at) = &sale.called_off_at { span { (word(v, "called_off")) ": " (time(v, at)) } }
-                @if !sale.keeps_its_price() && sale.state != SaleState::Closed { span { (text!(v, "plans-follows")) } }
+                @if !sale.keeps_its_price() && sale.state != SaleState::Closed { span { (text!(v, "console-price-follows-product")) } }
                 span { (word(v, "pay_within")) ": " (v.locale.span(sale.pay_within_seconds.unwrap_or(v.shop.pay_within_seconds))) }
                 span { (word(v, "per_customer_limit")) ": " (sale.per_customer_limit) }
-                (line::terms(v, &sale))
+                (waitlist::terms(v, &sale))
             }
         }
         div data-live=(draft.map_or(0, |it| it.version)) { @if let Some(draft) = draft { (product::draft_notice(v, draft)) } }
@@ -146,7 +146,7 @@ async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Mar
                 (button_with("closures", &closing))
             }
             (message::button(v))
-            @if can_call_off { a.button.quiet href={ (v.path()) "/cancellations" } { (text!(v, "plans-call-off")) "…" } }
+            @if can_call_off { a.button.quiet href={ (v.path()) "/cancellations" } { (text!(v, "console-call-off")) "…" } }
         }
     }
 }
@@ -221,7 +221,7 @@ fn variants(v: &Visit, sale: &SaleBody) -> Markup {
             stock::bar(v, numbers),
             html! { span.links {
                 (stock::links(v, &variant.sale_id, true))
-                @if can_reprice { a href={ "/console/sales/" (variant.sale_id) "/edit" } { (text!(v, "plans-change-price")) } }
+                @if can_reprice { a href={ "/console/sales/" (variant.sale_id) "/edit" } { (text!(v, "console-price-change")) } }
             } },
         ]
     });

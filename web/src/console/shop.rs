@@ -130,7 +130,7 @@ fn shop_form(v: &Visit, shop: &ShopBody, version: &str, line: u64) -> Markup {
         html! { div.fields { @for field in fields.iter().filter(|it| v.shop.offers_field(op::update_shop::OPERATION, it.0)) { (field.input(v, &field.typed_or(v, &current), false)) } } }
     };
     let rules = html! {
-        @if consequence::is_mailed(v, line) { p.waiting { (text!(v, "plans-mail-shipping", number = number(v, line))) } }
+        @if consequence::is_mailed(v, line) { p.waiting { (text!(v, "console-notice-shipping", number = number(v, line))) } }
         (shipping::rows(v, shop))
     };
     let terms = html! {

@@ -110,7 +110,7 @@ fn waitlist_row(
     product: Option<&ProductBody>,
 ) -> Markup {
     let name = product.map_or_else(
-        || place.name.clone().unwrap_or_else(|| text!(v, "plans-unnamed")),
+        || place.name.clone().unwrap_or_else(|| text!(v, "waitlist-unnamed-item")),
         |it| full_name(sale.map_or(&it.name, |sale| &sale.title), &it.options),
     );
     let page = match sale {
@@ -123,7 +123,7 @@ fn waitlist_row(
     html! {
         a href=[page] { span { (name) " × " (place.quantity) } }
         @match (place.position, &place.order_id) {
-            (_, None) if is_called_off => span.hint { (text!(v, "plans-called-off")) },
+            (_, None) if is_called_off => span.hint { (text!(v, "sale-called-off")) },
             (Some(0), _) => span { (text!(v, "account-you-are-next")) },
             (Some(ahead), _) => span {
                 @if place.position_exact { (text!(v, "account-waitlist-ahead", count = ahead)) }

@@ -80,7 +80,7 @@ fn frame(v: &Visit, sale: Option<&SaleBody>, line: &str, content: &Markup) -> Ma
                 @if let Some(variant) = variant { p.subject.short { (options_text(&variant.options)) } }
             }
             h1 { (text!(v, "room-check")) }
-            @if sale.is_some_and(|it| it.called_off_at.is_some()) { p { (text!(v, "plans-called-off")) } }
+            @if sale.is_some_and(|it| it.called_off_at.is_some()) { p { (text!(v, "sale-called-off")) } }
             (content)
         }
     }
@@ -151,7 +151,7 @@ async fn checks(
             @else if !is_quicknet(v, draw) { p.refused { (text!(v, "check-limit-other-chain")) } }
             @if !draw.earlier_openings.is_empty() {
                 div #put-off.waiting {
-                    p { (text!(v, "plans-check-put-off")) }
+                    p { (text!(v, "draw-check-postponed")) }
                     @for at in &draw.earlier_openings { p { (time(v, at)) } }
                 }
             }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use firstcome_api_types::draw::LineBody;
+use firstcome_api_types::draw::WaitlistsBody;
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::rfc3339;
@@ -29,7 +29,7 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Arc<ProductBody>, Pag
 }
 
 /// The lines of a whole sale.
-pub(super) async fn lines(v: &Visit, sale: &SaleBody) -> Result<Arc<LineBody>, PageError> {
+pub(super) async fn lines(v: &Visit, sale: &SaleBody) -> Result<Arc<WaitlistsBody>, PageError> {
     v.get_local(op::get_line(&sale.id)).await
 }
 

@@ -125,7 +125,7 @@ async fn sale_page(
             @if offer.is_collecting() { (draw::timing(v, sale)) p { (text!(v, "draw-explained")) } }
             @else if is_early { (opening(v, sale)) }
             p.standing hidden[is_early] data-live[is_draw] data-every=[is_draw.then_some(refresh)] {
-                @if sale.called_off_at.is_some() { span.state.is-closed { (text!(v, "plans-called-off")) } }
+                @if sale.called_off_at.is_some() { span.state.is-closed { (text!(v, "sale-called-off")) } }
                 @else { (state(v, if is_early { &SaleState::Open } else { &sale.state })) }
                 @if CURRENT.contains(&sale.state) {
                     " " span.stock aria-live=[(!is_draw).then_some("polite")] data-stock { (stock_text(v, &sale.stock)) }

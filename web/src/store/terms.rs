@@ -29,11 +29,11 @@ pub(super) fn of_line(v: &Visit, line: &LineBody, is_unshipped: bool) -> Markup 
         @if let Some(date) = line.ships_from.as_ref().filter(|_| is_unshipped) {
             (pre_order(v, date, line.no_shipping))
         }
-        @if line.ships_from_changed && is_unshipped { span.term { (text!(v, "plans-date-changed")) } }
+        @if line.ships_from_changed && is_unshipped { span.term { (text!(v, "order-date-changed")) } }
         @if !line.returnable { (final_sale(v)) }
         @if is_unshipped { (cancellation(v, line.no_shipping && !line.returnable, line.cancel_until.as_deref())) }
-        @if line.returning_quantity > 0 { strong.term { (text!(v, "plans-returning", count = line.returning_quantity)) } }
-        @if line.called_off { strong.term { (text!(v, "plans-called-off")) } }
+        @if line.returning_quantity > 0 { strong.term { (text!(v, "order-returning", count = line.returning_quantity)) } }
+        @if line.called_off { strong.term { (text!(v, "sale-called-off")) } }
     }
 }
 
@@ -50,8 +50,8 @@ fn pre_order(v: &Visit, date: &str, no_shipping: bool) -> Markup {
 /// When a paid order can be canceled, if not until it is shipped.
 fn cancellation(v: &Visit, is_never: bool, until: Option<&str>) -> Markup {
     html! {
-        @if is_never && v.shop.level.has(Feature::CancellationTerms) { strong.term { (text!(v, "plans-not-cancelable")) } }
-        @else if let Some(at) = until { strong.term { (fill(&text!(v, "plans-cancel-until", time = SLOT), &time(v, at))) } }
+        @if is_never && v.shop.level.has(Feature::CancellationTerms) { strong.term { (text!(v, "terms-not-cancelable")) } }
+        @else if let Some(at) = until { strong.term { (fill(&text!(v, "terms-cancel-until", time = SLOT), &time(v, at))) } }
     }
 }
 
@@ -63,10 +63,10 @@ pub(super) fn of_entry(
     product: Option<&ProductBody>,
 ) -> Markup {
     html! {
-        @if !entry.on_offer { p.waiting { (text!(v, "plans-not-on-offer")) } }
+        @if !entry.on_offer { p.waiting { (text!(v, "waitlist-not-on-offer")) } }
         @else if let Some(product) = product.filter(|_| entry.terms_changed_at.is_some()) {
             div.waiting {
-                p { (text!(v, "plans-terms-changed")) " " (text!(v, "plans-terms-now")) }
+                p { (text!(v, "waitlist-terms-changed")) " " (text!(v, "waitlist-terms-now")) }
                 (current(v, entry, sale, product))
             }
         }
@@ -94,11 +94,11 @@ fn current(
     let seconds =
         sale.and_then(|sale| sale.pay_within_seconds).unwrap_or(v.shop.pay_within_seconds);
     html! {
-        strong.term { (text!(v, "plans-price-each", price = money(v, price))) }
+        strong.term { (text!(v, "waitlist-price-each", price = money(v, price))) }
         @if let Some(fee) = fee { span.term { (text!(v, "costs-shipping")) ": " (shipping::fee_text(v, &fee)) } }
         @if let Some(sale) = sale {
             span.term { (text!(v, "costs-limit")) ": " (text!(v, "costs-per-customer", count = sale.per_customer_limit)) }
-            @if quantity < entry.quantity { strong.term { (text!(v, "plans-capped", count = quantity)) } }
+            @if quantity < entry.quantity { strong.term { (text!(v, "waitlist-capped", count = quantity)) } }
             span.term { (word(v, "opens_at")) ": " (time(v, &sale.opens_at)) }
             @if let Some(at) = &sale.closes_at { span.term { (word(v, "closes_at")) ": " (time(v, at)) } }
         }

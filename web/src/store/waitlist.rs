@@ -91,14 +91,14 @@ fn buy_instead(v: &Visit) -> Page {
 pub(super) fn lower_form(v: &Visit, entry: &WaitlistEntryBody, next: &str) -> Markup {
     html! { @if entry.quantity > 1 && v.shop.offers(op::update_waitlist_entry::OPERATION) {
         details.lower {
-            summary { (text!(v, "plans-lower")) }
-            p.hint { (text!(v, "plans-lower-hint")) }
+            summary { (text!(v, "waitlist-lower")) }
+            p.hint { (text!(v, "waitlist-lower-hint")) }
             form.search method="post" action={ (url::place(&entry.id)) "/quantity" } {
                 (hidden("next", next))
                 select name="quantity" aria-label=(text!(v, "common-quantity")) {
                     @for count in (1..entry.quantity).rev() { option value=(count) { (count) } }
                 }
-                button.quiet { (text!(v, "plans-lower-save")) }
+                button.quiet { (text!(v, "waitlist-lower-save")) }
             }
         }
     } }

@@ -64,7 +64,9 @@ fn is_stale_page(code: Code) -> bool {
 fn for_buyers(v: &Visit, code: Code) -> Option<String> {
     let (has_sizes, is_store) = (v.chosen_variant().is_some(), v.home() == "/");
     Some(match code {
-        Code::SoldOut if v.path().ends_with("/exchanges") => text!(v, "plans-no-free-units"),
+        Code::SoldOut if v.path().ends_with("/exchanges") => {
+            text!(v, "console-exchange-no-free-units")
+        }
         Code::SoldOut if has_sizes => text!(v, "error-size-sold-out"),
         Code::SoldOut => text!(v, "error-sold-out-detail"),
         Code::AlreadyHolding if has_sizes => text!(v, "error-holding-another-size"),

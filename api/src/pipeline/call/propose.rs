@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::operation::INTERVENTIONS;
-use firstcome_domain::draw::outcome::preview;
+use firstcome_domain::draw::report::preview;
 use firstcome_domain::receipt::ReceiptKey;
 use firstcome_domain::user::User;
 use firstcome_domain::{

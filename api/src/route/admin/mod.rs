@@ -14,7 +14,6 @@ pub(crate) mod image;
 pub(crate) mod import;
 pub(crate) mod keys;
 pub(crate) mod ledger;
-pub(crate) mod line;
 pub(crate) mod message;
 pub(crate) mod order;
 mod order_columns;
@@ -30,6 +29,7 @@ pub(crate) mod second_factor;
 pub(crate) mod settings;
 pub(crate) mod stock;
 pub(crate) mod user;
+pub(crate) mod waitlist;
 pub(crate) mod webhook;
 
 use super::table::Route;
@@ -49,7 +49,7 @@ pub(super) static TABLES: &[&[Route]] = &[
     import::ROUTES,
     keys::ROUTES,
     ledger::ROUTES,
-    line::ROUTES,
+    waitlist::ROUTES,
     message::ROUTES,
     order::ROUTES,
     payment::ROUTES,

@@ -6,7 +6,7 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::revenue::{DayBody, RevenueBody};
 use firstcome_api_types::{op, rfc3339};
 use firstcome_domain::kernel::feature::Feature;
-use firstcome_domain::takings::{Sums, Takings};
+use firstcome_domain::revenue::{Revenue, Sums};
 use firstcome_domain::{Millis, Permission, View as _, field};
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 use jiff::tz::TimeZone;
@@ -54,7 +54,7 @@ fn revenue(
     let from = Millis::new(zone.to_timestamp(first.at(0, 0, 0, 0)).ok()?.as_millisecond());
     let mut all = BTreeMap::<_, Sums>::new();
     // A day has up to 100 quarters of an hour.
-    for row in view.rows::<Takings>(from, usize::from(days) * 100) {
+    for row in view.rows::<Revenue>(from, usize::from(days) * 100) {
         for (currency, _, sums) in row.sums.iter().filter(|it| includes_test_orders || !it.1) {
             all.entry((day_of(row.from)?, *currency)).or_default().add(*sums);
         }
@@ -64,10 +64,10 @@ fn revenue(
             [paid, refunded, paid.saturating_sub(refunded)].map(|it| MoneyBody::of(it, currency));
         DayBody { date: date.to_string(), orders, paid, refunded, net }
     });
-    // Takings and stored return windows both start at level 3, so an order without one is not counted.
+    // Revenue and stored return windows both start at level 3, so an order without one is not counted.
     let oldest = view.orders(OrderFilter::default(), Direction::Ascending, None, 1).items.pop();
     let counted_from = oldest.filter(|it| it.extra.return_window_ms.is_none()).map(|_| {
-        rfc3339::format(view.rows::<Takings>(Millis::new(0), 1).pop().map_or(now, |row| row.from))
+        rfc3339::format(view.rows::<Revenue>(Millis::new(0), 1).pop().map_or(now, |row| row.from))
     });
     let time_zone = zone.iana_name().unwrap_or("UTC").to_owned();
     Some(RevenueBody {

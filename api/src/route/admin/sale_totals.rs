@@ -86,7 +86,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let call_off = call.read_applied(|rows| {
         let notice = Content::CalledOff(String::new()).notice_id(PoolId::Sale(sale.whole()));
         let message = MessageBody::of(&*rows.get::<Mailing>(notice)?);
-        let lines = sale.lines().filter_map(|id| rows.get::<Pool>(PoolId::Sale(id)));
+        let lines = sale.sales_with_stock().filter_map(|id| rows.get::<Pool>(PoolId::Sale(id)));
         let entries_left = lines.map(|pool| pool.waiting).sum();
         Some(CallOffBody { orders_left, orders_shipped, entries_left, message })
     })?;

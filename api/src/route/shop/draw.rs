@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use bytes::Bytes;
-use firstcome_api_types::draw::{DrawBody, LeafBody, LineBody, LineStateBody};
+use firstcome_api_types::draw::{DrawBody, LeafBody, WaitlistBody, WaitlistsBody};
 use firstcome_api_types::sale::{SaleContext, phase, stock};
 use firstcome_api_types::words::phase_word;
 use firstcome_domain::draw::{Draw, DrawLeaf, Randomness};
@@ -76,7 +76,9 @@ fn visible_sale(view: &ReadView, id: SaleId, staff: bool) -> Result<Arc<Sale>, P
         |id| view.get::<Draw>(id).is_some_and(|it| it.root.is_some() && it.entries > 0);
     let is_visible = |sale: &Arc<Sale>| {
         visible(view, sale.product, staff).is_some()
-            || view.get::<Sale>(sale.whole()).is_some_and(|whole| whole.lines().any(took_place))
+            || view
+                .get::<Sale>(sale.whole())
+                .is_some_and(|whole| whole.sales_with_stock().any(took_place))
     };
     view.get::<Sale>(id).filter(is_visible).ok_or_else(|| missing("sale"))
 }
@@ -187,7 +189,7 @@ async fn line(call: Call) -> Result<ApiResponse, Problem> {
         let show = |id: SaleId| {
             let (own, draw) = (view.get::<Sale>(id)?, view.get::<Draw>(id));
             // `visible_sale` has said who may see a draft.
-            SaleContext::read(view, &own, time.for_sale(&own), true, |context| LineStateBody {
+            SaleContext::read(view, &own, time.for_sale(&own), true, |context| WaitlistBody {
                 sale_id: id.to_string(),
                 draw: draw.as_ref().map(|draw| draw.state().as_str().into()),
                 entries: draw.as_ref().map_or(0, |draw| draw.entries),
@@ -200,12 +202,12 @@ async fn line(call: Call) -> Result<ApiResponse, Problem> {
         let now = time.for_sale(&whole);
         let state =
             SaleContext::read(view, &whole, now, true, |it| phase(&SaleContext { staff, ..*it }));
-        let line = LineBody {
+        let line = WaitlistsBody {
             object: "line".into(),
             sale_id: whole.id.to_string(),
             state: phase_word(state.ok_or_else(|| missing("sale"))?),
             admit_per_second: whole.extra.admission.per_second,
-            lines: whole.lines().filter_map(show).collect(),
+            lines: whole.sales_with_stock().filter_map(show).collect(),
         };
         Ok(call.typed(line)?.polled(whole.opens_at))
     })

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use firstcome_api_types::outcome::{PlaceBody, PlacesBody};
 use firstcome_domain::View as _;
-use firstcome_domain::draw::outcome::DrawOutcome;
+use firstcome_domain::draw::report::DrawReport;
 use firstcome_domain::kernel::feature::Feature;
 use firstcome_domain::sale::Disclosure;
 
@@ -68,7 +68,7 @@ async fn places(call: Call) -> Result<ApiResponse, Problem> {
 async fn signed(call: &Call, named: Option<u64>) -> Result<Arc<SignedOutcome>, Problem> {
     let read = read_sale(call, |view, sale| {
         let draw = draw_of(view, &sale)?;
-        let row = view.get::<DrawOutcome>(sale.id).filter(|_| draw.randomness.is_some());
+        let row = view.get::<DrawReport>(sale.id).filter(|_| draw.randomness.is_some());
         let row = row.ok_or_else(|| {
             let detail = "It has not been drawn, or was drawn before the shop kept outcomes.";
             Problem::new(Code::NotFound).detail(detail)

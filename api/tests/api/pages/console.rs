@@ -8,6 +8,9 @@ use super::{Browser, shop};
 use crate::buying::path;
 use crate::mail;
 use crate::site::Site;
+use firstcome_domain::permission::Needs;
+use firstcome_domain::testing::samples;
+use firstcome_i18n::Locale;
 
 /// A browser in which somebody with this role is logged in.
 pub(super) fn staff(site: &Site, role: Role) -> Browser<'_> {
@@ -171,6 +174,7 @@ async fn the_ledger_and_the_audit_chain_go_on_across_pages() {
     let older = browser.after(next);
     browser.open(&older).await;
     browser.shows("Chain verified: entries 1–");
+    browser.shows("Created a product<br><small><code>ProductCreate</code>");
     browser.open(&older.replace("hash=", "hash=0")).await;
     browser.shows("The chain is broken");
 }
@@ -218,4 +222,15 @@ async fn a_failed_mail_is_resent_from_the_outbox() {
     assert_eq!((browser.path.as_str(), browser.status), ("/console/outbox", 200));
     mail::none_waits(&site).await;
     assert_eq!(*relay.accepted.lock(), ["ann@example.com"]);
+}
+
+#[test]
+fn the_audit_log_says_in_words_what_each_command_of_staff_did() {
+    for action in samples::all_actions() {
+        // An upload has one entry, for its last command.
+        let is_audited = matches!(action.needs(), Needs::Staff(_) | Needs::OwnerOr(_))
+            && action.name() != "ImageChunkPut";
+        let text = Locale::ENGLISH.lookup(&format!("word-done-{}", action.name()), None);
+        assert!(text.is_some() || !is_audited, "audit.ftl lacks {}", action.name());
+    }
 }

@@ -15,7 +15,7 @@ use crate::read::view::ReadView;
 
 impl ReadView {
     /// The entries of these lines, by ticket; only one customer's if `customer` says so.
-    pub fn line_entries(
+    pub fn entries_of_pools(
         &self,
         pools: &[PoolId],
         customer: Option<UserId>,

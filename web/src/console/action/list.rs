@@ -60,9 +60,9 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
             ..labelled(op::create_access_codes::OPERATION, text!(locale, "console-codes-create"))
         },
         ["sales", _, "access-code-revocations"] => Action {
-            note: Some(text!(locale, "plans-revoke-note")),
+            note: Some(text!(locale, "console-codes-revoke-note")),
             required: &[Field("codes", Words)],
-            ..labelled(op::revoke_access_codes::OPERATION, text!(locale, "plans-revoke"))
+            ..labelled(op::revoke_access_codes::OPERATION, text!(locale, "console-codes-revoke"))
         },
         ["sales", _, "variants"] => Action {
             required: &[Field("product_id", Given), Field("units", Number)],
@@ -72,7 +72,7 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
         ["sales", _, "cancellations"] => Action {
             note: irreversible(),
             required: &[Field("reason", Text)],
-            ..labelled(op::call_off_sale::OPERATION, text!(locale, "plans-call-off"))
+            ..labelled(op::call_off_sale::OPERATION, text!(locale, "console-call-off"))
         },
         ["waitlist-entries", _, "removals"] => Action {
             note: Some(text!(locale, "console-entries-remove-note")),
@@ -83,9 +83,9 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
             )
         },
         ["orders", _, "exchanges"] => Action {
-            note: Some(text!(locale, "plans-exchange-note")),
+            note: Some(text!(locale, "console-exchange-note")),
             required: &[Field("from", Given), Field("to", Given), Field("quantity", Number)],
-            ..labelled(op::exchange_units::OPERATION, text!(locale, "plans-exchange"))
+            ..labelled(op::exchange_units::OPERATION, text!(locale, "console-exchange"))
         },
         ["sales", _, "allotments"] => Action {
             note: Some(text!(locale, "console-action-allot-note")),

@@ -52,9 +52,10 @@ async fn of_sale(
     let has = |name: &str| new.contains_key(name);
     let has_other_prices = sale.variants.iter().any(|it| it.price != sale.price);
     let mut notes = vec![
-        (has("price") && !sale.keeps_its_price()).then(|| text!(v, "plans-stops-following")),
-        (has("price") && has_other_prices).then(|| text!(v, "plans-price-of-all")),
-        (has("opens_at") && is_entered).then(|| text!(v, "plans-put-off")),
+        (has("price") && !sale.keeps_its_price())
+            .then(|| text!(v, "console-price-stops-following")),
+        (has("price") && has_other_prices).then(|| text!(v, "console-price-of-all-variants")),
+        (has("opens_at") && is_entered).then(|| text!(v, "console-draw-postpone-note")),
     ];
     if new.get("closes_at").is_some_and(|at| !at.is_null()) {
         let product = v.send(op::get_product(&sale.product_id)).await?;

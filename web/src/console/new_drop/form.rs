@@ -94,7 +94,7 @@ fn form(v: &Visit, key: &str, value: &dyn Fn(&str) -> String) -> Markup {
                 h2 { (text!(v, "console-admission-title")) }
                 div.fields { (admission::inputs(v)) }
                 div.fields { (input(PAY_WITHIN, false)) (input(PAY_UNIT, false)) }
-                p.hint { (text!(v, "plans-pay-default", time = v.locale.span(v.shop.pay_within_seconds), draw = v.locale.span(draw_seconds(v)))) }
+                p.hint { (text!(v, "console-pay-within-default", time = v.locale.span(v.shop.pay_within_seconds), draw = v.locale.span(draw_seconds(v)))) }
             }
             button { (text!(v, "console-drop-create")) }
         }

@@ -27,7 +27,7 @@ pub(super) fn inputs(v: &Visit, order: &OrderBody) -> Markup {
         @for (position, line) in order.lines.iter().enumerate().filter(|(_, it)| returnable(it) > 0) {
             @let (name, most) = (format!("units{position}"), returnable(line));
             @let chosen = v.form_value(&name).parse().ok().filter(|it| *it <= most).unwrap_or(most);
-            label { (text!(v, "plans-return-units", name = format!("{} × {most}", line.full_name()), price = money(v, &line.unit_price)))
+            label { (text!(v, "order-return-units", name = format!("{} × {most}", line.full_name()), price = money(v, &line.unit_price)))
                 select name=(name) aria-invalid=[form::is_invalid(v, &name)] {
                     @for count in 0..=most { option value=(count) selected[count == chosen] { (count) } }
                 }
@@ -48,7 +48,7 @@ pub(super) fn entered(v: &Visit, order: &OrderBody) -> Result<NewReturn, PageErr
         }
     }
     if units != all && units.iter().all(|count| *count == 0) {
-        errors.add("units", text!(v, "plans-return-nothing"));
+        errors.add("units", text!(v, "order-return-nothing"));
     }
     errors.finish(v)?;
     Ok(NewReturn { lines: (units != all).then(|| named(order, &units)) })

@@ -114,12 +114,13 @@ async fn why_bound(v: &Visit, order: &OrderBody) -> Result<Option<Markup>, PageE
     }
     let lines = || order.lines.iter().filter(|line| units_left(line) > 0);
     if let Some(line) = lines().find(|line| line.no_shipping && !line.returnable) {
-        return Ok(Some(html! { (text!(v, "plans-bound-final", name = line.full_name())) }));
+        return Ok(Some(html! { (text!(v, "order-cancel-final-sale", name = line.full_name())) }));
     }
     let first =
         lines().filter_map(|line| Some((line.cancel_until.as_deref()?, line.full_name()))).min();
     let Some((until, name)) = first else { return Ok(None) };
-    let why = || fill(&text!(v, "plans-bound-late", name = name, time = SLOT), &time(v, until));
+    let why =
+        || fill(&text!(v, "order-cancel-too-late", name = name, time = SLOT), &time(v, until));
     Ok((ms_until(v, until).await? <= 0).then(why))
 }
 
@@ -214,7 +215,7 @@ fn question(v: &Visit, order: &OrderBody, step: Step, problem: Option<&Problem>)
                     @if is_return { (text!(v, "confirm-return-refund", amount = amount)) }
                     @else { (text!(v, "confirm-cancel-refund", amount = amount)) }
                 }
-                @if has_choice { " " (text!(v, "plans-return-some")) }
+                @if has_choice { " " (text!(v, "order-return-some")) }
             }
         }
         @if is_return { p.hint { (text!(v, "confirm-return-withdrawable")) } }

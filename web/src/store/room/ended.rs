@@ -21,7 +21,7 @@ pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), P
     let is_undone = entry.body.order_id.is_some() && entry.sale.called_off_at.is_some();
     let content = html! {
         h1 { (title) }
-        @if is_undone { p.waiting { (text!(v, "plans-called-off")) } }
+        @if is_undone { p.waiting { (text!(v, "sale-called-off")) } }
         (content)
     };
     Ok((title, content))
@@ -69,7 +69,7 @@ fn without_order(v: &Visit, entry: &Entry) -> (String, Markup) {
         }
         Some(WaitlistEntryEnd::Bought) => (text!(v, "room-bought"), None),
         Some(WaitlistEntryEnd::SaleClosed) | None if entry.sale.called_off_at.is_some() => {
-            (text!(v, "plans-called-off"), None)
+            (text!(v, "sale-called-off"), None)
         }
         Some(WaitlistEntryEnd::SaleClosed) | None => {
             (text!(v, "catalogue-this-sale-is-over"), Some(text!(v, "room-closed")))

@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use firstcome_api_types::draw::LineStateBody;
+use firstcome_api_types::draw::WaitlistBody;
 use firstcome_api_types::stock::StockBody;
 use firstcome_api_types::words::{SaleState, StockLevel};
 use firstcome_i18n::text;
@@ -13,7 +13,7 @@ use crate::format::number;
 use crate::visit::Visit;
 
 /// How many have entered, and for how many units.
-pub(super) fn before_draw(v: &Visit, line: &LineStateBody) -> Markup {
+pub(super) fn before_draw(v: &Visit, line: &WaitlistBody) -> Markup {
     html! {
         dl.facts {
             div { dt { (text!(v, "room-entries")) } dd data-entries { (number(v, line.entries)) } }
@@ -26,7 +26,7 @@ pub(super) fn before_draw(v: &Visit, line: &LineStateBody) -> Markup {
 pub(super) fn in_line(
     v: &Visit,
     entry: &Entry,
-    line: &LineStateBody,
+    line: &WaitlistBody,
     per_second: Option<u32>,
 ) -> Markup {
     let (body, has_draw) = (&entry.body, entry.sale.opening.is_draw());
@@ -44,7 +44,7 @@ pub(super) fn in_line(
     html! {
         @if has_draw && place.is_none() { p { (text!(v, "room-late")) } }
         @if was_passed && body.quantity > 1 { p { (text!(v, "room-passed")) } }
-        @else if was_passed { p { (text!(v, "plans-passed-holding")) } }
+        @else if was_passed { p { (text!(v, "waitlist-passed-holding")) } }
         dl.facts data-passed[was_passed] data-revision=(line.stock.revision) {
             div {
                 dt { (text!(v, "room-ahead")) }

@@ -15,7 +15,8 @@ use crate::visit::Visit;
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let entry = v.send(op::get_waitlist_entry(id)).await?;
     let is_waiting = entry.status == WaitlistEntryStatus::Waiting;
-    let title = if is_waiting { text!(v, "room-in-line") } else { text!(v, "plans-withdrawn") };
+    let title =
+        if is_waiting { text!(v, "room-in-line") } else { text!(v, "waitlist-item-withdrawn") };
     // Of a draft, only a draw that took place is public.
     let is_drawn = entry.draw.as_ref().is_some_and(|draw| draw.place.is_some());
     let body = html! {
@@ -24,7 +25,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             h1 { (title) }
             (removal(v, &entry).unwrap_or_default())
             @if is_waiting {
-                p.waiting { (text!(v, "plans-not-on-offer")) }
+                p.waiting { (text!(v, "waitlist-not-on-offer")) }
                 (waitlist::lower_form(v, &entry, &url::place(id)))
                 details { (waiting::leave_for_good(v, id)) }
             } @else if let Some(order) = &entry.order_id {

@@ -142,7 +142,7 @@ pub(crate) fn all() -> Values {
     add_row(all, &FormerSeller { until: Millis::new(135), seller: profile().seller });
     add_row(all, &UnitsWait { sale: SALE, until: Millis::new(136) });
     add_row(all, &KeptUse { sale: SALE, holder: [8; 16], uses: 137 });
-    let (outcome, place, early, removed, removal) = outcome_rows();
+    let (outcome, place, early, removed, removal) = report_rows();
     add_row(all, &outcome);
     add_row(all, &place);
     add_row(all, &early);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::row::{DrawOutcome, DrawPlace, EarlyFate, Fate, RemovedAhead};
+use super::row::{DrawPlace, DrawReport, EarlyStatus, PlaceStatus, RemovedAhead};
 use crate::draft::Draft;
 use crate::draw::row::{Draw, Lot};
 use crate::kernel::feature::Feature;
@@ -23,13 +23,15 @@ pub(crate) fn has_fitting<V: View>(draft: &mut Draft<'_, V>, draw: &Draw, units:
 
 /// The smallest quantity among the entries that staff removed ahead of the cursor.
 pub(crate) fn least_removed<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) -> Option<u32> {
-    let removed = draft.has(Feature::DrawOutcomes).then(|| draft.get::<RemovedAhead>(sale))??;
+    let removed = draft.has(Feature::DrawReports).then(|| draft.get::<RemovedAhead>(sale))??;
     removed.entries.keys().next().copied()
 }
 
 /// Whether staff removed the entry with this lot before its turn.
 pub(crate) fn is_removed<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, lot: Lot) -> bool {
-    draft.get::<EarlyFate>((sale, lot.index)).is_some_and(|it| it.fate == Fate::RemovedByShop)
+    draft
+        .get::<EarlyStatus>((sale, lot.index))
+        .is_some_and(|it| it.fate == PlaceStatus::RemovedByShop)
 }
 
 /// Gives the place at the cursor its first fate. Answers whether the draw has an outcome.
@@ -40,26 +42,26 @@ pub(crate) fn reach<V: View>(
     entry: Option<&WaitlistEntry>,
 ) -> bool {
     let sale = draw.sale;
-    if DrawOutcome::of(draft, sale).is_none() {
+    if DrawReport::of(draft, sale).is_none() {
         return false;
     }
-    let early = draft.get::<EarlyFate>((sale, index));
-    draft.delete::<EarlyFate>((sale, index));
-    let is_hindered = early.as_ref().is_some_and(|it| it.fate == Fate::Waiting);
+    let early = draft.get::<EarlyStatus>((sale, index));
+    draft.delete::<EarlyStatus>((sale, index));
+    let is_blocked_by_staff = early.as_ref().is_some_and(|it| it.fate == PlaceStatus::Waiting);
     let (quantity, fate) = match (entry.filter(|it| it.is_waiting()), early) {
-        (Some(entry), _) if is_hindered && !entry.is_ready() => {
-            (entry.quantity, Fate::RemovedByShop)
+        (Some(entry), _) if is_blocked_by_staff && !entry.is_ready() => {
+            (entry.quantity, PlaceStatus::RemovedByShop)
         }
-        (Some(entry), _) => (entry.quantity, Fate::Waiting),
+        (Some(entry), _) => (entry.quantity, PlaceStatus::Waiting),
         (None, Some(early)) => {
-            if early.fate == Fate::RemovedByShop {
+            if early.fate == PlaceStatus::RemovedByShop {
                 count_removed(draft, &early, -1);
             }
             (early.quantity, early.fate)
         }
-        (None, None) => (entry.map_or(0, |it| it.quantity), Fate::Left),
+        (None, None) => (entry.map_or(0, |it| it.quantity), PlaceStatus::Left),
     };
-    store(draft, DrawPlace { sale, place: draw.cursor, quantity, fate, is_hindered });
+    store(draft, DrawPlace { sale, place: draw.cursor, quantity, fate, is_blocked_by_staff });
     true
 }
 
@@ -76,23 +78,27 @@ pub(crate) fn end_entry<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry
     let fate = match why {
         EntryEnd::SaleClosed => return,
         EntryEnd::ByCustomer | EntryEnd::Bought if !draft.is_staff_act_on(entry.customer) => {
-            Fate::Left
+            PlaceStatus::Left
         }
-        EntryEnd::LimitReached => Fate::OverLimit,
+        EntryEnd::LimitReached => PlaceStatus::OverLimit,
         EntryEnd::ByCustomer
         | EntryEnd::Bought
         | EntryEnd::UserBlocked
         | EntryEnd::AlreadyHolding
         | EntryEnd::TooManyPendingOrders
         | EntryEnd::NotOrderable
-        | EntryEnd::RemovedByShop => Fate::RemovedByShop,
+        | EntryEnd::RemovedByShop => PlaceStatus::RemovedByShop,
     };
     note(draft, entry, fate);
 }
 
 /// Staff have ordered another variant for an entrant, who is passed over while that is unpaid.
-pub(crate) fn hinder_entry<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
-    note(draft, entry, if entry.is_unreached() { Fate::Waiting } else { Fate::RemovedByShop });
+pub(crate) fn mark_entry_blocked<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
+    note(
+        draft,
+        entry,
+        if entry.is_unreached() { PlaceStatus::Waiting } else { PlaceStatus::RemovedByShop },
+    );
 }
 
 /// An entry that has kept its place asks for fewer units.
@@ -105,13 +111,13 @@ pub(crate) fn lower<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, qu
 /// A line of a new order holds its units.
 pub(crate) fn hold<V: View>(draft: &mut Draft<'_, V>, line: &Line) {
     if let Some(place) = of_line(draft, line) {
-        let (quantity, fate) = (line.quantity, Fate::Holding);
-        store(draft, DrawPlace { quantity, fate, is_hindered: false, ..place });
+        let (quantity, fate) = (line.quantity, PlaceStatus::Holding);
+        store(draft, DrawPlace { quantity, fate, is_blocked_by_staff: false, ..place });
     }
 }
 
 /// A line is paid for, or loses units.
-pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, line: &Line, fate: Fate) {
+pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, line: &Line, fate: PlaceStatus) {
     if let Some(place) = of_line(draft, line) {
         advance(draft, place, fate);
     }
@@ -121,11 +127,11 @@ pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, line: &Line, fate: Fate)
 pub(crate) fn release<V: View>(draft: &mut Draft<'_, V>, order: &Order, line: &Line) {
     let fate = match order.reason {
         _ if !order.is_unshipped() => return,
-        Some(EndReason::ByCustomer) => Fate::Left,
+        Some(EndReason::ByCustomer) => PlaceStatus::Left,
         Some(EndReason::Unpaid | EndReason::PaymentRefused)
             if !draft.is_staff_act_on(order.customer) =>
         {
-            Fate::Unpaid
+            PlaceStatus::Unpaid
         }
         Some(_) | None => seeded::removed_winner(),
     };
@@ -133,16 +139,16 @@ pub(crate) fn release<V: View>(draft: &mut Draft<'_, V>, order: &Order, line: &L
 }
 
 /// Staff keep a winner from paying.
-pub(crate) fn hinder_order<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
+pub(crate) fn mark_order_blocked<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
     for line in order.lines.iter().filter(|_| order.status == Status::PaymentPending) {
         if let Some(place) = of_line(draft, line) {
-            draft.put(DrawPlace { is_hindered: true, ..place });
+            draft.put(DrawPlace { is_blocked_by_staff: true, ..place });
         }
     }
 }
 
 /// A customer is blocked, and cannot pay what they have won.
-pub(crate) fn hinder_customer<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
+pub(crate) fn mark_customer_blocked<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
     let first = (customer, REVISIONS.0, OrderId::new(0));
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
     let stored = draft.base().scan::<UnpaidOrders>(first, last, usize::MAX);
@@ -150,7 +156,7 @@ pub(crate) fn hinder_customer<V: View>(draft: &mut Draft<'_, V>, customer: UserI
     let ids: Vec<_> = stored.into_iter().map(|key| key.2).chain(written.map(|it| it.id)).collect();
     for id in ids {
         if let Some(order) = draft.get::<Order>(id) {
-            hinder_order(draft, &order);
+            mark_order_blocked(draft, &order);
         }
     }
 }
@@ -165,22 +171,23 @@ fn get<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, place: Option<u32>) -> O
 }
 
 /// Records what happens to an entry: at its place, or for when the cursor gets there.
-fn note<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, fate: Fate) {
+fn note<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, fate: PlaceStatus) {
     let (PoolId::Sale(sale), Some(lot)) = (entry.pool, entry.lot) else { return };
     let is_collecting = draft.get::<Draw>(sale).is_some_and(|draw| draw.root.is_none());
     if let Some(place) = of_entry(draft, entry) {
         advance(draft, place, fate);
-    } else if (is_collecting && draft.has(Feature::DrawOutcomes))
-        || DrawOutcome::of(draft, sale).is_some()
+    } else if (is_collecting && draft.has(Feature::DrawReports))
+        || DrawReport::of(draft, sale).is_some()
     {
-        let early = draft.put(EarlyFate { sale, index: lot.index, quantity: entry.quantity, fate });
-        if fate == Fate::RemovedByShop {
+        let early =
+            draft.put(EarlyStatus { sale, index: lot.index, quantity: entry.quantity, fate });
+        if fate == PlaceStatus::RemovedByShop {
             count_removed(draft, &early, 1);
         }
     }
 }
 
-fn count_removed<V: View>(draft: &mut Draft<'_, V>, early: &EarlyFate, change: i32) {
+fn count_removed<V: View>(draft: &mut Draft<'_, V>, early: &EarlyStatus, change: i32) {
     let sale = early.sale;
     let row = draft.get::<RemovedAhead>(sale);
     let mut entries = row.map_or_else(BTreeMap::new, |row| row.entries.clone());
@@ -195,20 +202,21 @@ fn count_removed<V: View>(draft: &mut Draft<'_, V>, early: &EarlyFate, change: i
 }
 
 /// Gives a place its next fate. Only a new order makes up for what the shop has taken.
-fn advance<V: View>(draft: &mut Draft<'_, V>, place: DrawPlace, fate: Fate) {
-    let is_by_shop = place.is_hindered && matches!(fate, Fate::Unpaid | Fate::OverLimit);
-    if place.fate != Fate::RemovedByShop {
+fn advance<V: View>(draft: &mut Draft<'_, V>, place: DrawPlace, fate: PlaceStatus) {
+    let is_by_shop =
+        place.is_blocked_by_staff && matches!(fate, PlaceStatus::Unpaid | PlaceStatus::OverLimit);
+    if place.fate != PlaceStatus::RemovedByShop {
         store(
             draft,
-            DrawPlace { fate: if is_by_shop { Fate::RemovedByShop } else { fate }, ..place },
+            DrawPlace { fate: if is_by_shop { PlaceStatus::RemovedByShop } else { fate }, ..place },
         );
     }
 }
 
 fn store<V: View>(draft: &mut Draft<'_, V>, place: DrawPlace) {
-    let Some(mut outcome) = DrawOutcome::of(draft, place.sale) else { return };
+    let Some(mut outcome) = DrawReport::of(draft, place.sale) else { return };
     let before = draft.get::<DrawPlace>((place.sale, place.place)).map(|it| it.fate);
-    for (fate, count) in Fate::ALL.into_iter().zip(&mut outcome.fates) {
+    for (fate, count) in PlaceStatus::ALL.into_iter().zip(&mut outcome.fates) {
         let (comes, goes) = (fate == place.fate, Some(fate) == before);
         *count = count.saturating_add(comes.into()).saturating_sub(goes.into());
     }

@@ -1,6 +1,6 @@
-//! Adding to the takings.
+//! Adding to the revenue.
 
-use super::row::{Sums, Takings};
+use super::row::{Revenue, Sums};
 use crate::draft::Draft;
 use crate::kernel::feature::Feature;
 use crate::kernel::value::Millis;
@@ -20,14 +20,14 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     }
     let now = draft.now().get();
     let from = Millis::new(now.saturating_sub(now.rem_euclid(QUARTER_MS)));
-    let mut sums = draft.get::<Takings>(from).map(|row| row.sums.clone()).unwrap_or_default();
+    let mut sums = draft.get::<Revenue>(from).map(|row| row.sums.clone()).unwrap_or_default();
     for new in moved {
         match sums.iter_mut().find(|it| (it.0, it.1) == (new.0, new.1)) {
             Some((.., known)) => known.add(new.2),
             None => sums.push(new),
         }
     }
-    draft.put(Takings { from, sums });
+    draft.put(Revenue { from, sums });
 }
 
 fn difference(before: Option<&Order>, now: &Order) -> Sums {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use firstcome_api_types::waitlist::{EntryRemoval, LineEntryBody};
+use firstcome_api_types::waitlist::{EntryRemoval, StaffEntryBody};
 use firstcome_domain::command::WaitlistRemove;
 use firstcome_domain::draw::Draw;
 use firstcome_domain::id::WaitlistEntryId;
@@ -69,12 +69,12 @@ routes! {
 }
 
 /// The lines of a sale: its own, or those of its variants.
-async fn lines_of(call: &Call, sale: SaleId) -> Result<Vec<PoolId>, Problem> {
+async fn pools_of(call: &Call, sale: SaleId) -> Result<Vec<PoolId>, Problem> {
     let sale = call.read(|view| view.get::<Sale>(sale)).await?.value;
-    Ok(sale.ok_or_else(|| missing("sale"))?.lines().map(PoolId::Sale).collect())
+    Ok(sale.ok_or_else(|| missing("sale"))?.sales_with_stock().map(PoolId::Sale).collect())
 }
 
-fn show(view: &ReadView, entries: &[Arc<WaitlistEntry>]) -> Vec<LineEntryBody> {
+fn show(view: &ReadView, entries: &[Arc<WaitlistEntry>]) -> Vec<StaffEntryBody> {
     let mut shuffles = BTreeMap::new();
     let shown = entries.iter().map(|entry| {
         let place = entry.lot.and_then(|lot| {
@@ -82,17 +82,17 @@ fn show(view: &ReadView, entries: &[Arc<WaitlistEntry>]) -> Vec<LineEntryBody> {
             let shuffle = shuffles.entry(sale).or_insert_with(|| view.get::<Draw>(sale)?.shuffle());
             Some(shuffle.as_ref()?.place_of(lot.index))
         });
-        LineEntryBody::of(entry, place, removal_reason(view, entry))
+        StaffEntryBody::of(entry, place, removal_reason(view, entry))
     });
     shown.collect()
 }
 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {
-    let (lines, customer) = (lines_of(&call, call.id()?).await?, id_of(&call, "customer_id")?);
+    let (pools, customer) = (pools_of(&call, call.id()?).await?, id_of(&call, "customer_id")?);
     let list = ListName::new("line").filter("sale", Some(&call.path_id));
     let PageRequest { list, direction, after, limit } = call.page_of(list, &["customer_id"])?;
     let read = call.read_applied(|view| {
-        let page = view.line_entries(&lines, customer, direction, after, limit);
+        let page = view.entries_of_pools(&pools, customer, direction, after, limit);
         (show(view, &page.items), page.next)
     })?;
     call.page(&list, &read.value.0, read.value.1.as_ref(), read.revision)
@@ -100,10 +100,10 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
 
 async fn export(call: Call) -> Result<ApiResponse, Problem> {
     let required = || Problem::field("/query/sale_id", "required", "is required");
-    let lines = lines_of(&call, id_of(&call, "sale_id")?.ok_or_else(required)?).await?;
+    let pools = pools_of(&call, id_of(&call, "sale_id")?.ok_or_else(required)?).await?;
     file(call, COLUMNS.to_vec(), move |call, until, after, sheet| {
         let read = call.read_applied(|view| {
-            let page = view.line_entries(&lines, None, Direction::Ascending, after, PAGE_ROWS);
+            let page = view.entries_of_pools(&pools, None, Direction::Ascending, after, PAGE_ROWS);
             (show(view, &page.items), page.next)
         });
         let (entries, next) = read.map_err(|problem| cut_off(&problem))?.value;

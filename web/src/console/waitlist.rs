@@ -3,7 +3,7 @@
 //! The page is loaded every second, and each variant has a draw of its own. So one request reads all
 //! lines, and two more the draw and the outcome of the variant that `?variant=` names, or of the first.
 
-use firstcome_api_types::draw::{DrawBody, LineStateBody};
+use firstcome_api_types::draw::{DrawBody, WaitlistBody};
 use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::options_text;
@@ -58,7 +58,7 @@ pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
     }
 }
 
-fn figures(v: &Visit, line: &LineStateBody) -> Markup {
+fn figures(v: &Visit, line: &WaitlistBody) -> Markup {
     html! {
         dl.figures {
             div { dt { (word(v, "line.draw")) } dd { (state(v, line)) } }
@@ -68,7 +68,7 @@ fn figures(v: &Visit, line: &LineStateBody) -> Markup {
     }
 }
 
-fn rows(v: &Visit, sale: &SaleBody, lines: &[LineStateBody]) -> Markup {
+fn rows(v: &Visit, sale: &SaleBody, lines: &[WaitlistBody]) -> Markup {
     let rows = lines.iter().map(|line| {
         let page = url::with_variant(v.path(), Some(&line.sale_id));
         [
@@ -100,7 +100,7 @@ fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody, outcome: Option<Outcome>) 
     }
 }
 
-fn state(v: &Visit, line: &LineStateBody) -> String {
+fn state(v: &Visit, line: &WaitlistBody) -> String {
     line.draw.as_ref().map(|state| word(v, format!("line.{state}"))).unwrap_or_default()
 }
 

@@ -12,4 +12,4 @@ pub mod row;
 pub(crate) mod terms;
 pub(crate) mod units;
 
-pub use row::{DrawOutcome, DrawPlace, DrawTerms, Fate};
+pub use row::{DrawPlace, DrawReport, DrawTerms, PlaceStatus};

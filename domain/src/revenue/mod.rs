@@ -1,4 +1,4 @@
-//! Takings: the money that came in and went back, summed by the quarter of an hour.
+//! Revenue: the money that came in and went back, summed by the quarter of an hour.
 //!
 //! Every time zone begins its days on such a quarter, so a day's revenue costs the same however many
 //! orders it had. The sums follow from the orders that a decision has written, whichever rule wrote them.
@@ -6,4 +6,4 @@
 pub mod row;
 pub(crate) mod rules;
 
-pub use row::{Sums, Takings};
+pub use row::{Revenue, Sums};

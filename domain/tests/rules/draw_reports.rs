@@ -1,8 +1,8 @@
 //! The outcome of a draw: each way past an entrant shows, and an honest draw has no intervention.
 
 use firstcome_domain::command::*;
-use firstcome_domain::draw::outcome::row::{OutcomeState, Term, Units};
-use firstcome_domain::draw::outcome::{DrawOutcome, DrawPlace, Fate, preview};
+use firstcome_domain::draw::report::row::{ReportState, Term, Units};
+use firstcome_domain::draw::report::{DrawPlace, DrawReport, PlaceStatus, preview};
 use firstcome_domain::draw::{Draw, DrawLeaf};
 use firstcome_domain::id::WaitlistEntryId;
 use firstcome_domain::kernel::identity::Pass;
@@ -19,7 +19,7 @@ use firstcome_domain::waitlist::row::EntryRemoval;
 use firstcome_domain::{Actor, Millis, Revision, SaleId, Stamp, UserId, View as _, invariant};
 
 use crate::shop::*;
-use Fate::*;
+use PlaceStatus::*;
 
 /// A draw whose entrants each want one unit, and the customers in the order of their places.
 struct Drop {
@@ -27,7 +27,7 @@ struct Drop {
     order: Vec<u128>,
 }
 
-pub(crate) fn interventions(outcome: &DrawOutcome) -> u64 {
+pub(crate) fn interventions(outcome: &DrawReport) -> u64 {
     let listed = outcome.changes.len() + outcome.earlier_draws.len();
     u64::from(outcome.count(RemovedByShop)) + outcome.units.past_entrants + listed as u64
 }
@@ -138,12 +138,12 @@ impl Drop {
         while self.shop.tick().0 {}
     }
 
-    fn outcome(&self) -> DrawOutcome {
-        (*self.shop.memory.get::<DrawOutcome>(SALE).unwrap()).clone()
+    fn outcome(&self) -> DrawReport {
+        (*self.shop.memory.get::<DrawReport>(SALE).unwrap()).clone()
     }
 
     #[track_caller]
-    fn shows(&self, fates: &[Fate], count: u64) {
+    fn shows(&self, fates: &[PlaceStatus], count: u64) {
         let places: Vec<_> = self.shop.memory.all::<DrawPlace>().map(|it| it.fate).collect();
         assert_eq!((&places[..], interventions(&self.outcome())), (fates, count));
     }
@@ -185,7 +185,7 @@ fn an_honest_draw_has_no_intervention() {
     let outcome = drop.outcome();
     assert_eq!(
         (outcome.state, outcome.units.added, outcome.units.free()),
-        (OutcomeState::Closed, 4, 5)
+        (ReportState::Closed, 4, 5)
     );
 }
 
@@ -251,7 +251,7 @@ fn units_that_are_taken_out_go_past_those_who_wait_and_later_draws_say_so() {
     drop.honest(draw_of(after, 1, 3 * MINUTE));
     drop.wait(MINUTE);
     for sale in [before, after] {
-        assert_eq!(drop.shop.memory.get::<DrawOutcome>(sale).unwrap().earlier_draws, [SALE]);
+        assert_eq!(drop.shop.memory.get::<DrawReport>(sale).unwrap().earlier_draws, [SALE]);
     }
 }
 
@@ -322,7 +322,7 @@ fn only_a_list_that_is_frozen_at_level_3_has_an_outcome() {
     old.honest(remove(old.order[1]));
     old.wait(PAY_WITHIN);
     assert_eq!(old.won(2).lines[0].extra.draw_place, None);
-    assert_eq!(old.shop.memory.all::<DrawOutcome>().count(), 0);
+    assert_eq!(old.shop.memory.all::<DrawReport>().count(), 0);
 
     let mut drop = Drop::collecting(Shop::at_level_2(), 2, 2);
     drop.shop.done(customer(1), leave(1));
@@ -375,7 +375,7 @@ fn wrong_sums_are_found() {
     let mut drop = Drop::drawn(1, 1);
     let right = drop.outcome();
     let units = Units { added: 1, ..right.units };
-    for wrong in [DrawOutcome { fates: [0; 7], ..right.clone() }, DrawOutcome { units, ..right }] {
+    for wrong in [DrawReport { fates: [0; 7], ..right.clone() }, DrawReport { units, ..right }] {
         drop.shop.memory.put(wrong);
         let Ok(found) = invariant::check(&drop.shop.memory);
         assert_eq!(found.iter().map(|it| it.rule).collect::<Vec<_>>(), [invariant::Rule::W3]);

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::row::{DrawOutcome, DrawPlace, EarlyFate, Fate, OutcomeState};
+use super::row::{DrawPlace, DrawReport, EarlyStatus, PlaceStatus, ReportState};
 use crate::change::Change;
 use crate::command::Command;
 use crate::decide::decide;
@@ -18,7 +18,7 @@ use crate::user::row::{User, UserStatus};
 use crate::view::View;
 use crate::waitlist::queue;
 
-const REMOVED: &str = Fate::RemovedByShop.as_str();
+const REMOVED: &str = PlaceStatus::RemovedByShop.as_str();
 
 /// The interventions that a command would add, at once or at somebody's turn: each line with the field
 /// of its outcome that would grow.
@@ -29,22 +29,23 @@ pub fn interventions(
 ) -> BTreeSet<(SaleId, &'static str)> {
     let changes = decide(view, command, stamp).record(|_| Vec::new()).changes;
     let mut found = BTreeSet::new();
-    for (before, now) in written::<DrawOutcome>(&changes) {
-        let grows = |count: fn(&DrawOutcome) -> u64| before.map_or(0, count) < count(now);
+    for (before, now) in written::<DrawReport>(&changes) {
+        let grows = |count: fn(&DrawReport) -> u64| before.map_or(0, count) < count(now);
         // Calling off takes many log entries.
-        let undoes_orders = grows(|it| (it.state == OutcomeState::CalledOff).into())
-            && (now.count(Fate::Holding), now.count(Fate::Paid)) != (0, 0);
+        let undoes_orders = grows(|it| (it.state == ReportState::CalledOff).into())
+            && (now.count(PlaceStatus::Holding), now.count(PlaceStatus::Paid)) != (0, 0);
         let fields = [
-            (REMOVED, undoes_orders || grows(|it| it.count(Fate::RemovedByShop).into())),
+            (REMOVED, undoes_orders || grows(|it| it.count(PlaceStatus::RemovedByShop).into())),
             ("past_entrants", grows(|it| it.units.past_entrants)),
             ("changes", before.map_or(0, |it| it.changes.len()) < now.changes.len()),
         ];
         found.extend(fields.into_iter().filter(|it| it.1).map(|it| (now.sale, it.0)));
     }
-    let hindered = written::<DrawPlace>(&changes)
-        .filter(|(before, now)| now.is_hindered && !before.is_some_and(|it| it.is_hindered));
-    found.extend(hindered.map(|(_, place)| (place.sale, REMOVED)));
-    let early = written::<EarlyFate>(&changes).filter(|(_, now)| now.fate != Fate::Left);
+    let blocked = written::<DrawPlace>(&changes).filter(|(before, now)| {
+        now.is_blocked_by_staff && !before.is_some_and(|it| it.is_blocked_by_staff)
+    });
+    found.extend(blocked.map(|(_, place)| (place.sale, REMOVED)));
+    let early = written::<EarlyStatus>(&changes).filter(|(_, now)| now.fate != PlaceStatus::Left);
     found.extend(early.map(|(_, early)| (early.sale, REMOVED)));
     for (before, user) in written::<User>(&changes) {
         if user.status == UserStatus::Blocked && before.is_none_or(User::is_active) {

@@ -1,7 +1,7 @@
 //! The units of a draw, from its freeze to its closing and beyond.
 
 use super::places;
-use super::row::{DrawOutcome, DrawTerms, DrawsPastEntrants, LISTED_MAX, OutcomeState, Units};
+use super::row::{DrawReport, DrawTerms, DrawsPastEntrants, LISTED_MAX, ReportState, Units};
 use crate::draft::Draft;
 use crate::draw::row::Draw;
 use crate::kernel::feature::Feature;
@@ -32,12 +32,12 @@ impl Party {
 
 /// Begins the outcome of a line whose list is being frozen.
 pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
-    if !draft.has(Feature::DrawOutcomes) {
+    if !draft.has(Feature::DrawReports) {
         return;
     }
     let (first, last) = ((sale.product, SaleId::new(0)), (sale.product, SaleId::new(u128::MAX)));
     let stored = draft.base().scan::<DrawsPastEntrants>(first, last, LISTED_MAX);
-    let written = draft.written::<DrawOutcome>().map(|(_, it)| it);
+    let written = draft.written::<DrawReport>().map(|(_, it)| it);
     let written = written.filter(|it| it.product == sale.product && it.units.past_entrants > 0);
     let mut earlier_draws: Vec<_> =
         stored.into_iter().map(|key| key.1).chain(written.map(|it| it.sale)).collect();
@@ -45,7 +45,7 @@ pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
     earlier_draws.dedup();
     earlier_draws.truncate(LISTED_MAX);
     let pool = draft.get::<Pool>(PoolId::Sale(sale.id));
-    let outcome = DrawOutcome {
+    let outcome = DrawReport {
         sale: sale.id,
         product: sale.product,
         state: state_of(sale),
@@ -72,7 +72,7 @@ pub(crate) fn count<V: View>(
     let Some(sale) = draft.get::<Sale>(id).filter(|it| it.extra.admission.draw.is_some()) else {
         return;
     };
-    let Some(mut outcome) = DrawOutcome::of(draft, id) else { return };
+    let Some(mut outcome) = DrawReport::of(draft, id) else { return };
     let is_taken = from == Bucket::Available;
     if is_taken && (party == Party::Shop || (party == Party::Other && reason == Reason::Hold)) {
         pass(draft, &mut outcome, (&sale, pool), quantity);
@@ -93,31 +93,31 @@ pub(crate) fn count<V: View>(
 
 /// A sale is closed or called off. Its line has not been ended yet.
 pub(crate) fn close<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, pool: &Pool) {
-    let outcome = DrawOutcome::of(draft, sale.id).filter(|it| it.state != state_of(sale));
+    let outcome = DrawReport::of(draft, sale.id).filter(|it| it.state != state_of(sale));
     if let Some(mut outcome) = outcome {
         pass(draft, &mut outcome, (sale, pool), pool.balances.available);
-        DrawOutcome { state: state_of(sale), ..outcome }.store(draft);
+        DrawReport { state: state_of(sale), ..outcome }.store(draft);
     }
 }
 
-const fn state_of(sale: &Sale) -> OutcomeState {
+const fn state_of(sale: &Sale) -> ReportState {
     match (sale.extra.called_off_at, sale.closed) {
-        (Some(_), _) => OutcomeState::CalledOff,
-        (None, true) => OutcomeState::Closed,
-        (None, false) => OutcomeState::Serving,
+        (Some(_), _) => ReportState::CalledOff,
+        (None, true) => ReportState::Closed,
+        (None, false) => ReportState::Serving,
     }
 }
 
 /// Free units leave the draw. They go past its entrants if one of them could be served.
 fn pass<V: View>(
     draft: &mut Draft<'_, V>,
-    outcome: &mut DrawOutcome,
+    outcome: &mut DrawReport,
     (sale, pool): (&Sale, &Pool),
     quantity: u64,
 ) {
     let Some(draw) = draft.get::<Draw>(sale.id) else { return };
     let fits = heads::size_max(draft, pool, Some(sale));
-    let is_wanted = outcome.state == OutcomeState::Serving
+    let is_wanted = outcome.state == ReportState::Serving
         && (places::has_fitting(draft, &draw, fits)
             || heads::each(draft, pool.id, fits).any(|head| draw.has_passed(head.rank)));
     if is_wanted {
@@ -133,10 +133,10 @@ fn tell_later_draws<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
     let first = (sale.product, false, REVISIONS.0, SaleId::new(0));
     let last = (sale.product, true, REVISIONS.1, SaleId::new(u128::MAX));
     for (.., id) in draft.base().scan::<SalesByProduct>(first, last, LISTED_MAX) {
-        let is_later = |it: &DrawOutcome| {
+        let is_later = |it: &DrawReport| {
             sale.opens_at < it.terms.opens_at && it.earlier_draws.len() < LISTED_MAX
         };
-        if let Some(mut later) = DrawOutcome::of(draft, id).filter(is_later) {
+        if let Some(mut later) = DrawReport::of(draft, id).filter(is_later) {
             later.earlier_draws.push(sale.id);
             later.store(draft);
         }

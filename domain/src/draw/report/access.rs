@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::row::{DrawOutcome, DrawTerms};
+use super::row::{DrawReport, DrawTerms};
 use crate::draft::Draft;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::SaleId;
@@ -18,10 +18,10 @@ impl DrawTerms {
     }
 }
 
-impl DrawOutcome {
+impl DrawReport {
     /// The outcome of a line, if it has one.
     pub(super) fn of<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) -> Option<Self> {
-        draft.has(Feature::DrawOutcomes).then(|| draft.get(sale))?.map(Arc::unwrap_or_clone)
+        draft.has(Feature::DrawReports).then(|| draft.get(sale))?.map(Arc::unwrap_or_clone)
     }
 
     /// Writes it, as changed by this decision.

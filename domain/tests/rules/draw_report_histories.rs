@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use firstcome_domain::command::*;
 use firstcome_domain::draw::Draw;
-use firstcome_domain::draw::outcome::{DrawOutcome, DrawPlace, Fate};
+use firstcome_domain::draw::report::{DrawPlace, DrawReport, PlaceStatus};
 use firstcome_domain::order::{EndReason, Order, Status};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::testing::memory::{Lookups as _, Memory};
@@ -16,7 +16,7 @@ use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 
 use crate::changed_drop::{self as drop, Operation, PEOPLE};
-use crate::outcomes::{block, erase, interventions, remove, warning};
+use crate::draw_reports::{block, erase, interventions, remove, warning};
 use crate::properties::{Verdict, config, enough};
 use crate::shop::*;
 
@@ -135,7 +135,7 @@ struct Entrant {
     /// Staff ended its entry, or took units out of its order.
     is_wronged: bool,
     /// Staff blocked it while it had to pay, or ordered for it while it waited.
-    is_hindered: bool,
+    is_blocked_by_staff: bool,
     /// Its order was shipped.
     is_shipped: bool,
 }
@@ -167,7 +167,7 @@ impl Witness {
                     entry,
                     orders,
                     is_wronged: false,
-                    is_hindered: false,
+                    is_blocked_by_staff: false,
                     is_shipped: false,
                 };
                 self.entrants.entry((sale, lot.index)).or_insert(new);
@@ -210,7 +210,7 @@ impl Witness {
                 |order: &&Order| order.customer == customer && before.order(order.id).is_none();
             let is_for_them =
                 matches!(action, Action::OrderCreateFor(_) | Action::OrderReinstate(_));
-            it.is_hindered |=
+            it.is_blocked_by_staff |=
                 is_for_them && it.entry.is_waiting() && now.orders().any(|it| is_new(&it));
             let next =
                 it.orders.last().map_or(it.entry.order, |id| now.order(*id)?.extra.reinstated_as);
@@ -221,7 +221,7 @@ impl Witness {
                     it.orders.last().is_some_and(|id| self.emptied.contains(&(*id, *sale)));
                 if !is_emptied {
                     it.orders.push(next);
-                    (it.is_wronged, it.is_hindered) = (false, false);
+                    (it.is_wronged, it.is_blocked_by_staff) = (false, false);
                 }
             }
             let Some(order) = it.orders.last().and_then(|id| now.order(*id)) else { continue };
@@ -233,7 +233,8 @@ impl Witness {
             let was_active = before
                 .get::<firstcome_domain::user::User>(customer)
                 .is_some_and(|it| it.is_active());
-            it.is_hindered |= blocks && was_active && order.status == Status::PaymentPending;
+            it.is_blocked_by_staff |=
+                blocks && was_active && order.status == Status::PaymentPending;
             if order.lines.iter().all(|line| line.pool != PoolId::Sale(*sale)) {
                 self.emptied.insert((order.id, *sale));
             }
@@ -246,29 +247,31 @@ impl Witness {
         entrants.find(|(key, it)| key.0 == sale && it.orders.contains(&order)).map(|(key, _)| key.1)
     }
 
-    /// The fates that an entrant's story allows: two, where it depends on when staff hindered it.
-    fn fates(it: &Entrant, now: &Memory) -> Vec<Fate> {
+    /// The fates that an entrant's story allows: two, where it depends on when staff blocked it.
+    fn fates(it: &Entrant, now: &Memory) -> Vec<PlaceStatus> {
         let order = it.orders.last().and_then(|id| now.order(*id));
         let own = match (order.as_ref().map(|it| it.status), it.entry.reason) {
-            _ if it.is_wronged => Fate::RemovedByShop,
-            _ if it.is_shipped => Fate::Paid,
-            (Some(Status::PaymentPending), _) => Fate::Holding,
-            (Some(Status::Expired), _) if it.is_hindered => Fate::RemovedByShop,
-            (Some(Status::Expired), _) => Fate::Unpaid,
+            _ if it.is_wronged => PlaceStatus::RemovedByShop,
+            _ if it.is_shipped => PlaceStatus::Paid,
+            (Some(Status::PaymentPending), _) => PlaceStatus::Holding,
+            (Some(Status::Expired), _) if it.is_blocked_by_staff => PlaceStatus::RemovedByShop,
+            (Some(Status::Expired), _) => PlaceStatus::Unpaid,
             (Some(Status::Canceled), _) | (None, Some(EntryEnd::ByCustomer | EntryEnd::Bought)) => {
-                Fate::Left
+                PlaceStatus::Left
             }
-            (Some(_), _) => Fate::Paid,
-            (None, Some(EntryEnd::LimitReached)) => Fate::OverLimit,
-            (None, _) => Fate::Waiting,
+            (Some(_), _) => PlaceStatus::Paid,
+            (None, Some(EntryEnd::LimitReached)) => PlaceStatus::OverLimit,
+            (None, _) => PlaceStatus::Waiting,
         };
         [own]
             .into_iter()
-            .chain((it.is_hindered && order.is_none()).then_some(Fate::RemovedByShop))
+            .chain(
+                (it.is_blocked_by_staff && order.is_none()).then_some(PlaceStatus::RemovedByShop),
+            )
             .collect()
     }
 
-    fn recount(&mut self, now: &Memory, outcome: &DrawOutcome) -> Verdict {
+    fn recount(&mut self, now: &Memory, outcome: &DrawReport) -> Verdict {
         let (sale, draw) = (outcome.sale, now.get::<Draw>(outcome.sale).unwrap());
         prop_assert_eq!(outcome.reached(), draw.cursor);
         for place in 0..draw.cursor {
@@ -292,7 +295,7 @@ impl Witness {
     }
 
     /// Whether units have just gone to somebody behind an entrant who had no part in losing them.
-    fn sees_one_passed(&self, before: &Memory, now: &Memory, outcome: &DrawOutcome) -> bool {
+    fn sees_one_passed(&self, before: &Memory, now: &Memory, outcome: &DrawReport) -> bool {
         let (sale, pool) = (outcome.sale, PoolId::Sale(outcome.sale));
         let Some(shuffle) = now.get::<Draw>(sale).unwrap().shuffle() else { return false };
         let orders = now
@@ -321,8 +324,8 @@ impl Witness {
             };
             let fate = Self::fates(it, now)[0];
             gone.iter().any(is_ahead)
-                && (fate == Fate::RemovedByShop
-                    || (fate == Fate::Waiting && !holds(it.entry.customer)))
+                && (fate == PlaceStatus::RemovedByShop
+                    || (fate == PlaceStatus::Waiting && !holds(it.entry.customer)))
         })
     }
 }
@@ -347,13 +350,13 @@ fn the_outcome_equals_a_recount_and_shows_each_unit_that_goes_past_an_entrant() 
                 shop.ask(actor, action.clone());
                 let now = &shop.memory;
                 witness.see(&before, now, actor, &action);
-                for outcome in now.all::<DrawOutcome>() {
+                for outcome in now.all::<DrawReport>() {
                     witness.recount(now, outcome)?;
                     let shown = interventions(outcome);
                     let is_passed = witness.sees_one_passed(&before, now, outcome);
                     prop_assert!(shown > 0 || !is_passed, "{action:?}: {outcome:?}");
                     prop_assert!(shown == 0 || !is_honest, "{action:?}: {outcome:?}");
-                    let earlier = before.get::<DrawOutcome>(outcome.sale);
+                    let earlier = before.get::<DrawReport>(outcome.sale);
                     let grew = earlier.as_deref().map_or(0, interventions) < shown;
                     prop_assert!(!grew || !warned.is_empty(), "{action:?}: {outcome:?}");
                     let is_same =

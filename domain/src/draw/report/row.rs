@@ -9,18 +9,18 @@ use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Money, Revision};
 use crate::kernel::version::Versioned;
 
-/// Items of [`DrawOutcome::changes`] and of [`DrawOutcome::earlier_draws`]: each winner rewrites the row.
+/// Items of [`DrawReport::changes`] and of [`DrawReport::earlier_draws`]: each winner rewrites the row.
 pub const LISTED_MAX: usize = 1_000;
 
 /// The outcome of one line.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct DrawOutcome {
+pub struct DrawReport {
     /// The sale of the line.
     pub sale: SaleId,
     /// What it offers.
     pub product: ProductId,
     /// Where that sale is.
-    pub state: OutcomeState,
+    pub state: ReportState,
     /// The log entry that last changed it, or one of its places.
     pub revision: Revision,
     /// At the freeze.
@@ -31,13 +31,13 @@ pub struct DrawOutcome {
     pub earlier_draws: Vec<SaleId>,
     /// What became of the units.
     pub units: Units,
-    /// How many places have each of [`Fate::ALL`].
+    /// How many places have each of [`PlaceStatus::ALL`].
     pub fates: [u32; 7],
 }
 
 /// Where the sale of an outcome is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum OutcomeState {
+pub enum ReportState {
     /// Places may still get their turn.
     Serving,
     /// No more places get a turn.
@@ -110,7 +110,7 @@ impl Units {
 
 /// What became of a place.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum Fate {
+pub enum PlaceStatus {
     /// It has an unpaid order.
     Holding,
     /// Its order was paid.
@@ -127,7 +127,7 @@ pub enum Fate {
     RemovedByShop,
 }
 
-impl Fate {
+impl PlaceStatus {
     /// Every fate, in the order of the declaration.
     pub const ALL: [Self; 7] = [
         Self::Holding,
@@ -153,10 +153,10 @@ impl Fate {
     }
 }
 
-impl DrawOutcome {
+impl DrawReport {
     /// How many places have a fate.
-    pub fn count(&self, fate: Fate) -> u32 {
-        Fate::ALL.iter().zip(self.fates).find(|it| *it.0 == fate).map_or(0, |it| it.1)
+    pub fn count(&self, fate: PlaceStatus) -> u32 {
+        PlaceStatus::ALL.iter().zip(self.fates).find(|it| *it.0 == fate).map_or(0, |it| it.1)
     }
 
     /// How many places the cursor has reached.
@@ -175,22 +175,23 @@ pub struct DrawPlace {
     /// Units ordered or, without an order, units asked for. 0 if its entry was deleted below level 3.
     pub quantity: u32,
     /// What became of it.
-    pub fate: Fate,
+    pub fate: PlaceStatus,
     /// Staff have obstructed it, so if it ends without a purchase, it counts as removed by the shop.
-    pub is_hindered: bool,
+    #[serde(rename = "is_hindered")] // As dumps show it.
+    pub is_blocked_by_staff: bool,
 }
 
 /// What happened to a place before the cursor reached it. Its entry may be gone by then.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct EarlyFate {
+pub struct EarlyStatus {
     /// The sale of its line.
     pub sale: SaleId,
     /// The index of its leaf.
     pub index: u32,
     /// What it asked for.
     pub quantity: u32,
-    /// `Left` or `RemovedByShop`; `Waiting` if it is only [hindered](DrawPlace::is_hindered).
-    pub fate: Fate,
+    /// `Left` or `RemovedByShop`; `Waiting` if it is only [blocked](DrawPlace::is_blocked_by_staff).
+    pub fate: PlaceStatus,
 }
 
 /// The entries of a line that staff removed before their turn. The cursor moves for them as if they
@@ -208,12 +209,12 @@ indexes! {
     DrawsPastEntrants(1123, "draws_past_entrants", IndexKind::Stored): (ProductId, SaleId);
 }
 
-impl Versioned for DrawOutcome {}
+impl Versioned for DrawReport {}
 impl Versioned for DrawPlace {}
-impl Versioned for EarlyFate {}
+impl Versioned for EarlyStatus {}
 impl Versioned for RemovedAhead {}
 
-impl Row for DrawOutcome {
+impl Row for DrawReport {
     const TABLE: TableId = TableId(117);
     const NAME: &'static str = "draw_outcomes";
     const HOT: bool = true;
@@ -240,7 +241,7 @@ impl Row for DrawPlace {
     }
 }
 
-impl Row for EarlyFate {
+impl Row for EarlyStatus {
     const TABLE: TableId = TableId(119);
     const NAME: &'static str = "early_fates";
     type Key = (SaleId, u32);

@@ -1,4 +1,4 @@
-//! The takings of a quarter of an hour.
+//! The revenue of a quarter of an hour.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +8,7 @@ use crate::kernel::version::Versioned;
 
 /// One quarter in which money moved.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Takings {
+pub struct Revenue {
     /// When it began.
     pub from: Millis,
     /// For each currency, and apart for play money.
@@ -35,9 +35,9 @@ impl Sums {
     }
 }
 
-impl Versioned for Takings {}
+impl Versioned for Revenue {}
 
-impl Row for Takings {
+impl Row for Revenue {
     const TABLE: TableId = TableId(122);
     const NAME: &'static str = "takings";
     type Key = Millis;

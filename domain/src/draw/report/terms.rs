@@ -1,6 +1,6 @@
 //! Changes of the terms while entrants wait, whichever rule made them.
 
-use super::row::{DrawOutcome, DrawTerms, LISTED_MAX, OutcomeState, Term, TermsChange};
+use super::row::{DrawReport, DrawTerms, LISTED_MAX, ReportState, Term, TermsChange};
 use crate::draft::Draft;
 use crate::draw::row::Draw;
 use crate::kernel::feature::Feature;
@@ -16,7 +16,7 @@ use crate::waitlist::row::WaitingByTicket;
 
 /// Lists what this decision has changed for the entrants of frozen draws.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
-    if draft.changes() == 0 || !draft.has(Feature::DrawOutcomes) {
+    if draft.changes() == 0 || !draft.has(Feature::DrawReports) {
         return;
     }
     let has_new_shipping = draft.written::<Shop>().any(|(before, now)| {
@@ -36,7 +36,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
 }
 
 fn compare<V: View>(draft: &mut Draft<'_, V>, id: SaleId, has_new_shipping: bool) {
-    let outcome = DrawOutcome::of(draft, id).filter(|it| it.state == OutcomeState::Serving);
+    let outcome = DrawReport::of(draft, id).filter(|it| it.state == ReportState::Serving);
     let Some((mut outcome, sale)) = outcome.zip(draft.get::<Sale>(id)) else { return };
     let before = outcome.changes.last().map_or(outcome.terms, |change| change.terms);
     let (at, terms) = (draft.now(), DrawTerms::of(draft, &sale));
