@@ -1,7 +1,7 @@
 //! Panics: one log line, then the process ends with exit code 70.
 
-use crate::exit::{Exit, leave};
-use crate::output;
+use firstcome_terminal::exit::{Exit, leave};
+use firstcome_terminal::output;
 
 /// Makes a panic on any thread end the process. A node that lost one of its tasks must not keep
 /// running.

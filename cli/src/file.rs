@@ -5,8 +5,7 @@ use std::io::Read as _;
 use std::path::Path;
 
 use anyhow::Context as _;
-
-use crate::exit::{Exit, ExitError};
+use firstcome_terminal::exit::{Exit, ExitError};
 
 /// The bytes of a file. One above the limit is refused, and no more than the limit is read.
 pub(crate) fn read(path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {

@@ -1,15 +1,8 @@
-//! The commands of `firstcome`, the settings of `cluster.toml`, and the text people read.
+//! The commands of `firstcome`.
 //!
-//! [`main`] parses the command line, runs one command, and maps its result to one of the exit
-//! codes in [`exit::Exit`]. Each command is one file under `command/`: its arguments and one
-//! action. The CLI never enforces a rule that the API does not also enforce.
-//!
-//! - [`config`]: defaults, file, environment and `--set`; each value remembers its origin
-//! - `authority`: issues certificates
-//! - `client`: JSON over HTTP for the commands that talk to a node
-//! - `parse`, `file`: arguments as people type them, and the files that they name
-//! - `node`: the process behind `serve`, with its two runtimes
-//! - `load`: `demo`, `rehearse` and `bench`, which start real nodes on loopback and send them traffic
+//! [`main`] parses the command line, runs one command, and maps its result to an [`Exit`] code. Each
+//! command is one file under `command/`: its arguments and one action. The CLI never enforces a rule
+//! that the API does not also enforce. `node/` is the process behind `serve`, with its two runtimes.
 
 #![expect(
     clippy::format_push_string,
@@ -20,23 +13,12 @@
     reason = "comments on arguments are help texts, printed as they are"
 )]
 
-pub mod config;
-pub mod exit;
-
-mod authority;
-mod client;
 mod command;
 mod crash;
-mod credentials;
 mod file;
-mod load;
 mod logging;
 mod node;
-mod output;
-mod parse;
 mod password;
-mod rfc3339;
-mod session;
 mod version;
 
 use std::process::ExitCode;
@@ -45,8 +27,10 @@ use clap::{CommandFactory as _, FromArgMatches as _};
 
 pub use crate::version::VERSION;
 
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output;
+
 use crate::command::Cli;
-use crate::exit::{Exit, ExitError};
 
 /// All commands with their arguments.
 pub fn command_line() -> clap::Command {

@@ -5,6 +5,8 @@
 
 use std::fmt;
 
+use firstcome_terminal::exit::ExitError;
+use firstcome_terminal::rfc3339;
 use serde_json::{Map, Value};
 use tracing::field::{Field, Visit};
 use tracing::{Event, Subscriber};
@@ -12,9 +14,6 @@ use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::{FmtContext, FormatEvent, FormatFields};
 use tracing_subscriber::registry::LookupSpan;
-
-use crate::exit::ExitError;
-use crate::rfc3339;
 
 /// Starts logging. Fails if the level is not valid.
 pub(crate) fn start(node: &str, level: &str, json: bool) -> Result<(), ExitError> {
@@ -34,7 +33,7 @@ pub(crate) fn start(node: &str, level: &str, json: bool) -> Result<(), ExitError
         .with_writer(std::io::stderr)
         .event_format(format)
         .try_init()
-        .map_err(|error| ExitError::new(crate::exit::Exit::Bug, error.to_string()))
+        .map_err(|error| ExitError::new(firstcome_terminal::exit::Exit::Bug, error.to_string()))
 }
 
 /// Formats one event as one line.
@@ -59,7 +58,7 @@ where
         if *event.metadata().level() <= tracing::Level::INFO {
             firstcome_api::keep_log_line(line.trim_end());
         }
-        writer.write_str(&crate::output::escape(&line))
+        writer.write_str(&firstcome_terminal::output::escape(&line))
     }
 }
 

@@ -9,10 +9,9 @@ use anyhow::Context as _;
 use firstcome_api_types::code::Code;
 use firstcome_api_types::password::Password;
 use firstcome_input::secret::{self, SecretError};
-
-use crate::client::Response;
-use crate::exit::{Exit, ExitError};
-use crate::output;
+use firstcome_terminal::client::Response;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output;
 
 /// Longer than any password that a node takes.
 const BYTES_MAX: usize = 4096;

@@ -10,12 +10,12 @@ use firstcome_domain::id::{OrderId, ProductId, SaleId, UserId};
 use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::stock::{Pool, PoolId};
-use firstcome_domain::testing::fixture;
 use firstcome_domain::value::{Currency, Millis, Money, Revision, Sealed, Stamp};
 use firstcome_domain::{Actor, Command, Role, View as _};
 use firstcome_storage::dir::IdentityState;
 use firstcome_storage::state::Committed;
 use firstcome_storage::{DataDir, Identity, Log, LogOptions, State, StateOptions};
+use firstcome_testing::fixture;
 
 const CHUNK: u64 = 64;
 const SALE: SaleId = SaleId::new(2);

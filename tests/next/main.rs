@@ -2,7 +2,7 @@
 //! --features next --test next`, where PATH is a binary that was built without the feature.
 //!
 //! This test is built with the feature, and so is the binary that belongs to it: it stands in for a
-//! later release (`domain/src/next`).
+//! later release (`crates/domain/src/next`).
 
 #[path = "../support/mod.rs"]
 mod support;

@@ -248,7 +248,7 @@ fn documents_and_deploy_files_use_existing_commands_and_flags() {
 fn documents_use_existing_variables_and_settings() {
     let settings = settings();
     let help = ["product", "token", "login"].map(|verb| stdout(&run(root(), &[verb, "--help"])));
-    let of_fault_build: Vec<_> = files("fault/src", &[".rs"]).iter().map(read).collect();
+    let of_fault_build: Vec<_> = files("crates/fault/src", &[".rs"]).iter().map(read).collect();
     let everything = help.concat() + &of_fault_build.concat();
     let own = variables(&everything);
     let mut pages = pages();

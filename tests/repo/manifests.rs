@@ -12,7 +12,7 @@ fn only_the_feature_of_the_root_package_makes_a_fault_build() {
         ("Cargo.toml", "fault = [\"firstcome-fault/armed\", \"firstcome-storage/volatile\"]"),
         ("Cargo.toml", "required-features = [\"fault\"]"),
         ("Cargo.toml", "name = \"fault\""),
-        ("fault/Cargo.toml", "armed = [\"dep:serde_json\"]"),
+        ("crates/fault/Cargo.toml", "armed = [\"dep:serde_json\"]"),
         ("storage/Cargo.toml", "volatile = []"),
         // A workspace of its own, which no release is built from.
         (

@@ -3,8 +3,6 @@
 use std::borrow::Cow;
 
 use firstcome_domain::field::Invalid;
-use firstcome_domain::kernel::feature::Feature;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Millis, Revision};
 use firstcome_i18n::Locale;
 use firstcome_raft::Executed;

@@ -1,4 +1,4 @@
-//! Invalid fields, and their sentences from `i18n/locales/*/details.ftl`.
+//! Invalid fields, and their sentences from `crates/i18n/locales/*/details.ftl`.
 
 use firstcome_domain::field::Invalid;
 use firstcome_i18n::{Args, Locale, text};

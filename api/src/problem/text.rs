@@ -1,4 +1,4 @@
-//! The title and detail of each error code, from `i18n/locales/*/problems.ftl`.
+//! The title and detail of each error code, from `crates/i18n/locales/*/problems.ftl`.
 //!
 //! Most responses of a drop are refusals, so each text is formatted once and then borrowed.
 
@@ -43,7 +43,7 @@ mod tests {
     /// The catalogue's own tests compare the other languages with English.
     #[test]
     fn the_catalogue_has_every_code_and_no_other() {
-        let lines = include_str!("../../../i18n/locales/en/problems.ftl").lines();
+        let lines = include_str!("../../../crates/i18n/locales/en/problems.ftl").lines();
         let ids = lines.filter_map(|line| Some(line.split_once(" =")?.0.to_owned()));
         let found: BTreeSet<_> = ids.collect();
         let both = |&code: &Code| ["title", "detail"].map(|part| message_id(code, part));

@@ -6,11 +6,11 @@ use clap::Subcommand;
 use firstcome_api_types::auth::CodeRequest;
 use firstcome_api_types::me::EmailChangeRequest;
 use firstcome_api_types::op;
+use firstcome_terminal::client::{Remote, print, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, object};
 use serde_json::Value;
 
-use crate::client::{Remote, print, show};
-use crate::exit::Exit;
-use crate::output::{Format, object};
 use crate::password;
 
 #[derive(clap::Args)]

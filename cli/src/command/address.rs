@@ -5,13 +5,13 @@ use firstcome_api_types::address::{AddressBody, AddressChange, DeliveryAddress};
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Paging, Remote, page_table, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, cells, object};
+use firstcome_terminal::parse;
 use serde_json::Value;
 
 use super::argument::or_null;
-use crate::client::{Paging, Remote, page_table, show};
-use crate::exit::Exit;
-use crate::output::{Format, cells, object};
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

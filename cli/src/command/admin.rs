@@ -7,10 +7,10 @@ use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use firstcome_api_types::user::AdminRequest;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Remote, print};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{Format, object};
 
-use crate::client::{Remote, print};
-use crate::exit::{Exit, ExitError};
-use crate::output::{Format, object};
 use crate::password;
 
 const ADMIN_EXISTS: &str = "\

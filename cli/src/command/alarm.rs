@@ -4,13 +4,13 @@ use firstcome_api_types::cluster::Alarm;
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Client, Remote, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::Format;
 use serde_json::Value;
 
 use super::consent::Consent;
 use super::doctor::alarms;
-use crate::client::{Client, Remote, show};
-use crate::exit::Exit;
-use crate::output::Format;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

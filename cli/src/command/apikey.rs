@@ -7,13 +7,13 @@ use firstcome_api_types::api_key::{ApiKeyBody, ApiKeyRequest, NewApiKeyBody};
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Paging, Remote, page_table, print, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, cells, object};
+use firstcome_terminal::parse;
 use serde_json::{Value, json};
 
 use super::argument::signed;
-use crate::client::{Paging, Remote, page_table, print, show};
-use crate::exit::Exit;
-use crate::output::{Format, cells, object};
-use crate::parse;
 use crate::password;
 
 const SECONDS_A_DAY: u64 = 24 * 60 * 60;

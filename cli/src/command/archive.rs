@@ -5,12 +5,11 @@ use firstcome_api_types::op;
 use firstcome_api_types::order_archive::{ContentsBody, CopiesBody, FileBody};
 use firstcome_domain::order::OrderNumber;
 use firstcome_domain::{OrderId, Role};
+use firstcome_terminal::client::{Client, Paging, Remote, next_page, page_table, print, show};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self, Format, cells, object, table_of};
+use firstcome_terminal::parse;
 use serde_json::{Value, json};
-
-use crate::client::{Client, Paging, Remote, next_page, page_table, print, show};
-use crate::exit::{Exit, ExitError};
-use crate::output::{self, Format, cells, object, table_of};
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

@@ -2,12 +2,12 @@
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_domain::kernel::currency::format_price;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self, Format};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use super::price::Price;
-use crate::exit::{Exit, ExitError};
-use crate::output::{self, Format};
 
 /// A request with one field set to what the user typed, so that the node checks it and names the
 /// mistake.

@@ -7,12 +7,11 @@ use firstcome_api_types::audit::{AuditEntryBody, read_audit_entry};
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Paging, Remote, page_table, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output;
+use firstcome_terminal::output::{Format, cells};
 use serde_json::{Value, json};
-
-use crate::client::{Paging, Remote, page_table, show};
-use crate::exit::Exit;
-use crate::output;
-use crate::output::{Format, cells};
 
 #[derive(clap::Args)]
 #[command(after_help = "\

@@ -8,13 +8,11 @@ use firstcome_api_types::op;
 use firstcome_api_types::operation::Request;
 use firstcome_domain::Role;
 use firstcome_raft::NodeCertificate;
+use firstcome_terminal::authority::{self, Holder, Issued};
+use firstcome_terminal::client::{Remote, print};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{self, Format, cells, labeled, table};
 use serde_json::{Value, json};
-
-use crate::authority::{self, Holder, Issued};
-use crate::client::{Remote, print};
-use crate::config;
-use crate::exit::Exit;
-use crate::output::{self, Format, cells, labeled, table};
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -150,7 +148,7 @@ fn problems(member: &MemberCertificates) -> String {
 }
 
 fn parse_host(text: &str) -> Result<String, &'static str> {
-    let host = config::parse_host(text)?;
+    let host = firstcome_config::parse_host(text)?;
     if host.ends_with(NodeCertificate::DOMAIN) {
         return Err("this domain is reserved for node ids");
     }

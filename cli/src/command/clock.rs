@@ -4,12 +4,12 @@ use clap::Subcommand;
 use firstcome_api_types::op;
 use firstcome_api_types::time::Advance;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Remote, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, object};
+use firstcome_terminal::parse;
 
 use super::argument::signed;
-use crate::client::{Remote, show};
-use crate::exit::Exit;
-use crate::output::{Format, object};
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

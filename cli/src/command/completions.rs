@@ -1,9 +1,8 @@
 //! `firstcome completions SHELL`: prints a completion script.
 
 use clap_complete::{Shell, generate};
-
-use crate::exit::Exit;
-use crate::output;
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

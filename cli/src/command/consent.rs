@@ -2,7 +2,7 @@
 
 use std::io::{self, IsTerminal as _};
 
-use crate::output;
+use firstcome_terminal::output;
 
 #[derive(clap::Args)]
 pub(super) struct Consent {

@@ -6,13 +6,13 @@ use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_api_types::user::{StaffUserBody, UserChange};
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Client, Paging, Remote, page_table, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, cells, object};
+use firstcome_terminal::parse;
 use serde_json::Value;
 
 use super::session;
-use crate::client::{Client, Paging, Remote, page_table, show};
-use crate::exit::Exit;
-use crate::output::{Format, cells, object};
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

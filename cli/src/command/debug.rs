@@ -2,11 +2,10 @@
 
 use firstcome_api_types::op;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Remote, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::Format;
 use serde_json::Value;
-
-use crate::client::{Remote, show};
-use crate::exit::Exit;
-use crate::output::Format;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

@@ -1,9 +1,9 @@
 //! `firstcome demo`: a sale on three real nodes, from its opening to paid orders, with the leader
 //! killed halfway.
 
-use crate::exit::Exit;
-use crate::load::demo::{self, Plan};
-use crate::parse;
+use firstcome_load::demo::{self, Plan};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

@@ -4,11 +4,11 @@ use firstcome_api_types::cluster::Alarm;
 use firstcome_api_types::diagnosis::{ChecklistItem, DiagnosisBody, LeaderChangeBody, LinkBody};
 use firstcome_api_types::op;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Remote, print};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, labeled};
 
 use super::member::quorum;
-use crate::client::{Remote, print};
-use crate::exit::Exit;
-use crate::output::{Format, labeled};
 
 #[derive(clap::Args)]
 #[command(after_help = "\

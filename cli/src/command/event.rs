@@ -7,11 +7,10 @@ use firstcome_api_types::event::EventBody;
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Client, Paging, Remote, page_table, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{self, Format, cells};
 use serde_json::Value;
-
-use crate::client::{Client, Paging, Remote, page_table, show};
-use crate::exit::Exit;
-use crate::output::{self, Format, cells};
 
 /// How often new events are asked for.
 const PERIOD: Duration = Duration::from_millis(500);

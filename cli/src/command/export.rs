@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use clap::Subcommand;
 use firstcome_api_types::op;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Remote, save};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Download, Format};
+use firstcome_terminal::parse;
 
 use super::time;
-use crate::client::{Remote, save};
-use crate::exit::Exit;
-use crate::output::{Download, Format};
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

@@ -2,10 +2,9 @@
 
 use firstcome_api_types::health::HealthBody;
 use firstcome_api_types::op;
-
-use crate::client::{Endpoint, show};
-use crate::exit::Exit;
-use crate::output::{Format, labeled};
+use firstcome_terminal::client::{Endpoint, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, labeled};
 
 #[derive(clap::Args)]
 #[command(mut_arg("timeout", |timeout| timeout.default_value("3s")))]

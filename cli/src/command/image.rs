@@ -14,12 +14,11 @@ use firstcome_api_types::op;
 use firstcome_domain::Role;
 use firstcome_domain::image::IMAGE_BYTES_MAX;
 use firstcome_input::format::not_a_picture;
+use firstcome_terminal::client::{Client, Paging, Remote, Response, page_table, print, show};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{Format, cells};
+use firstcome_terminal::parse;
 use serde_json::Value;
-
-use crate::client::{Client, Paging, Remote, Response, page_table, print, show};
-use crate::exit::{Exit, ExitError};
-use crate::output::{Format, cells};
-use crate::parse;
 
 /// As long as a node may take.
 const UPLOAD_TIME: Duration = Duration::from_secs(90);

@@ -9,10 +9,9 @@ use firstcome_api_types::op;
 use firstcome_domain::Role;
 use firstcome_domain::kernel::currency::format_price;
 use firstcome_input::sheet::limits::FILE_BYTES_MAX;
-
-use crate::client::{Remote, print};
-use crate::exit::Exit;
-use crate::output::Format;
+use firstcome_terminal::client::{Remote, print};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::Format;
 
 /// As long as a node may take.
 const LIMIT: Duration = Duration::from_mins(5);

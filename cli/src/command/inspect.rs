@@ -5,10 +5,9 @@ use std::path::PathBuf;
 use clap::Subcommand;
 use firstcome_raft::describe_entry;
 use firstcome_storage::inspect::Inspection;
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::{output, rfc3339};
 use serde_json::{Value, json};
-
-use crate::exit::Exit;
-use crate::{output, rfc3339};
 
 #[derive(clap::Args)]
 #[command(after_help = "\

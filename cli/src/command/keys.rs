@@ -7,14 +7,14 @@ use firstcome_api_types::cluster::{ClusterBody, MemberBody};
 use firstcome_api_types::keyring::{KeyringBody, RotationRequest};
 use firstcome_api_types::op;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Remote, show};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{Format, cells, table_of};
+use firstcome_terminal::parse;
+use firstcome_terminal::{credentials, output};
 use serde_json::{Value, json};
 
 use super::argument::signed;
-use crate::client::{Remote, show};
-use crate::exit::{Exit, ExitError};
-use crate::output::{Format, cells, table_of};
-use crate::parse;
-use crate::{credentials, output};
 
 #[derive(clap::Args)]
 #[command(after_help = "\

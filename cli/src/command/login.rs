@@ -8,15 +8,16 @@ use firstcome_api_types::auth::LoginRequest;
 use firstcome_api_types::auth::{CodeLoginRequest, EmailRequest};
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
+use firstcome_terminal::client::{Client, Endpoint, Response};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output;
+use firstcome_terminal::parse;
+use firstcome_terminal::session::{Session, SessionFile};
 use http::header::RETRY_AFTER;
 use serde_json::json;
 
 use super::second_factor::ask_code;
-use crate::client::{Client, Endpoint, Response};
-use crate::exit::{Exit, ExitError};
-use crate::parse;
-use crate::session::{Session, SessionFile};
-use crate::{output, password};
+use crate::password;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

@@ -1,11 +1,10 @@
 //! `firstcome logout`: ends the session of `firstcome login`, on every node.
 
 use firstcome_api_types::op;
+use firstcome_terminal::client::Endpoint;
+use firstcome_terminal::exit::{Exit, SessionEnded};
+use firstcome_terminal::output;
 use serde_json::json;
-
-use crate::client::Endpoint;
-use crate::exit::{Exit, SessionEnded};
-use crate::output;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

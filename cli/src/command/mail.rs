@@ -8,11 +8,10 @@ use firstcome_api_types::effect::{EffectBody, ResendBody};
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_domain::Role;
-
-use crate::client::{Paging, Remote, page_table, print, show};
-use crate::exit::Exit;
-use crate::output::{Format, cells};
-use crate::parse;
+use firstcome_terminal::client::{Paging, Remote, page_table, print, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, cells};
+use firstcome_terminal::parse;
 
 /// A node waits 12 s for the relay.
 const TEST_TIMEOUT: Duration = Duration::from_secs(20);

@@ -3,9 +3,8 @@
 use std::path::PathBuf;
 
 use anyhow::Context as _;
-
-use crate::exit::Exit;
-use crate::output;
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

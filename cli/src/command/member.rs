@@ -3,12 +3,12 @@
 use firstcome_api_types::cluster::{ClusterBody, QuorumBody};
 use firstcome_api_types::membership::{PlanBody, Replacement};
 use firstcome_api_types::op;
+use firstcome_terminal::client::{Client, print, show};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::Format;
 use serde_json::Value;
 
 use super::consent::Consent;
-use crate::client::{Client, print, show};
-use crate::exit::{Exit, ExitError};
-use crate::output::Format;
 
 #[derive(clap::Args)]
 pub(super) struct Target {

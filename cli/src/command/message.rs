@@ -4,12 +4,12 @@ use clap::Subcommand;
 use firstcome_api_types::message::{MessageAudience, MessageTest, NewMessage};
 use firstcome_api_types::op;
 use firstcome_domain::{Role, SaleId};
+use firstcome_terminal::client::{Remote, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, object};
+use firstcome_terminal::parse;
 
 use super::sale::TOTALS_TIME;
-use crate::client::{Remote, show};
-use crate::exit::Exit;
-use crate::output::{Format, object};
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

@@ -1,12 +1,12 @@
 //! `firstcome node ...`: takes a node out of service, and back in.
 
 use firstcome_domain::Role;
+use firstcome_terminal::client::Remote;
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::Format;
 
 use super::consent::Consent;
 use super::member::{Change, Target};
-use crate::client::Remote;
-use crate::exit::Exit;
-use crate::output::Format;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

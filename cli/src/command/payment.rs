@@ -14,16 +14,16 @@ use firstcome_api_types::payment_method::MethodsBody;
 use firstcome_api_types::reconciliation::{NewReconciliation, ReconciliationBody};
 use firstcome_api_types::revenue::DayBody;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Client, Paging, Remote, next_page, page_table, show};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self, Cell, Format, cells, object, table_of};
+use firstcome_terminal::parse;
 use serde_json::Value;
 use tokio::time::{sleep, timeout};
 
 use super::argument::minor_units;
 use super::order::OrderName;
 use super::price::Price;
-use crate::client::{Client, Paging, Remote, next_page, page_table, show};
-use crate::exit::{Exit, ExitError};
-use crate::output::{self, Cell, Format, cells, object, table_of};
-use crate::parse;
 
 const PAYMENT: &str = "Payment id (pay_...), or the id or number of its order";
 /// How long `reconcile` waits for the report, and how long between two looks.

@@ -7,8 +7,7 @@ use firstcome_domain::value::Currency;
 use firstcome_input::blank;
 use firstcome_input::number::{self, PercentError};
 use firstcome_input::price::{self, PriceError};
-
-use crate::exit::{Exit, ExitError};
+use firstcome_terminal::exit::{Exit, ExitError};
 
 /// A price whose currency may be left out, where the shop, a product or an order has one.
 #[derive(Clone, PartialEq, Debug)]

@@ -11,12 +11,12 @@ use firstcome_services::after_restore::AfterRestore;
 use firstcome_storage::dir::IdentityState;
 use firstcome_storage::inspect::Inspection;
 use firstcome_storage::{DataDir, Error};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::{output, rfc3339};
 use serde_json::json;
 
 use super::backup::restore::{NEXT_STEPS, REPEAT_BY_HAND};
 use super::serve::NodeArgs;
-use crate::exit::{Exit, ExitError};
-use crate::{output, rfc3339};
 
 /// A member that takes longer to accept a connection counts as gone.
 const CONNECT_TIME: Duration = Duration::from_secs(2);

@@ -5,11 +5,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use firstcome_input::number;
-
-use crate::config::value::{format_duration, parse_duration};
-use crate::exit::{Exit, ExitError};
-use crate::load::rehearse::{self, Opening, Plan, Preset, SignIn, Speed};
-use crate::parse;
+use firstcome_load::rehearse::{self, Opening, Plan, Preset, SignIn, Speed};
+use firstcome_terminal::duration::{format_duration, parse_duration};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

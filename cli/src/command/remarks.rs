@@ -1,8 +1,7 @@
 //! Says which unit a bare number was given, so that `--add 10` is not mistaken for ten minutes.
 
 use clap::{ArgMatches, Command};
-
-use crate::parse::{DURATION, bare_seconds};
+use firstcome_terminal::parse::{DURATION, bare_seconds};
 
 /// A remark for each duration without a unit. `command` is the one that made `matches`.
 pub(crate) fn units(command: &Command, matches: &ArgMatches) -> Vec<String> {

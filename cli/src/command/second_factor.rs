@@ -12,12 +12,12 @@ use firstcome_api_types::second_factor::{
 };
 use firstcome_api_types::user::StaffUserBody;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Client, Remote, Response, print, show};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self, Format, object};
+use firstcome_terminal::parse;
 use serde_json::Value;
 
-use crate::client::{Client, Remote, Response, print, show};
-use crate::exit::{Exit, ExitError};
-use crate::output::{self, Format, object};
-use crate::parse;
 use crate::password;
 
 #[derive(clap::Args)]

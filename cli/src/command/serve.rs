@@ -3,13 +3,14 @@
 use std::io::{self, IsTerminal as _};
 use std::path::PathBuf;
 
+use firstcome_config::{Config, Origin, has_port};
 use firstcome_raft::{JoinOptions, Peer};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output;
 use serde_json::json;
 
-use crate::config::{Config, Origin, has_port};
-use crate::exit::{Exit, ExitError};
+use crate::logging;
 use crate::node::{self, Launch, production};
-use crate::{logging, output};
 
 /// REST address of a development node.
 const DEVELOPMENT_LISTEN: &str = "127.0.0.1:7400";

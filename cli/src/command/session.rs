@@ -4,12 +4,11 @@ use clap::Subcommand;
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_api_types::session::SessionBody;
+use firstcome_terminal::client::{Paging, Remote, page_table, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, cells};
+use firstcome_terminal::parse;
 use serde_json::Value;
-
-use crate::client::{Paging, Remote, page_table, show};
-use crate::exit::Exit;
-use crate::output::{Format, cells};
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

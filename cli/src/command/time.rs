@@ -3,14 +3,14 @@
 use firstcome_api_types::op;
 use firstcome_domain::Millis;
 use firstcome_input::time::{self, Time, TimeError};
+use firstcome_terminal::client::Client;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self, Format};
+use firstcome_terminal::rfc3339;
 use jiff::civil::{self, DateTime};
 use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 
 use super::shop;
-use crate::client::Client;
-use crate::exit::{Exit, ExitError};
-use crate::output::{self, Format};
-use crate::rfc3339;
 
 /// The flags whose time begins something, so that a date alone is the start of that day.
 const BEGINNINGS: [&str; 3] = ["--opens-at", "--entries-open-at", "--placed-after"];

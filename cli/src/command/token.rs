@@ -3,12 +3,11 @@
 use std::path::PathBuf;
 
 use firstcome_domain::{Role, UserId};
+use firstcome_terminal::credentials::{self, fresh_user, parse_role};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output;
+use firstcome_terminal::parse;
 use serde_json::json;
-
-use crate::credentials::{self, fresh_user, parse_role};
-use crate::exit::{Exit, ExitError};
-use crate::output;
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

@@ -4,8 +4,7 @@
 
 use clap::ArgMatches;
 use clap::parser::ValueSource;
-
-use crate::client::default_urls;
+use firstcome_terminal::client::default_urls;
 
 /// The id of an argument, and its flag.
 type Flag = (&'static str, &'static str);

@@ -3,11 +3,11 @@
 use firstcome_api_types::op;
 use firstcome_api_types::upgrade::UpgradeBody;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Remote, print, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, cells, labeled, table_of};
 
 use super::consent::Consent;
-use crate::client::{Remote, print, show};
-use crate::exit::Exit;
-use crate::output::{Format, cells, labeled, table_of};
 
 #[derive(clap::Args)]
 #[command(after_help = "\

@@ -9,14 +9,14 @@ use firstcome_api_types::waitlist::{
 };
 use firstcome_api_types::words::WaitlistEntryStatus;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Paging, Remote, page_table, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Cell, Format, cells, object};
+use firstcome_terminal::parse;
 use serde_json::Value;
 
 use super::argument::with_raw;
 use super::order::place::Delivery;
-use crate::client::{Paging, Remote, page_table, show};
-use crate::exit::Exit;
-use crate::output::{Cell, Format, cells, object};
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

@@ -9,13 +9,13 @@ use firstcome_api_types::webhook::{
 };
 use firstcome_domain::Role;
 use firstcome_services::webhook::TIME_MAX;
+use firstcome_terminal::client::{Paging, Remote, page_table, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{self, Cell, Format, cells, object, table_of};
+use firstcome_terminal::parse;
 use serde_json::Value;
 
 use super::argument::signed;
-use crate::client::{Paging, Remote, page_table, show};
-use crate::exit::Exit;
-use crate::output::{self, Cell, Format, cells, object, table_of};
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

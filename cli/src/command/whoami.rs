@@ -1,10 +1,9 @@
 //! `firstcome whoami`: the account that the other commands act for.
 
 use firstcome_api_types::op;
-
-use crate::client::{Remote, show};
-use crate::exit::Exit;
-use crate::output::{Format, object};
+use firstcome_terminal::client::{Remote, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, object};
 
 #[derive(clap::Args)]
 #[command(after_help = "\

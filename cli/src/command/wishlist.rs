@@ -6,15 +6,15 @@ use firstcome_api_types::op;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::wishlist::{NewQuantity, NewWishlistOrder, WishBody};
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Client, Paging, Remote, page_table, show};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{Cell, Format, cells};
+use firstcome_terminal::parse;
 use serde_json::Value;
 
 use super::argument::with_raw;
 use super::order::place::{Delivery, placed};
 use super::price::Price;
-use crate::client::{Client, Paging, Remote, page_table, show};
-use crate::exit::{Exit, ExitError};
-use crate::output::{Cell, Format, cells};
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

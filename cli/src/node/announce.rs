@@ -4,10 +4,11 @@ use std::io::{self, IsTerminal as _};
 use std::net::SocketAddr;
 use std::path::Path;
 
-use crate::client::default_urls;
-use crate::config::Config;
-use crate::config::settings::Settings;
-use crate::output;
+use firstcome_config::Config;
+use firstcome_config::settings::Settings;
+use firstcome_terminal::client::default_urls;
+use firstcome_terminal::output;
+
 use crate::version::VERSION;
 
 /// Logs the version, addresses and changed settings, so that the log alone explains the node.

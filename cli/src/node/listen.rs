@@ -5,14 +5,13 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
 
 use firstcome_api::{ApiOptions, StartupGate};
+use firstcome_config::settings::Settings;
+use firstcome_config::{self};
+use firstcome_terminal::exit::{Exit, ExitError};
 use rustix::io::Errno;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-
-use crate::config::settings::Settings;
-use crate::config::{self};
-use crate::exit::{Exit, ExitError};
 
 /// Connections that may wait to be accepted, as far as `net.core.somaxconn` allows. At an opening,
 /// one that finds no room tries again only after a second.
@@ -76,7 +75,10 @@ async fn find(key: &str, address: &str) -> Result<SocketAddr, ExitError> {
     let all: Vec<_> = match tokio::net::lookup_host(address).await {
         Ok(all) => all.collect(),
         Err(error) if error.kind() == ErrorKind::InvalidInput => {
-            return Err(ExitError::config(format!("{key}: {}", config::invalid_address(address))));
+            return Err(ExitError::config(format!(
+                "{key}: {}",
+                firstcome_config::invalid_address(address)
+            )));
         }
         Err(error) => {
             return Err(not_yet(format!(

@@ -2,11 +2,10 @@
 
 use std::path::Path;
 
+use firstcome_config::Config;
 use firstcome_secrets::keys::MasterKey;
-
-use crate::config::Config;
-use crate::credentials;
-use crate::exit::ExitError;
+use firstcome_terminal::credentials;
+use firstcome_terminal::exit::ExitError;
 
 /// The master key of `node.master_key_file`, or else that of the environment.
 pub(super) fn configured_key(config: &Config) -> Result<Option<MasterKey>, ExitError> {

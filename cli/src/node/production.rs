@@ -1,12 +1,12 @@
 //! `serve --production`: refuses to start with anything that is for development only.
 
+use firstcome_config::{Config, open_listener};
 use firstcome_services::mail::MailTransport;
+use firstcome_terminal::credentials::KEY_FILE_VARIABLE;
+use firstcome_terminal::exit::ExitError;
 
 use super::Launch;
 use super::master_key::configured_key;
-use crate::config::{Config, open_listener};
-use crate::credentials::KEY_FILE_VARIABLE;
-use crate::exit::ExitError;
 
 /// Fails if a node that is for production has a development setting. The message names all of them,
 /// each with its remedy.

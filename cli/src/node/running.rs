@@ -6,16 +6,16 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
+use firstcome_config::settings::Settings;
 use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_services::Workers;
+use firstcome_terminal::exit::{Exit, ExitError};
 
 use super::listen::Server;
 use super::runtimes::Runtimes;
 use super::signals::Signals;
 use super::{starts, systemd};
-use crate::config::settings::Settings;
-use crate::exit::{Exit, ExitError};
 
 /// In-flight requests have this long to finish before the node is closed anyway.
 const DRAIN_LIMIT: Duration = Duration::from_secs(12);

@@ -12,10 +12,9 @@ use std::future::Future;
 use std::sync::Arc;
 
 use anyhow::Context as _;
+use firstcome_config::settings::Settings;
 use firstcome_raft::options::IdleThreads;
 use tokio::runtime::{Builder, Runtime};
-
-use crate::config::settings::Settings;
 
 /// Both runtimes; their threads are named `raft` and `api`.
 pub(super) struct Runtimes {

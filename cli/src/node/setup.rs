@@ -4,6 +4,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use firstcome_api::ApiOptions;
+use firstcome_config::Config;
+use firstcome_config::settings::{NodeEntry, Settings};
 use firstcome_raft::{Options, Peer};
 use firstcome_secrets::keys::MasterKey;
 use firstcome_services::Services;
@@ -14,11 +16,9 @@ use firstcome_services::issuer::Issuers;
 use firstcome_services::mail::Mailer;
 use firstcome_services::payment::Providers;
 use firstcome_services::webhook::WebhookSender;
+use firstcome_terminal::exit::ExitError;
 
 use super::Launch;
-use crate::config::Config;
-use crate::config::settings::{NodeEntry, Settings};
-use crate::exit::ExitError;
 
 /// The services, once the files that the settings name have been read.
 pub(super) fn services(settings: &Settings) -> Result<Services, ExitError> {

@@ -9,12 +9,11 @@ use std::io::{self, IsTerminal as _, Write as _};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
+use firstcome_config::settings::Settings;
 use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
+use firstcome_terminal::rfc3339;
 use serde_json::json;
-
-use crate::config::settings::Settings;
-use crate::rfc3339;
 
 const MESSAGE: &str = "create the first admin";
 /// Time between two attempts to reach a leader.

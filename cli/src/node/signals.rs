@@ -3,9 +3,8 @@
 use std::io::{self, Read as _};
 
 use anyhow::Context as _;
+use firstcome_terminal::exit::{Exit, leave};
 use tokio::signal::unix::{Signal, SignalKind, signal};
-
-use crate::exit::{Exit, leave};
 
 /// SIGTERM and SIGINT.
 pub(crate) struct Signals {

@@ -6,11 +6,6 @@
 use std::fs;
 use std::path::Path;
 
-use firstcome_domain::waitlist::row::UnitsWait;
-
-use firstcome_domain::mailing::row::{MailingQuota, Recipient};
-use firstcome_domain::mailing::{Content, Mailing, Stage};
-
 use bytes::Bytes;
 use firstcome_domain::access_code::row::KeptUse;
 use firstcome_domain::command::{
@@ -46,6 +41,8 @@ use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{Index as _, Row};
 use firstcome_domain::kernel::version::{Level, Versioned};
 use firstcome_domain::keyring::{ClusterKey, Purpose};
+use firstcome_domain::mailing::row::{MailingQuota, Recipient};
+use firstcome_domain::mailing::{Content, Mailing, Stage};
 use firstcome_domain::order::row::OrdersByTicket;
 use firstcome_domain::order_archive::FileId;
 use firstcome_domain::payment::Provider;
@@ -57,10 +54,10 @@ use firstcome_domain::second_factor::row::Credentials;
 use firstcome_domain::settings::{Settings, SettingsExtra};
 use firstcome_domain::shop::{FormerSeller, Pages, Profile, ShippingRule};
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::testing::{fixture, samples};
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::Account;
 use firstcome_domain::value::{CountryCode, EmailIndex, Language, Sealed};
+use firstcome_domain::waitlist::row::UnitsWait;
 use firstcome_domain::{
     AddressId, ApiKeyId, EffectId, ImageId, Millis, OrderId, ProductId, Revision, SaleId,
     SessionId, Stamp, UserId, WaitlistEntryId, WebhookId,
@@ -69,6 +66,7 @@ use firstcome_fuzz::{Records, checked_chunks, shop};
 use firstcome_storage::codec;
 use firstcome_storage::log::Entry;
 use firstcome_storage::state::Committed;
+use firstcome_testing::{fixture, samples};
 use serde::Serialize;
 
 fn main() -> std::io::Result<()> {

@@ -3,9 +3,9 @@
 use firstcome_domain::command::FeatureLevelRaise;
 use firstcome_domain::invariant::check;
 use firstcome_domain::kernel::version::Level;
-use firstcome_domain::testing::memory::Memory;
 use firstcome_domain::{Action, Actor, Command, Millis, Role, UserId, View as _};
 use firstcome_storage::codec;
+use firstcome_testing::memory::Memory;
 
 use crate::{Reached, shop};
 

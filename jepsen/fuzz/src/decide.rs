@@ -11,11 +11,11 @@ use firstcome_domain::invariant::check;
 use firstcome_domain::order::Status;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::testing::memory::{self, Lookups as _, Memory};
 use firstcome_domain::{
     Action, Actor, Answer, Command, Done, Millis, Outcome, Refusal, Revision, Stamp, decide,
     early_refusal,
 };
+use firstcome_testing::memory::{self, Lookups as _, Memory};
 
 use crate::Reached;
 use crate::shop::{

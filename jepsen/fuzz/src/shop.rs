@@ -13,9 +13,9 @@ use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::sale::Admission;
 use firstcome_domain::sale::Disclosure;
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::testing::memory::Memory;
 use firstcome_domain::value::{Currency, Money};
 use firstcome_domain::{Millis, OrderId, ProductId, SaleId, UserId};
+use firstcome_testing::memory::Memory;
 
 /// The only product.
 pub const PRODUCT: ProductId = ProductId::new(1);

@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use firstcome_sim_disk::SimDisk;
 use firstcome_storage::dir::IdentityState;
-use firstcome_storage::disk::sim::SimDisk;
 use firstcome_storage::state::Committed;
 use firstcome_storage::{DataDir, Error, Identity, Log, LogOptions, State, StateOptions, codec};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};

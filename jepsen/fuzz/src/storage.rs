@@ -19,15 +19,15 @@ use firstcome_domain::journal::row::ReceiptsByScope;
 use firstcome_domain::kernel::row::{Due, Index};
 use firstcome_domain::order::row::HoldsDue;
 use firstcome_domain::registry::{Declared, KindVisitor, TABLES, visit_kind};
-use firstcome_domain::testing::memory::Memory;
 use firstcome_domain::view::{FIRST_DUE, LAST_DUE};
 use firstcome_domain::{Action, Actor, Command, Millis, OrderId, Revision, Stamp, View, decide};
+use firstcome_sim_disk::{Policy, SimDisk};
 use firstcome_storage::dir::IdentityState;
-use firstcome_storage::disk::sim::{Policy, SimDisk};
 use firstcome_storage::inspect::Inspection;
 use firstcome_storage::log::{Entry, Mark, OnDurable};
 use firstcome_storage::state::{Committed, ReadView, StateHash};
 use firstcome_storage::{DataDir, Identity, Log, LogOptions, State, StateOptions, codec};
+use firstcome_testing::memory::Memory;
 
 use crate::{Reached, shop};
 

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use firstcome_cli::config::Config;
-use firstcome_cli::config::value::quote;
-use firstcome_cli::exit::Exit;
+use firstcome_config::Config;
+use firstcome_config::value::quote;
+use firstcome_terminal::exit::Exit;
 
 use crate::Reached;
 

@@ -22,7 +22,7 @@ use firstcome_services::beacon::Beacon;
 use firstcome_services::draws::DrawWorker;
 use firstcome_services::payment::PaymentWorker;
 use firstcome_storage::Disk;
-use firstcome_storage::disk::sim::{Policy, SimDisk};
+use firstcome_sim_disk::{Policy, SimDisk};
 use parking_lot::Mutex;
 use tokio::runtime::{Builder, Handle, RngSeed, Runtime};
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use firstcome_storage::disk::sim::Policy;
+use firstcome_sim_disk::Policy;
 
 use crate::cluster::Cluster;
 use crate::config::{Config, Fault};

@@ -160,7 +160,7 @@ fn overall(proved: &[(Row, Outcome)]) -> Verdict {
     }
 }
 
-/// Test binaries by the folder of their package and their target.
+/// Test binaries by the name of their package's folder and their target.
 type Binaries = BTreeMap<(String, String), PathBuf>;
 
 fn build(options: &Options) -> anyhow::Result<Binaries> {
@@ -256,7 +256,7 @@ fn test(
 ) -> anyhow::Result<TestResult> {
     let Catcher::Test { package, target, name } = catcher else { bail!("it is no test") };
     let binary = binaries
-        .get(&((*package).to_owned(), (*target).to_owned()))
+        .get(&(package.trim_start_matches("crates/").to_owned(), (*target).to_owned()))
         .with_context(|| format!("there is no test binary {target} of {package}"))?;
     let mut command = Command::new(binary);
     command.args([name, "--exact", "--test-threads", "1"]);
@@ -454,12 +454,12 @@ mod tests {
     #[test]
     fn only_a_failed_assertion_of_the_test_counts() {
         let failed = "test result: FAILED. 0 passed; 1 failed; 0 ignored; 0 measured";
-        let own = judge(NAME, &said(failed, "domain/tests/rules/properties.rs:30:52"));
-        let announce = "domain/tests/rules/properties.rs:30:52: assertion failed: replayed";
+        let own = judge(NAME, &said(failed, "crates/domain/tests/rules/properties.rs:30:52"));
+        let announce = "crates/domain/tests/rules/properties.rs:30:52: assertion failed: replayed";
         assert_eq!(own, TestResult::Failed(announce.to_owned()));
         // Aborted before the summary; a panic of the product; another test; no test at all.
         for said in [
-            said("", "domain/tests/rules/properties.rs:30:52"),
+            said("", "crates/domain/tests/rules/properties.rs:30:52"),
             said(failed, "domain/src/stock.rs:100:9"),
             said(failed, "domain/tests/x.rs:1:1").replace(NAME, "properties::p03"),
             "running 0 tests\n\ntest result: ok. 0 passed; 0 failed".to_owned(),

@@ -83,7 +83,7 @@ pub struct Row {
 }
 
 const fn rule(bug: &'static str, name: &'static str) -> Row {
-    let catcher = Catcher::Test { package: "domain", target: "rules", name };
+    let catcher = Catcher::Test { package: "crates/domain", target: "rules", name };
     Row { bug, layer: Layer::L1, catcher }
 }
 
@@ -93,12 +93,12 @@ const fn disk(bug: &'static str, name: &'static str) -> Row {
 }
 
 const fn secrets(bug: &'static str, name: &'static str) -> Row {
-    let catcher = Catcher::Test { package: "secrets", target: "firstcome_secrets", name };
+    let catcher = Catcher::Test { package: "crates/secrets", target: "firstcome_secrets", name };
     Row { bug, layer: Layer::L1, catcher }
 }
 
 const fn services(bug: &'static str, name: &'static str) -> Row {
-    let catcher = Catcher::Test { package: "services", target: "firstcome_services", name };
+    let catcher = Catcher::Test { package: "crates/services", target: "firstcome_services", name };
     Row { bug, layer: Layer::L1, catcher }
 }
 
@@ -247,7 +247,7 @@ mod tests {
     /// The names are written twice because this crate must not depend on what it tests.
     #[test]
     fn every_seeded_bug_has_a_row_and_every_row_a_bug() {
-        let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../fault/src/lib.rs");
+        let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/fault/src/lib.rs");
         let source = std::fs::read_to_string(source).unwrap();
         let bugs = source.split("    Bug {").nth(1).unwrap().split("\n    }").next().unwrap();
         let names = bugs.lines().filter_map(|line| line.split_once(" = \"")?.1.split('"').next());

@@ -11,7 +11,6 @@ pub(crate) mod stub;
 mod tests;
 mod watchdog;
 
-use openraft::async_runtime::WatchReceiver;
 use std::borrow::Borrow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -27,6 +26,7 @@ use firstcome_storage::order_archive::OrderFiles;
 use firstcome_storage::query::ReadView;
 use firstcome_storage::quorum::QuorumFile;
 use firstcome_storage::{DataDir, Identity};
+use openraft::async_runtime::WatchReceiver;
 use parking_lot::Mutex;
 use prometheus_client::registry::Registry;
 use tokio::runtime::Handle;

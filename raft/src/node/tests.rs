@@ -8,7 +8,7 @@ use bytes::Bytes;
 use firstcome_domain::command::{OrderConfirm, Tick};
 use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::{Action, Actor, OrderId, Outcome, Refusal, Role, UserId};
-use firstcome_storage::disk::sim::SimDisk;
+use firstcome_sim_disk::SimDisk;
 use openraft::ChangeMembers::AddVoterIds;
 use openraft::raft::AppendEntriesRequest;
 use tempfile::TempDir;

@@ -3,10 +3,9 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use firstcome_storage::disk::sim::SimDisk;
-use firstcome_storage::{Disk, system_disk};
-
+use firstcome_sim_disk::SimDisk;
 use firstcome_storage::{DataDir, Identity, Log, LogOptions, State, StateOptions};
+use firstcome_storage::{Disk, system_disk};
 use openraft::StorageError;
 use openraft::testing::log::{StoreBuilder, Suite};
 use tempfile::TempDir;

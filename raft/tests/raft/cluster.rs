@@ -8,12 +8,12 @@ use firstcome_domain::command::{OrderCreate, ProductCreate, RequestedLine};
 use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::stock::{Pool, PoolId};
-use firstcome_domain::testing::fixture;
 use firstcome_domain::value::{Currency, Money};
 use firstcome_domain::{
     Action, Actor, Command, Done, OrderId, Outcome, ProductId, Revision, Role, SaleId, UserId,
 };
 use firstcome_raft::{Failure, Member, Node, Options, Peer, PeerKeys, Reply};
+use firstcome_testing::fixture;
 use prometheus_client::encoding::prometheus_text;
 use prometheus_client::registry::Registry;
 use tempfile::TempDir;

@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 use firstcome_domain::command::ProductCreate;
 use firstcome_domain::outcome::Kind;
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::testing::fixture;
 use firstcome_domain::value::{Currency, Money};
 use firstcome_domain::{Action, Command, Outcome, ProductId, Refusal};
 use firstcome_raft::{Executed, FailureReason};
+use firstcome_testing::fixture;
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::oneshot;
 

@@ -1,8 +1,8 @@
 //! The file system abstraction.
 //!
 //! Everything that touches a directory goes through [`Disk`]: both redb files, `node.json`,
-//! renames, directory syncs and the lock. [`RealDisk`] is the operating system. `SimDisk` (cargo
-//! feature `sim`) keeps files in memory and loses what was not synced, so that a test can crash
+//! renames, directory syncs and the lock. [`RealDisk`] is the operating system. `SimDisk`, for
+//! tests alone, keeps files in memory and loses what was not synced, so that a test can crash
 //! at every call. `VolatileDisk` stands over the operating system in a fault build and loses what
 //! was not synced when the process is killed.
 //!
@@ -11,9 +11,9 @@
 //! [`Disk::sync_dir`]. Before that, any part of it may be lost in a crash, in any order.
 
 mod real;
-#[cfg(feature = "sim")]
+#[cfg(test)]
 pub mod sim;
-#[cfg(any(feature = "sim", feature = "volatile"))]
+#[cfg(feature = "volatile")]
 pub mod volatile;
 
 use std::ffi::OsString;

@@ -6,13 +6,13 @@ use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::Order;
 use firstcome_domain::registry::TABLES;
 use firstcome_domain::stock::{Pool, PoolId};
-use firstcome_domain::testing::memory::Memory;
 use firstcome_domain::value::{Millis, Revision, Stamp};
 use firstcome_domain::{Recorded, View as _};
-use firstcome_storage::disk::sim::SimDisk;
+use firstcome_sim_disk::SimDisk;
 use firstcome_storage::query::{Direction, OrderFilter};
 use firstcome_storage::state::Committed;
 use firstcome_storage::{DataDir, Log, State, StateOptions, codec};
+use firstcome_testing::memory::Memory;
 
 use crate::contents::{Contents, contents};
 use crate::shop::{

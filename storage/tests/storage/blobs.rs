@@ -7,7 +7,7 @@ use firstcome_domain::image::{
 };
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Command, ImageId, Outcome, Refusal, View as _};
-use firstcome_storage::disk::sim::Policy;
+use firstcome_sim_disk::Policy;
 use firstcome_storage::{DataDir, Error, Log, State};
 use redb::{ReadableDatabase as _, ReadableTableMetadata as _};
 

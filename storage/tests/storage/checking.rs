@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use firstcome_domain::order::Order;
 use firstcome_domain::{OrderId, View as _};
-use firstcome_storage::disk::sim::SimDisk;
+use firstcome_sim_disk::SimDisk;
 use firstcome_storage::{DataDir, Error, Log, PageCheck, State};
 
 use crate::apply::Store;

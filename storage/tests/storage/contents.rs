@@ -36,7 +36,6 @@ use firstcome_domain::registry::{AnyRow, Declared, INDEXES, KindVisitor, TABLES,
 use firstcome_domain::sale::row::{SalesByClosed, SalesByProduct, SalesByTicket};
 use firstcome_domain::session::row::{IssuedByUser, LoginsByUser, SessionsByEnd};
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::testing::memory::Memory;
 use firstcome_domain::throttle::row::LoginFailuresByEnd;
 use firstcome_domain::user::row::{
     ActiveAdmins, StaffByRole, UsersByEmail, UsersByEmailKey, UsersByMaster, UsersByTicket,
@@ -50,6 +49,7 @@ use firstcome_domain::waitlist::row::{
 use firstcome_domain::wishlist::row::WishlistByCustomer;
 use firstcome_storage::State;
 use firstcome_storage::query::ReadView;
+use firstcome_testing::memory::Memory;
 
 /// All rows and all index rows, in the order of tables and keys.
 #[derive(Clone, PartialEq, Debug)]

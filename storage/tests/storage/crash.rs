@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use firstcome_domain::value::Revision;
-use firstcome_storage::disk::sim::{Policy, SimDisk};
+use firstcome_sim_disk::{Policy, SimDisk};
 use firstcome_storage::log::{Entry, Mark};
 use firstcome_storage::state::{Committed, StateHash};
 use firstcome_storage::{DataDir, Error, Log, LogOptions, PageCheck, State};

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use firstcome_sim_disk::{Policy, SimDisk};
 use firstcome_storage::dir::IdentityState;
-use firstcome_storage::disk::sim::{Policy, SimDisk};
 use firstcome_storage::inspect::{Finding, Inspection};
 use firstcome_storage::log::Entry;
 use firstcome_storage::state::StateHash;

@@ -7,7 +7,7 @@ use firstcome_domain::View as _;
 use firstcome_domain::id::OrderId;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::order::Order;
-use firstcome_storage::disk::sim::SimDisk;
+use firstcome_sim_disk::SimDisk;
 use firstcome_storage::{DataDir, Error, Log, State, StateOptions};
 
 use crate::apply::Store;

@@ -24,13 +24,13 @@ fn filled() -> Store {
 }
 
 /// Stopped without a close, as by a kill.
-fn killed(store: Store) -> firstcome_storage::disk::sim::SimDisk {
+fn killed(store: Store) -> firstcome_sim_disk::SimDisk {
     let disk = store.disk.copy();
     drop(store);
     disk
 }
 
-pub(crate) fn inspect(disk: &firstcome_storage::disk::sim::SimDisk) -> Result<Inspection, Error> {
+pub(crate) fn inspect(disk: &firstcome_sim_disk::SimDisk) -> Result<Inspection, Error> {
     Inspection::open_on(Arc::new(disk.clone()), &sim_path())
 }
 
@@ -164,7 +164,7 @@ fn an_undecodable_row_is_an_error_that_names_its_table() {
 
 #[test]
 fn a_missing_directory_is_empty() {
-    refused(inspect(&firstcome_storage::disk::sim::SimDisk::new()).map(drop), "Empty");
+    refused(inspect(&firstcome_sim_disk::SimDisk::new()).map(drop), "Empty");
     let disk = killed(filled());
     disk.remove(&file("log.00000001")).unwrap();
     // The state can be looked at all the same.

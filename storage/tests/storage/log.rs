@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use firstcome_storage::disk::sim::{Policy, SimDisk};
+use firstcome_sim_disk::{Policy, SimDisk};
 use firstcome_storage::log::{Entry, Mark};
 use firstcome_storage::{DataDir, Log, LogOptions};
 

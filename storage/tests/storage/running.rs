@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
+use firstcome_sim_disk::{Policy, SimDisk};
 use firstcome_storage::Disk;
-use firstcome_storage::disk::sim::{Policy, SimDisk};
 
 const DIR: &str = "/d";
 const FILE: &str = "/d/f";

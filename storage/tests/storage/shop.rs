@@ -26,7 +26,6 @@ use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::reconciliation::Report;
 use firstcome_domain::sale::AdmissionChanges;
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::testing::fixture;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::Account;
 use firstcome_domain::value::{
@@ -37,6 +36,7 @@ use firstcome_storage::dir::IdentityState;
 use firstcome_storage::log::{Entry, OnDurable};
 use firstcome_storage::state::Committed;
 use firstcome_storage::{Identity, LogOptions, StateOptions};
+use firstcome_testing::fixture;
 
 /// Where the simulated directory lies.
 pub(crate) fn sim_path() -> PathBuf {

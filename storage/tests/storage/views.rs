@@ -10,10 +10,10 @@ use firstcome_domain::order::{Order, Status};
 use firstcome_domain::product::Product;
 use firstcome_domain::registry::TABLES;
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::testing::memory::Memory;
 use firstcome_domain::value::Revision;
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 use firstcome_storage::{DataDir, Log, State, StateOptions};
+use firstcome_testing::memory::Memory;
 
 use crate::apply::{Store, decide_in, same_rows};
 use crate::contents::{Contents, contents};

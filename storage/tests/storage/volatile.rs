@@ -5,8 +5,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use firstcome_domain::Revision;
-use firstcome_storage::disk::sim::SimDisk;
-use firstcome_storage::disk::volatile::VolatileDisk;
+use firstcome_sim_disk::SimDisk;
+use firstcome_sim_disk::VolatileDisk;
 use firstcome_storage::disk::{Disk, DiskFile, RealDisk};
 use firstcome_storage::state::StateHash;
 use firstcome_storage::{DataDir, Error, Log, State};
@@ -190,7 +190,7 @@ fn a_sync_goes_through_in_shuffled_pieces() {
         let mut images = Vec::new();
         let mut point = machine.crash_points();
         while point.step() {
-            let found = point.crash(firstcome_storage::disk::sim::Policy::KeepAll);
+            let found = point.crash(firstcome_sim_disk::Policy::KeepAll);
             if point.at() > before {
                 images.push(found.bytes_of(&path).unwrap());
             }

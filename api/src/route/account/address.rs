@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use firstcome_api_types::address::{AddressBody, AddressChange, DeliveryAddress};
+use firstcome_api_types::op;
 use firstcome_domain::address::Address;
 use firstcome_domain::command::{AddressAdd, AddressRemove, AddressUpdate};
 use firstcome_domain::id::AddressId;
@@ -13,7 +14,7 @@ use firstcome_domain::{Action, Done, Outcome, View as _};
 use firstcome_raft::Reply;
 use uuid::Uuid;
 
-use crate::openapi::spec::{IfMatch, Spec};
+use crate::openapi::spec::IfMatch;
 use crate::pipeline::call::{Call, Customer, PageRequest, Read, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::address::{clean_address, clean_except_phone, open_address, seal_address};
@@ -22,7 +23,6 @@ use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::shop::order::no_address;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 const TAG: &str = "addresses";
 

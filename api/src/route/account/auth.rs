@@ -9,6 +9,7 @@ use firstcome_api_types::auth::{
     CodeRequest, EmailRequest, RefreshRequest, ResetRequest, SignUpRequest,
 };
 use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::session::VerificationBody;
 use firstcome_domain::command::{
     AddressAdd, EmailCodeConfirm, EmailCodeRequest, PasswordReset, SessionClose, SessionRotate,
@@ -18,7 +19,7 @@ use firstcome_domain::email_code::{CodePurpose, EmailCode};
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::User;
 use firstcome_domain::value::EmailIndex;
-use firstcome_domain::{Action, Actor, AddressId, Permission, SessionId, UserId, View as _};
+use firstcome_domain::{Action, Actor, AddressId, SessionId, UserId, View as _};
 use firstcome_raft::Reply;
 use firstcome_secrets::account::{self, UnlockedAccount};
 use firstcome_secrets::email::EmailAddress;
@@ -29,8 +30,7 @@ use firstcome_secrets::token::refresh::RefreshToken;
 use firstcome_services::mail::Template;
 use uuid::Uuid;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline;
 use crate::pipeline::call::{Call, Read};
 use crate::pipeline::seeded;
@@ -47,7 +47,6 @@ use crate::route::account::credentials::{
 use crate::route::account::login::log_in;
 use crate::route::account::tokens::{decided_session, tokens_of};
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: TAG, permission: AuthPublic, budget: Auth }

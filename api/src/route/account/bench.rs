@@ -4,12 +4,13 @@
 //! which would take an hour for a benchmark's buyers; nobody knows it.
 
 use firstcome_api_types::bench::{BenchAccountBody, NewBenchAccount};
+use firstcome_api_types::op;
 use firstcome_domain::command::{
     AddressAdd, EmailCodeConfirm, EmailCodeRequest, SessionOpen, UserSignUp,
 };
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::throttle::Device;
-use firstcome_domain::{Action, Actor, AddressId, Permission, SessionId, UserId};
+use firstcome_domain::{Action, Actor, AddressId, SessionId, UserId};
 use firstcome_secrets::account::{self, Profile};
 use firstcome_secrets::seal::DataKey;
 use firstcome_services::mail::Template;
@@ -19,15 +20,13 @@ use uuid::Uuid;
 use super::code::{CodeScope, sealed_letter};
 use super::credentials::{mailbox, read_email};
 use super::tokens::{decided_session, tokens_of};
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::request::address::{clean_address, seal_address};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 static PASSWORD_HASH: OnceCell<String> = OnceCell::const_new();
 

@@ -3,6 +3,7 @@
 use firstcome_api_types::auth::CodeRequest;
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::me;
+use firstcome_api_types::op;
 use firstcome_domain::Action;
 use firstcome_domain::command::{EmailChangeConfirm, EmailChangeRequest};
 use firstcome_domain::value::EmailIndex;
@@ -14,14 +15,12 @@ use firstcome_services::mail::Template;
 use super::code::{CodeScope, sealed_letter};
 use super::credentials::read_email;
 use super::me::{current, unlock, verify_either};
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "accounts and sessions", budget: Auth, key: KeyRule::Unused }

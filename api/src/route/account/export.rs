@@ -1,21 +1,22 @@
 //! The export of what is kept of the caller.
 
-use firstcome_domain::WaitlistEntryId;
-use firstcome_domain::value::Sealed;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use firstcome_api_types::address::AddressBody;
 use firstcome_api_types::me::{ExportBody, ExportedWish};
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::session::SessionBody;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_api_types::words;
+use firstcome_domain::WaitlistEntryId;
 use firstcome_domain::address::Address;
 use firstcome_domain::order::Order;
 use firstcome_domain::session::SessionKind;
 use firstcome_domain::user::User;
+use firstcome_domain::value::Sealed;
 use firstcome_domain::value::{ADDRESSES_MAX, WAITLIST_ENTRIES_MAX, WISHLIST_ITEMS_MAX};
 use firstcome_domain::wishlist::WishlistItem;
 use firstcome_domain::{UserId, View as _};
@@ -23,15 +24,13 @@ use firstcome_secrets::seal::DataKey;
 use firstcome_services::order_archive::read_orders_of;
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 
-use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, Read};
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::request::address::open_address;
 use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
 use crate::route::shop::waitlist;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "accounts and sessions" }

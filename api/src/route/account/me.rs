@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use firstcome_api_types::me::{PasswordRequest, ProfileChange};
+use firstcome_api_types::op;
 use firstcome_api_types::password::Password;
 use firstcome_api_types::session::SessionBody;
 use firstcome_domain::command::{PasswordChange, SessionClose, UserErase, UserUpdate};
@@ -13,8 +14,7 @@ use firstcome_secrets::account::{Profile, UnlockedAccount, seal_profile};
 
 use super::credentials::require_strong;
 use super::sign_in;
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{IfMatch, KeyRule, Spec};
+use crate::openapi::spec::{IfMatch, KeyRule};
 use crate::pipeline::call::{Call, PageRequest, Read};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -24,7 +24,6 @@ use crate::response::user::user_body;
 use crate::route::account::TAG;
 use crate::route::account::credentials::{new_password_hash, seal_password, verify_password};
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: TAG, key: KeyRule::Unused }

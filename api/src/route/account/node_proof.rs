@@ -3,17 +3,16 @@
 //! No row is read, so it works without a leader, and tells nobody whether a session exists.
 
 use firstcome_api_types::auth::{NodeProofBody, NodeProofRequest};
-use firstcome_domain::{Permission, SessionId};
+use firstcome_api_types::op;
+use firstcome_domain::SessionId;
 use firstcome_secrets::token::refresh::Challenge;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::response::success::ApiResponse;
 use crate::route::account::TAG;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with {

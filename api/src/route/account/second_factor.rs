@@ -1,5 +1,6 @@
 //! The caller's second factor.
 
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::second_factor::{
     RecoveryCodesBody, SecondFactorBody, SecondFactorChangeRequest, SecondFactorConfirmRequest,
@@ -8,7 +9,6 @@ use firstcome_api_types::second_factor::{
 use firstcome_domain::command::{
     CheckedCode, SecondFactorBegin, SecondFactorConfirm, SecondFactorRemove, SecondFactorRenew,
 };
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::second_factor::SecondFactor;
 use firstcome_domain::user::User;
 use firstcome_domain::{Action, View};
@@ -20,13 +20,11 @@ use firstcome_secrets::token::access;
 use super::TAG;
 use super::credentials::shop_name;
 use super::me::{current, unlock, verify};
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, Read};
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: TAG, budget: Auth, key: KeyRule::Unused }

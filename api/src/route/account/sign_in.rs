@@ -2,11 +2,11 @@
 
 use firstcome_api_types::auth::{CodeLoginRequest, EmailRequest};
 use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::session::LoginBody;
 use firstcome_domain::command::{SignIn, SignInCode, SignInConfirm, SignInRequest};
 use firstcome_domain::email_code::row::CODE_LIFE_MS;
-use firstcome_domain::kernel::feature::Feature;
-use firstcome_domain::{Action, Actor, Permission, SessionId, UserId, View};
+use firstcome_domain::{Action, Actor, SessionId, UserId};
 use firstcome_secrets::account::{self, Profile};
 use firstcome_secrets::email::EmailAddress;
 use firstcome_secrets::seal::DataKey;
@@ -19,13 +19,11 @@ use super::TAG;
 use super::code::{CodeScope, sealed_letter};
 use super::credentials::read_email;
 use super::tokens::{decided_session, tokens_of};
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: TAG, permission: AuthPublic, budget: SignIn }

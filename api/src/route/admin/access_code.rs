@@ -5,19 +5,17 @@ use std::collections::BTreeSet;
 use firstcome_api_types::access_code::{
     AccessCodesBody, NewAccessCodes, NewRevocation, RevocationBody,
 };
+use firstcome_api_types::op;
 use firstcome_domain::access_code::command::{AccessCodesAdd, AccessCodesRevoke, CODES_MAX};
 use firstcome_domain::field;
-use firstcome_domain::{Action, Done, Outcome, Permission};
+use firstcome_domain::{Action, Done, Outcome};
 use firstcome_secrets::access_code::{codes, hash};
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, unexpected};
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::request::fields;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "staff: sales", permission: SalesWrite, budget: Admin }

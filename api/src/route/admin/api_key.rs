@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use firstcome_api_types::api_key::{ApiKeyBody, ApiKeyRequest, NewApiKeyBody};
+use firstcome_api_types::op;
 use firstcome_domain::api_key::{ApiKey, LIFE_MAX_MS, Network};
 use firstcome_domain::command::{ApiKeyCreate, ApiKeyRevoke, Scopes};
 use firstcome_domain::value::NAME_CHARS_MAX;
@@ -11,8 +12,7 @@ use firstcome_secrets::token::api_key;
 use ipnet::IpNet;
 use uuid::Uuid;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{IfMatch, KeyRule, Spec};
+use crate::openapi::spec::{IfMatch, KeyRule};
 use crate::pipeline::call::{Call, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -20,7 +20,6 @@ use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::account::me::require_password;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 const TAG: &str = "staff: API keys";
 

@@ -1,6 +1,7 @@
 //! Staff: the order archive.
 
 use firstcome_api_types::ledger::LedgerRowBody;
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::order_archive::{ArchivedOrderBody, ContentsBody, CopiesBody, FileBody};
 use firstcome_api_types::payment::PaymentDetailsBody;
@@ -9,14 +10,12 @@ use firstcome_domain::order_archive::ArchiveFile;
 use firstcome_domain::{Permission, View as _};
 use firstcome_services::order_archive::{read_file, read_order};
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Spec, parameter};
+use crate::openapi::spec::{Form, parameter};
 use crate::pipeline::call::{Call, PageRequest};
 use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "staff: records", permission: OrdersRead, budget: Admin }

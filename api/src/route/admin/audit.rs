@@ -1,27 +1,26 @@
 //! Staff: personal data with a reason, and the log of what staff did.
 
-use firstcome_api_types::audit::{OrderCustomerBody, OrdersRevealBody, OrdersRevealRequest};
-use firstcome_api_types::user::UserBody;
-use firstcome_domain::command::OrdersReveal;
-use firstcome_domain::field;
 use std::sync::Arc;
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::audit::{AuditEntryBody, OrderRevealBody, RevealRequest, UserRevealBody};
+use firstcome_api_types::audit::{OrderCustomerBody, OrdersRevealBody, OrdersRevealRequest};
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
+use firstcome_api_types::user::UserBody;
 use firstcome_domain::audit::AuditEntry;
+use firstcome_domain::command::OrdersReveal;
 use firstcome_domain::command::{OrderReveal, UserReveal};
+use firstcome_domain::field;
 use firstcome_domain::order::Order;
 use firstcome_domain::user::{User, UserStatus};
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{Action, Done, Outcome, Permission, UserId, View as _};
+use firstcome_domain::{Action, Done, Outcome, UserId, View as _};
 use firstcome_raft::Executed;
-
 use firstcome_secrets::seal::{DataKey, open_reason, seal_reason};
 use firstcome_services::order_archive;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, PageRequest, Read, unexpected};
 use crate::problem::Problem;
 use crate::request::address::open_address;
@@ -31,7 +30,6 @@ use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 /// The longest reason.
 pub(crate) const REASON_CHARS_MAX: usize = 200;

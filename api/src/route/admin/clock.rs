@@ -2,21 +2,19 @@
 
 use std::time::Duration;
 
+use firstcome_api_types::op;
 use firstcome_api_types::time::Advance;
 use firstcome_domain::command::ClockAdvance;
 use firstcome_domain::test_clock::AHEAD_MAX_MS;
-use firstcome_domain::{Action, Permission, View, field};
+use firstcome_domain::{Action, View, field};
 use tokio::time::Instant;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::Spec;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields;
 use crate::response::success::ApiResponse;
 use crate::route::shop::catalogue::time_body;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "staff: settings", permission: ClusterAdmin, budget: Admin }

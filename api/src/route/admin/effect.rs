@@ -3,23 +3,21 @@
 
 use firstcome_api_types::effect::{BreakerBody, EffectBody, EffectsBody, ResendBody};
 use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
+use firstcome_domain::Feature;
 use firstcome_domain::command::MailResend;
 use firstcome_domain::effect::{Effect, Lane, Mail, Notice, Work, resendable};
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::payment::Provider;
-use firstcome_domain::{Action, Done, Outcome, Permission, View as _};
+use firstcome_domain::{Action, Done, Outcome, View as _};
 use firstcome_services::outbound::breaker::{BreakerState, BreakerView};
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Spec, parameter};
+use crate::openapi::spec::{Form, parameter};
 use crate::pipeline::call::{Call, PageRequest, Read, unexpected};
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
-use firstcome_domain::Feature;
 
 routes! {
     with { tag: "staff: effects", budget: Admin }

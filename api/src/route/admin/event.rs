@@ -4,15 +4,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::event::{EventBody, event_position};
-use firstcome_domain::Permission;
+use firstcome_api_types::op;
 use firstcome_domain::event::EventPosition;
 use firstcome_domain::id::OrderId;
 use firstcome_domain::order::OrderNumber;
 use firstcome_domain::value::Revision;
 use firstcome_storage::query::{Page, ReadView};
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Spec, parameter};
+use crate::openapi::spec::{Form, parameter};
 use crate::pipeline::call::{Call, PageRequest};
 use crate::pipeline::identity;
 use crate::problem::{Code, Problem};
@@ -21,7 +20,6 @@ use crate::request::query::wrong;
 use crate::response::stream;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "staff: records", permission: EventsRead, budget: Admin }

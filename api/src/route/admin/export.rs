@@ -3,12 +3,13 @@
 //! A file is written page by page while the client reads it, so its size takes no memory. It has the rows
 //! that were there when it was asked for, each as it is when its turn comes.
 
-use firstcome_api_types::audit::OrderCustomerBody;
 use std::borrow::Cow;
 use std::io;
 
 use axum::body::Body;
 use bytes::Bytes;
+use firstcome_api_types::audit::OrderCustomerBody;
+use firstcome_api_types::op;
 use firstcome_api_types::product::status_of;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::words::{actor_text, bucket_word, pool_text};
@@ -39,7 +40,6 @@ use crate::response::success::ApiResponse;
 use crate::route::shop::catalogue::{pool_of, show_product};
 use crate::route::shop::order::current;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 /// Rows that are read at a time.
 pub(super) const PAGE_ROWS: usize = 200;

@@ -1,21 +1,20 @@
 //! Staff: more time to pay, for one order or for all unpaid orders of a sale.
 
 use firstcome_api_types::extension::{ExtensionBody, NewExtension};
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::{ExtensionTarget, OrderExtend};
 use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::settings::PAY_WITHIN_MS;
-use firstcome_domain::{Action, Done, Outcome, Permission};
+use firstcome_domain::{Action, Done, Outcome};
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::route::shop::order::answer;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { budget: Admin, key: KeyRule::Required }

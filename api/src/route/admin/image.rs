@@ -1,33 +1,30 @@
 //! Staff: uploading, listing and removing pictures.
 
-use firstcome_domain::command::ImageShrink;
-use firstcome_domain::image::full_sizes;
-use firstcome_domain::kernel::feature::Feature;
 use std::time::Duration;
 
 use firstcome_api_types::image::{self, ImageBody, ListedImageBody};
+use firstcome_api_types::op;
+use firstcome_domain::command::ImageShrink;
 use firstcome_domain::command::{ImageChunkPut, ImageRemove};
+use firstcome_domain::image::full_sizes;
 use firstcome_domain::image::{
     CHUNK_BYTES, ChunkBytes, IMAGE_BYTES_MAX, Image, ImageChunk, is_in_use,
 };
 use firstcome_domain::kernel::key::Key;
-use firstcome_domain::kernel::version::Level;
-use firstcome_domain::{Action, Done, ImageId, Outcome, Permission, View};
+use firstcome_domain::{Action, Done, ImageId, Outcome, View};
 use firstcome_input::location;
 use firstcome_storage::query::ReadView;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use sha2::{Digest as _, Sha256};
 use tokio::time::Instant;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, IfMatch, Spec, parameter};
+use crate::openapi::spec::{Form, IfMatch, parameter};
 use crate::pipeline::call::{Call, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
 use crate::request::picture;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 /// Chunks of one upload that are proposed at the same time.
 const AT_ONCE: usize = 4;

@@ -1,11 +1,12 @@
 //! Admins: which version of the master key signs and seals, which is no longer used, and new keys of
 //! the cluster itself.
 
-use firstcome_api_types::empty::EmptyBody;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::keyring::{KeyringBody, RotationRequest};
+use firstcome_api_types::op;
 use firstcome_domain::command::{ClusterKeyAdd, MasterVersionActivate, MasterVersionRetire};
 use firstcome_domain::effect::{Effect, Mail, Work};
 use firstcome_domain::field;
@@ -13,19 +14,17 @@ use firstcome_domain::keyring::{Keyring, MasterVersion, Purpose};
 use firstcome_domain::registry::Declared;
 use firstcome_domain::user::row::UsersByMaster;
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{Action, Done, EffectId, Outcome, Permission, UserId, View as _};
+use firstcome_domain::{Action, Done, EffectId, Outcome, UserId, View as _};
 use firstcome_raft::Reply;
 use firstcome_secrets::keyring::{next_key, wrap_again};
 use firstcome_storage::query::ReadView;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Parameter, Spec, parameter};
+use crate::openapi::spec::{Form, Parameter, parameter};
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 const VERSION: Parameter =
     parameter("version", Form::Whole(1, 4_294_967_295), "Its number in the key files.");

@@ -1,22 +1,21 @@
 //! Staff: the ledger of stock movements.
 
 use firstcome_api_types::ledger::{LedgerRowBody, OpeningBody};
+use firstcome_api_types::op;
 use firstcome_api_types::words::pool_of;
+use firstcome_domain::View as _;
 use firstcome_domain::journal::LedgerRow;
 use firstcome_domain::order_archive::CarryForward;
 use firstcome_domain::stock::{Balances, LedgerKey, Pool, PoolId};
-use firstcome_domain::{Permission, View as _};
 use firstcome_storage::query::{Page, ReadView};
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Spec, parameter};
+use crate::openapi::spec::{Form, parameter};
 use crate::pipeline::call::{Call, PageRequest};
 use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
 use crate::request::query::wrong;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "staff: records", permission: StockAdjust, budget: Admin }

@@ -4,17 +4,17 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use firstcome_api_types::message::{AudienceBody, MessageBody, MessageTest, NewMessage};
+use firstcome_api_types::op;
 use firstcome_domain::command::MessageSend;
 use firstcome_domain::mailing::{Mailing, people};
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::user::User;
-use firstcome_domain::{Action, Done, Feature, MessageId, Outcome, Permission, View};
+use firstcome_domain::{Action, Done, MessageId, Outcome, View};
 use firstcome_secrets::account::UnlockedAccount;
-use firstcome_storage::query::{Direction, OrderFilter, ReadView};
+use firstcome_storage::query::{Direction, OrderFilter};
 use uuid::Uuid;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -22,7 +22,6 @@ use crate::request::language;
 use crate::response::success::ApiResponse;
 use crate::route::cluster::checklist::{mailer, tested};
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 /// Orders that are read at a time.
 const PAGE_ROWS: usize = 200;

@@ -1,6 +1,7 @@
 //! Staff: the orders of all customers, without their addresses.
 
 use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::order::{
     NewCancellation, NewExchange, NewOrder, NewOrderFor, OrderBody, PaidOutside, ReturnReceipt,
     ReturnRejection, Shipment,
@@ -20,8 +21,7 @@ use firstcome_domain::{Action, Permission, View as _};
 use firstcome_secrets::account::external_name;
 
 use super::order_search::{FILTERS, OrderSearch};
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, Customer, PageRequest};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -30,7 +30,6 @@ use crate::response::success::ApiResponse;
 use crate::route::shop::order::PLACE_ORDER;
 use crate::route::shop::order::{answer, current, fresh_id, order_command, read_order};
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "staff: orders", permission: OrdersRead, budget: Admin }

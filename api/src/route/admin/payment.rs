@@ -1,5 +1,6 @@
 //! Staff: payments that need review or whose outcome is unknown, and failed refunds.
 
+use firstcome_api_types::op;
 use firstcome_api_types::payment::{
     AuditReason, NewResolution, PaymentDetailsBody, ResolutionKind,
 };
@@ -9,20 +10,18 @@ use firstcome_domain::command::{
 use firstcome_domain::field;
 use firstcome_domain::id::{OrderId, PaymentId};
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{Action, Done, Outcome, Permission};
+use firstcome_domain::{Action, Done, Outcome};
 use firstcome_storage::query::Attention;
 
 use super::audit::sealed_reason;
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Spec, parameter};
+use crate::openapi::spec::{Form, parameter};
 use crate::pipeline::call::{Call, PageRequest, unexpected};
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::shop::order::read_order;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "staff: payments", budget: Admin }

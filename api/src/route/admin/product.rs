@@ -2,6 +2,7 @@
 
 use std::iter;
 
+use firstcome_api_types::op;
 use firstcome_api_types::product::{
     NewProduct, NewProductImage, ProductBody, ProductChange, ProductStatus,
 };
@@ -11,19 +12,16 @@ use firstcome_domain::command::{
 use firstcome_domain::id::{ImageId, ProductId};
 use firstcome_domain::product::{Options, ProductExtra, ProductImage};
 use firstcome_domain::value::{Currency, IMAGE_URL_CHARS_MAX, IMAGES_MAX, Money};
-use firstcome_domain::{Action, Done, Outcome, Permission};
+use firstcome_domain::{Action, Done, Outcome};
 use firstcome_raft::Reply;
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, unexpected};
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "staff: products", permission: ProductsWrite, budget: Admin }

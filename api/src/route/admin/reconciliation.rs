@@ -1,14 +1,14 @@
 //! Staff: reconciliation reports.
 
+use firstcome_api_types::op;
 use firstcome_api_types::reconciliation::{NewReconciliation, ReconciliationBody, day_text};
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::ReconciliationRequest;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::reconciliation::Reconciliation;
-use firstcome_domain::{Action, Done, Outcome, Permission};
+use firstcome_domain::{Action, Done, Outcome};
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Spec, parameter};
+use crate::openapi::spec::{Form, parameter};
 use crate::pipeline::call::{Call, PageRequest, unexpected};
 use crate::problem::Problem;
 use crate::request::fields::Fields;
@@ -16,7 +16,6 @@ use crate::request::paging::ListName;
 use crate::request::query::wrong;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "staff: payments", budget: Admin }

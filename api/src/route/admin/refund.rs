@@ -1,19 +1,18 @@
 //! Staff: refunds, whole or in part.
 
+use firstcome_api_types::op;
 use firstcome_api_types::refund::NewRefund;
 use firstcome_domain::command::OrderRefund;
 use firstcome_domain::value::NOTE_CHARS_MAX;
-use firstcome_domain::{Action, Permission, field};
+use firstcome_domain::{Action, field};
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::Call;
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::route::shop::order::{answer, lines_of_order};
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "staff: orders", permission: RefundsCreate, budget: Admin }

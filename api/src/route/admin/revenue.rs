@@ -5,15 +5,13 @@ use std::collections::BTreeMap;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::revenue::{DayBody, RevenueBody};
 use firstcome_api_types::{op, rfc3339};
-use firstcome_domain::kernel::feature::Feature;
 use firstcome_domain::revenue::{Revenue, Sums};
-use firstcome_domain::{Millis, Permission, View as _, field};
+use firstcome_domain::{Millis, View as _, field};
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan as _};
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Spec, parameter};
+use crate::openapi::spec::{Form, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields;

@@ -1,6 +1,7 @@
 //! Staff: sales and their units.
 
 use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::sale::{
     AddedSaleVariant, AllotFrom, AllotmentChange, NewSale, NewSaleVariant, ProductAllotment,
     SaleBody, SaleCancellation, SaleChange, SaleContext,
@@ -13,20 +14,18 @@ use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::sale::admission::Admission;
 use firstcome_domain::sale::{Disclosure, Sale};
 use firstcome_domain::value::VARIANTS_MAX;
-use firstcome_domain::{Action, Done, Outcome, Permission, View as _};
+use firstcome_domain::{Action, Done, Outcome, View as _};
 use firstcome_raft::Reply;
 use http::header::IF_MATCH;
 use uuid::Uuid;
 
 use super::admission::AdmissionFields;
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "staff: sales", permission: SalesWrite, budget: Admin }

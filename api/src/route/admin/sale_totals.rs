@@ -4,31 +4,29 @@
 //! Payments belong to whole orders, so an order's money is split over its lines, and so is its
 //! shipping fee.
 
-use firstcome_api_types::message::MessageBody;
-use firstcome_domain::mailing::{Content, Mailing};
-use firstcome_domain::order::tax::included_tax;
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_api_types::message::MessageBody;
 use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::sale_totals::{CallOffBody, SaleTotalsBody};
+use firstcome_domain::View as _;
 use firstcome_domain::id::SaleId;
+use firstcome_domain::mailing::{Content, Mailing};
+use firstcome_domain::order::tax::included_tax;
 use firstcome_domain::order::{Line, Order};
 use firstcome_domain::order_archive::CarryForward;
 use firstcome_domain::payment::facts::DisputeStatus;
 use firstcome_domain::payment::refunds;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::{Pool, PoolId};
-use firstcome_domain::{Permission, View as _};
 use firstcome_storage::query::{Direction, OrderFilter};
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, Read};
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 /// Orders that are read at a time.
 const PAGE_ROWS: usize = 200;

@@ -1,20 +1,18 @@
 //! Admins: resetting the second factor of someone who has lost it.
 
+use firstcome_api_types::op;
 use firstcome_api_types::second_factor::SecondFactorResetRequest;
 use firstcome_domain::command::SecondFactorReset;
 use firstcome_domain::user::by_email;
 use firstcome_domain::user::row::ActiveAdmins;
-use firstcome_domain::{Action, Permission, UserId, View as _};
+use firstcome_domain::{Action, UserId, View as _};
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::Spec;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::response::user::staff_user_body;
 use crate::route::account::credentials::lookup_email;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "staff: users", permission: UsersManage, budget: Admin }

@@ -2,18 +2,16 @@
 
 use std::sync::Arc;
 
+use firstcome_api_types::op;
 use firstcome_api_types::settings::{SettingsBody, SettingsChange};
 use firstcome_domain::command::{SettingsExtraUpdate, SettingsUpdate};
 use firstcome_domain::settings::SettingsExtra;
-use firstcome_domain::{Action, Done, Outcome, Permission, View};
+use firstcome_domain::{Action, Done, Outcome, View};
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, unexpected};
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "staff: settings", permission: SettingsWrite, budget: Admin }

@@ -2,19 +2,18 @@
 
 use std::str::FromStr;
 
+use firstcome_api_types::op;
 use firstcome_api_types::stock::{StockBody, StockChange};
 use firstcome_domain::command::{Adjustment, StockAdjust};
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::{Action, Done, Outcome, Permission};
+use firstcome_domain::{Action, Done, Outcome};
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, unexpected};
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::session::IssuedTokenBody;
 use firstcome_api_types::user::{AdminRequest, TokenRequest, UserChange};
@@ -9,7 +10,7 @@ use firstcome_domain::command::{
     AdminBootstrap, SessionClose, SessionIssue, UserErase, UserManage,
 };
 use firstcome_domain::user::User;
-use firstcome_domain::{Action, Done, Outcome, Permission, Role, SessionId, UserId, View as _};
+use firstcome_domain::{Action, Done, Outcome, Role, SessionId, UserId, View as _};
 use firstcome_raft::Reply;
 use firstcome_secrets::account;
 use firstcome_secrets::email::EmailAddress;
@@ -18,8 +19,7 @@ use firstcome_secrets::token::access::{SessionClaim, Validity};
 use firstcome_storage::query::{Cursor, Page};
 use uuid::Uuid;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, IfMatch, KeyRule, Spec, parameter};
+use crate::openapi::spec::{Form, IfMatch, KeyRule, parameter};
 use crate::pipeline::call::{Call, Customer, PageRequest, Read, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -29,7 +29,6 @@ use crate::response::user::{staff_user_body, user_body};
 use crate::route::account::credentials::{NewAccount, email_index, mailbox};
 use crate::route::account::me::sessions_of;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 const TAG: &str = "staff: users";
 

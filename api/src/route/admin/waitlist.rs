@@ -3,23 +3,22 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use firstcome_api_types::op;
 use firstcome_api_types::waitlist::{EntryRemoval, StaffEntryBody};
 use firstcome_domain::command::WaitlistRemove;
 use firstcome_domain::draw::Draw;
 use firstcome_domain::id::WaitlistEntryId;
-use firstcome_domain::kernel::feature::Feature;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::waitlist::WaitlistEntry;
-use firstcome_domain::{Action, Permission, SaleId, View as _};
+use firstcome_domain::{Action, SaleId, View as _};
 use firstcome_storage::query::{Direction, ReadView};
 
 use super::export::{EXPORT, PAGE_ROWS, cut_off, file};
 use super::order_search::id_of;
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Spec, parameter};
+use crate::openapi::spec::{Form, parameter};
 use crate::pipeline::call::{Call, PageRequest};
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::request::sheet::{optional, text};
@@ -27,7 +26,6 @@ use crate::response::success::ApiResponse;
 use crate::route::shop::catalogue::missing;
 use crate::route::shop::waitlist::removal_reason;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 const COLUMNS: [&str; 11] = [
     "entry_id",

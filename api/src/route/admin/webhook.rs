@@ -1,6 +1,7 @@
 //! Staff: webhooks, which tell a shop's own server of events.
 
 use firstcome_api_types::event::{EventBody, event_position};
+use firstcome_api_types::op;
 use firstcome_api_types::webhook::{
     DeliveriesBody, DeliveryBody, NewWebhook, Replay, Rotation, WebhookBody, WebhookChange,
     WebhookWithSecret,
@@ -12,7 +13,7 @@ use firstcome_domain::event::{EVENT_NAMES, EventPosition};
 use firstcome_domain::id::EventId;
 use firstcome_domain::value::WEBHOOK_URL_CHARS_MAX;
 use firstcome_domain::webhook::{Delivery, Webhook, WebhookProgress};
-use firstcome_domain::{Action, Done, Outcome, Permission, View as _, WebhookId};
+use firstcome_domain::{Action, Done, Outcome, View as _, WebhookId};
 use firstcome_raft::Reply;
 use firstcome_secrets::keys::random_key;
 use firstcome_secrets::seal::seal_webhook_secret;
@@ -20,15 +21,13 @@ use firstcome_services::webhook::{Endpoint, Message, delivery, secret_text};
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{IfMatch, KeyRule, Spec};
+use crate::openapi::spec::{IfMatch, KeyRule};
 use crate::pipeline::call::{Call, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::{self, Fields};
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 const TAG: &str = "staff: webhooks";
 

@@ -3,17 +3,17 @@
 
 use firstcome_api_types::certificate::{Certificate, CertificatesBody, MemberCertificates};
 use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::ClusterRequest;
 use firstcome_raft::{CertificateInfo, ClusterStatus, Member};
 
 use super::{CHANGE, READ, record};
-use crate::openapi::spec::{Reads, Spec};
+use crate::openapi::spec::Reads;
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { ..READ }

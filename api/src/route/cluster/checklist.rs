@@ -1,19 +1,19 @@
 //! The checklist for going live, and its test mail.
 
-use firstcome_services::mail::Mailer;
 use std::time::Duration;
 
 use firstcome_api_types::diagnosis::{ChecklistBody, ChecklistItem, MailTestBody, MailTestRequest};
-use firstcome_domain::{Permission, View};
+use firstcome_api_types::op;
+use firstcome_domain::View;
 use firstcome_raft::ClusterStatus;
 use firstcome_secrets::email::EmailAddress;
 use firstcome_services::advice::checklist::{self, Surroundings};
+use firstcome_services::mail::Mailer;
 use firstcome_services::mail::TestReport;
 use firstcome_storage::query::ReadView;
 
 use super::READ;
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -21,7 +21,6 @@ use crate::request::language;
 use crate::request::query::Consistency;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 /// Longer than the default of `mail.smtp.timeout`, and shorter than a request may take.
 const RELAY_TIMEOUT: Duration = Duration::from_secs(12);

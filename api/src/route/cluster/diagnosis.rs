@@ -1,12 +1,12 @@
 //! Diagnostics of the cluster. All of them work without a leader.
 
 use firstcome_api_types::diagnosis::{DiagnosisBody, DumpBody};
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
-use firstcome_domain::Permission;
 use firstcome_services::{advice, alarm};
 
 use super::{READ, checklist, short_list};
-use crate::openapi::spec::{Reads, Spec};
+use crate::openapi::spec::Reads;
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::response::cluster::{cluster_body, leader_change_body, link_body, quorum_body};
@@ -14,7 +14,6 @@ use crate::response::success::ApiResponse;
 use crate::route::meta::health::metrics_text;
 use crate::route::table::routes;
 use crate::telemetry::recent_log;
-use firstcome_api_types::op;
 
 routes! {
     with { reads: Reads::None, ..READ }

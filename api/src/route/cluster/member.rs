@@ -1,16 +1,17 @@
 //! Changes of members, and what each would do to the majority.
 
-use firstcome_api_types::empty::EmptyBody;
 use std::num::NonZeroU64;
 
+use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::membership::{
     MemberChangeBody, NewAddress, NewMember, PlanBody, Replacement,
 };
+use firstcome_api_types::op;
 use firstcome_domain::command::ClusterRequest;
 use firstcome_raft::{MemberRole, MembershipChange};
 
 use super::{CHANGE, READ, record, rejected};
-use crate::openapi::spec::{Form, Parameter, Reads, Spec, parameter};
+use crate::openapi::spec::{Form, Parameter, Reads, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -18,7 +19,6 @@ use crate::request::query;
 use crate::response::cluster::quorum_body;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 const MEMBER: Parameter = parameter("id", Form::Whole(1, u64::MAX), "ID of the member.");
 const CHANGES: &[&str] = &["promote", "demote", "remove", "replace", "drain", "undrain"];

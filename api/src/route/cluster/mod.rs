@@ -10,12 +10,13 @@ mod setup;
 mod test_clock;
 mod upgrade;
 
-use firstcome_api_types::empty::EmptyBody;
 use std::io;
 
 use axum::body::Body;
 use bytes::Bytes;
+use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::membership::{LeaderTransferBody, SnapshotBody, Transfer};
+use firstcome_api_types::op;
 use firstcome_domain::command::{ClusterChange, ClusterRequest};
 use firstcome_domain::value::Revision;
 use firstcome_domain::{Action, Permission};
@@ -32,7 +33,6 @@ use crate::request::query::Consistency;
 use crate::response::cluster::{cluster_body, hash_body, member_body};
 use crate::response::success::ApiResponse;
 use crate::route::table::{Route, routes};
-use firstcome_api_types::op;
 
 /// The tables of this folder.
 pub(super) static TABLES: &[&[Route]] = &[

@@ -1,18 +1,17 @@
 //! Ends the alarm of a cluster that was restored or recovered.
 
+use firstcome_api_types::op;
 use firstcome_api_types::reconciliation::day_text;
+use firstcome_domain::Action;
 use firstcome_domain::command::EffectsRelease;
 use firstcome_domain::payment::Provider;
-use firstcome_domain::{Action, Permission};
 use firstcome_services::payment::Reconciler;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, IfMatch, Spec, parameter};
+use crate::openapi::spec::{Form, IfMatch, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "cluster", permission: ClusterAdmin, budget: Admin }

@@ -1,16 +1,16 @@
 //! Creates the first admin from the set-up link, which nodes print until there is one.
 
+use firstcome_api_types::op;
 use firstcome_api_types::setup::{SetupCheckRequest, SetupRequest};
 use firstcome_domain::command::{AdminBootstrap, ShopUpdate};
 use firstcome_domain::kernel::version::Level;
-use firstcome_domain::{Action, Actor, Permission, Role, UserId, View as _};
+use firstcome_domain::{Action, Actor, Role, UserId, View as _};
 use firstcome_secrets::account;
 use firstcome_secrets::seal::DataKey;
 use uuid::Uuid;
 
 use crate::app::setup_token;
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -18,7 +18,6 @@ use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
 use crate::route::account::credentials::{NewAccount, email_index, mailbox};
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with {

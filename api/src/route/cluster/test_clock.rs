@@ -1,16 +1,14 @@
 //! Ends the alarm of data whose test clock was advanced.
 
+use firstcome_api_types::op;
+use firstcome_domain::Action;
 use firstcome_domain::command::ClockAdvance;
-use firstcome_domain::kernel::version::Level;
-use firstcome_domain::{Action, Permission, Refusal, View};
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{IfMatch, Spec};
+use crate::openapi::spec::IfMatch;
 use crate::pipeline::call::Call;
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "cluster", permission: ClusterAdmin, budget: Admin }

@@ -1,6 +1,7 @@
 //! The last step of a rolling upgrade: raising the feature level once every member knows the next one.
 
 use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::upgrade::UpgradeBody;
 use firstcome_domain::Action;
 use firstcome_domain::command::FeatureLevelRaise;
@@ -8,13 +9,12 @@ use firstcome_domain::kernel::version::RELEASE;
 use firstcome_raft::ClusterStatus;
 
 use super::{CHANGE, READ, rejected};
-use crate::openapi::spec::{Reads, Spec};
+use crate::openapi::spec::Reads;
 use crate::pipeline::call::Call;
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::response::cluster::member_body;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { ..READ }

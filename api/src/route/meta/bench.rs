@@ -1,17 +1,15 @@
 //! The upper bound of the HTTP side: does everything a purchase does here, except propose it.
 //! Served only if the options enable it, never in production.
 
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use serde::Serialize;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::{Call, Customer};
 use crate::problem::Problem;
 use crate::response::success::ApiResponse;
 use crate::route::shop::order::order_command;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "bench", budget: Purchase }

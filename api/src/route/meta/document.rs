@@ -7,17 +7,15 @@ use std::fmt::Write as _;
 use std::sync::OnceLock;
 
 use bytes::Bytes;
-use firstcome_domain::Permission;
+use firstcome_api_types::op;
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 
-use crate::limit::budget::Budget;
 use crate::openapi;
-use crate::openapi::spec::{Reads, Spec};
+use crate::openapi::spec::Reads;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with {

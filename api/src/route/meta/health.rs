@@ -1,21 +1,19 @@
 //! Health and counters, for monitoring. Tokens are ignored.
 
 use firstcome_api_types::health::HealthBody;
-use firstcome_domain::Permission;
+use firstcome_api_types::op;
 use firstcome_domain::kernel::version::RELEASE;
 use firstcome_services::alarm;
 use prometheus_client::encoding::prometheus_text;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::Registry;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Reads, Spec};
+use crate::openapi::spec::Reads;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 use crate::telemetry::metrics::{process, sales};
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "health", permission: Open, budget: Unbounded, reads: Reads::None }

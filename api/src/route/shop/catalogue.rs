@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use firstcome_api_types::money::{CurrenciesBody, CurrencyBody};
+use firstcome_api_types::op;
 use firstcome_api_types::product::{ProductBody, status_of};
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::{SaleBody, SaleContext, phase, stock};
@@ -33,7 +34,6 @@ use crate::response::cache::ReadTime;
 use crate::response::stream;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 pub(super) const READ: Spec = Spec {
     tag: "catalogue",

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use axum::body::Body;
 use bytes::Bytes;
 use firstcome_api_types::draw::{DrawBody, LeafBody, WaitlistBody, WaitlistsBody};
+use firstcome_api_types::op;
 use firstcome_api_types::sale::{SaleContext, phase, stock};
 use firstcome_api_types::words::phase_word;
 use firstcome_domain::draw::{Draw, DrawLeaf, Randomness};
 use firstcome_domain::field;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::{SaleId, View as _};
 use firstcome_secrets::fairness::Statement;
@@ -27,7 +27,6 @@ use crate::request::fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 /// Leaves of a page, and of a chunk of the file: about as many bytes as a chunk of a picture.
 const LEAVES_MAX: u32 = 1_000;

@@ -1,25 +1,23 @@
 //! Pictures, for anyone.
 
-use firstcome_domain::image::row::SmallImage;
 use std::io;
 use std::sync::Arc;
 
 use axum::body::Body;
 use bytes::Bytes;
+use firstcome_api_types::op;
+use firstcome_domain::image::row::SmallImage;
 use firstcome_domain::image::{Image, ImageChunk};
-use firstcome_domain::kernel::version::Level;
-use firstcome_domain::{ImageId, Permission, View as _};
+use firstcome_domain::{ImageId, View as _};
 use firstcome_storage::query::ReadView;
 use futures_util::{StreamExt as _, stream};
 
 use crate::app::App;
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Reads, Spec, parameter};
+use crate::openapi::spec::{Form, Reads, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with {

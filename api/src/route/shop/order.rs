@@ -1,11 +1,11 @@
 //! The caller's orders. Another customer's order gives the same 404 as no order.
 
-use firstcome_api_types::empty::EmptyBody;
-use firstcome_api_types::shop::SellerBody;
-use firstcome_domain::shop::FormerSeller;
 use std::sync::Arc;
 
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::order::{NewLine, NewOrder, NewReturn, OrderBody};
+use firstcome_api_types::shop::SellerBody;
 use firstcome_domain::command::{
     OrderCancel, OrderConfirm, OrderCreate, OrderReturn, OrderReturnLines, RequestedLine,
     ReturnWithdraw,
@@ -14,6 +14,7 @@ use firstcome_domain::extension::lazy;
 use firstcome_domain::id::OrderId;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::order_archive::ArchivedOrder;
+use firstcome_domain::shop::FormerSeller;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::LINES_MAX;
 use firstcome_domain::{Action, Done, Outcome, UserId, View as _, field};
@@ -32,7 +33,6 @@ use crate::request::paging::ListName;
 use crate::request::query::Query;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 /// What the routes that place an order share.
 pub(crate) const PLACE_ORDER: Spec = Spec {

@@ -1,21 +1,19 @@
 //! The address of an order: given late or corrected, by its customer or by staff.
 
+use firstcome_api_types::op;
 use firstcome_api_types::order::{OrderAddress, OrderBody};
 use firstcome_domain::command::OrderAddressSet;
 use firstcome_domain::order::Order;
 use firstcome_domain::value::{CountryCode, Sealed};
-use firstcome_domain::{Action, Done, OrderId, Outcome, Permission, View as _};
+use firstcome_domain::{Action, Done, OrderId, Outcome, View as _};
 
 use super::delivery::Delivery;
 use super::order::read_order;
-use crate::limit::budget::Budget;
-use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, Customer, unexpected};
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { codes: &[WrongStatus, CountryNotServed, CurrencyMixed, PriceChanged, PaymentInProgress] }

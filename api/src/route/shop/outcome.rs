@@ -2,21 +2,20 @@
 
 use std::sync::Arc;
 
+use firstcome_api_types::op;
 use firstcome_api_types::outcome::{PlaceBody, PlacesBody};
 use firstcome_domain::View as _;
 use firstcome_domain::draw::report::DrawReport;
-use firstcome_domain::kernel::feature::Feature;
 use firstcome_domain::sale::Disclosure;
 
 use super::draw::{DRAW, LIMIT, draw_of, page_of, read_sale};
-use crate::openapi::spec::{CURSOR, Form, Spec, parameter};
+use crate::openapi::spec::{CURSOR, Form, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::query::Consistency;
 use crate::response::outcomes::SignedOutcome;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { ..DRAW }

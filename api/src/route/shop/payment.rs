@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_api_types::op;
 use firstcome_api_types::payment::{CheckoutBody, Confirmation, NewPayment, PaymentBody};
 use firstcome_domain::command::{PaymentBegin, PaymentReport, PaymentSelect, ProviderReport};
 use firstcome_domain::id::{OrderId, PaymentId};
@@ -17,14 +18,12 @@ use firstcome_secrets::account::UnlockedAccount;
 use firstcome_services::payment::{NOT_ATTEMPTED, Providers, TOKENS, attempt_of, description};
 
 use super::order::read_order;
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec};
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, Customer, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 /// How long a request waits for the provider.
 const PATIENCE: Duration = Duration::from_secs(8);

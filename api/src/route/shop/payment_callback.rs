@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use firstcome_api_types::op;
 use firstcome_api_types::payment_method::{ReceivedBody, SandboxCallback};
 use firstcome_domain::command::{PaymentLook, PaymentReport, ProviderReport};
 use firstcome_domain::effect::{Effect, Work};
@@ -14,18 +15,16 @@ use firstcome_domain::order::Order;
 use firstcome_domain::order::row::{OrdersByCharge, charge_key};
 use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::payment::{Call as ProviderCall, Provider};
-use firstcome_domain::{Action, Actor, Feature, Permission, View as _};
+use firstcome_domain::{Action, Actor, Feature, View as _};
 use firstcome_services::payment::{Callback, CallbackError, Claim};
 use firstcome_storage::query::ReadView;
 
 use super::payment::provider_of;
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, KeyRule, Spec, parameter};
+use crate::openapi::spec::{Form, KeyRule, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 /// Orders whose charges share the end of their name.
 const SAME_KEY_MAX: usize = 16;

@@ -1,22 +1,20 @@
 //! Which payment providers a buyer can choose.
 
+use firstcome_api_types::op;
 use firstcome_api_types::payment_method::{MethodBody, MethodsBody};
-use firstcome_domain::Permission;
 use firstcome_domain::field;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::Unpayable;
 use firstcome_domain::value::{Currency, Money};
 use firstcome_services::payment::alarms::refuses_account;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Reads, Spec, parameter};
+use crate::openapi::spec::{Form, Reads, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::request::fields;
 use crate::request::query::wrong;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 /// More than any order can cost.
 const AMOUNT_MAX: u64 = 2_000_000_000_000_000;

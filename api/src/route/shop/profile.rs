@@ -2,22 +2,19 @@
 
 use std::sync::Arc;
 
+use firstcome_api_types::op;
 use firstcome_api_types::shop::{ShopBody, ShopChange, TermsBody};
 use firstcome_domain::command::ShopUpdate;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::shop::Terms;
-use firstcome_domain::{Action, Done, Outcome, Permission, View};
+use firstcome_domain::{Action, Done, Outcome, View};
 use firstcome_storage::query::ReadView;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::profile;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 routes! {
     with { tag: "catalogue", permission: PublicRead, budget: PublicRead }

@@ -1,6 +1,7 @@
 //! The caller's places in line: for sold-out stock, or in a draw.
 
 use firstcome_api_types::draw::EntryDrawBody;
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::waitlist::{
@@ -26,8 +27,7 @@ use uuid::Uuid;
 
 use super::delivery::Delivery;
 use super::order::no_target;
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, IfMatch, Spec, parameter};
+use crate::openapi::spec::{Form, IfMatch, parameter};
 use crate::pipeline::call::{Call, Customer, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::address::open_address;
@@ -35,7 +35,6 @@ use crate::request::fields::{self, Fields};
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 const TAG: &str = "waitlists";
 

@@ -1,5 +1,6 @@
 //! The caller's wishlist: what they keep for later, at the prices of now.
 
+use firstcome_api_types::op;
 use firstcome_api_types::wishlist::{NewQuantity, NewWishlistOrder, WishBody};
 use firstcome_api_types::words;
 use firstcome_domain::command::{WishlistClear, WishlistOrder, WishlistRemove, WishlistSet};
@@ -14,15 +15,13 @@ use firstcome_storage::query::ReadView;
 use super::catalogue::{is_staff, pool_of};
 use super::delivery::Delivery;
 use super::order::{self, fresh_id};
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{IfMatch, KeyRule, Spec};
+use crate::openapi::spec::{IfMatch, KeyRule};
 use crate::pipeline::call::{Call, Customer, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::{self, Fields};
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 const TAG: &str = "wishlist";
 

@@ -2,15 +2,15 @@
 
 use firstcome_domain::Role;
 use firstcome_domain::kernel::version::Level;
+use firstcome_domain::permission::Needs;
+use firstcome_i18n::Locale;
+use firstcome_testing::samples;
 use serde_json::{Value, json};
 
 use super::{Browser, shop};
 use crate::buying::path;
 use crate::mail;
 use crate::site::Site;
-use firstcome_domain::permission::Needs;
-use firstcome_domain::testing::samples;
-use firstcome_i18n::Locale;
 
 /// A browser in which somebody with this role is logged in.
 pub(super) fn staff(site: &Site, role: Role) -> Browser<'_> {

@@ -7,9 +7,8 @@ use firstcome_domain::keyring::short_check;
 use firstcome_secrets::keys::Keys;
 use firstcome_storage::backup::KeyVersion;
 use firstcome_storage::cipher::Cipher;
-
-use crate::credentials;
-use crate::exit::ExitError;
+use firstcome_terminal::credentials;
+use firstcome_terminal::exit::ExitError;
 
 /// What to do about a version that is missing.
 pub(super) const ADVICE: &str =

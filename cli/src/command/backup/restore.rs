@@ -9,13 +9,13 @@ use firstcome_services::after_restore::{AfterRestore, Revocations, Revoked};
 use firstcome_services::application::has_admin;
 use firstcome_storage::state::Applied;
 use firstcome_storage::{DataDir, Error};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output;
 use serde_json::json;
 
 use super::key_file::{self, Fit};
 use super::source::{Source, SourceArgs};
 use crate::command::serve::NodeArgs;
-use crate::exit::{Exit, ExitError};
-use crate::output;
 
 /// What an operator must know after a restore or a recovery.
 pub(crate) const NEXT_STEPS: &str = "\

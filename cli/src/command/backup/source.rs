@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::command::time::parse_instant;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_domain::keyring::versions_in_use;
@@ -10,9 +9,10 @@ use firstcome_raft::{Restore, RestoreError, RestoreTarget};
 use firstcome_storage::Error;
 use firstcome_storage::backup::{Backup, BackupHeader, KeyVersion};
 use firstcome_storage::log_archive::Archive;
+use firstcome_terminal::exit::{Exit, ExitError};
 
 use super::key_file::{self, Fit, KeyArgs, KeyFile};
-use crate::exit::{Exit, ExitError};
+use crate::command::time::parse_instant;
 
 /// What to restore.
 #[derive(clap::Args)]

@@ -4,13 +4,13 @@ use firstcome_api_types::rfc3339;
 use firstcome_raft::{Peer, RestoreTarget};
 use firstcome_storage::backup::BackupHeader;
 use firstcome_storage::inspect::Inspection;
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output;
 use serde_json::{Value, json};
 
 use super::key_file::Fit;
 use super::source::Source;
 use crate::command::inspect;
-use crate::exit::Exit;
-use crate::output;
 
 const NOBODY: &str = "verify";
 
@@ -65,7 +65,7 @@ pub(super) fn show(head: &BackupHeader, fit: Option<&Fit>, json: bool) {
         "node": head.node,
         "release": head.release,
         "revision": head.revision,
-        "log_time": crate::rfc3339::format(head.log_time_ms),
+        "log_time": firstcome_terminal::rfc3339::format(head.log_time_ms),
         "hash": head.hash,
         "encrypted": head.encrypted_with.is_some(),
         "key_versions": fit.map(|fit| fit.needed.clone()).or_else(named),

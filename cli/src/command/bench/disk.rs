@@ -6,12 +6,11 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use firstcome_raft::Options;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output;
+use firstcome_terminal::parse;
 use hdrhistogram::Histogram;
 use serde_json::json;
-
-use crate::exit::{Exit, ExitError};
-use crate::output;
-use crate::parse;
 
 const BLOCK_BYTES: usize = 4096;
 const FILE_BYTES: usize = 16 << 20;

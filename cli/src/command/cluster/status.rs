@@ -5,13 +5,13 @@ use std::time::Duration;
 use firstcome_api_types::cluster::ClusterBody;
 use firstcome_api_types::operation::Request;
 use firstcome_domain::Role;
+use firstcome_terminal::client::{Remote, print};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{self, Cell, Format, cells, labeled, table_of};
 use indicatif::HumanBytes;
 
-use crate::client::{Remote, print};
 use crate::command::doctor;
 use crate::command::member::tolerates;
-use crate::exit::Exit;
-use crate::output::{self, Cell, Format, cells, labeled, table_of};
 
 /// Shows the status every second. An error is shown in its place: outages are why people watch.
 pub(super) async fn watch(

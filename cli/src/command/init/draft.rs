@@ -9,12 +9,12 @@ use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _, PermissionsExt 
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use firstcome_terminal::exit::{Exit, ExitError};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use rustix::io::Errno;
 use tempfile::TempDir;
 
 use super::usage;
-use crate::exit::{Exit, ExitError};
 
 /// Files that are not in their place yet. Dropping it removes them.
 pub(super) struct Draft {

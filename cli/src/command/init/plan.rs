@@ -5,14 +5,14 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{self, Path, PathBuf};
 
 use anyhow::Context as _;
+use firstcome_config::ShopUrl;
+use firstcome_config::settings::NodeEntry;
+use firstcome_config::value::parse_networks;
+use firstcome_terminal::exit::ExitError;
 use ipnet::IpNet;
 
 use super::proxy::Proxy;
 use super::{Answers, usage};
-use crate::config::ShopUrl;
-use crate::config::settings::NodeEntry;
-use crate::config::value::parse_networks;
-use crate::exit::ExitError;
 
 /// That of a development node, where the other commands look by default.
 const API_PORT: u16 = 7400;

@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use anyhow::Context as _;
+use firstcome_config::parse_host;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output;
 
 use super::{Answers, Relay, plan, settings};
-use crate::config::parse_host;
-use crate::exit::{Exit, ExitError};
-use crate::output;
 
 pub(super) fn ask() -> anyhow::Result<Answers> {
     output::note("Press Enter for the answer in brackets. All of it can be changed later.\n");

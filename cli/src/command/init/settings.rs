@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
+use firstcome_config::{Config, EffectiveSetting};
 use firstcome_services::mail::Sender;
+use firstcome_terminal::exit::ExitError;
 
 use super::plan::{Plan, are_addresses};
 use super::{Answers, DATA_DIR, KEY_FILE, Provider, usage};
-use crate::config::{Config, EffectiveSetting};
-use crate::exit::ExitError;
 
 const HEAD: &str = "\
 # The settings of a shop in production, the same for all its nodes. After a change, restart them one

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
+use firstcome_terminal::output::{self, Format};
 use serde::Serialize;
 use serde_json::json;
 
 use super::plan::Plan;
 use super::proxy::{AUTHORITY, Proxy};
 use super::{KEY_FILE, SETTINGS_FILE, service};
-use crate::output::{self, Format};
 
 #[derive(Serialize)]
 struct Step {

@@ -4,11 +4,10 @@ use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_domain::order::Status;
-
-use crate::client::{Client, Paging, next_page, show};
-use crate::exit::Exit;
-use crate::output::{Format, cells, table_of};
-use crate::parse;
+use firstcome_terminal::client::{Client, Paging, next_page, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, cells, table_of};
+use firstcome_terminal::parse;
 
 #[derive(clap::Args)]
 pub(super) struct Args {

@@ -7,9 +7,8 @@ use firstcome_api_types::op;
 use firstcome_domain::id::PaymentId;
 use firstcome_domain::order::OrderNumber;
 use firstcome_input::code;
-
-use crate::client::Client;
-use crate::exit::{Exit, ExitError};
+use firstcome_terminal::client::Client;
+use firstcome_terminal::exit::{Exit, ExitError};
 
 /// An order's id or number. The node says whether it names an order.
 #[derive(Clone)]

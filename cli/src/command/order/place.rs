@@ -3,14 +3,14 @@
 use firstcome_api_types::op;
 use firstcome_api_types::order::{NewLine, NewOrderFor, OrderBody};
 use firstcome_api_types::words::OrderStatus;
+use firstcome_terminal::client::{Client, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Cell, Format};
+use firstcome_terminal::parse;
 use serde_json::Value;
 
-use crate::client::{Client, show};
 use crate::command::argument::with_raw;
 use crate::command::price::Price;
-use crate::exit::Exit;
-use crate::output::{Cell, Format};
-use crate::parse;
 
 #[derive(clap::Args)]
 pub(super) struct Args {

@@ -5,14 +5,14 @@ use firstcome_api_types::order::NewLine;
 use firstcome_api_types::refund::NewRefund;
 use firstcome_api_types::words::pool_of;
 use firstcome_domain::stock::PoolId;
+use firstcome_terminal::client::{Client, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, object};
+use firstcome_terminal::parse;
 
 use super::{ORDER, OrderName};
-use crate::client::{Client, show};
 use crate::command::argument::minor_units;
 use crate::command::price::Price;
-use crate::exit::Exit;
-use crate::output::{Format, object};
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

@@ -2,16 +2,16 @@
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::NewProduct;
+use firstcome_terminal::client::{Client, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::Format;
+use firstcome_terminal::parse;
 
 use super::pictures::Pictures;
 use super::{options, parse_option, shown};
-use crate::client::{Client, show};
 use crate::command::price::{Price, TaxRate};
 use crate::command::shop;
 use crate::command::time;
-use crate::exit::Exit;
-use crate::output::Format;
-use crate::parse;
 
 /// What a variant takes from its parent.
 const INHERITED: [&str; 13] = [

@@ -3,12 +3,12 @@
 use std::path::PathBuf;
 
 use firstcome_api_types::product::{NewProductImage, ProductImageBody};
+use firstcome_terminal::client::Client;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::parse;
 
-use crate::client::Client;
 use crate::command::argument::or_null;
 use crate::command::image::upload;
-use crate::exit::{Exit, ExitError};
-use crate::parse;
 
 #[derive(clap::Args)]
 pub(super) struct Pictures {

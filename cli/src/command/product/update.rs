@@ -2,17 +2,17 @@
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::{ProductBody, ProductChange};
+use firstcome_terminal::client::{Client, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::Format;
+use firstcome_terminal::output::{self, Cell as _};
+use firstcome_terminal::parse;
 
 use super::pictures::Pictures;
 use super::{options, parse_option, shown};
-use crate::client::{Client, show};
 use crate::command::argument::or_null;
 use crate::command::price::{Price, TaxRate};
 use crate::command::time;
-use crate::exit::Exit;
-use crate::output::Format;
-use crate::output::{self, Cell as _};
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

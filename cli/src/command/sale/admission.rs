@@ -4,15 +4,15 @@ use clap::ValueEnum;
 use firstcome_api_types::admission::OpeningBody;
 use firstcome_api_types::words::DrawRandomness;
 use firstcome_domain::sale::admission::ADMIT_PER_SECOND;
+use firstcome_terminal::client::Client;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::Format;
+use firstcome_terminal::parse;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::client::Client;
 use crate::command::argument::identities;
 use crate::command::time;
-use crate::exit::{Exit, ExitError};
-use crate::output::Format;
-use crate::parse;
 
 #[derive(clap::Args)]
 pub(super) struct Flags {

@@ -5,16 +5,16 @@ use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::{DisclosureBody, NewSale, NewSaleVariant};
 use firstcome_api_types::variant::ProductVariantBody;
+use firstcome_terminal::client::{Client, show};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self, Format};
+use firstcome_terminal::parse;
 use serde_json::Value;
 
 use super::{admission, shown};
-use crate::client::{Client, show};
 use crate::command::argument::{signed, with_raw};
 use crate::command::price::Price;
 use crate::command::time;
-use crate::exit::{Exit, ExitError};
-use crate::output::{self, Format};
-use crate::parse;
 
 #[derive(clap::Args)]
 pub(super) struct Args {

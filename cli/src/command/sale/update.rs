@@ -2,16 +2,16 @@
 
 use firstcome_api_types::op;
 use firstcome_api_types::sale::{SaleBody, SaleChange};
+use firstcome_terminal::client::{Client, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::Format;
+use firstcome_terminal::parse;
 use serde_json::Value;
 
 use super::{admission, shown};
-use crate::client::{Client, show};
 use crate::command::argument::{signed, with_raw};
 use crate::command::price::Price;
 use crate::command::time;
-use crate::exit::Exit;
-use crate::output::Format;
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\

@@ -4,14 +4,14 @@ use std::path::PathBuf;
 
 use firstcome_api_types::shop::{ShippingRuleBody, ShopBody};
 use firstcome_input::code;
+use firstcome_terminal::client::Client;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::parse;
 use serde_json::{Map, Value, json};
 
-use crate::client::Client;
 use crate::command::argument::each_once;
 use crate::command::image::upload;
 use crate::command::price::{Price, TaxRate};
-use crate::exit::{Exit, ExitError};
-use crate::parse;
 
 /// More than the 50,000 characters that a page may have take in any encoding.
 const PAGE_BYTES_MAX: usize = 256 << 10;

@@ -4,15 +4,15 @@ use std::path::PathBuf;
 
 use firstcome_domain::SaleId;
 use firstcome_input::code;
+use firstcome_terminal::client::Remote;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self, Format};
 
 use super::check::{Evidence, check};
 use super::document::{Document, Receipt};
 use super::report::{self, Verdict};
 use super::source::Source;
 use super::{files, order};
-use crate::client::Remote;
-use crate::exit::{Exit, ExitError};
-use crate::output::{self, Format};
 
 /// The length of a compressed point of G2.
 const BEACON_KEY_BYTES: usize = 96;

@@ -10,6 +10,7 @@ use firstcome_api_types::outcome::{OutcomeBody, PlaceBody};
 use firstcome_api_types::words::Fate;
 use firstcome_domain::draw::tree::Hash;
 use firstcome_input::text;
+use firstcome_terminal::exit::{Exit, ExitError};
 use serde::Deserialize as _;
 use serde_json::Value;
 use tempfile::NamedTempFile;
@@ -17,7 +18,6 @@ use tempfile::NamedTempFile;
 use super::document::{Document, Receipt};
 use super::leaves::{LEAVES_MAX, Reader};
 use super::outcome::{Outcome, Reported};
-use crate::exit::{Exit, ExitError};
 
 const DOCUMENT: &str = "draw.json";
 pub(super) const LEAVES: &str = "leaves.txt";

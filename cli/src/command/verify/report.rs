@@ -1,12 +1,12 @@
 //! What the checks of a draw found, in words and as JSON.
 
 use firstcome_api_types::words::Fate;
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{self, Format};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::outcome::{Finding, count, own_place};
-use crate::exit::Exit;
-use crate::output::{self, Format};
 
 /// From best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]

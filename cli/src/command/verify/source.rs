@@ -11,13 +11,13 @@ use firstcome_api_types::outcome::OutcomeBody;
 use firstcome_domain::SaleId;
 use firstcome_domain::draw::tree::Hash;
 use firstcome_input::{blank, code};
+use firstcome_terminal::client::{Client, Remote, Response};
+use firstcome_terminal::exit::{Exit, ExitError};
 
 use super::document::Document;
 use super::files;
 use super::leaves::{LEAVES_MAX, Reader};
 use super::outcome::{Outcome, Reported};
-use crate::client::{Client, Remote, Response};
-use crate::exit::{Exit, ExitError};
 
 /// A cache or a follower may still have a list from before the freeze. These are the waits after a
 /// short one, before it counts against the shop.

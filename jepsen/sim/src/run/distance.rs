@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::{Context, ensure};
 use firstcome_jepsen::record::http::Request;
 use firstcome_jepsen::record::recorder::Recorder;
-use firstcome_storage::disk::sim::Policy;
+use firstcome_sim_disk::Policy;
 use parking_lot::Mutex;
 use serde_json::json;
 

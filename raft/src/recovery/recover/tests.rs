@@ -7,7 +7,7 @@ use firstcome_domain::command::ClockAdvance;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::test_clock::TestClock;
 use firstcome_domain::{Action, Actor, Role, UserId, View as _};
-use firstcome_storage::disk::sim::{Policy, SimDisk};
+use firstcome_sim_disk::{Policy, SimDisk};
 use firstcome_storage::{Log, LogOptions, log};
 use openraft::entry::RaftEntry as _;
 

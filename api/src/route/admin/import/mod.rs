@@ -12,14 +12,11 @@ mod step;
 
 use std::time::Duration;
 
-use firstcome_domain::Permission;
+use firstcome_api_types::op;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, KeyRule, Parameter, Spec, parameter};
-use crate::problem::Code;
+use crate::openapi::spec::{Form, KeyRule, Parameter, parameter};
 use crate::request::sheet;
 use crate::route::table::routes;
-use firstcome_api_types::op;
 
 const DRY_RUN: Parameter = parameter(
     "dry_run",

@@ -8,14 +8,14 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 use anyhow::Context as _;
+use firstcome_config::Config;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::time::sleep;
 
 use super::LOOK_PERIOD;
-use crate::config::Config;
-use crate::exit::{Exit, ExitError};
 use crate::node::Signals;
-use crate::output;
 
 pub(super) async fn run(file: &Path) -> anyhow::Result<Exit> {
     let mut config = Config::default();

@@ -1,0 +1,68 @@
+//! `firstcome backup ...`: saves everything to a file, checks the file, and goes on with it.
+
+mod key_file;
+pub(super) mod restore;
+mod source;
+mod verify;
+
+use std::path::PathBuf;
+
+use clap::Subcommand;
+use firstcome_api_types::op;
+use firstcome_domain::Role;
+use firstcome_terminal::client::{Remote, save};
+use firstcome_terminal::exit::Exit;
+
+use self::key_file::KeyArgs;
+use self::restore::RestoreArgs;
+use self::source::{Source, SourceArgs, head_of};
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  firstcome backup save shop.backup --url http://127.0.0.1:8082     a follower has the time
+  firstcome backup verify shop.backup
+  firstcome backup restore shop.backup --config cluster.toml --node n1
+  firstcome backup restore shop.backup --archive archive --to-time 2026-12-01T09:30:00Z
+
+A backup is of no use without the master key of its time: keep every version of it, elsewhere.")]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(Subcommand)]
+enum Verb {
+    /// Save everything that a node has applied to a file, while it works.
+    Save {
+        /// File to write, readable only by you.
+        file: PathBuf,
+        #[command(flatten)]
+        remote: Box<Remote>,
+    },
+    /// Show what a backup is of, and which versions of the master key it needs.
+    Inspect {
+        /// The backup.
+        file: PathBuf,
+        #[command(flatten)]
+        key: KeyArgs,
+    },
+    /// Check every row of a backup and its key, as if it were restored; without a key, its checksums.
+    Verify(SourceArgs),
+    /// Make the data directory of a node that goes on with a backup, alone; add the others to it.
+    Restore(RestoreArgs),
+}
+
+pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
+    match args.verb {
+        Verb::Save { file, remote } => {
+            let client = remote.client(Role::Admin)?;
+            save(&client, op::get_backup(), &[], &file).await?;
+            verify::show(&head_of(&file)?, None, json);
+            Ok(Exit::Done)
+        }
+        Verb::Inspect { file, key } => Ok(verify::inspect(&Source::of_backup(&file, &key)?, json)),
+        Verb::Verify(source) => verify::verify(&source.open()?, json),
+        Verb::Restore(args) => restore::run(&args, json),
+    }
+}

@@ -1,0 +1,185 @@
+//! `firstcome cluster ...`: status and membership of a cluster, and one on this machine.
+
+mod start;
+mod status;
+
+use clap::Subcommand;
+use firstcome_api_types::membership::{LeaderTransferBody, NewAddress, NewMember, Transfer};
+use firstcome_api_types::op;
+use firstcome_domain::Role;
+use firstcome_terminal::client::{Remote, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, object};
+use firstcome_terminal::parse;
+use serde_json::Value;
+
+use super::consent::Consent;
+use super::member::{Change, Target, id_of, known_cluster};
+use super::{serve, verify, wait};
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  firstcome cluster start                     three nodes on this machine, until Ctrl-C
+  firstcome cluster status --url http://127.0.0.1:8081
+  firstcome cluster status --local            works even without a leader
+  firstcome cluster join --config cluster.toml --node n4 --learner
+  firstcome cluster replace n3 --with n4 --dry-run
+  firstcome cluster transfer-leader --to n2
+  firstcome cluster hash")]
+pub(crate) struct Args {
+    #[command(flatten)]
+    remote: Remote,
+    /// Show what this node knows, even without a leader.
+    #[arg(long, global = true)]
+    local: bool,
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(Subcommand)]
+enum Verb {
+    /// Run a cluster on this machine, to try it out; Ctrl-C stops it.
+    Start(start::Args),
+    /// Run a new node, and make it a member of a running cluster.
+    #[command(after_help = "\
+Example, on the new machine, with the master key of the cluster:
+  firstcome cluster join --config cluster.toml --node n4 --peer 10.0.0.1:9090
+
+The node catches up as a learner, then becomes a voter. It runs until it is stopped, like `serve`.
+Once it has joined, start it with `serve`.")]
+    Join(serve::JoinArgs),
+    #[command(flatten)]
+    Remote(RemoteVerb),
+}
+
+/// What a running cluster is asked for.
+#[derive(Subcommand)]
+enum RemoteVerb {
+    /// Show leader, term, revision, and how many node failures the cluster still tolerates.
+    Status {
+        /// Show it again every second, until Ctrl-C.
+        #[arg(long)]
+        watch: bool,
+    },
+    /// List members with their release, clock, disk and sizes.
+    Members,
+    /// Add a node that was started with an empty directory; it joins as a learner.
+    Add {
+        /// The node's name (node.name).
+        #[arg(long)]
+        name: String,
+        /// Address of its REST API.
+        #[arg(long, value_name = "HOST:PORT")]
+        api: String,
+        /// Address for its peers.
+        #[arg(long, value_name = "HOST:PORT")]
+        peer: String,
+    },
+    /// Change where a member is reached. Start it at its new address first.
+    SetAddress {
+        /// Id or name, as shown by `cluster members`.
+        member: String,
+        /// Address of its REST API.
+        #[arg(long, value_name = "HOST:PORT")]
+        api: String,
+        /// Address for its peers.
+        #[arg(long, value_name = "HOST:PORT")]
+        peer: String,
+    },
+    /// Make a learner that is in sync a voter.
+    Promote(Target),
+    /// Make a voter a learner: it still serves requests, but does not count for a majority.
+    Demote(Target),
+    /// Remove a member for good; its id is never reused.
+    Remove(Target),
+    /// Remove the node at --url for good.
+    Leave(Consent),
+    /// Remove a voter and promote a learner, in one change.
+    Replace {
+        #[command(flatten)]
+        old: Target,
+        /// Id or name of the learner.
+        #[arg(long, value_name = "MEMBER")]
+        with: String,
+    },
+    /// Transfer leadership to another voter.
+    TransferLeader {
+        /// Id or name of the new leader [default: the most up-to-date voter].
+        #[arg(long, value_name = "MEMBER")]
+        to: Option<String>,
+    },
+    /// Take a snapshot now, so that older log entries can be deleted.
+    Snapshot,
+    /// Show the state hash of every node at one revision.
+    Hash {
+        /// Revision to compare at [default: the latest].
+        #[arg(long, value_parser = parse::count::<u64>)]
+        revision: Option<u64>,
+    },
+}
+
+pub(crate) fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
+    match args.verb {
+        Verb::Start(args) => wait(async move { start::run(&args).await }),
+        Verb::Join(args) => serve::join(&args, format.is_json()),
+        Verb::Remote(verb) => wait(run_remote(args.remote, verb, args.local, format)),
+    }
+}
+
+async fn run_remote(
+    remote: Remote,
+    verb: RemoteVerb,
+    is_local: bool,
+    format: Format,
+) -> anyhow::Result<Exit> {
+    let client = remote.client(Role::Admin)?;
+    let read = op::get_cluster().filter("consistency", is_local.then_some("local"));
+    match verb {
+        RemoteVerb::Status { watch: true } => status::watch(&remote, read, is_local, format).await,
+        RemoteVerb::Status { watch: false } => {
+            show(&client, read, format, |it| status::summary(it, is_local)).await
+        }
+        RemoteVerb::Members => show(&client, read, format, status::machines).await,
+        RemoteVerb::Add { name, api, peer } => {
+            let body = NewMember { name, api, peer };
+            show(&client, op::add_member(&body), format, object).await
+        }
+        RemoteVerb::SetAddress { member, api, peer } => {
+            let id = id_of(&client, &member).await?;
+
+            let body = NewAddress { api, peer };
+            let done = |_: &Value| format!("member {member} has a new address\n");
+            show(&client, op::move_member(&id.to_string(), &body), format, done).await
+        }
+        RemoteVerb::Promote(target) => target.change(&client, Change::Promote, format).await,
+        RemoteVerb::Demote(target) => target.change(&client, Change::Demote, format).await,
+        RemoteVerb::Remove(target) => target.change(&client, Change::Remove, format).await,
+        RemoteVerb::Leave(consent) => {
+            let target = Target::or_connected(&client, None, consent).await?;
+            target.change(&client, Change::Remove, format).await
+        }
+        RemoteVerb::Replace { old, with } => {
+            old.change(&client, Change::Replace(with), format).await
+        }
+        RemoteVerb::TransferLeader { to } => {
+            let body = match to {
+                Some(member) => Transfer { to: Some(id_of(&client, &member).await?) },
+                None => Transfer { to: None },
+            };
+            // Only for its name.
+            let members = known_cluster(&client).await.map(|it| it.members).unwrap_or_default();
+            let request = op::transfer_leader(&body);
+            show(&client, request, format, |done: &LeaderTransferBody| {
+                let leader = members.iter().find(|member| member.id == done.leader_id);
+                let name = leader.map_or_else(|| done.leader_id.to_string(), |it| it.name.clone());
+                format!("{name} is the leader\n")
+            })
+            .await
+        }
+        RemoteVerb::Snapshot => show(&client, op::take_snapshot(), format, object).await,
+        RemoteVerb::Hash { revision } => {
+            show(&client, op::get_hash().filter("revision", revision), format, verify::hashes).await
+        }
+    }
+}

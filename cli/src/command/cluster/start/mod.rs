@@ -1,0 +1,81 @@
+//! `firstcome cluster start`: a cluster on this machine, in one terminal.
+
+mod configured;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use firstcome_load::local_cluster::LocalCluster;
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output;
+use tokio::time::sleep;
+
+/// How often the nodes are looked after.
+const LOOK_PERIOD: Duration = Duration::from_millis(200);
+/// A node that ended stays away for this long, so that one can watch the others go on.
+const AWAY: Duration = Duration::from_secs(10);
+
+#[derive(clap::Args)]
+pub(super) struct Args {
+    /// Number of nodes.
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=7))]
+    nodes: u8,
+    /// Directory for their files; it is created if needed, and the cluster goes on if it was there.
+    #[arg(long, value_name = "DIR", default_value = "cluster")]
+    dir: PathBuf,
+    /// Run the nodes of this settings file instead, as `firstcome init --nodes 3` writes it.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["nodes", "dir"])]
+    config: Option<PathBuf>,
+}
+
+pub(super) async fn run(args: &Args) -> anyhow::Result<Exit> {
+    if let Some(file) = &args.config {
+        return configured::run(file).await;
+    }
+    output::line(&format!(
+        "starting {} nodes with their files in {}",
+        args.nodes,
+        args.dir.display()
+    ));
+    tokio::select! {
+        ended = serve(args) => ended,
+        pressed = tokio::signal::ctrl_c() => {
+            pressed?;
+            output::line("\nstopped; the same command goes on where they were");
+            Ok(Exit::Done)
+        }
+    }
+}
+
+async fn serve(args: &Args) -> anyhow::Result<Exit> {
+    let mut cluster = LocalCluster::start_in(&args.dir, usize::from(args.nodes)).await?;
+    let (names, addresses) = (cluster.names(), cluster.addresses());
+    for (name, address) in names.iter().zip(&addresses) {
+        output::line(&format!("  {name}  http://{address}"));
+    }
+    let dir = args.dir.display();
+    let first = addresses.first().map_or("", String::as_str);
+    output::line(&format!(
+        "\nIn another terminal:\n\n  \
+         export FIRSTCOME_URL=http://{first} FIRSTCOME_MASTER_KEY_FILE={dir}/master.key\n  \
+         firstcome cluster status\n  \
+         firstcome product create --name Lamp --price 15000KRW --stock 100 --no-shipping\n\n\
+         The shop is at http://{first}/, and its console at http://{first}/console.\n\
+         While it has no admin, this shows a link that creates one: grep token= {dir}/n1.log\n\
+         The nodes log to {dir}/n1.log and so on. Kill one, and the others go on: \
+         kill -9 $(cat {dir}/n1.pid)\n\
+         Ctrl-C stops them all."
+    ));
+    loop {
+        sleep(LOOK_PERIOD).await;
+        for (at, status) in cluster.ended()? {
+            let name = names.get(at).map_or("", String::as_str);
+            output::line(&format!(
+                "{name} has ended ({status}), see {dir}/{name}.log; it starts again in 10 s"
+            ));
+            sleep(AWAY).await;
+            cluster.restart(at)?;
+            output::line(&format!("{name} is starting"));
+        }
+    }
+}

@@ -1,0 +1,202 @@
+//! `firstcome init`: writes everything that a real shop needs to start, into one directory.
+//!
+//! The files are written aside, checked as a node would check them, and only then moved into place.
+//!
+//! - `questions`: fills in the arguments on a terminal; `plan`: checks them, and places the nodes
+//! - `proxy`: the proxies to choose from
+//! - `settings`, `service`, `proxy_config`: the texts; the last two edit those of `deploy/` with
+//!   `template`
+//! - `draft`: all files or none; `steps`: the commands to run next
+
+mod draft;
+mod plan;
+mod proxy;
+mod proxy_config;
+mod questions;
+mod service;
+mod settings;
+mod steps;
+mod template;
+
+use std::io::{self, IsTerminal as _};
+use std::path::{Path, PathBuf};
+
+use clap::builder::{PossibleValuesParser, TypedValueParser as _};
+use clap::value_parser;
+use firstcome_config::{Config, ShopUrl, parse_host};
+use firstcome_services::mail::{Sender, ShopName};
+use firstcome_terminal::authority::{self, Holder};
+use firstcome_terminal::credentials;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::Format;
+use ipnet::IpNet;
+
+use self::draft::Draft;
+use self::plan::Plan;
+use self::proxy::Proxy;
+use crate::node;
+
+const SETTINGS_FILE: &str = "cluster.toml";
+const KEY_FILE: &str = "master.key";
+const DATA_DIR: &str = "data";
+/// Ten years. Only the shop's own proxy sees the certificate, and an expiry would close the shop.
+const CERTIFICATE_DAYS: u16 = 3650;
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  firstcome init                                   asks a few questions
+  firstcome init --dir shop --name Nordkick --url https://shop.example
+  firstcome init --url https://shop.example --nodes 3             three nodes on this machine
+  firstcome init --url https://shop.example --hosts 10.0.0.1,10.0.0.2,10.0.0.3
+
+It asks only on a terminal, and only if it gets no option but --dir. What it writes starts in
+production mode as it is; relay, provider and backups can follow later. It overwrites nothing, and
+prints the commands to run next. See docs/operate/going-live.md.")]
+pub(crate) struct Args {
+    /// Directory for the files and the data; it is created if needed.
+    #[arg(long, value_name = "DIR", default_value = ".")]
+    dir: PathBuf,
+    #[command(flatten)]
+    answers: Answers,
+}
+
+/// What the user has decided.
+#[derive(clap::Args, Default, PartialEq)]
+struct Answers {
+    /// Name of the shop.
+    #[arg(long)]
+    name: Option<ShopName>,
+    /// Where buyers reach the shop, such as `https://shop.example` [default: this machine only].
+    #[arg(long)]
+    url: Option<ShopUrl>,
+    /// Number of nodes [default: 1, or 3 with --hosts].
+    #[arg(long, value_parser = PossibleValuesParser::new(["1", "3"]).try_map(|it| it.parse::<u16>()))]
+    nodes: Option<u16>,
+    /// Three machines, as they reach each other: IP addresses or names, separated by commas.
+    #[arg(long, value_name = "A,B,C", value_delimiter = ',', value_parser = parse_host)]
+    hosts: Vec<String>,
+    /// REST port; further nodes on the same machine count up [default: 7400].
+    #[arg(long, value_parser = value_parser!(u16).range(1..=65_533))]
+    port: Option<u16>,
+    /// Port between the nodes, counted in the same way [default: 7410].
+    #[arg(long, value_name = "PORT", value_parser = value_parser!(u16).range(1..=65_533))]
+    peer_port: Option<u16>,
+    /// The proxy that terminates TLS [default: caddy, which gets its certificate by itself].
+    #[arg(long, value_enum)]
+    proxy: Option<Proxy>,
+    /// Address or network from which the proxy reaches --hosts [default: those hosts].
+    #[arg(long, value_name = "IP", requires = "hosts", value_parser = plan::parse_network)]
+    proxy_address: Option<IpNet>,
+    /// Directory for hourly backups, best on another machine's disk.
+    #[arg(long, value_name = "DIR")]
+    backup_dir: Option<PathBuf>,
+    /// Any other setting of cluster.toml; may be repeated.
+    #[arg(long, value_name = "SECTION.KEY=VALUE")]
+    set: Vec<String>,
+    #[command(flatten)]
+    relay: Relay,
+    #[command(flatten)]
+    provider: Provider,
+}
+
+#[derive(clap::Args, Default, PartialEq)]
+#[command(next_help_heading = "Mail")]
+struct Relay {
+    /// The SMTP relay. Without one, mail waits.
+    #[arg(long, value_name = "HOST", value_parser = parse_host)]
+    smtp_host: Option<String>,
+    /// Its port [default: 587, or 465 for implicit TLS].
+    #[arg(long, value_name = "PORT", requires = "smtp_host")]
+    smtp_port: Option<u16>,
+    /// Its encryption; none is for this machine only [default: starttls, or implicit on port 465].
+    #[arg(long, value_name = "MODE", requires = "smtp_host", value_parser = ["starttls", "implicit", "none"])]
+    smtp_tls: Option<String>,
+    /// Who logs in there.
+    #[arg(long, value_name = "USER", requires_all = ["smtp_host", "smtp_password_file"])]
+    smtp_user: Option<String>,
+    /// File with that user's password; it is copied.
+    #[arg(long, value_name = "FILE", requires = "smtp_user")]
+    smtp_password_file: Option<PathBuf>,
+    /// The password, if it was typed.
+    #[arg(skip)]
+    password: Option<String>,
+    /// Sender of the shop's mail [default: no-reply@ and the host of --url].
+    #[arg(long, value_name = "ADDRESS")]
+    mail_from: Option<Sender>,
+}
+
+#[derive(clap::Args, Default, PartialEq)]
+#[command(next_help_heading = "Payments")]
+#[group(id = "payments")]
+struct Provider {
+    /// The payment provider. Without one, buyers can pay by bank transfer.
+    #[arg(id = "provider", long, value_name = "NAME", value_parser = ["stripe", "toss"])]
+    #[arg(requires_all = ["secret_file", "client_key"])]
+    name: Option<String>,
+    /// File with its secret key; it is copied.
+    #[arg(long = "provider-secret-file", value_name = "FILE", requires = "provider")]
+    secret_file: Option<PathBuf>,
+    /// Its public key for the browser.
+    #[arg(long = "provider-client-key", value_name = "KEY", requires = "provider")]
+    client_key: Option<String>,
+    /// File with the secret of Stripe's webhook; it is copied.
+    #[arg(long = "provider-webhook-secret-file", value_name = "FILE", requires = "provider")]
+    webhook_secret_file: Option<PathBuf>,
+}
+
+pub(crate) fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
+    let Args { dir, mut answers } = args;
+    // Before anybody answers questions in vain.
+    draft::require_free(&dir, &[SETTINGS_FILE, KEY_FILE, DATA_DIR, service::FILE])?;
+    let is_attended = io::stdin().is_terminal() && io::stderr().is_terminal();
+    if is_attended && format == Format::Text && answers == Answers::default() {
+        answers = questions::ask()?;
+    }
+    let plan = Plan::new(dir, answers)?;
+    let draft = Draft::begin(Path::new(&plan.absolute_dir))?;
+    write(&plan, &draft)?;
+    check(&plan, draft.path()).map_err(|error| {
+        let message = error.message.replace(&format!("{}/", draft.path().display()), "");
+        ExitError::new(error.exit, format!("{message}; nothing was written"))
+    })?;
+    let files = draft.finish()?;
+    steps::print(&plan, &files, format);
+    Ok(Exit::Done)
+}
+
+fn write(plan: &Plan, draft: &Draft) -> anyhow::Result<()> {
+    let settings = settings::of(plan)?;
+    draft.write(SETTINGS_FILE, &settings.text, 0o644)?;
+    for (name, secret) in &settings.secrets {
+        draft.write(name, secret, 0o600)?;
+    }
+    credentials::create_key_file(&draft.path().join(KEY_FILE), &credentials::generate()?)?;
+    draft.create_dir(DATA_DIR)?;
+    for node in &plan.nodes {
+        let permit = node::permit::path(&Path::new(DATA_DIR).join(&node.name));
+        draft.write(&permit.to_string_lossy(), "", 0o600)?;
+    }
+    draft.write(service::FILE, &service::unit(plan)?, 0o644)?;
+    draft.write(plan.proxy.file(), &proxy_config::config(plan)?, 0o644)?;
+    if plan.is_distributed() {
+        let certs = draft.path().join("certs");
+        authority::init(&certs, CERTIFICATE_DAYS)?;
+        authority::issue(&certs, Holder::Api(&plan.answers.hosts), CERTIFICATE_DAYS)?;
+    }
+    Ok(())
+}
+
+/// Reads the files as each node will.
+fn check(plan: &Plan, dir: &Path) -> Result<(), ExitError> {
+    let mut config = Config::default();
+    config.read_file(&dir.join(SETTINGS_FILE))?;
+    plan.nodes.iter().try_for_each(|node| {
+        config.argument("--node", "node.name", &node.name)?;
+        node::check(&config)
+    })
+}
+
+fn usage(message: impl Into<String>) -> ExitError {
+    ExitError::new(Exit::Usage, message)
+}

@@ -1,0 +1,349 @@
+//! `firstcome order ...`: orders, for customers and for staff.
+
+pub(super) mod list;
+mod name;
+pub(super) mod place;
+mod refund;
+
+use clap::{ArgGroup, Subcommand};
+use firstcome_api_types::audit::OrdersRevealRequest;
+use firstcome_api_types::audit::RevealRequest;
+use firstcome_api_types::extension::NewExtension;
+use firstcome_api_types::op;
+use firstcome_api_types::order::{
+    NewCancellation, NewExchange, NewReturn, OrderAddress, PaidOutside, ReturnReceipt,
+    ReturnRejection, Shipment,
+};
+use firstcome_api_types::payment::{Confirmation, NewPayment};
+use firstcome_domain::Role;
+use firstcome_domain::stock::PoolId;
+use serde_json::Value;
+
+pub(super) use self::name::OrderName;
+use firstcome_terminal::client::{Client, Remote, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, object};
+use firstcome_terminal::parse;
+
+use super::argument::{signed, with_raw};
+use super::time;
+
+/// The help for an [`OrderName`].
+const ORDER: &str = "Order id (ord_...) or number (K0F3QZ)";
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  firstcome order create --sale sal_... --quantity 1
+  firstcome order create --sale sal_... --key my-key    retry with the same key if unsure
+  firstcome order pay ord_...                           with the sandbox: no money moves
+  firstcome order create --sale sal_... --for usr_...   staff: for a customer, by their rules
+  firstcome order list --staff --sale sal_...
+  firstcome order list --staff --email ann@example.com
+  firstcome order list --staff --external-subject alice the customer whom the shop calls so
+  firstcome order settle K0F3QZ                         staff: record an external payment
+  firstcome order ship K0F3QZ --tracking-no 1Z999 --carrier UPS
+  firstcome order refund K0F3QZ --amount 5.00EUR
+
+Without a session or a token, each `create` acts as a new customer (use --subject usr_... for the same
+one), and what follows acts as whoever placed the order.")]
+pub(crate) struct Args {
+    #[command(flatten)]
+    remote: Remote,
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(Subcommand)]
+enum Verb {
+    /// Place an order; it holds its units until it is paid or expires.
+    Create(place::Args),
+    /// List the caller's orders, or with --staff those of all customers.
+    List(list::Args),
+    /// Show an order.
+    Show(Target),
+    /// Cancel an order that is not shipped; what was paid goes back.
+    Cancel {
+        #[command(flatten)]
+        order: Target,
+        /// With --staff: the units cannot be sold again.
+        #[arg(long, requires = "staff")]
+        scrap: bool,
+    },
+    /// Staff: exchange units of an order that is not shipped for another variant at the same price.
+    Exchange {
+        #[arg(help = ORDER)]
+        id: OrderName,
+        /// The sale or product of a line.
+        #[arg(long, value_parser = parse::id)]
+        from: String,
+        /// The sale or product of the other variant.
+        #[arg(long, value_parser = parse::id)]
+        to: String,
+        /// Number of units.
+        #[arg(long, default_value_t = 1, value_parser = parse::count::<u32>)]
+        quantity: u32,
+    },
+    /// Give an order its address, or another one, until it is shipped.
+    #[command(group(ArgGroup::new("to").required(true)))]
+    Address {
+        #[command(flatten)]
+        order: Target,
+        /// Shipping address as JSON: {"recipient":...,"phone":...,"line1":...}.
+        #[arg(long, value_parser = parse::json, group = "to")]
+        address: Option<Value>,
+        /// Saved address of the order's customer (adr_...), instead of --address.
+        #[arg(long, group = "to", value_parser = parse::id)]
+        address_id: Option<String>,
+    },
+    /// Pay for an order, in full.
+    Pay {
+        #[arg(help = ORDER)]
+        id: OrderName,
+        /// Who takes the money; see `firstcome payment methods`.
+        #[arg(long, default_value = "sandbox")]
+        provider: String,
+        /// What the sandbox does: ok, declined, timeout_then_ok, unknown, late_webhook or
+        /// duplicate_webhook.
+        #[arg(long, value_name = "TOKEN")]
+        sandbox: Option<String>,
+    },
+    /// Confirm that a delivered order is fine; it can no longer be returned.
+    Confirm {
+        #[arg(help = ORDER)]
+        id: OrderName,
+    },
+    /// Ask to return an order that was shipped.
+    Return {
+        #[arg(help = ORDER)]
+        id: OrderName,
+        /// Return only these units of a sale or product, such as sal_...=1; repeat it for more.
+        #[arg(long = "line", value_name = "ID=QUANTITY", value_parser = refund::parse_line)]
+        lines: Vec<(PoolId, u32)>,
+    },
+    /// Withdraw a return, and keep the order.
+    WithdrawReturn {
+        #[arg(help = ORDER)]
+        id: OrderName,
+    },
+    /// Staff: mark an order as paid, after an external payment.
+    Settle {
+        #[arg(help = ORDER)]
+        id: OrderName,
+        /// Payment reference to record.
+        #[arg(long)]
+        reference: Option<String>,
+    },
+    /// Staff: show the delivery address; who asks and why goes into the audit log.
+    Reveal {
+        #[arg(help = ORDER)]
+        id: OrderName,
+        /// Why you need it, 1 to 200 characters.
+        #[arg(long)]
+        reason: String,
+    },
+    /// Staff: show the customers of up to 100 orders, with one entry in the audit log.
+    Customers {
+        /// Order ids (ord_...).
+        #[arg(required = true, value_parser = parse::id)]
+        ids: Vec<String>,
+        /// Why you need them; required unless the setting `show_customers` is on.
+        #[arg(long)]
+        reason: Option<String>,
+    },
+    /// Staff: give an unpaid order more time to pay.
+    Extend {
+        #[arg(help = ORDER)]
+        id: OrderName,
+        /// Time to add, such as 10m or 1h30m; up to 14d.
+        #[arg(
+            long, value_name = parse::DURATION, value_parser = parse::seconds,
+            required_unless_present = "pay_by", conflicts_with = "pay_by"
+        )]
+        add: Option<u64>,
+        /// New end of the hold: 2026-12-04T10:00 in the shop's time zone, with an offset, or +2h.
+        #[arg(long, value_name = "TIME")]
+        pay_by: Option<String>,
+    },
+    /// Staff: place an expired order again, as a new and unpaid one, if its units are free.
+    Reinstate {
+        #[arg(help = ORDER)]
+        id: OrderName,
+    },
+    /// Staff: mark an order as shipped, or correct its tracking number or carrier.
+    Ship {
+        #[arg(help = ORDER)]
+        id: OrderName,
+        /// Tracking number of the carrier.
+        #[arg(long)]
+        tracking_no: Option<String>,
+        /// Who carries the parcel, such as DHL.
+        #[arg(long)]
+        carrier: Option<String>,
+    },
+    /// Staff: mark a shipped order as delivered, or a paid one that needs no shipping.
+    Deliver {
+        #[arg(help = ORDER)]
+        id: OrderName,
+    },
+    /// Staff: give money back, whole or in part.
+    Refund(refund::Args),
+    /// Staff: record that a return has arrived, and give its money back.
+    #[command(group(ArgGroup::new("condition").required(true)))]
+    ReceiveReturn {
+        #[arg(help = ORDER)]
+        id: OrderName,
+        /// The units go on sale again.
+        #[arg(long, group = "condition")]
+        restock: bool,
+        /// The units cannot be sold again.
+        #[arg(long, group = "condition")]
+        scrap: bool,
+    },
+    /// Staff: refuse a return; the order goes back to its earlier status.
+    RejectReturn {
+        #[arg(help = ORDER)]
+        id: OrderName,
+        /// Why, 1 to 200 characters; the customer sees it.
+        #[arg(long)]
+        reason: String,
+    },
+}
+
+/// An order that both its customer and staff can act on.
+#[derive(clap::Args)]
+struct Target {
+    #[arg(help = ORDER)]
+    id: OrderName,
+    /// Any customer's order; needs a staff token.
+    #[arg(long)]
+    staff: bool,
+}
+
+impl Verb {
+    /// The order that its buyer does something with.
+    const fn own_order(&self) -> Option<&OrderName> {
+        match self {
+            Self::Show(Target { staff: false, id })
+            | Self::Cancel { order: Target { staff: false, id }, .. }
+            | Self::Address { order: Target { staff: false, id }, .. }
+            | Self::Pay { id, .. }
+            | Self::Confirm { id }
+            | Self::Return { id, .. }
+            | Self::WithdrawReturn { id } => Some(id),
+            _ => None,
+        }
+    }
+
+    /// Whether staff gave an idempotency key.
+    const fn has_key_of_staff(&self) -> bool {
+        match self {
+            Self::Create(order) => order.is_for_another() && order.key.is_some(),
+            Self::Refund(refund) => refund.key.is_some(),
+            _ => false,
+        }
+    }
+
+    /// The role that it needs, unless a buyer acts on their order.
+    const fn role(&self) -> Role {
+        match self {
+            Self::Create(order) if !order.is_for_another() => Role::Customer,
+            Self::List(list) if !list.staff => Role::Customer,
+            _ => Role::Admin,
+        }
+    }
+}
+
+pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
+    let own_order = args.verb.own_order();
+    let is_own = own_order.is_some();
+    let client = match own_order {
+        Some(order) => args.remote.client_of_buyer(op::get_any_order(order.as_str())).await?,
+        None if args.verb.has_key_of_staff() => args.remote.client_for_retries()?,
+        None => args.remote.client(args.verb.role())?,
+    };
+    let id_of = async |order: &OrderName| {
+        if is_own { order.own_id(&client).await } else { Ok(order.as_str().to_owned()) }
+    };
+    let call = match args.verb {
+        Verb::Create(order) => return order.run(&client, format).await,
+        Verb::List(list) => return list.run(&client, format).await,
+        Verb::Refund(refund) => return refund.run(&client, format).await,
+        Verb::Show(order) if is_own => op::get_order(&id_of(&order.id).await?).call,
+        Verb::Show(order) => op::get_any_order(order.id.as_str()).call,
+        Verb::Address { order, address, address_id } => {
+            let set = if is_own {
+                op::set_order_address::OPERATION
+            } else {
+                op::set_any_order_address::OPERATION
+            };
+            let body = with_raw(&OrderAddress { address_id, address: None }, "address", address);
+            set.with_fields::<()>(&[&id_of(&order.id).await?], body).call
+        }
+        Verb::Pay { id, provider, sandbox } => {
+            let body = NewPayment { provider, token: sandbox };
+            let payment = client.get(op::create_payment(&id_of(&id).await?, &body)).await?;
+            let body = Confirmation {
+                amount: payment.amount.amount,
+                payment_key: None,
+                provider_order_id: None,
+            };
+            op::confirm_payment(&payment.id, &body).call
+        }
+        Verb::Reinstate { id } => {
+            return show(&client, op::reinstate_order(id.as_str()), format, place::placed).await;
+        }
+        Verb::Cancel { order, .. } if is_own => op::cancel_order(&id_of(&order.id).await?).call,
+        Verb::Cancel { order, scrap } => {
+            op::cancel_any_order(
+                order.id.as_str(),
+                &NewCancellation { restock: scrap.then_some(false) },
+            )
+            .call
+        }
+        Verb::Exchange { id, from, to, quantity } => {
+            op::exchange_units(id.as_str(), &NewExchange { from, to, quantity }).call
+        }
+        Verb::Confirm { id } => op::confirm_order(&id_of(&id).await?).call,
+        Verb::Return { id, lines } => {
+            let lines = (!lines.is_empty()).then(|| lines.into_iter().map(refund::line).collect());
+            op::return_order(&id_of(&id).await?, &NewReturn { lines }).call
+        }
+        Verb::WithdrawReturn { id } => op::withdraw_return(&id_of(&id).await?).call,
+        Verb::Settle { id, reference } => {
+            op::settle_order(id.as_str(), &PaidOutside { reference }).call
+        }
+        Verb::Customers { ids, reason } => {
+            let request = op::reveal_orders(&OrdersRevealRequest { order_ids: ids, reason });
+            return show(&client, request, format, object).await;
+        }
+        Verb::Reveal { id, reason } => {
+            op::reveal_order(id.as_str(), &RevealRequest { reason }).call
+        }
+        Verb::Extend { id, add, pay_by } => {
+            op::extend_order(id.as_str(), &extension(&client, add, pay_by, format).await?).call
+        }
+        Verb::Ship { id, tracking_no, carrier } => {
+            op::ship_order(id.as_str(), &Shipment { tracking_no, carrier }).call
+        }
+        Verb::Deliver { id } => op::deliver_order(id.as_str()).call,
+        Verb::ReceiveReturn { id, restock, .. } => {
+            op::receive_return(id.as_str(), &ReturnReceipt { restock }).call
+        }
+        Verb::RejectReturn { id, reason } => {
+            op::reject_return(id.as_str(), &ReturnRejection { reason }).call
+        }
+    };
+    show(&client, call, format, object).await
+}
+
+/// The body of an extension.
+pub(super) async fn extension(
+    client: &Client,
+    add: Option<u64>,
+    pay_by: Option<String>,
+    format: Format,
+) -> anyhow::Result<NewExtension> {
+    let pay_by = time::resolve(client, "--pay-by", pay_by, format).await?;
+    Ok(NewExtension { pay_by, add_seconds: add.map(signed) })
+}

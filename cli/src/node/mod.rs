@@ -1,0 +1,185 @@
+//! The process behind `serve`: starts a node, serves its API, and stops both in order.
+//!
+//! Start: master key, keys of issuers, mail, REST port, data directory, peers. Each step fails with its own exit code
+//! before the next one touches anything. The port is bound before the data directory is opened, so
+//! that a second start of the same node reports "port in use".
+
+mod announce;
+mod listen;
+mod master_key;
+pub(crate) mod permit;
+pub(crate) mod production;
+mod running;
+mod runtimes;
+mod setup;
+mod setup_link;
+mod signals;
+mod starts;
+mod systemd;
+
+use std::future::pending;
+use std::path::Path;
+
+use anyhow::Context as _;
+use firstcome_api::StartupGate;
+use firstcome_raft::{JoinOptions, Node, Options};
+use firstcome_secrets::keyring::KeyLoader;
+use firstcome_services::application::Shop;
+use firstcome_storage::DataDir;
+
+use self::announce::{announce, welcome};
+use self::listen::{Addresses, Server, listen};
+use self::master_key::{development_key, shared_key};
+use self::running::Running;
+use self::runtimes::Runtimes;
+pub(crate) use self::signals::Signals;
+use firstcome_config::Config;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::{credentials, rfc3339};
+
+use self::signals::exit_with_parent;
+
+/// Builders' clocks may differ by this much: a day.
+const CLOCK_SLACK_MS: i64 = 24 * 60 * 60 * 1000;
+
+/// How to start a node, apart from its settings.
+#[derive(Clone, Copy, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
+pub(crate) struct Launch {
+    /// Form a new cluster if all data directories are empty.
+    pub(crate) bootstrap: bool,
+    /// The same, but only with a [`permit`].
+    pub(crate) form_once: bool,
+    /// Serve the no-op route that `bench --ceiling` measures.
+    pub(crate) bench_routes: bool,
+    /// Let admins move log time.
+    pub(crate) test_clock: bool,
+    /// Check every page on disk first.
+    pub(crate) verify: bool,
+    /// Shift of the clock.
+    pub(crate) clock_offset_ms: i64,
+    /// Exit when stdin is closed.
+    pub(crate) stop_with_parent: bool,
+    /// The log is JSON.
+    pub(crate) logs_json: bool,
+}
+
+/// Fails if a node would refuse these settings or the files that they name. Touches no data and no port.
+pub(crate) fn check(config: &Config) -> Result<(), ExitError> {
+    production::check(config, Launch::default())?;
+    config.check()?;
+    setup::services(&config.settings).map(drop)
+}
+
+/// Runs a node until it is told to stop or fails, and logs why it stopped.
+pub(crate) fn run(
+    config: &Config,
+    launch: Launch,
+    join: Option<JoinOptions>,
+) -> anyhow::Result<Exit> {
+    if launch.stop_with_parent {
+        std::thread::spawn(exit_with_parent);
+    }
+    let runtimes = Runtimes::start(&config.settings)?;
+    let ended = runtimes.block_on(serve(config, launch, join, &runtimes));
+    runtimes.shutdown();
+    match &ended {
+        Ok(exit) => tracing::info!(code = exit.code(), "stopped"),
+        Err(error) => {
+            let exit = Exit::of(error);
+            tracing::error!(code = exit.code(), advice = exit.advice(), "stopped: {error:#}");
+        }
+    }
+    ended
+}
+
+/// Starts, serves, and stops in order.
+async fn serve(
+    config: &Config,
+    launch: Launch,
+    join: Option<JoinOptions>,
+    runtimes: &Runtimes,
+) -> anyhow::Result<Exit> {
+    let settings = &config.settings;
+    let mut signals = Signals::new()?;
+    let shared_key = shared_key(config)?;
+    let services = setup::services(settings)?;
+    let addresses = tokio::select! {
+        found = Addresses::resolve(settings, shared_key.is_some()) => found?,
+        () = signals.next() => return Ok(Exit::Done),
+    };
+    let bootstrap =
+        launch.bootstrap || (launch.form_once && permit::is_granted(&settings.data_dir())?);
+    let launch = Launch { bootstrap, ..launch };
+    let listener = listen("node.listen.api", addresses.api)?;
+    let api_address = listener.local_addr().context("cannot read the REST address")?;
+    let options =
+        setup::raft_options(launch, config, (api_address, addresses.peer), shared_key.as_ref());
+    let peer_keys = options.peer_keys.with_certificate(services.certificates.of_node());
+    let options = Options {
+        join,
+        peer_keys,
+        idle_threads: Some(runtimes.idle_threads.clone()),
+        certificates: Some(services.certificates.clone()),
+        ..options
+    };
+    let data_dir = options.data_dir.clone();
+    check_clock(launch, &data_dir)?;
+    announce(config, api_address, options.peer_listen, &data_dir);
+
+    // Health checks get answers from now on.
+    let api = setup::api_options(launch, config, &services);
+    let mut workers = services.start_early();
+    let starting = options.starting.clone();
+    let waits_for = move || starting.reason();
+    let gate = StartupGate::new(waits_for.clone());
+    if let Some(address) = addresses.ops {
+        let listener = listen("node.listen.ops", address)?;
+        tokio::spawn(firstcome_api::serve_health(listener, gate.clone(), pending()));
+    }
+    let server = Server::start(listener, gate.clone(), api.clone());
+
+    let node = tokio::select! {
+        started = runtimes.on_raft(Node::start(options, Shop)) => started??,
+        () = signals.next() => return Ok(Exit::Done),
+        never = systemd::tell(|| vec![waits_for()]) => match never {},
+    };
+    permit::spend(&data_dir)?;
+    let starts = starts::record(&data_dir, node.log_time());
+    node.update_status(|notes| notes.starts = starts);
+    let master = shared_key.map_or_else(|| development_key(&data_dir), Ok)?;
+    let keys = credentials::derive(&master)?;
+    let scheme = if services.certificates.has_api() { "https" } else { "http" };
+    let api = firstcome_api::ApiOptions { browser_tokens: firstcome_web::browser_tokens, ..api };
+    let (mut endpoints, host) = firstcome_api::endpoints(node.clone(), &keys, api);
+    endpoints.router = firstcome_web::router(endpoints.router, host, settings.faces());
+    gate.open(endpoints);
+    services.start(&mut workers, &node, &keys, &data_dir);
+    tracing::info!(address = %api_address, "serving");
+    welcome(settings, &format!("{scheme}://{api_address}"));
+
+    let keyring = KeyLoader::new(node.clone(), &keys);
+    let link = setup_link::Link::of(settings, scheme, api_address, launch.logs_json);
+    let link = link.print_if_needed(node.clone(), KeyLoader::new(node.clone(), &keys));
+    let running = Running { node, keyring, server, workers, signals };
+    tokio::select! {
+        ended = running.until_stopped(settings, runtimes) => ended,
+        never = link => match never {},
+    }
+}
+
+/// Fails if a new node would begin its log in the past: the clock of a machine that has just started
+/// may not be set yet, and what is sold by log time would open and end by it.
+fn check_clock(launch: Launch, data_dir: &Path) -> anyhow::Result<()> {
+    let built_ms = env!("FIRSTCOME_COMMIT_TIME").parse::<i64>().unwrap_or_default() * 1000;
+    let now_ms = rfc3339::now_ms() + launch.clock_offset_ms;
+    if now_ms + CLOCK_SLACK_MS >= built_ms || !DataDir::is_vacant(data_dir)? {
+        return Ok(());
+    }
+    let (now, built) = (rfc3339::format(now_ms), rfc3339::format(built_ms));
+    let message = format!(
+        "the clock of this machine says {now}, but this program was built after {built}: set the \
+         clock, and start again"
+    );
+    Err(ExitError::new(Exit::Temporary, message).into())
+}

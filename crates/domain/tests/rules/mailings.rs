@@ -1,0 +1,246 @@
+//! The cursor of a mailing: bounded steps, one mail for each person, and notices that replace each
+//! other.
+
+use firstcome_domain::command::*;
+use firstcome_domain::effect::{Effect, Mail, Notice, Work};
+use firstcome_domain::kernel::identity::Pass;
+use firstcome_domain::mailing::row::Recipient;
+use firstcome_domain::mailing::walk::{OUTBOX_MAX, STEP_MAX};
+use firstcome_domain::mailing::{Audience, Content, Mailing, MailingMail, Stage};
+use firstcome_domain::order::Status;
+use firstcome_domain::settings::SettingsExtra;
+use firstcome_domain::shop::{Profile, ShippingRule};
+use firstcome_domain::user::User;
+use firstcome_domain::value::{CountryCode, EmailIndex, Sealed};
+use firstcome_domain::{MessageId, Millis, UserId, View as _};
+use firstcome_testing::fixture;
+
+use crate::shop::*;
+use crate::told::finish_mailings;
+
+/// Decides without looking at the invariants, which would take long with this many rows.
+fn quickly(shop: &mut Shop, actor: Actor, action: Action) {
+    let command = Command { actor, receipt: None, newcomer: None, action };
+    assert_eq!(code(&shop.memory.step(&command, Millis::new(shop.now))), "done");
+}
+
+/// A shop whose customers from 1 on have accounts.
+fn shop_of(people: u32, sale: SaleCreate) -> Shop {
+    let mut shop = Shop::at_level_3();
+    shop.sign_up(1);
+    let first = (*shop.memory.get::<User>(UserId::new(1)).unwrap()).clone();
+    for number in 2..=people {
+        let mut user = User { id: UserId::new(number.into()), ..first.clone() };
+        let index = [number.to_be_bytes(); 8].concat().try_into().unwrap();
+        user.account.as_mut().unwrap().email_index = EmailIndex(index);
+        shop.memory.put(user);
+    }
+    quickly(&mut shop, STAFF, Action::ProductCreate(product_of(PRODUCT, 10_000)));
+    quickly(&mut shop, STAFF, Action::SaleCreate(SaleCreate { waitlist: true, ..sale }));
+    shop
+}
+
+/// The first customers buy the units, and the others wait.
+fn crowd(buyers: u32, people: u32) -> Shop {
+    let mut shop = shop_of(people, sale_of(SALE, buyers.into()));
+    for number in 1..=people {
+        let id = u128::from(number);
+        let Action::WaitlistJoin(mut entry) = join(id, S, 1) else { panic!("an entry") };
+        entry.address = Some(ShipTo::sent(Sealed(vec![7; 40]), CountryCode::new("DE")));
+        let action =
+            if number <= buyers { order_of(id, &[(S, 1)]) } else { Action::WaitlistJoin(entry) };
+        quickly(&mut shop, customer(id), action);
+    }
+    shop
+}
+
+fn step(shop: &mut Shop, id: MessageId, per_day: Option<u32>) -> Mailing {
+    quickly(shop, Actor::Node, Action::MailingStep(MailingStep { id, per_day }));
+    (*shop.memory.get::<Mailing>(id).unwrap()).clone()
+}
+
+fn outbox(shop: &Shop) -> Vec<(&Effect, u128, MailingMail)> {
+    let mails = shop.memory.all::<Effect>().filter_map(|effect| match effect.work {
+        Work::Mail(Mail::Notice { user, notice: Notice::Mailing(mail) }) => {
+            Some((effect, user.get(), mail))
+        }
+        _ => None,
+    });
+    mails.collect()
+}
+
+/// Empties the outbox of mailings, and answers who gets a mail: one that was replaced is dropped.
+fn deliver(shop: &mut Shop) -> Vec<u128> {
+    let is_current =
+        |mail: &MailingMail| !shop.memory.get::<Mailing>(mail.mailing).unwrap().has_replaced(mail);
+    let mails = outbox(shop);
+    let mut people: Vec<_> = mails.iter().filter(|it| is_current(&it.2)).map(|it| it.1).collect();
+    for id in mails.iter().map(|it| it.0.id).collect::<Vec<_>>() {
+        let report = EffectReport { id, attempts: 0, attempt: Attempt::Done };
+        quickly(shop, Actor::Node, Action::EffectReport(report));
+    }
+    people.sort_unstable();
+    people
+}
+
+fn finish_and_deliver(shop: &mut Shop) -> Vec<u128> {
+    finish_mailings(&mut shop.memory);
+    deliver(shop)
+}
+
+fn set_limit(shop: &mut Shop, limit: u32) {
+    let update = no_update(SALE, shop.sale().row.version);
+    shop.done(STAFF, Action::SaleUpdate(SaleUpdate { per_customer_limit: Some(limit), ..update }));
+}
+
+#[test]
+fn a_message_takes_bounded_steps_and_waits_for_the_outbox() {
+    let (mut shop, id) = (crowd(100, 1_200), MessageId::new(1));
+    // A buyer with two orders is one person.
+    quickly(&mut shop, customer(1), order_of(5_000, &[(P, 1)]));
+    quickly(&mut shop, STAFF, message(1, P, Audience::All));
+    assert_eq!(step(&mut shop, id, None).queued, u64::from(STEP_MAX));
+    for _ in 0..30 {
+        step(&mut shop, id, None);
+    }
+    assert_eq!(outbox(&shop).len(), usize::try_from(OUTBOX_MAX).unwrap());
+    assert!(step(&mut shop, id, None).is_sending());
+
+    let mut told = deliver(&mut shop);
+    told.extend(finish_and_deliver(&mut shop));
+    assert_eq!(told, (1..=1_200).collect::<Vec<_>>());
+    assert_eq!(step(&mut shop, id, None).queued, 1_200);
+    assert_eq!(shop.memory.all::<Recipient>().count(), 0);
+}
+
+#[test]
+fn a_message_reaches_its_audience_as_it_was_when_it_was_written() {
+    let mut shop = crowd(3, 6);
+    shop.pay(1);
+    shop.done(customer(6), leave(6));
+    // The unit goes to customer 4.
+    shop.cancel(3);
+    for (id, to, expected) in [
+        (1, Audience::Buyers, vec![1, 2, 4]),
+        (2, Audience::Line, vec![5]),
+        (3, Audience::All, vec![1, 2, 4, 5]),
+    ] {
+        shop.done(STAFF, message(id, S, to));
+        assert_eq!(finish_and_deliver(&mut shop), expected, "{to:?}");
+    }
+    shop.done(STAFF, message(4, S, Audience::Line));
+    shop.cancel(2);
+    shop.done(customer(6), join(16, S, 1));
+    assert_eq!(finish_and_deliver(&mut shop), [5], "5 has had a turn since, and 6 came later");
+}
+
+#[test]
+fn the_quota_of_a_day_is_shared_by_all_mailings_and_comes_back() {
+    let mut shop = crowd(0, 5);
+    shop.done(STAFF, message(1, S, Audience::Line));
+    shop.done(STAFF, message(2, S, Audience::Line));
+    let queued = |shop: &mut Shop| [1, 2].map(|id| step(shop, MessageId::new(id), Some(7)).queued);
+    assert_eq!(queued(&mut shop), [5, 2]);
+    shop.now = DAY;
+    assert_eq!(queued(&mut shop), [5, 2]);
+    shop.now = DAY + 60 * MINUTE;
+    assert_eq!(queued(&mut shop), [5, 5]);
+}
+
+#[test]
+fn a_newer_notice_replaces_the_mails_of_one_that_is_not_sent() {
+    let (mut shop, id) = (crowd(0, 100), Content::Terms.notice_id(S));
+    set_limit(&mut shop, 2);
+    assert!(step(&mut shop, id, None).is_sending());
+    set_limit(&mut shop, 3);
+    assert_eq!(finish_and_deliver(&mut shop), (1..=100).collect::<Vec<_>>());
+    set_limit(&mut shop, 3);
+    assert_eq!(finish_and_deliver(&mut shop), [], "the same limit is no news");
+}
+
+#[test]
+fn a_fee_that_goes_back_up_reaches_those_who_were_told_of_the_lower_one() {
+    let mut shop = crowd(0, 100);
+    let set_fee = |shop: &mut Shop, fee| {
+        let shipping = vec![ShippingRule { countries: vec![None], fee: won(fee), free_from: None }];
+        let (if_version, profile) =
+            (shop.memory.shop().row.version, Profile { shipping, ..Profile::default() });
+        shop.done(ADMIN, Action::ShopUpdate(ShopUpdate { if_version, profile }));
+    };
+    set_fee(&mut shop, 500);
+    assert_eq!(finish_and_deliver(&mut shop).len(), 100);
+    set_fee(&mut shop, 100);
+    step(&mut shop, Content::Shipping(None).notice_id(S), None);
+    assert_eq!(deliver(&mut shop).len(), 64);
+    set_fee(&mut shop, 500);
+    assert_eq!(finish_and_deliver(&mut shop).len(), 100);
+}
+
+#[test]
+fn calling_off_undoes_all_orders_while_the_outbox_stands_still_and_tells_each_person_once() {
+    let (mut shop, id) = (crowd(200, 600), Content::CalledOff(String::new()).notice_id(S));
+    for number in 1..=150 {
+        quickly(&mut shop, Actor::Node, captured(number, "cap", PRICE));
+    }
+    let parcel = OrderShip { id: oid(1), tracking_no: None, carrier: None };
+    shop.done(STAFF, Action::OrderShip(parcel));
+    let mails = |shop: &Shop| {
+        shop.memory.all::<Effect>().filter(|it| matches!(it.work, Work::Mail(_))).count()
+    };
+    let earlier = mails(&shop);
+    assert_eq!(shop.code(STAFF, call_off(SALE)), "permission_denied");
+    shop.done(ADMIN, call_off(SALE));
+    assert_eq!(shop.code(ADMIN, call_off(SALE)), "sale_closed");
+
+    let mut steps = 0;
+    while step(&mut shop, id, Some(0)).stage == Stage::Orders {
+        steps += 1;
+    }
+    assert!(steps >= 2, "{steps}");
+    shop.tick();
+    assert_eq!((shop.units(S), shop.units(P)), ([0, 0, 1], [9_999, 0, 0]));
+    assert_eq!(shop.memory.orders().filter(|it| it.status == Status::Canceled).count(), 199);
+    let refunded = shop.memory.orders().map(|it| it.payment.refunded_or_pending(0));
+    assert_eq!(refunded.sum::<i64>(), 149 * PRICE);
+    assert_eq!(mails(&shop), earlier);
+    assert_eq!(finish_and_deliver(&mut shop), (2..=600).collect::<Vec<_>>());
+}
+
+#[test]
+fn mails_about_entering_follow_the_entries_and_end_with_the_freeze() {
+    let draw = SaleCreate {
+        admission: fixture::local_draw(),
+        opens_at: Millis::new(MINUTE),
+        ..sale_of(SALE, 1)
+    };
+    let mut shop = shop_of(5, draw);
+    let enters = |shop: &mut Shop, id| shop.done(customer(id), enter(id, S, 1, Pass::default()));
+    enters(&mut shop, 1);
+    assert_eq!(finish_and_deliver(&mut shop), [], "an upgraded cluster has no line mails");
+    shop.memory.put(SettingsExtra { line_mails: true, ..SettingsExtra::default() });
+    enters(&mut shop, 2);
+    enters(&mut shop, 3);
+    assert_eq!(outbox(&shop).len(), 0, "an entry queues no mail itself");
+    assert_eq!(finish_and_deliver(&mut shop), [2, 3]);
+    enters(&mut shop, 4);
+    assert_eq!(finish_and_deliver(&mut shop), [4]);
+    enters(&mut shop, 5);
+    shop.now = MINUTE;
+    shop.tick();
+    assert_eq!(finish_and_deliver(&mut shop), []);
+}
+
+#[test]
+fn those_who_wait_hear_once_that_all_units_are_paid_for() {
+    let mut shop = crowd(2, 5);
+    shop.memory.put(SettingsExtra { line_mails: true, ..SettingsExtra::default() });
+    shop.pay(1);
+    assert_eq!(finish_and_deliver(&mut shop), []);
+    shop.pay(2);
+    assert_eq!(finish_and_deliver(&mut shop), [3, 4, 5]);
+    shop.cancel(2);
+    shop.done(customer(2), join(12, S, 1));
+    let turn = shop.memory.orders().find(|it| it.customer.get() == 3).unwrap().id;
+    shop.pay(turn.get());
+    assert_eq!(finish_and_deliver(&mut shop), [2]);
+}

@@ -1,0 +1,106 @@
+//! Limits by identity, and access codes.
+
+use firstcome_domain::command::*;
+use firstcome_domain::draw::row::Entrant;
+use firstcome_domain::kernel::identity::{LimitBy, Pass};
+use firstcome_domain::person::row::{PersonCharge, PersonUsage};
+use firstcome_domain::sale::Admission;
+use firstcome_domain::stock::PoolId;
+use firstcome_domain::{Millis, Refusal, SaleId, UserId};
+use firstcome_testing::fixture;
+
+use crate::shop::*;
+
+const BY_CLAIM: Option<LimitBy> = Some(LimitBy { mailbox: false, claim: true });
+const CODE: Pass = Pass { access_code: Some([1; 16]), claim: None };
+
+const fn person(byte: u8) -> Pass {
+    Pass { access_code: None, claim: Some([byte; 16]) }
+}
+
+fn shop_with(opens_at: i64, admission: Admission) -> Shop {
+    let mut shop = Shop::at_level_2();
+    shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 102)));
+    let sale = SaleCreate { admission, opens_at: Millis::new(opens_at), ..sale_of(SALE, 100) };
+    shop.done(STAFF, Action::SaleCreate(sale));
+    shop
+}
+
+#[test]
+fn units_go_back_to_the_identity_that_they_were_counted_for() {
+    let mut shop = shop_with(0, Admission { limit_by: BY_CLAIM, ..Admission::default() });
+    shop.done(customer(1), order_with(1, person(1)));
+    let refusal = shop.refused(customer(2), order_with(2, person(1)));
+    assert_eq!(refusal, Refusal::LimitReached { limit: 1, used: 0 });
+    // The first account gets another identity.
+    let Action::OrderCreate(order) = order_of(3, &[(P, 1)]) else { panic!("an order") };
+    shop.done(customer(1), Action::OrderCreate(OrderCreate { pass: person(2), ..order }));
+    shop.cancel(1);
+    shop.done(customer(2), order_with(2, person(1)));
+}
+
+#[test]
+fn erasure_gives_no_second_entry_and_closing_forgets_everybody() {
+    let mut shop = shop_with(MINUTE, Admission { limit_by: BY_CLAIM, ..fixture::local_draw() });
+    for id in 1..=40 {
+        shop.done(customer(id.into()), enter(id.into(), S, 1, person(id)));
+    }
+    shop.done(customer(1), Action::UserErase(UserErase { id: UserId::new(1), if_version: None }));
+    assert_eq!(shop.code(customer(50), enter(50, S, 1, person(1))), "limit_reached");
+    shop.now = MINUTE;
+    shop.done(Actor::Node, Action::DrawThrow(fixture::throw(SALE)));
+    assert_eq!(shop.code(customer(51), order_with(51, person(2))), "limit_reached");
+    let kept = |shop: &Shop| {
+        let rows = &shop.memory;
+        [
+            rows.all::<PersonUsage>().count(),
+            rows.all::<PersonCharge>().count(),
+            rows.all::<Entrant>().count(),
+        ]
+    };
+    assert_eq!(kept(&shop), [40, 39, 40]);
+    shop.done(STAFF, close(SALE));
+    while shop.tick().0 {}
+    assert_eq!(kept(&shop), [0; 3]);
+}
+
+#[test]
+fn the_use_of_a_code_passes_from_entry_to_order_and_comes_back_unpaid() {
+    let mut shop = shop_with(MINUTE, Admission { needs_code: true, ..fixture::local_draw() });
+    assert_eq!(shop.code(customer(1), enter(1, S, 1, CODE)), "access_code_invalid");
+    shop.done(STAFF, Action::AccessCodesAdd(fixture::access_code(SALE, 1)));
+    shop.done(customer(1), enter(1, S, 1, CODE));
+    assert_eq!(shop.code(customer(2), enter(2, S, 1, CODE)), "access_code_invalid");
+    shop.done(customer(1), leave(1));
+    shop.done(customer(2), enter(2, S, 1, CODE));
+    shop.now = MINUTE;
+    shop.done(Actor::Node, Action::DrawThrow(fixture::throw(SALE)));
+    assert_eq!(shop.units(S)[1], 1);
+    assert_eq!(shop.code(customer(3), order_with(3, CODE)), "access_code_invalid");
+    shop.now += PAY_WITHIN;
+    assert_eq!(shop.code(customer(3), order_with(3, Pass::default())), "access_code_invalid");
+    shop.done(customer(3), order_with(3, CODE));
+    shop.pay(3);
+    shop.cancel(3);
+    assert_eq!(shop.code(customer(4), order_with(4, CODE)), "access_code_invalid");
+}
+
+#[test]
+fn a_use_serves_the_owner_of_its_entry_and_no_reinstatement_beside_it() {
+    let mut shop = shop_with(MINUTE, Admission::default());
+    let (id, admission) = (SaleId::new(2), Admission { needs_code: true, ..Admission::default() });
+    let sale = SaleCreate { admission, per_customer_limit: 3, waitlist: true, ..sale_of(id, 2) };
+    shop.done(STAFF, Action::SaleCreate(sale));
+    shop.done(STAFF, Action::AccessCodesAdd(fixture::access_code(id, 1)));
+    let pool = PoolId::Sale(id);
+    let order = |id| {
+        let Action::OrderCreate(plain) = order_of(id, &[(pool, 1)]) else { panic!("an order") };
+        Action::OrderCreate(OrderCreate { pass: CODE, ..plain })
+    };
+    shop.done(customer(1), enter(1, pool, 3, CODE));
+    shop.done(customer(1), order(1));
+    shop.now += PAY_WITHIN;
+    shop.done(customer(2), order(2));
+    let again = Action::OrderReinstate(OrderReinstate { expired: oid(1), id: oid(3) });
+    assert_eq!(shop.code(STAFF, again), "access_code_invalid");
+}

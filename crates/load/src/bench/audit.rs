@@ -1,0 +1,156 @@
+//! The audit after the load: every acknowledged order exists once, on every node.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use firstcome_api_types::op;
+use serde_json::{Value, json};
+use tokio::time::sleep;
+
+use super::round::Round;
+use super::target::Target;
+use crate::requests;
+
+/// Time for reading orders back. After a long run only a part is checked; the report says how many.
+const READ_BACK_LIMIT: Duration = Duration::from_secs(30);
+/// Time for nodes to catch up after the load.
+const HASH_LIMIT: Duration = Duration::from_secs(20);
+
+/// Stock, orders and hashes after the load.
+pub(super) struct Audit {
+    acknowledged: u64,
+    lost: u64,
+    sold: u64,
+    held: u64,
+    orders_checked: u64,
+    per_buyer_max: u64,
+    hashes_equal: bool,
+    /// What went wrong; must be empty.
+    pub(super) violations: Vec<String>,
+}
+
+/// Runs the audit; `extra` orders were placed outside the load. If orders `expire`, some units are free
+/// again.
+pub(super) async fn run(
+    target: &Target,
+    sales: &[String],
+    rounds: &[Round],
+    extra: u64,
+    expire: bool,
+) -> anyhow::Result<Audit> {
+    let admin = target.admin(0)?;
+    let deadline = Instant::now() + READ_BACK_LIMIT;
+    let (mut sold, mut held, mut orders_checked, mut per_buyer_max) = (0, 0, 0, 0);
+    for sale_id in sales {
+        let stock = op::get_sale_stock(sale_id).linearizable();
+        let stock = requests::read(&admin, stock).await?.numbers.unwrap_or_default();
+        sold += stock.sold;
+        held += stock.held;
+        let (checked, per_buyer) = read_back(target, sale_id, deadline).await?;
+        orders_checked += checked;
+        per_buyer_max = per_buyer_max.max(per_buyer);
+    }
+    let bought = rounds.iter().map(|round| round.purchases.answered("201"));
+    let acknowledged = bought.sum::<u64>() + extra;
+    // A request without a definite response may have been executed.
+    let lost = rounds.iter().map(|round| round.purchases.lost + round.purchases.unknown()).sum();
+    let hashes_equal = hashes_equal(target).await?;
+    let mut violations = Vec::new();
+    let taken = sold + held;
+    let fewest = if expire { 0 } else { acknowledged };
+    if !(fewest..=acknowledged + lost).contains(&taken) {
+        violations.push(format!(
+            "{taken} units taken, {acknowledged} orders acknowledged, {lost} unknown"
+        ));
+    }
+    if per_buyer_max > 1 {
+        violations.push(format!("a buyer has {per_buyer_max} units; the limit is 1"));
+    }
+    if !hashes_equal {
+        violations.push("the state hashes of the nodes differ".to_owned());
+    }
+    Ok(Audit {
+        acknowledged,
+        lost,
+        sold,
+        held,
+        orders_checked,
+        per_buyer_max,
+        hashes_equal,
+        violations,
+    })
+}
+
+/// Reads back as many orders as time allows: their number, and the largest number of one buyer.
+async fn read_back(
+    target: &Target,
+    sale_id: &str,
+    deadline: Instant,
+) -> anyhow::Result<(u64, u64)> {
+    let admin = target.admin(0)?;
+    let mut per_buyer: BTreeMap<String, u64> = BTreeMap::new();
+    let (mut checked, mut cursor) = (0, None);
+    while Instant::now() < deadline {
+        let orders = op::list_all_orders().query("sale_id", sale_id).local();
+        let page = requests::read(&admin, orders.page(100, cursor)).await?;
+        for order in page.data {
+            checked += 1;
+            *per_buyer.entry(order.customer_id).or_default() += 1;
+        }
+        match page.next_cursor {
+            Some(next) => cursor = Some(next),
+            None => break,
+        }
+    }
+    Ok((checked, per_buyer.values().copied().max().unwrap_or(0)))
+}
+
+/// Whether all nodes have the same state hash, once they have caught up.
+pub(super) async fn hashes_equal(target: &Target) -> anyhow::Result<bool> {
+    let admin = target.admin(0)?;
+    let deadline = Instant::now() + HASH_LIMIT;
+    loop {
+        let found = requests::read(&admin, op::get_hash()).await?;
+        let hashes: Vec<_> = found.nodes.into_iter().map(|node| node.hash).collect();
+        let different: BTreeSet<_> = hashes.iter().flatten().collect();
+        if different.len() > 1 {
+            return Ok(false);
+        }
+        if !hashes.is_empty() && hashes.iter().all(Option::is_some) {
+            return Ok(true);
+        }
+        if Instant::now() > deadline {
+            return Ok(false);
+        }
+        sleep(Duration::from_millis(100)).await;
+    }
+}
+
+impl Audit {
+    /// The audit as JSON.
+    pub(super) fn to_json(&self) -> Value {
+        json!({
+            "acknowledged": self.acknowledged, "unknown": self.lost, "sold": self.sold,
+            "held": self.held, "orders_checked": self.orders_checked,
+            "orders_per_buyer_max": self.per_buyer_max, "hashes_equal": self.hashes_equal,
+        })
+    }
+
+    /// The audit as text.
+    pub(super) fn to_text(&self) -> String {
+        let mut text = format!(
+            "audit      {} units taken, {} orders acknowledged, {} unknown; {} orders read back, \
+             at most {} per buyer; state hashes {}\n",
+            self.sold + self.held,
+            self.acknowledged,
+            self.lost,
+            self.orders_checked,
+            self.per_buyer_max,
+            if self.hashes_equal { "equal" } else { "DIFFER" }
+        );
+        for violation in &self.violations {
+            text.push_str(&format!("VIOLATION  {violation}\n"));
+        }
+        text
+    }
+}

@@ -1,0 +1,170 @@
+//! The benchmark: one sale under load from distinct buyers, and an audit afterwards.
+//!
+//! `phase` generates and measures the load, `tokens` signs the buyers' tokens beforehand, `audit`
+//! checks that what was measured really happened, `report` prints the result. Purchases can be
+//! measured beside reads of a large catalogue: `catalogue` creates it, `readers` read, `abuse` does
+//! worse, and `round` measures purchases once beside each of these. Compare ratios within one run.
+//! `accounts` makes real buyers, and `paying` pays for their orders.
+//! `draw` measures the entries of a draw with the same clients, and what follows them.
+
+mod abuse;
+mod accounts;
+mod audit;
+mod catalogue;
+mod draw;
+mod label;
+mod measured;
+mod paying;
+mod phase;
+mod plan;
+mod readers;
+mod reads;
+mod report;
+mod round;
+mod target;
+mod tokens;
+
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Instant;
+
+use firstcome_api_types::op;
+use firstcome_api_types::order::NewOrder;
+use firstcome_api_types::product::NewProduct;
+use firstcome_api_types::sale::{NewSaleVariant, SaleBody};
+use firstcome_domain::{AddressId, Role};
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::task::LocalSet;
+
+pub use self::plan::{Abuse, Beside, Plan, Through};
+
+use firstcome_terminal::client::Client;
+use firstcome_terminal::exit::{Exit, ExitError};
+
+use self::phase::Load;
+use self::target::{ADMIN_LIMIT, Target};
+use self::tokens::Tokens;
+use crate::requests;
+
+/// More units than any run can sell.
+const UNITS: u64 = 1_000_000_000;
+
+/// Runs the benchmark; an interrupt stops the nodes it started as well.
+pub async fn run(plan: Plan) -> anyhow::Result<Exit> {
+    let mut terminate = signal(SignalKind::terminate())?;
+    let local = LocalSet::new();
+    tokio::select! {
+        done = local.run_until(Box::pin(measure(&plan))) => done,
+        _ = tokio::signal::ctrl_c() => Err(ExitError::new(Exit::Refused, "interrupted").into()),
+        _ = terminate.recv() => Err(ExitError::new(Exit::Refused, "terminated").into()),
+    }
+}
+
+async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
+    let target = Target::prepare(plan).await?;
+    let through = target.through(plan.through).await?;
+    let tokens = Rc::new(match plan.real_buyers {
+        Some(count) => {
+            Tokens::of_accounts(&target.keys, plan, accounts::create(&target, count).await?)
+        }
+        None => Tokens::mint(&target.keys, plan),
+    });
+    catalogue::create(&target, plan.products).await?;
+    // The audit counts by whole sale, and orders name the sale of a variant.
+    let (mut sales, mut offers) = (Vec::new(), Vec::new());
+    for _ in 0..plan.sales {
+        let sale = open_sale(plan, &target).await?;
+        if sale.variants.is_empty() {
+            offers.push(sale.id.clone());
+        }
+        offers.extend(sale.variants.into_iter().map(|variant| variant.sale_id));
+        sales.push(sale.id);
+    }
+    let order = |sale_id: &String| {
+        let address_id = plan.real_buyers.map(|_| AddressId::new(0).to_string());
+        serde_json::json!(NewOrder { address_id, ..requests::order(sale_id) }).to_string()
+    };
+    let tls = target.tls().map(|tls| tls.config(true)).transpose()?.map(Arc::new);
+    let load = |path: &str| Load {
+        tls: tls.clone().map(Into::into),
+        addresses: through.clone(),
+        path: path.to_owned(),
+        bodies: offers.iter().map(order).collect(),
+        connections: plan.connections,
+        warmup: plan.warmup,
+        measured: plan.measured,
+        rate: plan.rate,
+        wanted: None,
+        pays: plan.pays,
+    };
+    let ceiling = if plan.ceiling {
+        Some(phase::run(load(op::noop::OPERATION.path), Rc::clone(&tokens)).await?)
+    } else {
+        None
+    };
+    if plan.sold_out {
+        for sale_id in &offers {
+            buy_the_only_unit(&target, sale_id).await?;
+        }
+    }
+    tokens.rewind();
+    let since = Instant::now();
+    let first_sale = sales.first().map_or("", String::as_str);
+    let rounds =
+        round::run_all(plan, &target, &load(op::create_order::OPERATION.path), &tokens, first_sale)
+            .await?;
+    if tokens.is_used_up() && rounds.iter().any(|round| round.purchases.counted.is_empty()) {
+        let message = "all buyers had bought before the warm-up was over: raise --real-buyers, or \
+                       lower --warmup";
+        return Err(ExitError::new(Exit::Usage, message).into());
+    }
+    let extra = if plan.sold_out { offers.len() as u64 } else { 0 };
+    let expire = since.elapsed() > plan.pay_within;
+    let mut audit = audit::run(&target, &sales, &rounds, extra, expire).await?;
+    let wanted = if plan.sold_out { "409 sold_out" } else { "201" };
+    let nodes = target.addresses.len();
+    // The nodes of the draw get the machine to themselves.
+    drop((target, tokens));
+    let draw = match plan.entrants {
+        Some(entrants) => Some(draw::run(plan, entrants).await?),
+        None => None,
+    };
+    audit.violations.extend(draw.iter().flat_map(|draw| draw.violations.clone()));
+    report::print(plan, nodes, ceiling.as_ref(), &rounds, wanted, &audit, draw.as_ref());
+    Ok(if audit.violations.is_empty() { Exit::Done } else { Exit::Refused })
+}
+
+/// Creates a product, its variants if it has any, and a sale that is open at once.
+async fn open_sale(plan: &Plan, target: &Target) -> anyhow::Result<SaleBody> {
+    let admin = target.admin(0)?;
+    let units = if plan.sold_out { 1 } else { UNITS };
+    let own_units = if plan.variants == 0 { units } else { 0 };
+    let product = requests::product("Bench", "Load test.", (15000, "KRW"), own_units);
+    let product = NewProduct { no_shipping: plan.real_buyers.is_none(), ..product };
+    let parent_id = requests::create_product(&admin, &product).await?;
+    let mut variants = Vec::new();
+    for size in 1..=plan.variants {
+        let variant = NewProduct {
+            parent_id: Some(parent_id.clone()),
+            options: Some([("Size".to_owned(), size.to_string())].into()),
+            stock: units,
+            ..NewProduct::default()
+        };
+        let product_id = requests::create_product(&admin, &variant).await?;
+        variants.push(NewSaleVariant { product_id, units });
+    }
+    let mut sale = requests::sale(parent_id, units, "Bench", Some(plan.pay_within))?;
+    if !variants.is_empty() {
+        (sale.units, sale.variants) = (None, Some(variants));
+    }
+    admin.retry(op::create_sale(&sale)).await
+}
+
+/// Sells the sale out.
+async fn buy_the_only_unit(target: &Target, sale_id: &str) -> anyhow::Result<()> {
+    let address = target.addresses.first().map_or("", String::as_str);
+    let buyer =
+        Client::as_new_user(address, target.tls(), &target.keys, Role::Customer, ADMIN_LIMIT)?;
+    buyer.retry(op::create_order(&requests::order(sale_id))).await?;
+    Ok(())
+}

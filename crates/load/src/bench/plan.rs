@@ -1,0 +1,111 @@
+//! What a benchmark measures.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// Which nodes receive the requests.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Through {
+    /// Only the leader.
+    Leader,
+    /// Only the followers.
+    Followers,
+    /// All nodes.
+    All,
+}
+
+/// What the clients beside the purchases do.
+#[derive(Clone, Debug)]
+pub enum Beside {
+    /// Read a path, in which `{sale}` stands for the first sale.
+    Read(String),
+    /// Misuse the API.
+    Abuse(Abuse),
+}
+
+impl Beside {
+    /// For reports.
+    pub(super) fn name(&self) -> &str {
+        match self {
+            Self::Read(path) => path,
+            Self::Abuse(abuse) => abuse.name(),
+        }
+    }
+}
+
+/// A way to misuse the API. Each client does one of them, over and over.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Abuse {
+    /// Searches the whole catalogue for something that is not there.
+    Scan,
+    /// Asks for a revision that is far away.
+    Wait,
+    /// Asks for long lists, and reads none of them.
+    Mute,
+    /// Sends a byte of a body now and then.
+    SlowBody,
+    /// Orders what there is not, with a valid token.
+    Junk,
+    /// Connects for every request.
+    Reconnect,
+}
+
+impl Abuse {
+    pub const ALL: [Self; 6] =
+        [Self::Scan, Self::Wait, Self::Mute, Self::SlowBody, Self::Junk, Self::Reconnect];
+
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Scan => "scans",
+            Self::Wait => "waits for a far revision",
+            Self::Mute => "responses that are not read",
+            Self::SlowBody => "slow bodies",
+            Self::Junk => "orders for nothing",
+            Self::Reconnect => "a connection per request",
+        }
+    }
+}
+
+/// What to measure.
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
+pub struct Plan {
+    /// Of the program, for the report.
+    pub version: &'static str,
+    /// Nodes of a running cluster; empty to start a cluster.
+    pub urls: Vec<String>,
+    pub nodes: usize,
+    /// Give the nodes that it starts certificates, and buy over https.
+    pub tls: bool,
+    /// `KEY=VALUE` for the nodes that it starts.
+    pub settings: Vec<String>,
+    pub key_file: Option<PathBuf>,
+    pub connections: usize,
+    pub measured: Duration,
+    pub warmup: Duration,
+    /// Requests per second in an open loop; `None` for a closed loop.
+    pub rate: Option<u64>,
+    /// Measure the no-op route first.
+    pub ceiling: bool,
+    pub through: Through,
+    pub sales: usize,
+    /// Variants of each sale; 0 for plain sales.
+    pub variants: usize,
+    pub random_buyers: bool,
+    /// Buy with this many accounts, instead of tokens of the master key.
+    pub real_buyers: Option<u64>,
+    /// Pay for each order in the sandbox.
+    pub pays: bool,
+    /// Measure a draw with this many entrants, and compare it with the purchases.
+    pub entrants: Option<u64>,
+    /// Measure a sold-out sale.
+    pub sold_out: bool,
+    /// How long an order holds its units.
+    pub pay_within: Duration,
+    /// Products to create first.
+    pub products: usize,
+    /// Connections per node beside the purchases.
+    pub readers: usize,
+    /// What they do; one round of purchases for each.
+    pub beside: Vec<Beside>,
+    pub json: bool,
+}

@@ -1,0 +1,100 @@
+//! After the rush: units of buyers who do not pay go to those in line, until all are paid for.
+//!
+//! A cluster with a test clock spares everybody the wait for the deadlines.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+
+use firstcome_api_types::op;
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::stock::Numbers;
+use firstcome_api_types::time::Advance;
+use firstcome_terminal::client::Client;
+use firstcome_terminal::exit::{Exit, ExitError};
+use tokio::task::JoinSet;
+
+use super::paying::settle;
+use super::plan::{ADMIN_LIMIT, Plan};
+use super::sale::Sale;
+use super::say;
+use crate::local_cluster::LocalCluster;
+use crate::retry_client::RetryClient;
+
+/// How long an order may stay unpaid (the setting `pay_within_seconds`).
+const PAY_WITHIN_SECONDS: u64 = 900;
+/// Time for the buyers that got a unit at once to pay for it.
+const PAYING_LIMIT: Duration = Duration::from_mins(1);
+/// Each round leaves a part of the orders unpaid, so that few rounds are enough.
+const ROUNDS_MAX: u64 = 80;
+
+/// Serves the line; returns by how many seconds log time was moved.
+pub(super) async fn serve(
+    plan: &Plan,
+    cluster: &LocalCluster,
+    sale: &Rc<Sale>,
+) -> anyhow::Result<u64> {
+    let admin = cluster.admin(0, ADMIN_LIMIT)?;
+    let mut round = 0;
+    loop {
+        let unpaid = unpaid(&admin, &sale.id).await?;
+        let count = unpaid.len();
+        let promote = |order| Some((sale.promote(&order)?, order));
+        let new: Vec<_> = unpaid.into_iter().filter_map(promote).collect();
+        if !new.is_empty() {
+            pay_for(sale, new).await;
+            continue;
+        }
+        if count == 0 {
+            return Ok(round * PAY_WITHIN_SECONDS);
+        }
+        if round == ROUNDS_MAX {
+            let message = format!("{count} orders do not expire");
+            return Err(ExitError::new(Exit::Refused, message).into());
+        }
+        round += 1;
+        let by = Advance { seconds: PAY_WITHIN_SECONDS.cast_signed() };
+        admin.retry(op::advance_test_clock(&by)).await?;
+        let stock = admin.get(op::get_sale_stock(&sale.id).linearizable()).await?;
+        let Numbers { sold, held, waiting, .. } = stock.numbers.unwrap_or_default();
+        say(
+            plan,
+            &format!(
+                "{:>3} min later: {} orders expired; sold {sold:>5}  held {held:>5}  waiting \
+                 {waiting:>5}",
+                round * PAY_WITHIN_SECONDS / 60,
+                count
+            ),
+        );
+    }
+}
+
+/// All orders of the sale that hold units.
+async fn unpaid(admin: &Client, sale_id: &str) -> anyhow::Result<Vec<OrderBody>> {
+    let orders = || op::list_all_orders().query("sale_id", sale_id).query("order", "asc");
+    admin.all(|| orders().query("status", "payment_pending")).await
+}
+
+/// Has each buyer do with their order what they intend.
+async fn pay_for(sale: &Rc<Sale>, orders: Vec<(usize, OrderBody)>) {
+    let deadline = Instant::now() + PAYING_LIMIT;
+    let clients = sale.connections.min(orders.len());
+    let orders = Rc::new(RefCell::new(orders));
+    let mut tasks = JoinSet::new();
+    for _ in 0..clients {
+        let (sale, orders) = (Rc::clone(sale), Rc::clone(&orders));
+        tasks.spawn_local(async move {
+            let mut client = RetryClient::new(&sale.nodes);
+            loop {
+                let next = orders.borrow_mut().pop();
+                let Some((buyer, order)) = next else { return };
+                settle(&sale, &mut client, buyer, &order, deadline).await;
+            }
+        });
+    }
+    while let Some(done) = tasks.join_next().await {
+        if done.is_err() {
+            sale.tally.borrow_mut().violations.push("a buyer crashed".to_owned());
+        }
+    }
+}

@@ -1,0 +1,193 @@
+//! The demo: one sale, real nodes, a killed leader, and a verdict on units and money.
+//!
+//! `buyers` simulates the customers, `paying` what they do with an order, and `line` what becomes of
+//! units that are not paid for. `sale` records their responses, `progress` shows the sale while it
+//! runs, and `verdict` compares what all nodes report afterwards with what the buyers were told;
+//! `money` does that for what they paid.
+
+mod buyers;
+mod line;
+mod money;
+mod paying;
+mod plan;
+mod progress;
+mod sale;
+mod verdict;
+
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+
+use firstcome_domain::Role;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::task::LocalSet;
+use tokio::time::{sleep, timeout};
+
+pub use self::plan::Plan;
+
+use firstcome_terminal::credentials::fresh_user;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output;
+
+use self::plan::{ADMIN_LIMIT, CURRENCY, Outage};
+use self::progress::Display;
+use self::sale::Sale;
+use super::local_cluster::LocalCluster;
+use crate::requests;
+
+/// A killed leader is restarted after the first purchase without it, or after this time.
+const RESTART_AFTER: Duration = Duration::from_secs(4);
+
+/// Runs the demo; an interrupt stops the nodes as well.
+pub async fn run(plan: Plan) -> anyhow::Result<Exit> {
+    let mut terminate = signal(SignalKind::terminate())?;
+    let local = LocalSet::new();
+    let (cluster, exit, sale_id) = tokio::select! {
+        played = local.run_until(play(&plan)) => played?,
+        _ = tokio::signal::ctrl_c() => {
+            return Err(ExitError::new(Exit::Refused, "interrupted").into());
+        }
+        _ = terminate.recv() => return Err(ExitError::new(Exit::Refused, "terminated").into()),
+    };
+    if plan.keep_running && exit == Exit::Done {
+        tell_what_to_try(&cluster, &sale_id);
+        tokio::select! {
+            interrupted = tokio::signal::ctrl_c() => interrupted?,
+            _ = terminate.recv() => {}
+        }
+        // Lets the terminal print ^C before the prompt returns.
+        sleep(Duration::from_millis(10)).await;
+    }
+    Ok(exit)
+}
+
+/// Starts a cluster and sells out on it.
+async fn play(plan: &Plan) -> anyhow::Result<(LocalCluster, Exit, String)> {
+    say(plan, &format!("starting {} nodes ...", plan.nodes));
+    let started = Instant::now();
+    let clock: &[&str] = if plan.has_waitlist() { &["--test-clock"] } else { &[] };
+    let mut cluster = LocalCluster::start(plan.nodes, clock).await?;
+    say(
+        plan,
+        &format!(
+            "ready after {:.1} s in {}",
+            started.elapsed().as_secs_f64(),
+            cluster.path().display()
+        ),
+    );
+    let played = sell(plan, &mut cluster).await;
+    if !matches!(played, Ok((Exit::Done, _))) {
+        let kept = cluster.keep();
+        output::note(&format!("logs and data of the nodes were kept in {}", kept.display()));
+    }
+    played.map(|(exit, sale_id)| (cluster, exit, sale_id))
+}
+
+/// Opens the sale, runs the buyers, and checks the result.
+async fn sell(plan: &Plan, cluster: &mut LocalCluster) -> anyhow::Result<(Exit, String)> {
+    let sale_id = open_sale(plan, cluster).await?;
+    say(plan, &format!("{} buyers for {} units of {sale_id}", plan.buyers, plan.units));
+    let sale = Rc::new(Sale::new(plan, cluster, sale_id.clone())?);
+    let display = Rc::new(Display::new(plan.units, plan.json)?);
+    let shown = tokio::task::spawn_local(progress::show(
+        Rc::clone(&sale),
+        plan.units,
+        cluster.addresses(),
+        cluster.keys.mint(fresh_user(), Role::Admin, 3600),
+        Rc::clone(&display),
+    ));
+    let buyers = tokio::task::spawn_local(buyers::run_all(Rc::clone(&sale)));
+    let began = Instant::now();
+    let outage = if plan.kill {
+        kill_leader(plan, cluster, &sale, &display).await?
+    } else {
+        Outage::default()
+    };
+    buyers.await?;
+    let lasted = began.elapsed();
+    sale.close();
+    shown.await?;
+    cluster.wait_ready().await?;
+    let moved = if plan.has_waitlist() { line::serve(plan, cluster, &sale).await? } else { 0 };
+    let mut verdict = verdict::judge(plan, cluster, &sale, &outage, lasted).await?;
+    if plan.has_waitlist() {
+        verdict.add_line(&sale, moved);
+    }
+    if plan.json {
+        output::json(&verdict.to_json());
+    } else {
+        output::write(&verdict.to_text());
+    }
+    let exit = if verdict.violations.is_empty() { Exit::Done } else { Exit::Refused };
+    Ok((exit, sale_id))
+}
+
+/// Creates a product and a sale that is open at once.
+async fn open_sale(plan: &Plan, cluster: &LocalCluster) -> anyhow::Result<String> {
+    let admin = cluster.admin(0, ADMIN_LIMIT)?;
+    let product = requests::product("Lamp", "A limited edition.", (15000, CURRENCY), plan.units);
+    requests::create_sale(&admin, &product, "First come, first served", None, plan.has_waitlist())
+        .await
+}
+
+/// Waits until about a third of the units are sold, kills the leader, and restarts it once the
+/// other nodes have sold without it.
+async fn kill_leader(
+    plan: &Plan,
+    cluster: &mut LocalCluster,
+    sale: &Rc<Sale>,
+    display: &Display,
+) -> anyhow::Result<Outage> {
+    sale.wait_for_purchases((plan.expected_sales() * 3 / 10).max(1)).await;
+    let Some(at) = cluster.leader().await else {
+        return Ok(Outage::default());
+    };
+    let purchases_before = sale.purchases();
+    cluster.kill(at)?;
+    let killed = Instant::now();
+    sale.killed_at(killed);
+    let leader = cluster.names().get(at).cloned();
+    let name = leader.as_deref().unwrap_or_default();
+    display.say(&format!("killed {name}, the leader, with SIGKILL"));
+    if plan.nodes < 3 {
+        cluster.restart(at)?; // No other node can become leader.
+    }
+    let first = timeout(RESTART_AFTER, sale.first_after_kill()).await;
+    if plan.nodes >= 3 {
+        cluster.restart(at)?;
+    }
+    let first = match first {
+        Ok(first) => first,
+        Err(_) => sale.first_after_kill().await,
+    };
+    let without_leader = first.map(|first| first.duration_since(killed));
+    if let Some(span) = without_leader {
+        display
+            .say(&format!("purchases went on after {:.1} s without a leader", span.as_secs_f64()));
+    }
+    Ok(Outage { leader, purchases_before, without_leader })
+}
+
+/// Says what can be tried with the nodes, which go on.
+fn tell_what_to_try(cluster: &LocalCluster, sale_id: &str) {
+    let address = cluster.addresses().into_iter().next().unwrap_or_default();
+    let staff = cluster.keys.mint(fresh_user(), Role::Admin, 86_400);
+    let buyer = cluster.keys.mint(fresh_user(), Role::Customer, 86_400);
+    output::line(&format!(
+        "\nThe nodes are still running. Put ten more units on sale, then buy one:\n\n\
+         curl -sS http://{address}/v1/admin/sales/{sale_id}/stock-adjustments \\\n  \
+         -H 'Authorization: Bearer {staff}' \\\n  \
+         -H 'Idempotency-Key: more-1' -H 'Content-Type: application/json' \\\n  \
+         -d '{{\"delta\": 10, \"reason\": \"more\"}}'\n\n\
+         curl -sS http://{address}/v1/orders \\\n  \
+         -H 'Authorization: Bearer {buyer}' \\\n  \
+         -H 'Idempotency-Key: mine-1' -H 'Content-Type: application/json' \\\n  \
+         -d '{{\"lines\": [{{\"sale_id\": \"{sale_id}\", \"quantity\": 1}}]}}'\n\n\
+         Press Ctrl-C to stop them."
+    ));
+}
+
+fn say(plan: &Plan, text: &str) {
+    if !plan.json {
+        output::line(text);
+    }
+}

@@ -1,0 +1,106 @@
+//! What a demo runs, and what happened to its leader.
+
+use std::time::Duration;
+
+/// Shortest time over which buyers arrive; long enough to see the effect of the killed leader.
+const ARRIVALS: Duration = Duration::from_millis(3500);
+/// With more buyers per second than this, they arrive over a longer time.
+const ARRIVALS_PER_SECOND: usize = 4000;
+/// Currency of the sale.
+pub(super) const CURRENCY: &str = "KRW";
+/// Timeout of an administrative request.
+pub(super) const ADMIN_LIMIT: Duration = Duration::from_secs(10);
+
+/// What a buyer does with an order.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Intent {
+    /// Pays for it.
+    Pay,
+    /// Tries until the order is lost, with a card that is declined.
+    BeDeclined,
+    /// Leaves, and the order expires.
+    Abandon,
+}
+
+/// What to run.
+pub struct Plan {
+    pub buyers: usize,
+    pub units: u64,
+    pub nodes: usize,
+    pub connections: usize,
+    /// Percentage of the buyers whose card is declined.
+    pub failures: usize,
+    /// Percentage of the buyers who never pay.
+    pub abandon: usize,
+    pub kill: bool,
+    pub keep_running: bool,
+    pub json: bool,
+}
+
+impl Plan {
+    /// Time over which buyers arrive.
+    pub(super) fn arrivals(&self) -> Duration {
+        let needed = Duration::from_millis((self.buyers * 1000 / ARRIVALS_PER_SECOND) as u64);
+        ARRIVALS.max(needed)
+    }
+
+    /// Whether units come back, and go to buyers in line.
+    pub(super) fn has_waitlist(&self) -> bool {
+        self.failures + self.abandon > 0
+    }
+
+    /// What a buyer does with an order. Each hundred buyers have their share of every kind, mixed.
+    pub(super) fn intent(&self, buyer: usize) -> Intent {
+        // 37 and 100 have no common factor, so each place occurs once in a hundred.
+        let place = buyer * 37 % 100;
+        if place < self.failures {
+            Intent::BeDeclined
+        } else if place < self.failures + self.abandon {
+            Intent::Abandon
+        } else {
+            Intent::Pay
+        }
+    }
+
+    /// Units that should be sold in the end.
+    pub(super) fn expected_sales(&self) -> u64 {
+        let payers = (0..self.buyers).filter(|buyer| self.intent(*buyer) == Intent::Pay);
+        self.units.min(payers.count() as u64)
+    }
+}
+
+/// What happened when the leader was killed.
+#[derive(Default)]
+pub(super) struct Outage {
+    /// Name of the killed leader.
+    pub(super) leader: Option<String>,
+    /// Purchases before the kill.
+    pub(super) purchases_before: u64,
+    /// Time from the kill to the next purchase.
+    pub(super) without_leader: Option<Duration>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_hundred_buyers_have_their_share_of_each_kind() {
+        let plan = Plan {
+            buyers: 300,
+            units: 1000,
+            nodes: 3,
+            connections: 1,
+            failures: 20,
+            abandon: 15,
+            kill: true,
+            keep_running: false,
+            json: false,
+        };
+        for start in [0, 100, 250] {
+            let count = |wanted| (start..start + 100).filter(|b| plan.intent(*b) == wanted).count();
+            assert_eq!([Intent::BeDeclined, Intent::Abandon, Intent::Pay].map(count), [20, 15, 65]);
+        }
+        assert_eq!(plan.expected_sales(), 195);
+    }
+}

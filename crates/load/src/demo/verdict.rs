@@ -1,0 +1,297 @@
+//! The verdict: compares what every node reports afterwards with what every buyer was told.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use firstcome_api_types::cluster::HashBody;
+use firstcome_api_types::op;
+use firstcome_api_types::stock::Numbers;
+use firstcome_terminal::client::Client;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{field, table};
+use serde_json::{Value, json};
+use tokio::time::sleep;
+
+use super::money;
+use super::plan::{ADMIN_LIMIT, CURRENCY, Outage, Plan};
+use super::sale::Sale;
+use crate::latency::milliseconds;
+use crate::local_cluster::LocalCluster;
+use crate::orders::{self, Order};
+
+/// Time for a restarted node to catch up.
+const CATCH_UP_LIMIT: Duration = Duration::from_secs(30);
+/// Pause between two checks of the applied revisions.
+const POLL_PAUSE: Duration = Duration::from_millis(50);
+
+/// The sale's units as one node reports them.
+struct NodeStock {
+    name: String,
+    revision: u64,
+    stocked: u64,
+    sold: u64,
+    held: u64,
+    available: u64,
+    hash: Option<String>,
+}
+
+/// The result of the checks.
+pub(super) struct Verdict {
+    nodes: Vec<NodeStock>,
+    facts: Vec<(&'static str, Value)>,
+    /// What buyers who already had a unit were told when they ordered another.
+    second_orders: BTreeMap<String, u64>,
+    answers: BTreeMap<String, u64>,
+    retries: BTreeMap<String, u64>,
+    /// What went wrong; must be empty.
+    pub(super) violations: Vec<String>,
+}
+
+/// Queries every node and checks the result.
+pub(super) async fn judge(
+    plan: &Plan,
+    cluster: &LocalCluster,
+    sale: &Sale,
+    outage: &Outage,
+    lasted: Duration,
+) -> anyhow::Result<Verdict> {
+    let mut clients = Vec::new();
+    for (at, name) in cluster.names().into_iter().enumerate() {
+        clients.push((name, cluster.admin(at, ADMIN_LIMIT)?));
+    }
+    let revision = same_revision(&clients).await?;
+    let mut nodes = Vec::new();
+    for (name, client) in &clients {
+        nodes.push(stock(name, client, &sale.id).await?);
+    }
+    let Some((_, client)) = clients.first() else {
+        return Err(ExitError::new(Exit::Bug, "there are no nodes").into());
+    };
+    hashes(client, revision, &mut nodes).await?;
+    let orders = orders::of_sale(client, &sale.id).await?;
+    Ok(compare(plan, sale, outage, lasted, nodes, &orders))
+}
+
+/// Waits until all nodes have applied the same revision.
+async fn same_revision(clients: &[(String, Client)]) -> anyhow::Result<u64> {
+    let deadline = Instant::now() + CATCH_UP_LIMIT;
+    loop {
+        let mut seen = BTreeSet::new();
+        for (_, client) in clients {
+            let cluster = client.get(op::get_cluster().local()).await;
+            seen.insert(cluster.ok().map(|cluster| cluster.revision));
+        }
+        if let (1, Some(Some(revision))) = (seen.len(), seen.first()) {
+            return Ok(*revision);
+        }
+        if Instant::now() > deadline {
+            let message =
+                format!("the nodes did not reach the same revision within 30 s: {seen:?}");
+            return Err(ExitError::new(Exit::Refused, message).into());
+        }
+        sleep(POLL_PAUSE).await;
+    }
+}
+
+async fn stock(name: &str, client: &Client, sale_id: &str) -> anyhow::Result<NodeStock> {
+    let stock = client.get(op::get_sale_stock(sale_id).local()).await?;
+    let Numbers { stocked, sold, held, available, .. } = stock.numbers.unwrap_or_default();
+    Ok(NodeStock {
+        name: name.to_owned(),
+        revision: stock.revision,
+        stocked,
+        sold,
+        held,
+        available,
+        hash: None,
+    })
+}
+
+/// Fetches the state hash of every node. If the revision has moved on, uses the latest one.
+async fn hashes(client: &Client, revision: u64, nodes: &mut [NodeStock]) -> anyhow::Result<()> {
+    let response = client.send(op::get_hash().query("revision", revision)).await?;
+    let hashes: HashBody = match response.parse_success()? {
+        Some(hashes) => hashes,
+        None => client.get(op::get_hash()).await?,
+    };
+    for found in hashes.nodes {
+        if let Some(node) = nodes.iter_mut().find(|node| node.name == found.name) {
+            node.hash = found.hash;
+        }
+    }
+    Ok(())
+}
+
+/// Compares the state of the nodes with the responses to the buyers.
+fn compare(
+    plan: &Plan,
+    sale: &Sale,
+    outage: &Outage,
+    lasted: Duration,
+    nodes: Vec<NodeStock>,
+    orders: &BTreeMap<String, Order>,
+) -> Verdict {
+    let tally = sale.tally.borrow();
+    let mut violations = tally.violations.clone();
+    let money = money::count(&tally.paid, orders);
+    violations.extend(money.violations);
+    let paid = tally.paid.len() as u64;
+    let mut per_buyer: BTreeMap<&str, (u64, u64)> = BTreeMap::new();
+    for order in orders.values() {
+        let had = per_buyer.entry(&order.customer).or_default();
+        *had = (had.0 + 1, had.1 + order.units);
+    }
+    let max_orders = per_buyer.values().map(|had| had.0).max().unwrap_or(0);
+    let max_units = per_buyer.values().map(|had| had.1).max().unwrap_or(0);
+    let duplicates: u64 = per_buyer.values().map(|had| had.0 - 1).sum();
+    let missing = tally.acknowledged.keys().filter(|id| !orders.contains_key(*id)).count();
+    let unknown = orders.keys().filter(|id| !tally.acknowledged.contains_key(*id)).count();
+    let mut broken = |is: bool, text: String| {
+        if is {
+            violations.push(text);
+        }
+    };
+    broken(missing > 0, format!("{missing} acknowledged orders are missing"));
+    broken(
+        unknown as u64 > tally.unanswered,
+        format!("{unknown} orders that were never acknowledged"),
+    );
+    broken(duplicates > 0, format!("{duplicates} orders are duplicates"));
+    broken(max_units > 1, format!("a buyer has {max_units} units; the limit is 1"));
+    let in_orders: u64 = orders.values().map(|order| order.units).sum();
+    for node in &nodes {
+        let (name, taken) = (&node.name, node.sold + node.held);
+        let sum = taken + node.available;
+        broken(
+            sum != plan.units,
+            format!("{name}: {sum} units in total, but {} were stocked", plan.units),
+        );
+        broken(taken > plan.units, format!("{name}: oversold, {taken} of {}", plan.units));
+        broken(taken != in_orders, format!("{name}: {taken} units taken, {in_orders} in orders"));
+        broken(
+            taken < plan.expected_sales(),
+            format!("{name}: undersold, {taken} of {}", plan.expected_sales()),
+        );
+        broken(node.held > 0, format!("{name}: {} units are still held", node.held));
+        broken(node.sold != paid, format!("{name}: {} units sold, {paid} orders paid", node.sold));
+    }
+    let hashes: BTreeSet<_> = nodes.iter().map(|node| node.hash.as_deref()).collect();
+    let equal = hashes.len() == 1 && !hashes.contains(&None);
+    broken(!equal, "the state hashes of the nodes differ".to_owned());
+    broken(plan.kill && outage.leader.is_none(), "the leader was not killed".to_owned());
+
+    let ms = |quantile| milliseconds(tally.latency.value_at_quantile(quantile));
+    let answered: u64 = tally.answers.values().sum();
+    #[expect(clippy::cast_precision_loss, reason = "a rounded figure for display")]
+    let rate = (answered as f64 / lasted.as_secs_f64()).round();
+    let gap = outage.without_leader.map(|gap| u64::try_from(gap.as_millis()).unwrap_or(u64::MAX));
+    let price = |amount: i64| json!({"amount": amount, "currency": CURRENCY});
+    let facts = vec![
+        ("buyers", json!(plan.buyers)),
+        ("arrival_seconds", json!(sale.arrivals.as_secs_f64())),
+        ("units", json!(plan.units)),
+        ("orders", json!(orders.len())),
+        ("orders_per_buyer_max", json!(max_orders)),
+        ("duplicates", json!(duplicates)),
+        ("acknowledged_orders_missing", json!(missing)),
+        ("clicked_twice", json!(tally.clicked_twice)),
+        ("paid", json!(paid)),
+        ("money_paid_by_buyers", price(money.paid)),
+        ("money_captured", price(money.captured)),
+        ("seconds", json!((lasted.as_secs_f64() * 1000.0).round() / 1000.0)),
+        ("answers_per_second", json!(rate)),
+        ("latency_p50_ms", json!(ms(0.5))),
+        ("latency_p99_ms", json!(ms(0.99))),
+        ("latency_max_ms", json!(milliseconds(tally.latency.max()))),
+        ("leader_killed", json!(outage.leader)),
+        ("purchases_before_kill", json!(outage.purchases_before)),
+        ("without_leader_ms", json!(gap)),
+        ("hashes_equal", json!(equal)),
+    ];
+    Verdict {
+        nodes,
+        facts,
+        second_orders: tally.tried_again.clone(),
+        answers: tally.answers.clone(),
+        retries: tally.retries.clone(),
+        violations,
+    }
+}
+
+impl Verdict {
+    /// Adds what became of orders that were not paid, and of the line.
+    pub(super) fn add_line(&mut self, sale: &Sale, moved_seconds: u64) {
+        let tally = sale.tally.borrow();
+        self.facts.extend([
+            ("payment_failed", json!(tally.declined)),
+            ("abandoned", json!(tally.abandoned)),
+            ("got_in_line", json!(tally.waited)),
+            ("served_from_the_line", json!(tally.promoted)),
+            ("clock_moved_minutes", json!(moved_seconds / 60)),
+        ]);
+    }
+
+    /// The verdict as JSON.
+    pub(super) fn to_json(&self) -> Value {
+        let node = |n: &NodeStock| {
+            json!({
+                "name": n.name, "revision": n.revision, "stocked": n.stocked, "sold": n.sold,
+                "held": n.held, "available": n.available, "hash": n.hash,
+            })
+        };
+        let mut document = json!({
+            "object": "demo",
+            "ok": self.violations.is_empty(),
+            "nodes": self.nodes.iter().map(node).collect::<Vec<_>>(),
+            "second_orders": self.second_orders,
+            "answers": self.answers,
+            "retries": self.retries,
+            "violations": self.violations,
+        });
+        if let Some(fields) = document.as_object_mut() {
+            fields
+                .extend(self.facts.iter().map(|(name, value)| ((*name).to_owned(), value.clone())));
+        }
+        document
+    }
+
+    /// The verdict as text.
+    pub(super) fn to_text(&self) -> String {
+        let headers = ["NODE", "REVISION", "STOCKED", "SOLD", "HELD", "AVAILABLE", "STATE HASH"];
+        let row = |n: &NodeStock| {
+            let counts = [n.revision, n.stocked, n.sold, n.held, n.available];
+            let mut cells = vec![n.name.clone()];
+            cells.extend(counts.map(|count| count.to_string()));
+            cells.push(n.hash.clone().unwrap_or_else(|| "-".to_owned()));
+            cells
+        };
+        let nodes: Vec<_> = self.nodes.iter().map(row).collect();
+        let mut text = format!("\n{}\n", table(&headers, &nodes));
+        for (name, value) in &self.facts {
+            let value = field(&json!({ "value": value }), "value");
+            text.push_str(&format!("{:<28}  {value}\n", name.replace('_', " ")));
+        }
+        for (title, counts) in [
+            ("second orders", &self.second_orders),
+            ("answers", &self.answers),
+            ("retried after", &self.retries),
+        ] {
+            for (label, count) in counts {
+                text.push_str(&format!("{title:<28}  {count} x {label}\n"));
+            }
+        }
+        if self.violations.is_empty() {
+            text.push_str("\nNothing oversold, nothing lost, nothing duplicated.\n");
+            text.push_str("Every paid order was charged once, and no other order at all.\n");
+        } else {
+            text.push_str("\nVIOLATIONS\n");
+            for violation in self.violations.iter().take(20) {
+                text.push_str(&format!("  {violation}\n"));
+            }
+            if self.violations.len() > 20 {
+                text.push_str(&format!("  ... and {} more\n", self.violations.len() - 20));
+            }
+        }
+        text
+    }
+}

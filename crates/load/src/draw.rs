@@ -1,0 +1,76 @@
+//! A sale that opens with a draw as soon as everybody has entered.
+//!
+//! Nobody knows beforehand how long entering takes, and `opens_at` cannot be moved once somebody
+//! has entered. So the opening is set well ahead, and the test clock skips the time that is left.
+
+use std::time::Duration;
+
+use anyhow::Context as _;
+use firstcome_api_types::admission::{NewOpening, RandomnessKind};
+use firstcome_api_types::op;
+use firstcome_api_types::product::NewProduct;
+use firstcome_api_types::sale::NewSale;
+use firstcome_api_types::stock::Numbers;
+use firstcome_api_types::time::Advance;
+use firstcome_terminal::client::Client;
+use firstcome_terminal::rfc3339;
+use tokio::time::sleep;
+
+use super::requests;
+
+/// What the nodes must be started with.
+pub(super) const TEST_CLOCK: &str = "--test-clock";
+/// Pause between two reads of the stock.
+const POLL_PAUSE: Duration = Duration::from_millis(10);
+
+/// Creates a product, and a sale of all its units whose draw is `ahead`. Returns the id of the sale.
+pub(super) async fn create_sale(
+    admin: &Client,
+    product: &NewProduct,
+    title: &str,
+    pay_within: Duration,
+    ahead: Duration,
+) -> anyhow::Result<String> {
+    let product_id = requests::create_product(admin, product).await?;
+    let sale = NewSale {
+        opening: Some(NewOpening::draw(RandomnessKind::Local)),
+        opens_at: time_in(ahead)?,
+        waitlist: true,
+        ..requests::sale(product_id, product.stock, title, Some(pay_within))?
+    };
+    Ok(admin.retry(op::create_sale(&sale)).await?.id)
+}
+
+/// The time that is so far ahead, in RFC 3339.
+pub(super) fn time_in(ahead: Duration) -> anyhow::Result<String> {
+    Ok(rfc3339::format(rfc3339::now_ms() + i64::try_from(ahead.as_millis())?))
+}
+
+/// Moves log time to the opening, unless that has passed.
+pub(super) async fn open(admin: &Client, sale_id: &str) -> anyhow::Result<()> {
+    let sale = requests::read(admin, op::get_sale(sale_id)).await?;
+    let time = requests::read(admin, op::get_time()).await?;
+    let left_ms = milliseconds(&sale.opens_at)? - milliseconds(&time.now)?;
+    if left_ms > 0 {
+        let by = Advance { seconds: left_ms / 1000 + 1 };
+        admin.retry(op::advance_test_clock(&by)).await?;
+    }
+    Ok(())
+}
+
+/// Waits until no unit or nobody in line is left, which may be never. Returns the stock.
+pub(super) async fn served(admin: &Client, sale_id: &str) -> anyhow::Result<Numbers> {
+    let read = op::get_sale_stock(sale_id).linearizable();
+    loop {
+        let stock = requests::read(admin, read.clone()).await?.numbers.unwrap_or_default();
+        if stock.available == 0 || stock.waiting == 0 {
+            return Ok(stock);
+        }
+        sleep(POLL_PAUSE).await;
+    }
+}
+
+/// A time of the API, in milliseconds since 1970.
+pub(super) fn milliseconds(time: &str) -> anyhow::Result<i64> {
+    rfc3339::parse(time).with_context(|| format!("a node sent an invalid time: {time}"))
+}

@@ -1,0 +1,386 @@
+//! Real node processes on loopback, each with its own data directory, sharing one key.
+//!
+//! The nodes end with the command that started them, however it ends: each node exits when the pipe
+//! from this process is closed, and dropping the cluster kills those that do not.
+
+use std::fs::{File, OpenOptions};
+use std::net::TcpListener;
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use anyhow::Context as _;
+use firstcome_api_types::op;
+use firstcome_domain::Role;
+use firstcome_secrets::keys::Keys;
+use firstcome_terminal::authority::{self, Holder};
+use firstcome_terminal::client::{Client, ClientTls};
+use firstcome_terminal::credentials::{self, KEY_FILE_VARIABLE};
+use firstcome_terminal::exit::{Exit, ExitError};
+use rand::RngExt as _;
+use tokio::time::sleep;
+
+/// Longest time to become ready, on a busy machine.
+const READY_LIMIT: Duration = Duration::from_secs(30);
+/// Longest time to exit before a node is killed.
+const EXIT_LIMIT: Duration = Duration::from_secs(2);
+/// Pause between two checks whether a node is ready.
+const POLL_PAUSE: Duration = Duration::from_millis(25);
+/// Below the kernel's range for outgoing connections, so that none of them can take a node's port
+/// while the node is down.
+const PORTS: std::ops::Range<u16> = 15_000..32_000;
+
+/// As in the example `cluster.toml`.
+const FIRST_API_PORT: u16 = 8081;
+const FIRST_PEER_PORT: u16 = 9091;
+
+/// A node and its process.
+struct NodeProcess {
+    name: String,
+    api: String,
+    data_dir: PathBuf,
+    log: PathBuf,
+    /// More arguments for `serve`.
+    extra: Vec<String>,
+    child: Option<Child>,
+}
+
+impl NodeProcess {
+    fn id_file(&self) -> PathBuf {
+        self.log.with_extension("pid")
+    }
+
+    /// A figure of the process's status, which only Linux has.
+    fn memory_mib(&self, field: &str) -> Option<u64> {
+        let id = self.child.as_ref()?.id();
+        let status = std::fs::read_to_string(format!("/proc/{id}/status")).ok()?;
+        let line = status.lines().find_map(|line| line.strip_prefix(field))?;
+        line.trim().trim_end_matches(" kB").parse::<u64>().ok().map(|kib| kib / 1024)
+    }
+
+    /// Removes the process id, which may soon be that of another program.
+    fn forget_id(&self) {
+        drop(std::fs::remove_file(self.id_file()));
+    }
+}
+
+/// A cluster whose processes live as long as this value.
+pub struct LocalCluster {
+    nodes: Vec<NodeProcess>,
+    /// Signs tokens that the nodes accept.
+    pub keys: Arc<Keys>,
+    /// What its clients need, if it speaks TLS with them.
+    pub tls: Option<ClientTls>,
+    key_file: PathBuf,
+    config: PathBuf,
+    extra: Vec<String>,
+    directory: Option<tempfile::TempDir>,
+}
+
+impl LocalCluster {
+    /// Starts `count` nodes and waits until all are ready. `extra` are more arguments for `serve`.
+    pub async fn start(count: usize, extra: &[&str]) -> anyhow::Result<Self> {
+        Self::start_with(count, extra, false).await
+    }
+
+    /// The same; with `has_tls`, the nodes have certificates for each other and for REST.
+    pub(crate) async fn start_with(
+        count: usize,
+        extra: &[&str],
+        has_tls: bool,
+    ) -> anyhow::Result<Self> {
+        let directory = tempfile::Builder::new().prefix("firstcome-").tempdir()?;
+        // A throwaway cluster never calls a public relay.
+        let extra = [&["--set=beacon.relays="], extra].concat();
+        let mut cluster = Self::prepare(directory.path(), &free_ports(count * 2)?, &extra)?;
+        if has_tls {
+            cluster.certify(directory.path())?;
+        }
+        cluster.directory = Some(directory);
+        cluster.begin().await?;
+        Ok(cluster)
+    }
+
+    /// Starts `count` nodes whose files stay in `root`, or goes on with those that are there. The ports
+    /// are those of the example `cluster.toml`.
+    pub async fn start_in(root: &Path, count: usize) -> anyhow::Result<Self> {
+        std::fs::create_dir_all(root)
+            .with_context(|| format!("cannot create {}", root.display()))?;
+        let mut ports = Vec::new();
+        for (api, peer) in (FIRST_API_PORT..).zip(FIRST_PEER_PORT..).take(count) {
+            for port in [api, peer] {
+                TcpListener::bind(("127.0.0.1", port)).map_err(|error| {
+                    let message = format!("port {port} on 127.0.0.1 cannot be used: {error}");
+                    ExitError::new(Exit::Temporary, message)
+                })?;
+                ports.push(port);
+            }
+        }
+        let mut cluster = Self::prepare(root, &ports, &[])?;
+        cluster.begin().await?;
+        Ok(cluster)
+    }
+
+    fn prepare(root: &Path, ports: &[u16], extra: &[&str]) -> anyhow::Result<Self> {
+        let key_file = root.join("master.key");
+        if !key_file.exists() {
+            credentials::create_key_file(&key_file, &credentials::generate()?)?;
+        }
+        let keys = Arc::new(credentials::derive(&credentials::load(&key_file)?)?);
+        let config = root.join("cluster.toml");
+        let (nodes, text) = plan(root, ports);
+        let earlier = std::fs::read_to_string(&config).unwrap_or_default();
+        if !earlier.is_empty() && earlier != text {
+            let message = format!(
+                "{} holds a cluster that was started with --nodes {}: start as many, or choose another \
+                 --dir",
+                root.display(),
+                earlier.matches("name = \"n").count()
+            );
+            return Err(ExitError::new(Exit::Usage, message).into());
+        }
+        std::fs::write(&config, text).context("cannot write cluster.toml")?;
+        let extra = extra.iter().map(|argument| (*argument).to_owned()).collect();
+        Ok(Self { nodes, keys, tls: None, key_file, config, extra, directory: None })
+    }
+
+    fn certify(&mut self, root: &Path) -> anyhow::Result<()> {
+        let (ca, hosts) = (authority::init(root, 365)?.cert, &["127.0.0.1".to_owned()]);
+        for (id, node) in (1..).zip(&mut self.nodes) {
+            let own = authority::issue(root, Holder::Node { id, hosts }, 365)?;
+            let files = [
+                ("ca", &ca),
+                ("cert", &own.cert),
+                ("key", &own.key),
+                ("api.cert", &own.cert),
+                ("api.key", &own.key),
+            ];
+            node.extra
+                .extend(files.map(|(key, file)| format!("--set=tls.{key}={}", file.display())));
+        }
+        self.tls = Some(ClientTls::trusting(ca));
+        Ok(())
+    }
+
+    async fn begin(&mut self) -> anyhow::Result<()> {
+        for at in 0..self.nodes.len() {
+            self.spawn(at, true)?;
+        }
+        self.wait_ready().await
+    }
+
+    /// Takes note of the nodes that have ended since; answers each with how it ended.
+    pub fn ended(&mut self) -> anyhow::Result<Vec<(usize, ExitStatus)>> {
+        let mut ended = Vec::new();
+        for (at, node) in self.nodes.iter_mut().enumerate() {
+            if let Some(status) = node.child.as_mut().map(Child::try_wait).transpose()?.flatten() {
+                node.child = None;
+                node.forget_id();
+                ended.push((at, status));
+            }
+        }
+        Ok(ended)
+    }
+
+    /// The memory of the node that has most, in MiB.
+    pub(crate) fn memory_mib(&self) -> Option<u64> {
+        self.nodes.iter().filter_map(|node| node.memory_mib("VmRSS:")).max()
+    }
+
+    /// The most memory that each node has had, in MiB.
+    pub(crate) fn peak_memory_mib(&self) -> Vec<Option<u64>> {
+        self.nodes.iter().map(|node| node.memory_mib("VmHWM:")).collect()
+    }
+
+    /// `host:port` of every node's REST API.
+    pub fn addresses(&self) -> Vec<String> {
+        self.nodes.iter().map(|node| node.api.clone()).collect()
+    }
+
+    /// The names of all nodes, in the same order.
+    pub fn names(&self) -> Vec<String> {
+        self.nodes.iter().map(|node| node.name.clone()).collect()
+    }
+
+    /// Directory with the logs and data of the nodes.
+    pub fn path(&self) -> PathBuf {
+        self.directory.as_ref().map(|d| d.path().to_owned()).unwrap_or_default()
+    }
+
+    /// Keeps the directory as evidence, and returns its path.
+    pub fn keep(&mut self) -> PathBuf {
+        self.directory.take().map(tempfile::TempDir::keep).unwrap_or_default()
+    }
+
+    /// An admin client of node `at`.
+    pub fn admin(&self, at: usize, limit: Duration) -> anyhow::Result<Client> {
+        let api = self.nodes.get(at).map_or("", |node| &node.api);
+        Client::as_new_user(api, self.tls.as_ref(), &self.keys, Role::Admin, limit)
+    }
+
+    /// Index of the leader, if a running node knows it.
+    pub async fn leader(&self) -> Option<usize> {
+        for at in 0..self.nodes.len() {
+            let client = self.admin(at, Duration::from_millis(500)).ok()?;
+            let Ok(cluster) = client.get(op::get_cluster().local()).await else {
+                continue;
+            };
+            let leader = cluster.leader.as_deref();
+            if let Some(at) = self.nodes.iter().position(|node| Some(node.name.as_str()) == leader)
+            {
+                return Some(at);
+            }
+        }
+        None
+    }
+
+    /// Kills a node with SIGKILL.
+    pub fn kill(&mut self, at: usize) -> anyhow::Result<()> {
+        let Some(mut child) = self.nodes.get_mut(at).and_then(|node| node.child.take()) else {
+            return Ok(());
+        };
+        child.kill().context("cannot kill a node")?;
+        child.wait().context("cannot wait for a killed node")?;
+        Ok(())
+    }
+
+    /// Restarts a killed node on its data directory.
+    pub fn restart(&mut self, at: usize) -> anyhow::Result<()> {
+        self.spawn(at, false)
+    }
+
+    /// Waits until every node reports that it is ready. If a node exited, fails with its log.
+    pub(crate) async fn wait_ready(&mut self) -> anyhow::Result<()> {
+        let deadline = Instant::now() + READY_LIMIT;
+        for at in 0..self.nodes.len() {
+            let client = self.admin(at, Duration::from_secs(1))?;
+            loop {
+                let asked = client.send(op::ready()).await;
+                if asked.is_ok_and(|response| response.status.is_success()) {
+                    break;
+                }
+                self.check_alive(at)?;
+                if Instant::now() > deadline {
+                    let message = format!("a node was not ready after 30 s; {}", self.tail(at));
+                    return Err(ExitError::new(Exit::Temporary, message).into());
+                }
+                sleep(POLL_PAUSE).await;
+            }
+        }
+        Ok(())
+    }
+
+    fn check_alive(&mut self, at: usize) -> anyhow::Result<()> {
+        let child = self.nodes.get_mut(at).and_then(|node| node.child.as_mut());
+        let ended = child.map(Child::try_wait).transpose()?.flatten();
+        ended.map_or(Ok(()), |status| {
+            let message = format!("a node exited unexpectedly ({status}); {}", self.tail(at));
+            Err(ExitError::new(Exit::Bug, message).into())
+        })
+    }
+
+    /// The last lines of a node's log.
+    fn tail(&self, at: usize) -> String {
+        let Some(node) = self.nodes.get(at) else { return String::new() };
+        let text = std::fs::read_to_string(&node.log).unwrap_or_default();
+        let lines: Vec<&str> = text.lines().collect();
+        let last = lines.get(lines.len().saturating_sub(12)..).unwrap_or_default();
+        format!("last lines of the log of {}:\n{}", node.name, last.join("\n"))
+    }
+
+    fn spawn(&mut self, at: usize, bootstrap: bool) -> anyhow::Result<()> {
+        let program = std::env::current_exe().context("cannot find the path of this program")?;
+        let Some(node) = self.nodes.get_mut(at) else { return Ok(()) };
+        let log: File = OpenOptions::new().create(true).append(true).open(&node.log)?;
+        let mut command = Command::new(program);
+        // Settings for this command are not meant for its nodes.
+        let names = std::env::vars_os().map(|(name, _)| name);
+        for name in names.filter(|name| name.as_encoded_bytes().starts_with(b"FIRSTCOME_")) {
+            command.env_remove(name);
+        }
+        command
+            .env(KEY_FILE_VARIABLE, &self.key_file)
+            .args(["serve", "--stop-with-parent", "--node", &node.name, "--config"])
+            .arg(&self.config)
+            .arg("--data-dir")
+            .arg(&node.data_dir)
+            .args(bootstrap.then_some("--bootstrap"))
+            .args(&self.extra)
+            .args(&node.extra)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .stderr(log)
+            // Ctrl-C goes to this command only, which then stops its nodes.
+            .process_group(0);
+        let child = command.spawn().context("cannot start a node")?;
+        std::fs::write(node.id_file(), child.id().to_string())
+            .context("cannot write the process id")?;
+        node.child = Some(child);
+        Ok(())
+    }
+}
+
+impl Drop for LocalCluster {
+    fn drop(&mut self) {
+        // A node that exits by itself writes its counters for `deploy/pgo.sh`.
+        for child in self.nodes.iter_mut().filter_map(|node| node.child.as_mut()) {
+            child.stdin = None;
+        }
+        let deadline = Instant::now() + EXIT_LIMIT;
+        for node in &mut self.nodes {
+            if let Some(mut child) = node.child.take() {
+                while matches!(child.try_wait(), Ok(None)) && Instant::now() < deadline {
+                    std::thread::sleep(POLL_PAUSE);
+                }
+                // An error means that it has already exited.
+                drop(child.kill());
+                drop(child.wait());
+                node.forget_id();
+            }
+        }
+    }
+}
+
+/// The nodes with their directories, and their cluster.toml.
+fn plan(root: &Path, ports: &[u16]) -> (Vec<NodeProcess>, String) {
+    let mut text = "cluster.name = \"loopback\"\ncluster.nodes = [\n".to_owned();
+    let mut nodes = Vec::new();
+    for (at, pair) in ports.chunks_exact(2).enumerate() {
+        let &[api, peer] = pair else { continue };
+        let name = format!("n{}", at + 1);
+        let api = format!("127.0.0.1:{api}");
+        text.push_str(&format!(
+            "  {{ name = \"{name}\", api = \"{api}\", peer = \"127.0.0.1:{peer}\" }},\n"
+        ));
+        nodes.push(NodeProcess {
+            data_dir: root.join(&name),
+            log: root.join(format!("{name}.log")),
+            name,
+            api,
+            extra: Vec::new(),
+            child: None,
+        });
+    }
+    text.push_str("]\n");
+    (nodes, text)
+}
+
+/// Finds free ports.
+fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
+    let mut found = Vec::new();
+    // Kept bound until all are found, so that none is found twice.
+    let mut held = Vec::new();
+    for _ in 0..1000 {
+        if found.len() == count {
+            return Ok(found);
+        }
+        let port = rand::rng().random_range(PORTS);
+        if let Ok(listener) = TcpListener::bind(("127.0.0.1", port)) {
+            held.push(listener);
+            found.push(port);
+        }
+    }
+    Err(ExitError::new(Exit::Temporary, "no free ports on 127.0.0.1").into())
+}

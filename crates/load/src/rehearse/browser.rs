@@ -1,0 +1,257 @@
+//! A simulated browser: cookies, compression, redirects, the files of a page, and the retries of the
+//! shop's own script.
+
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+
+use firstcome_api_types::op;
+use serde::Serialize;
+use tokio::sync::Semaphore;
+use tokio::time::sleep;
+
+use super::html::{self, Form, attribute};
+use super::nodes::{CONNECTIONS_MAX, Nodes};
+use super::timeline::Waits;
+use crate::connection::Response;
+
+/// What a browser sends with each request. Cookies of this host need no TLS.
+const HEADERS: &str = "Host: localhost\r\nAccept-Language: en\r\nAccept-Encoding: zstd\r\n\
+                       Sec-Fetch-Site: same-origin\r\n";
+/// The pause before a retry, unless the page names one.
+const RETRY_SECONDS: u32 = 1;
+/// These wait for the provider, not for a node.
+const PROVIDER_CODES: [&str; 2] = ["provider_unavailable", "outcome_unknown"];
+
+/// What all browsers share.
+pub(super) struct Site {
+    pub(super) nodes: Nodes,
+    /// Winners have their own connections, so they never queue behind losers in this process.
+    for_winners: Nodes,
+    /// The files that this process has left for event streams.
+    pub(super) streams: Semaphore,
+    pub(super) counts: Cell<Counts>,
+    winners: RefCell<Log>,
+}
+
+/// What the browsers did while they waited, or after they had lost.
+#[derive(Clone, Copy, Default, Serialize)]
+pub(super) struct Counts {
+    pub(super) streams: usize,
+    pub(super) polls: usize,
+    pub(super) repeated_clicks: usize,
+}
+
+/// How pages were served.
+#[derive(Clone, Default)]
+pub(super) struct Log {
+    /// The seconds of each page, with its files and retries.
+    loads: Vec<f64>,
+    /// Requests that had to be repeated, by reason.
+    refusals: BTreeMap<String, usize>,
+}
+
+/// The figures of a rehearsal through the pages.
+#[derive(Clone, Default, Serialize)]
+pub(super) struct PageFigures {
+    #[serde(flatten)]
+    pub(super) counts: Counts,
+    pub(super) winner_pages: usize,
+    pub(super) winner_seconds: Waits,
+    pub(super) winner_refusals: BTreeMap<String, usize>,
+}
+
+impl Site {
+    pub(super) fn new(addresses: &[String], streams: usize) -> Self {
+        Self {
+            nodes: Nodes::new(addresses, CONNECTIONS_MAX / 2),
+            for_winners: Nodes::new(addresses, CONNECTIONS_MAX / 2),
+            streams: Semaphore::new(streams.min(Semaphore::MAX_PERMITS)),
+            counts: Cell::default(),
+            winners: RefCell::default(),
+        }
+    }
+
+    pub(super) fn count(&self, change: impl FnOnce(&mut Counts)) {
+        let mut counts = self.counts.get();
+        change(&mut counts);
+        self.counts.set(counts);
+    }
+
+    pub(super) fn add_winner(&self, log: Log) {
+        let mut all = self.winners.borrow_mut();
+        all.loads.extend(log.loads);
+        for (reason, count) in log.refusals {
+            *all.refusals.entry(reason).or_default() += count;
+        }
+    }
+
+    pub(super) fn figures(&self) -> PageFigures {
+        let Log { loads, refusals } = self.winners.borrow().clone();
+        PageFigures {
+            counts: self.counts.get(),
+            winner_pages: loads.len(),
+            winner_seconds: Waits::of(loads),
+            winner_refusals: refusals,
+        }
+    }
+}
+
+/// A response.
+#[derive(Default)]
+pub(super) struct Page {
+    pub(super) status: u16,
+    pub(super) path: String,
+    pub(super) text: String,
+    location: Option<String>,
+    pub(super) poll_seconds: Option<u32>,
+}
+
+impl Page {
+    /// Status and error code: `409 sold_out`.
+    pub(super) fn label(&self) -> String {
+        let code = attribute(&self.text, "data-code").map(|code| format!(" {code}"));
+        format!("{}{}", self.status, code.unwrap_or_default())
+    }
+
+    /// The form whose opening tag contains `mark`.
+    pub(super) fn form(&self, mark: &str) -> Result<Form, String> {
+        Form::find(&self.text, mark).ok_or_else(|| format!("{}: no form for {mark}", self.label()))
+    }
+
+    /// The seconds in an attribute.
+    pub(super) fn seconds(&self, name: &str) -> Option<u32> {
+        attribute(&self.text, name)?.parse().ok()
+    }
+}
+
+pub(super) struct Browser {
+    pub(super) site: Rc<Site>,
+    pub(super) number: usize,
+    cookies: BTreeMap<String, String>,
+    /// The files that it has.
+    cache: BTreeSet<String>,
+    /// Its pages, and the forms of its order.
+    pub(super) log: Log,
+}
+
+impl Browser {
+    /// A browser that may be logged in already.
+    pub(super) fn new(site: Rc<Site>, number: usize, token: Option<String>) -> Self {
+        let cookies = token.map(|token| ("fc_at".to_owned(), token)).into_iter().collect();
+        Self { site, number, cookies, cache: BTreeSet::new(), log: Log::default() }
+    }
+
+    /// Loads a page with its files. Calls `retried` with the reason of each retry.
+    pub(super) async fn open(&mut self, path: &str, retried: &impl Fn(&str)) -> Page {
+        let began = Instant::now();
+        let mut page = self.insist(path, None, retried).await;
+        while let Some(to) = page.location.take() {
+            page = self.insist(&to, None, retried).await;
+        }
+        for file in html::links(&page.text, "/assets/") {
+            if self.cache.insert(file.to_owned()) {
+                self.insist(file, None, retried).await;
+            }
+        }
+        if page.text.contains(" data-until=") {
+            // The script sets its clock beside the page, which does not wait for that.
+            let clock = self.attempt(&op::get_time().local().target(), None).await;
+            if let Some(reason) = refusal(&clock) {
+                *self.log.refusals.entry(reason).or_default() += 1;
+            }
+        }
+        self.log.loads.push(began.elapsed().as_secs_f64());
+        page
+    }
+
+    /// Sends a form, and loads the page that it leads to.
+    pub(super) async fn submit(&mut self, form: Form, retried: &impl Fn(&str)) -> Page {
+        let mut page = self.insist(&form.action.clone(), Some(form), retried).await;
+        match page.location.take() {
+            Some(to) => self.open(&to, retried).await,
+            None => page,
+        }
+    }
+
+    /// Repeats a request until the response is definite, which may be never.
+    async fn insist(
+        &mut self,
+        path: &str,
+        mut form: Option<Form>,
+        retried: &impl Fn(&str),
+    ) -> Page {
+        loop {
+            let page = self.attempt(path, form.as_ref()).await;
+            let Some(reason) = refusal(&page) else { return page.unwrap_or_default() };
+            retried(&reason);
+            let is_logged = form.is_none() || path.starts_with("/orders/");
+            if is_logged && !PROVIDER_CODES.iter().any(|code| reason.ends_with(code)) {
+                *self.log.refusals.entry(reason).or_default() += 1;
+            }
+            let page = page.unwrap_or_default();
+            // A form with a password comes back sealed.
+            form = Form::find(&page.text, "data-pending").or(form);
+            let named = page.seconds("data-again").or_else(|| page.seconds("data-pending"));
+            rest(named.unwrap_or(RETRY_SECONDS)).await;
+        }
+    }
+
+    /// Sends one request. A form goes to its own action.
+    pub(super) async fn attempt(
+        &mut self,
+        path: &str,
+        form: Option<&Form>,
+    ) -> Result<Page, &'static str> {
+        let (request, site) = (self.request(path, form), Rc::clone(&self.site));
+        let nodes = if path.starts_with("/orders/") { &site.for_winners } else { &site.nodes };
+        nodes.attempt(self.number, request.as_bytes(), |response| self.read(path, response)).await
+    }
+
+    pub(super) fn request(&self, path: &str, form: Option<&Form>) -> String {
+        let cookies: Vec<_> =
+            self.cookies.iter().map(|(name, it)| format!("{name}={it}")).collect();
+        let head = format!("HTTP/1.1\r\n{HEADERS}Cookie: {}\r\n", cookies.join("; "));
+        let Some(form) = form else { return format!("GET {path} {head}\r\n") };
+        let (action, body) = (&form.action, form.encoded());
+        format!(
+            "POST {action} {head}Content-Type: application/x-www-form-urlencoded\r\n\
+             Content-Length: {}\r\n\r\n{body}",
+            body.len()
+        )
+    }
+
+    fn read(&mut self, path: &str, response: &Response<'_>) -> Page {
+        let cookies = response.headers("set-cookie");
+        for (name, value) in cookies.filter_map(|it| it.split(';').next()?.split_once('=')) {
+            self.cookies.insert(name.to_owned(), value.to_owned());
+        }
+        let header = |name| response.headers(name).next();
+        let text = match header("content-encoding") {
+            _ if path.starts_with("/assets/") => Vec::new(),
+            Some(_) => zstd::decode_all(response.body).unwrap_or_default(),
+            None => response.body.to_vec(),
+        };
+        Page {
+            status: response.status,
+            path: path.to_owned(),
+            text: String::from_utf8(text).unwrap_or_default(),
+            location: header("location").and_then(|to| to.split('#').next()).map(str::to_owned),
+            poll_seconds: header("x-poll-interval").and_then(|seconds| seconds.parse().ok()),
+        }
+    }
+}
+
+/// Why a request has to be repeated, if it has to.
+fn refusal(response: &Result<Page, &'static str>) -> Option<String> {
+    match response {
+        Ok(page) => (page.status >= 500 || page.status == 429).then(|| page.label()),
+        Err(why) => Some((*why).to_owned()),
+    }
+}
+
+/// Waits for about this long, with the jitter of the shop's script.
+pub(super) async fn rest(seconds: u32) {
+    sleep(Duration::from_millis(u64::from(seconds) * rand::random_range(750..1250))).await;
+}

@@ -1,0 +1,144 @@
+//! A buyer who uses the API.
+
+use std::rc::Rc;
+
+use firstcome_api_types::auth::{
+    CodeLoginRequest, CodeRequest, EmailRequest, LoginRequest, SignUpRequest,
+};
+use firstcome_api_types::op;
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::payment::{Confirmation, NewPayment, PaymentBody};
+use firstcome_api_types::session::{TokensBody, VerificationBody};
+use firstcome_api_types::waitlist::WaitlistEntryBody;
+use serde::Serialize;
+use serde::de::IgnoredAny;
+
+use super::buyer::{Checkout, PASSWORD, PHONE, Way};
+use super::crowd::Crowd;
+use super::nodes::{Nodes, Response};
+use super::plan::SignIn;
+use super::timeline::Stage;
+use crate::connection::Post;
+use crate::requests;
+
+pub(super) struct ByApi {
+    pub(super) crowd: Rc<Crowd>,
+    pub(super) nodes: Rc<Nodes>,
+    pub(super) number: usize,
+    pub(super) token: Option<String>,
+}
+
+impl Way for ByApi {
+    async fn ask_for_code(&mut self, email: &str) -> Result<(), String> {
+        let body = EmailRequest { email: email.to_owned() };
+        let path = match self.crowd.plan.sign_in {
+            SignIn::Password => op::request_email_verification::OPERATION.path,
+            SignIn::Code => op::request_sign_in_code::OPERATION.path,
+        };
+        let response = self.post(Stage::Code, path, &body).await;
+        // 429 means that an attempt whose response was lost has sent the code.
+        if response.status == 429 { Ok(()) } else { response.ok().map(|IgnoredAny| ()) }
+    }
+
+    async fn sign_up(&mut self, email: &str, code: &str) -> Result<(), String> {
+        let (path, body) = (
+            op::confirm_email_verification::OPERATION.path,
+            CodeRequest { email: email.to_owned(), code: code.to_owned() },
+        );
+        let verified: VerificationBody<'_> = self.post(Stage::SignUp, path, &body).await.ok()?;
+        let account = SignUpRequest {
+            email: email.to_owned(),
+            password: PASSWORD.to_owned().into(),
+            name: format!("Buyer {}", self.number),
+            phone: PHONE.to_owned(),
+            verification_token: verified.verification_token.into_owned(),
+            address: None,
+            terms_version: None,
+        };
+        self.post(Stage::SignUp, op::sign_up::OPERATION.path, &account)
+            .await
+            .ok()
+            .map(|IgnoredAny| ())
+    }
+
+    async fn sign_in(&mut self, email: &str, code: &str) -> Result<(), String> {
+        let (email, code) = (email.to_owned(), code.to_owned());
+        let body = CodeLoginRequest { email, code, terms_version: None };
+        let session: TokensBody =
+            self.post(Stage::SignIn, op::log_in_with_code::OPERATION.path, &body).await.ok()?;
+        self.token = Some(session.access_token);
+        Ok(())
+    }
+
+    async fn prepare(&mut self, email: &str) -> Option<()> {
+        if self.token.is_none() {
+            self.token = Some(self.crowd.timeline.pass(Stage::Login, self.log_in(email)).await?);
+        }
+        Some(())
+    }
+
+    async fn order(&mut self) -> Result<Option<String>, String> {
+        let body = requests::order(&self.crowd.sale.id);
+        let response = self.post(Stage::Order, op::create_order::OPERATION.path, &body).await;
+        if response.label() == "409 sold_out" {
+            return Ok(None);
+        }
+        response.ok().map(|order: OrderBody| Some(order.id))
+    }
+
+    async fn enter(&mut self) -> Result<String, String> {
+        let path = op::join_sale_waitlist(&self.crowd.sale.id, &requests::entry()).target();
+        let entry: WaitlistEntryBody =
+            self.post(Stage::Entry, &path, &requests::entry()).await.ok()?;
+        entry.draw.map(|_| entry.id).ok_or_else(|| "entered after the opening".to_owned())
+    }
+
+    async fn result(&mut self, entry_id: &str) -> Result<Option<String>, String> {
+        let path = op::get_waitlist_entry(entry_id).target();
+        let (token, retried) =
+            (self.token.as_deref().unwrap_or_default(), self.crowd.retries(Stage::Order));
+        let entry: WaitlistEntryBody =
+            self.nodes.get(self.number, &path, token, retried).await.ok()?;
+        entry.reason.map_or(Ok(entry.order_id), |why| Err(format!("the entry ended: {why}")))
+    }
+
+    async fn choose_provider(&mut self, order_id: &str) -> Result<Checkout, String> {
+        let body = NewPayment { provider: self.crowd.plan.preset.key().to_owned(), token: None };
+        let path = op::create_payment(order_id, &body).target();
+        let payment: PaymentBody = self.post(Stage::Checkout, &path, &body).await.ok()?;
+        let form =
+            payment.checkout.ok_or("the hold ended before the provider's form could be shown")?;
+        let path = op::confirm_payment::OPERATION.request::<()>(&[&payment.id], None).target();
+        Ok(Checkout { path, amount: payment.amount.amount, form })
+    }
+
+    async fn confirm(&mut self, checkout: &Checkout, agreed: Confirmation) -> Result<bool, String> {
+        let response = self.post(Stage::Payment, &checkout.path, &agreed).await;
+        if response.status == 402 { Ok(false) } else { response.ok().map(|IgnoredAny| true) }
+    }
+}
+
+impl ByApi {
+    async fn log_in(&self, email: &str) -> Result<String, String> {
+        let body = LoginRequest {
+            email: email.to_owned(),
+            password: PASSWORD.to_owned().into(),
+            device_token: None,
+            code: None,
+        };
+        let session: TokensBody =
+            self.post(Stage::Login, op::log_in::OPERATION.path, &body).await.ok()?;
+        Ok(session.access_token)
+    }
+
+    /// Sends a request, and repeats it with the same key until the response is definite.
+    async fn post(&self, stage: Stage, path: &str, body: &impl Serialize) -> Response {
+        let mut post = Post::json("firstcome", path, body)
+            .header("Accept-Language", "en")
+            .header("Idempotency-Key", &uuid::Uuid::now_v7().to_string());
+        if let Some(token) = &self.token {
+            post = post.header("Authorization", &format!("Bearer {token}"));
+        }
+        self.nodes.post(self.number, &post, self.crowd.retries(stage)).await
+    }
+}

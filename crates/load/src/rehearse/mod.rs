@@ -1,0 +1,305 @@
+//! The rehearsal: a whole drop on real nodes, with stand-ins for the provider and the mail server.
+//!
+//! - `plan`: what to run; `settings`: what the nodes are started with
+//! - `provider`, `smtp`: the stand-ins; `meter`: their rate limits and counts
+//! - `sale`: the sale, its opening and its draw; `shares`: how many units went to scripts
+//! - `buyer`: one buyer's stages, `by_api` or `by_pages`; `crowd`, `nodes`: what all buyers share
+//! - `browser`, `html`, `waiting`: what a browser does with a page
+//! - `timeline`: when each buyer entered and left each stage; `progress` shows it during the run
+//! - `checks`: units, money and mails; `advice`: the bottleneck, and what to change
+//! - `report`: the result as text and JSON; `chart`: as HTML
+//!
+//! Buyers and stand-ins share one thread, which leaves the other cores to the nodes.
+
+mod advice;
+mod browser;
+mod buyer;
+mod by_api;
+mod by_pages;
+mod chart;
+mod checks;
+mod crowd;
+mod html;
+mod meter;
+mod nodes;
+mod plan;
+mod progress;
+mod provider;
+mod report;
+mod sale;
+mod settings;
+mod shares;
+mod smtp;
+mod timeline;
+mod waiting;
+
+use std::fs::{self, OpenOptions};
+use std::io;
+use std::net::Ipv4Addr;
+use std::path::Path;
+use std::rc::Rc;
+use std::time::Duration;
+
+use firstcome_api_types::op;
+use firstcome_domain::Role;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use tokio::net::{TcpListener, TcpSocket};
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::task::{JoinSet, LocalSet, spawn_local};
+use tokio::time::timeout;
+
+pub use self::plan::{Opening, Plan, Preset, SignIn, Speed};
+
+use firstcome_terminal::credentials::fresh_user;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self};
+
+use self::browser::{Browser, PageFigures, Site};
+use self::buyer::Buyer;
+use self::by_api::ByApi;
+use self::by_pages::ByPages;
+use self::checks::{Evidence, Stock};
+use self::crowd::Crowd;
+use self::nodes::{CONNECTIONS_MAX, Nodes};
+use self::progress::Progress;
+use self::provider::Provider;
+use self::report::Report;
+use self::sale::Sale;
+use self::settings::NodeSettings;
+use self::smtp::MailServer;
+use super::local_cluster::LocalCluster;
+use super::{draw, orders};
+
+/// Timeout of an administrative request.
+const ADMIN_LIMIT: Duration = Duration::from_secs(30);
+/// Interval between two updates of the progress display.
+const TICK: Duration = Duration::from_millis(100);
+/// Longest wait for the last webhooks, and for the calls that they cause.
+const SETTLE_LIMIT: Duration = Duration::from_secs(10);
+
+/// Runs the rehearsal and prints its report. A signal stops the nodes and removes their files.
+pub async fn run(plan: Plan, chart: Option<&Path>, json: bool) -> anyhow::Result<Exit> {
+    let settings = NodeSettings::check(&plan.settings)?;
+    let unwritable = |exit, file: &Path, error: io::Error| {
+        ExitError::new(exit, format!("--chart {}: cannot write it: {error}", file.display()))
+    };
+    if let Some(file) = chart {
+        try_writing(file).map_err(|error| unwritable(Exit::Usage, file, error))?;
+    }
+    if plan.has_pages && !settings.has_store() {
+        let message = "--pages needs the storefront: remove --set faces.store=false";
+        return Err(ExitError::new(Exit::Usage, message).into());
+    }
+    allow_open_files(&plan)?;
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut hangup = signal(SignalKind::hangup())?;
+    let local = LocalSet::new();
+    let report = tokio::select! {
+        report = local.run_until(Box::pin(compare(plan, &settings, json))) => report?,
+        _ = interrupt.recv() => return Err(ExitError::new(Exit::Refused, "interrupted").into()),
+        _ = terminate.recv() => return Err(ExitError::new(Exit::Refused, "terminated").into()),
+        _ = hangup.recv() => return Err(ExitError::new(Exit::Refused, "terminated").into()),
+    };
+    // Written first, because a closed pipe ends the process; a failure does not cost the report.
+    let written = chart.map(|file| {
+        fs::write(file, chart::page(&report)).map_err(|error| unwritable(Exit::Io, file, error))
+    });
+    if json {
+        output::json(&report.to_json());
+    } else {
+        output::write(&report.to_text());
+    }
+    written.transpose()?;
+    Ok(if report.is_ok() { Exit::Done } else { Exit::Refused })
+}
+
+/// Fails now, and not after the run, if a file cannot be written. Leaves it as it is.
+fn try_writing(file: &Path) -> io::Result<()> {
+    match OpenOptions::new().write(true).create_new(true).open(file) {
+        Ok(_) => fs::remove_file(file),
+        Err(_) => OpenOptions::new().write(true).open(file).map(drop),
+    }
+}
+
+/// Raises the limit of open files for this process and its nodes: each waiting buyer has a
+/// connection, and so has each call to the provider. Event streams get all the rest.
+fn allow_open_files(plan: &Plan) -> Result<(), ExitError> {
+    let (needed, limit) = (files_needed(plan) as u64, getrlimit(Resource::Nofile));
+    let all = Rlimit { current: limit.maximum, ..limit };
+    if limit.maximum >= Some(needed) && plan.has_pages && setrlimit(Resource::Nofile, all).is_ok() {
+        return Ok(());
+    }
+    if limit.current.is_none_or(|current| current >= needed) {
+        return Ok(());
+    }
+    setrlimit(Resource::Nofile, Rlimit { current: Some(needed), ..limit }).map_err(|_| {
+        let message = format!(
+            "{} buyers need {needed} open files, which is above this system's limit (ulimit -Hn): \
+             raise it, or use fewer --buyers",
+            plan.buyers
+        );
+        ExitError::new(Exit::Usage, message)
+    })
+}
+
+fn files_needed(plan: &Plan) -> usize {
+    2 * (plan.buyers + plan.watchers).min(CONNECTIONS_MAX) + 512
+}
+
+/// Runs the drop. One with a draw runs under first come before, on a cluster of its own.
+async fn compare(plan: Plan, settings: &NodeSettings, json: bool) -> anyhow::Result<Report> {
+    if plan.opening == Opening::FirstCome {
+        return play(Rc::new(plan), settings, json).await;
+    }
+    let first_come = Plan { opening: Opening::FirstCome, ..plan.clone() };
+    let first_come = play(Rc::new(first_come), settings, json).await?;
+    Ok(play(Rc::new(plan), settings, json).await?.compared_with(first_come))
+}
+
+/// Starts the stand-ins and the cluster, and runs the drop on them.
+async fn play(plan: Rc<Plan>, settings: &NodeSettings, json: bool) -> anyhow::Result<Report> {
+    let progress = Progress::new(&plan, json)?;
+    let (provider_socket, mail_socket) = (listen()?, listen()?);
+    let secrets = tempfile::Builder::new().prefix("firstcome-").tempdir()?;
+    let arguments = settings.arguments(
+        plan.preset,
+        provider_socket.local_addr()?,
+        mail_socket.local_addr()?,
+        secrets.path(),
+    )?;
+    let mode = plan.scripts.map(|_| format!(" ({})", plan.opening.name())).unwrap_or_default();
+    progress.say(&format!("starting {}{mode} ...", plan::counted(plan.nodes, "node")));
+    let clock = (plan.opening == Opening::Draw).then_some(draw::TEST_CLOCK);
+    let arguments: Vec<_> = arguments.iter().map(String::as_str).chain(clock).collect();
+    let mut cluster = LocalCluster::start(plan.nodes, &arguments).await?;
+    let provider = Provider::start(&plan, provider_socket, &cluster.addresses());
+    let mail = MailServer::start(&plan, mail_socket);
+    let report = async {
+        let sale = Sale::create(&plan, cluster.admin(0, ADMIN_LIMIT)?).await?;
+        let crowd = Rc::new(Crowd::new(Rc::clone(&plan), sale, provider, mail));
+        let pages = sell(&crowd, &mut cluster, progress).await?;
+        judge(&crowd, &cluster, settings, pages).await
+    }
+    .await;
+    if !report.as_ref().is_ok_and(Report::is_ok) {
+        let kept = cluster.keep();
+        output::note(&format!("logs and data of the nodes were kept in {}", kept.display()));
+    }
+    report
+}
+
+/// A free port on loopback, with a backlog for a node that opens all its connections at once.
+fn listen() -> io::Result<TcpListener> {
+    let socket = TcpSocket::new_v4()?;
+    socket.bind((Ipv4Addr::LOCALHOST, 0).into())?;
+    socket.listen(4096)
+}
+
+/// Runs the buyers and shows their progress. Fails as soon as a node exits.
+async fn sell(
+    crowd: &Rc<Crowd>,
+    cluster: &mut LocalCluster,
+    mut progress: Progress,
+) -> anyhow::Result<Option<PageFigures>> {
+    let mint = || cluster.keys.mint(fresh_user(), Role::Customer, 24 * 3600);
+    let tokens = (0..crowd.plan.buyers).map(|_| (!crowd.plan.has_accounts).then(mint)).collect();
+    let mut buyers = if crowd.plan.has_pages {
+        spawn_local(through_pages(Rc::clone(crowd), cluster.addresses(), tokens))
+    } else {
+        spawn_local(through_api(Rc::clone(crowd), cluster.addresses(), tokens))
+    };
+    loop {
+        if let Some((at, status)) = cluster.ended()?.first() {
+            let message = format!("node n{} exited during the rehearsal ({status})", at + 1);
+            return Err(ExitError::new(Exit::Refused, message).into());
+        }
+        let finished = timeout(TICK, &mut buyers).await;
+        progress.show(&crowd.timeline);
+        if let Ok(finished) = finished {
+            return finished?;
+        }
+    }
+}
+
+/// Runs a buyer for each of `tokens` to their end. One with a token needs no account.
+async fn through_api(
+    crowd: Rc<Crowd>,
+    addresses: Vec<String>,
+    tokens: Vec<Option<String>>,
+) -> anyhow::Result<Option<PageFigures>> {
+    let (nodes, mut buyers) = (Rc::new(Nodes::new(&addresses, CONNECTIONS_MAX)), JoinSet::new());
+    for (number, token) in tokens.into_iter().enumerate() {
+        let way = ByApi { crowd: Rc::clone(&crowd), nodes: Rc::clone(&nodes), number, token };
+        let mut buyer = Buyer { crowd: Rc::clone(&crowd), number, way };
+        buyers.spawn_local(async move { buyer.run().await });
+    }
+    buyers.join_all().await;
+    Ok(None)
+}
+
+/// The same in browsers. The watchers come first, and stay to the end.
+async fn through_pages(
+    crowd: Rc<Crowd>,
+    addresses: Vec<String>,
+    tokens: Vec<Option<String>>,
+) -> anyhow::Result<Option<PageFigures>> {
+    let files = getrlimit(Resource::Nofile).current.and_then(|it| usize::try_from(it).ok());
+    let streams = files.unwrap_or(usize::MAX).saturating_sub(files_needed(&crowd.plan));
+    let site = Rc::new(Site::new(&addresses, streams));
+    let person = |number, token| {
+        ByPages::new(Rc::clone(&crowd), Browser::new(Rc::clone(&site), number, token))
+    };
+    let mut arriving = JoinSet::new();
+    for number in 0..crowd.plan.watchers {
+        let mut watcher = person(number, None);
+        arriving.spawn_local(async move { watcher.watch(&|_| ()).await.map(|()| watcher) });
+    }
+    let arrived = timeout(crowd.plan.patience, arriving.join_all()).await;
+    let arrived = arrived.unwrap_or_else(|_| vec![Err("no page in time".to_owned())]);
+    let _watchers: Vec<_> = arrived.into_iter().collect::<Result<_, _>>().map_err(|why| {
+        ExitError::new(Exit::Refused, format!("a watcher could not open the sale: {why}"))
+    })?;
+    let mut buyers = JoinSet::new();
+    for (number, token) in tokens.into_iter().enumerate() {
+        let mut buyer = Buyer { crowd: Rc::clone(&crowd), number, way: person(number, token) };
+        buyers.spawn_local(async move {
+            if buyer.run().await {
+                buyer.way.report_as_winner();
+            }
+        });
+    }
+    buyers.join_all().await;
+    Ok(Some(site.figures()))
+}
+
+/// Reads orders, stock and the provider's books, and makes the report.
+async fn judge(
+    crowd: &Crowd,
+    cluster: &LocalCluster,
+    settings: &NodeSettings,
+    pages: Option<PageFigures>,
+) -> anyhow::Result<Report> {
+    crowd.provider.settle(SETTLE_LIMIT.min(crowd.plan.patience)).await;
+    let orders = orders::of_sale(&cluster.admin(0, ADMIN_LIMIT)?, &crowd.sale.id).await?;
+    let mut stocks = Vec::new();
+    for (at, node) in cluster.names().into_iter().enumerate() {
+        let read = op::get_sale_stock(&crowd.sale.id).linearizable();
+        let stock = cluster.admin(at, ADMIN_LIMIT)?.get(read).await?;
+        stocks.push(Stock::read(node, &stock));
+    }
+    // The books are read after the orders, so they have the charge of every order that was paid.
+    let evidence = Evidence {
+        units: crowd.plan.units as u64,
+        stages: crowd.timeline.summaries(),
+        winners: crowd.winners.take(),
+        orders,
+        stocks,
+        books: crowd.provider.books(),
+        inboxes: crowd.plan.has_accounts.then(|| crowd.mail.inboxes()),
+        pages,
+    };
+    let traffic = (crowd.provider.traffic(), crowd.mail.traffic());
+    let paying = crowd.timeline.paying_time(crowd.plan.together);
+    Ok(Report::new(Rc::clone(&crowd.plan), settings, evidence, traffic, paying))
+}

@@ -1,0 +1,178 @@
+//! What a rehearsal runs.
+
+use std::num::NonZeroU32;
+use std::ops::Range;
+use std::time::Duration;
+
+use serde::Serialize;
+
+/// An assumption: how long a person needs to see the button and click it, in milliseconds.
+const REACTION_MS: Range<u64> = 200..1000;
+
+/// The flags of `firstcome rehearse`, with the preset filled in.
+#[derive(Clone)]
+pub struct Plan {
+    pub buyers: usize,
+    pub units: usize,
+    pub opening: Opening,
+    /// The share of buyers that are scripts, in basis points. `None`: nobody needs time to react.
+    pub scripts: Option<u16>,
+    pub hold: Duration,
+    pub nodes: usize,
+    /// `section.key=value`, for the nodes.
+    pub settings: Vec<String>,
+    /// Whether buyers sign up, log in and get mail.
+    pub has_accounts: bool,
+    pub sign_in: SignIn,
+    /// Whether buyers use the pages, and not the API.
+    pub has_pages: bool,
+    /// People who only keep the page of the sale open.
+    pub watchers: usize,
+    /// Whether all winners confirm their payments at the same moment.
+    pub together: bool,
+    /// How long a buyer waits at one stage.
+    pub patience: Duration,
+    pub preset: Preset,
+    pub provider: Speed,
+    pub mail: Speed,
+}
+
+/// How buyers get an account and a session.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, clap::ValueEnum)]
+#[serde(rename_all = "snake_case")]
+pub enum SignIn {
+    /// Confirm the address with a code, sign up with a password, and log in.
+    Password,
+    /// Type a mailed code, which also creates the account.
+    Code,
+}
+
+/// How a sale opens.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, clap::ValueEnum)]
+#[serde(rename_all = "snake_case")]
+pub enum Opening {
+    #[value(alias = "first_come")]
+    FirstCome,
+    Draw,
+}
+
+impl Opening {
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::FirstCome => "first come",
+            Self::Draw => "draw",
+        }
+    }
+}
+
+/// How fast a stand-in is.
+#[derive(Clone, Copy)]
+pub struct Speed {
+    /// Time for one call.
+    pub delay: Duration,
+    /// Calls a second at each endpoint; `None` is no limit.
+    pub rate: Option<NonZeroU32>,
+    /// Calls a second at all endpoints together.
+    pub total_rate: Option<NonZeroU32>,
+}
+
+/// A payment provider.
+#[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub enum Preset {
+    Stripe,
+    Toss,
+}
+
+impl Preset {
+    /// An assumption: neither provider publishes how long a call takes.
+    pub const fn delay(self) -> Duration {
+        match self {
+            Self::Stripe => Duration::from_millis(300),
+            Self::Toss => Duration::from_secs(1),
+        }
+    }
+
+    /// The published limit of each endpoint, in calls a second; 0 if there is none.
+    pub const fn rate(self) -> u32 {
+        match self {
+            Self::Stripe => 25,
+            Self::Toss => 0,
+        }
+    }
+
+    /// Its name in the API and in settings.
+    pub(super) const fn key(self) -> &'static str {
+        match self {
+            Self::Stripe => "stripe",
+            Self::Toss => "toss",
+        }
+    }
+
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::Stripe => "Stripe",
+            Self::Toss => "Toss",
+        }
+    }
+
+    /// Stripe creates a payment and captures it; Toss only confirms it.
+    pub(super) const fn calls_per_payment(self) -> u32 {
+        match self {
+            Self::Stripe => 2,
+            Self::Toss => 1,
+        }
+    }
+
+    /// The price of a unit: minor units and currency.
+    pub(super) const fn price(self) -> (i64, &'static str) {
+        match self {
+            Self::Stripe => (4900, "USD"),
+            Self::Toss => (15_000, "KRW"),
+        }
+    }
+}
+
+impl Plan {
+    /// How many of the first `buyers` are scripts.
+    pub(super) fn scripts_among(&self, buyers: usize) -> usize {
+        buyers * usize::from(self.scripts.unwrap_or(0)) / 10_000
+    }
+
+    /// Whether a buyer is a script. Scripts are spread evenly over the buyers.
+    pub(super) fn is_script(&self, buyer: usize) -> bool {
+        self.scripts_among(buyer + 1) > self.scripts_among(buyer)
+    }
+
+    /// How long a buyer needs to click.
+    pub(super) fn reaction(&self, buyer: usize) -> Duration {
+        if self.scripts.is_none() || self.is_script(buyer) {
+            return Duration::ZERO;
+        }
+        Duration::from_millis(rand::random_range(REACTION_MS))
+    }
+
+    /// Payments a second that the provider's rate limits allow.
+    pub(super) fn payment_limit(&self) -> Option<f64> {
+        self.provider.limit(self.preset.calls_per_payment())
+    }
+}
+
+impl Speed {
+    /// How many buyers a second the limits allow, if each needs one call to each of `endpoints`.
+    pub(super) fn limit(&self, endpoints: u32) -> Option<f64> {
+        let each = self.rate.map(|rate| f64::from(rate.get()));
+        let total = self.total_rate.map(|rate| f64::from(rate.get()) / f64::from(endpoints));
+        each.into_iter().chain(total).reduce(f64::min)
+    }
+}
+
+/// `1 node`, `3 nodes`.
+pub(super) fn counted(count: usize, thing: &str) -> String {
+    format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
+}
+
+/// A count, to compute a rate or a share with.
+#[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
+pub(super) const fn real(count: usize) -> f64 {
+    count as f64
+}

@@ -1,0 +1,138 @@
+//! The sale of a rehearsal, and the moments for which all buyers wait.
+
+use std::cell::OnceCell;
+use std::time::Duration;
+
+use firstcome_api_types::op;
+use firstcome_api_types::sale::{NewSale, SaleChange};
+use firstcome_terminal::client::Client;
+use tokio::sync::{self, Barrier};
+use tokio::time::{Instant, sleep, sleep_until};
+
+use super::plan::{Opening, Plan};
+use crate::{draw, requests};
+
+const TITLE: &str = "Rehearsal";
+/// Until entries open, the draw is further ahead than creating accounts can take.
+const POSTPONED: Duration = Duration::from_hours(24);
+/// Time for all to enter. The test clock skips what is left of it, so it must be less than the 5
+/// minutes by which the time in a webhook of Stripe may be off.
+const ENTERING: Duration = Duration::from_mins(3);
+
+/// From the moment when all pages are open to the opening.
+const COUNTDOWN: Duration = Duration::from_secs(1);
+
+/// A step that the first buyer who needs it takes for all.
+type Step = sync::OnceCell<Result<(), String>>;
+
+pub(super) struct Sale {
+    pub(super) id: String,
+    /// The start of entries, in a draw.
+    pub(super) entering: Start,
+    pub(super) opening: Start,
+    admin: Client,
+    /// Whether it opens only once all buyers wait.
+    is_postponed: bool,
+    announced: Step,
+    served: Step,
+}
+
+impl Sale {
+    /// Creates a product and its sale. For first come by the API it is open from the start, and the
+    /// buyers keep to the opening.
+    pub(super) async fn create(plan: &Plan, admin: Client) -> anyhow::Result<Self> {
+        let product =
+            requests::product("Lamp", "A limited edition.", plan.preset.price(), plan.units as u64);
+        let id = match plan.opening {
+            Opening::FirstCome if plan.has_pages => {
+                let product_id = requests::create_product(&admin, &product).await?;
+                let sale = requests::sale(product_id, product.stock, TITLE, Some(plan.hold))?;
+                let sale = NewSale { opens_at: draw::time_in(POSTPONED)?, ..sale };
+                admin.retry(op::create_sale(&sale)).await?.id
+            }
+            Opening::FirstCome => {
+                requests::create_sale(&admin, &product, TITLE, Some(plan.hold), false).await?
+            }
+            Opening::Draw => {
+                draw::create_sale(&admin, &product, TITLE, plan.hold, POSTPONED).await?
+            }
+        };
+        requests::lengthen_tokens(&admin).await?;
+        let (entering, opening) = (Start::new(plan.buyers), Start::new(plan.buyers));
+        Ok(Self {
+            id,
+            entering,
+            opening,
+            admin,
+            is_postponed: plan.has_pages,
+            announced: Step::new(),
+            served: Step::new(),
+        })
+    }
+
+    /// Waits for the opening under first come, and then for one buyer's time to react.
+    pub(super) async fn open(&self, reaction: Duration) -> Result<(), String> {
+        if !self.is_postponed {
+            self.opening.wait(reaction).await;
+            return Ok(());
+        }
+        self.opening.wait(Duration::ZERO).await;
+        once(&self.announced, async || {
+            self.open_in(COUNTDOWN).await?;
+            sleep(COUNTDOWN).await;
+            Ok(())
+        })
+        .await?;
+        sleep(reaction).await;
+        Ok(())
+    }
+
+    /// Sets the time of the draw, once.
+    pub(super) async fn announce(&self) -> Result<(), String> {
+        once(&self.announced, async || self.open_in(ENTERING).await).await
+    }
+
+    async fn open_in(&self, time: Duration) -> anyhow::Result<()> {
+        let etag = self.admin.etag(op::get_sale(&self.id)).await?;
+        let change = SaleChange { opens_at: Some(draw::time_in(time)?), ..SaleChange::default() };
+
+        self.admin.send_ok(op::update_sale(&self.id, &change).if_match(etag)).await.map(drop)
+    }
+
+    /// Opens the sale, once, and waits until its draw has handed out the units.
+    pub(super) async fn serve(&self) -> Result<(), String> {
+        once(&self.served, async || {
+            draw::open(&self.admin, &self.id).await?;
+            draw::served(&self.admin, &self.id).await.map(drop)
+        })
+        .await
+    }
+}
+
+async fn once(step: &Step, work: impl AsyncFnOnce() -> anyhow::Result<()>) -> Result<(), String> {
+    // Boxed, so that each of the waiting buyers does not carry room for the work.
+    let work = || async { Box::pin(work()).await.map_err(|error| format!("{error:#}")) };
+    step.get_or_init(work).await.clone()
+}
+
+/// A moment that comes when all buyers are ready for it.
+pub(super) struct Start {
+    ready: Barrier,
+    at: OnceCell<Instant>,
+}
+
+impl Start {
+    fn new(buyers: usize) -> Self {
+        Self { ready: Barrier::new(buyers), at: OnceCell::new() }
+    }
+
+    /// Waits for the moment, and then for one buyer's time to react.
+    pub(super) async fn wait(&self, reaction: Duration) {
+        self.ready.wait().await;
+        let at = *self.at.get_or_init(Instant::now);
+        // Even a timer that is due would cost up to a millisecond.
+        if !reaction.is_zero() {
+            sleep_until(at + reaction).await;
+        }
+    }
+}

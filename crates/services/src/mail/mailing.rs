@@ -1,0 +1,287 @@
+//! The mails of mailings, and the one about a place that the shop ended, with the texts of
+//! `crates/i18n/locales/*/mailings.ftl`.
+//!
+//! They are written from the rows as they are when the mail is sent. One that is out of date is dropped.
+
+use std::sync::Arc;
+
+use firstcome_api_types::draw::EntryDrawBody;
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::variant::full_name;
+use firstcome_domain::draw::tree;
+use firstcome_domain::mailing::{About, Content, Mailing, MailingMail, is_too_late, people};
+use firstcome_domain::order::{Order, PaymentStatus};
+use firstcome_domain::product::Product;
+use firstcome_domain::sale::Sale;
+use firstcome_domain::stock::{Pool, PoolId};
+use firstcome_domain::value::Money;
+use firstcome_domain::waitlist::row::EntryRemoval;
+use firstcome_domain::waitlist::{EntryEnd, WaitlistEntry};
+use firstcome_domain::{Millis, UserId, View as _, WaitlistEntryId};
+use firstcome_i18n::{Locale, text};
+use firstcome_secrets::fairness::{FairnessKeys, Statement};
+use firstcome_storage::query::{Direction, OrderFilter, ReadView};
+use serde_json::json;
+
+use super::block::Block;
+use super::order::name_of;
+use super::storefront::{Page, Storefront};
+
+/// The orders that a mail about calling off lists.
+const ORDERS_MAX: usize = 100;
+
+/// What a mail is about.
+#[derive(Clone, Copy)]
+pub(super) enum Topic {
+    Mailing(MailingMail),
+    PlaceEnded(WaitlistEntryId),
+}
+
+/// A subject and a body.
+type Written = (String, Vec<Block>);
+
+/// Writes to one person.
+pub(super) struct Writer<'a> {
+    pub(super) rows: &'a ReadView,
+    pub(super) keys: &'a FairnessKeys,
+    pub(super) locale: Locale,
+    pub(super) shop: &'a Storefront,
+    pub(super) user: UserId,
+}
+
+/// What a person has ordered or waits for.
+struct Offer {
+    name: String,
+    product: Arc<Product>,
+    sale: Option<Arc<Sale>>,
+}
+
+impl Writer<'_> {
+    /// `None` if the mail is out of date.
+    pub(super) fn write(&self, topic: Topic) -> Option<Written> {
+        let ((subject, mut body), about) = match topic {
+            Topic::Mailing(mail) => (self.of_mailing(&mail)?, mail.about),
+            Topic::PlaceEnded(id) => (self.place_ended(&*self.rows.get(id)?)?, About::Entry(id)),
+        };
+        let has_lot = |id| self.rows.get::<WaitlistEntry>(id).is_some_and(|it| it.lot.is_some());
+        let (label, page) = match about {
+            About::Order(id) => (text!(self.locale, "mailing-link-order"), Page::Order(id)),
+            About::Entry(id) => (
+                text!(self.locale, "mailing-link-place"),
+                if has_lot(id) { Page::Place(id) } else { Page::Places },
+            ),
+        };
+        body.extend(self.shop.button(label, page));
+        Some((subject, body))
+    }
+
+    fn of_mailing(&self, mail: &MailingMail) -> Option<Written> {
+        let mailing = self.rows.get::<Mailing>(mail.mailing);
+        let mailing = mailing.filter(|it| !it.has_replaced(mail) && !is_too_late(self.rows, it))?;
+        let (l, offer) = (self.locale, self.offer(mail.pool)?);
+        let (name, shop) = (offer.name.as_str(), self.shop.name.as_str());
+        let entry = if let About::Entry(id) = mail.about {
+            self.rows.get::<WaitlistEntry>(id)
+        } else {
+            None
+        };
+        let waiting = entry.as_deref().filter(|entry| entry.is_waiting());
+        let kept = waiting.map(|_| Block::Text(text!(l, "mailing-place-kept")));
+        let say = |subject: String, text: String, more: Vec<Block>| {
+            Some((subject, [Block::Text(text)].into_iter().chain(more).collect()))
+        };
+        match &mailing.content {
+            Content::Message { subject, text, .. } => {
+                let why = Block::Text(text!(l, "mailing-message-why", name = name, shop = shop));
+                Some((subject.clone(), vec![Block::Lines(text.clone()), why]))
+            }
+            Content::CalledOff(reason) => {
+                let title: &str = &offer.sale.as_ref()?.title;
+                say(
+                    text!(l, "mailing-called-off-subject", name = title),
+                    text!(l, "mailing-called-off", name = title, shop = shop),
+                    self.undone(&mailing, reason),
+                )
+            }
+            Content::Terms | Content::Shipping(_) => {
+                let more = [self.terms(&offer, entry.as_deref()?)].into_iter().chain(kept);
+                say(
+                    text!(l, "mailing-terms-subject", name = name),
+                    text!(l, "mailing-terms", name = name),
+                    more.collect(),
+                )
+            }
+            Content::ShipsFrom => {
+                let news = match self.ships_from(&offer) {
+                    Some(date) => text!(l, "mailing-ships-from", name = name, date = date),
+                    None => text!(l, "mailing-ships-at-once", name = name),
+                };
+                say(
+                    text!(l, "mailing-ships-from-subject", name = name),
+                    news,
+                    kept.into_iter().collect(),
+                )
+            }
+            Content::Offer if offer.product.is_offered_in(mail.pool) => say(
+                text!(l, "mailing-offered-subject", name = name),
+                text!(l, "mailing-offered", name = name),
+                vec![kept?],
+            ),
+            Content::Offer => say(
+                text!(l, "mailing-withdrawn-subject", name = name),
+                text!(l, "mailing-withdrawn", name = name),
+                vec![kept?],
+            ),
+            Content::Entered => {
+                let entry = waiting?;
+                let more = vec![
+                    self.terms(&offer, entry),
+                    Block::Text(text!(l, "mailing-receipt")),
+                    self.receipt(entry)?,
+                ];
+                say(
+                    text!(l, "mailing-entered-subject", name = name),
+                    text!(l, "mailing-entered", name = name, quantity = entry.quantity),
+                    more,
+                )
+            }
+            Content::SoldOut => {
+                let balances = self.rows.get::<Pool>(mail.pool)?.balances;
+                let kept = kept.filter(|_| balances.available == 0)?;
+                say(
+                    text!(l, "mailing-sold-out-subject", name = name),
+                    text!(l, "mailing-sold-out", name = name),
+                    vec![kept],
+                )
+            }
+            Content::Closed => say(
+                text!(l, "mailing-closed-subject", name = name),
+                text!(l, "mailing-closed", name = name),
+                Vec::new(),
+            ),
+        }
+    }
+
+    fn place_ended(&self, entry: &WaitlistEntry) -> Option<Written> {
+        let (l, name) = (self.locale, self.offer(entry.pool)?.name);
+        if let Some(removal) = self.rows.get::<EntryRemoval>(entry.id) {
+            let reason = text!(l, "mail-order-reason", reason = removal.reason.as_str());
+            let removed = text!(l, "mailing-removed", name = name.as_str());
+            let body = [removed, reason, text!(l, "mailing-ended-other")].map(Block::Text);
+            return Some((text!(l, "mailing-ended-subject", name = name), body.into()));
+        }
+        let why = match entry.reason? {
+            EntryEnd::LimitReached => text!(l, "mailing-ended-limit"),
+            EntryEnd::UserBlocked => text!(l, "mailing-ended-blocked"),
+            _ => text!(l, "mailing-ended-other"),
+        };
+        let body = [text!(l, "mailing-ended", name = name.as_str()), why].map(Block::Text);
+        Some((text!(l, "mailing-ended-subject", name = name), body.into()))
+    }
+
+    fn offer(&self, pool: PoolId) -> Option<Offer> {
+        let (product, sale) = people::offer(self.rows, pool)?;
+        let name =
+            full_name(sale.as_ref().map_or(&product.name, |it| &it.title), &product.extra.options);
+        Some(Offer { name, product, sale })
+    }
+
+    /// The terms on which an entry would be served now.
+    fn terms(&self, offer: &Offer, entry: &WaitlistEntry) -> Block {
+        let (l, product, sale) = (self.locale, &offer.product, offer.sale.as_deref());
+        let price = sale.map_or(product.price, |sale| sale.price);
+        let hold_ms = sale.and_then(|sale| sale.pay_within_ms);
+        let hold_ms = hold_ms.unwrap_or_else(|| self.rows.settings().pay_within_ms);
+        let profile = &self.rows.shop().profile;
+        let has_fee =
+            !profile.shipping.is_empty() && !product.no_shipping && entry.country.is_some();
+        let fee = has_fee.then(|| match people::fee(self.rows, profile, entry) {
+            Some(fee) => text!(l, "mailing-term-fee", amount = self.money(fee)),
+            None => text!(l, "mailing-term-not-served"),
+        });
+        let limit = sale.map(|sale| sale.per_customer_limit);
+        let is_final = product.extra.is_final_sale;
+        let lines = [
+            Some(text!(l, "mailing-term-price", amount = self.money(price))),
+            fee,
+            limit.map(|limit| text!(l, "mailing-term-limit", count = limit)),
+            limit
+                .filter(|limit| *limit < entry.quantity)
+                .map(|limit| text!(l, "mailing-term-capped", count = limit)),
+            Some(text!(l, "mailing-term-hold", span = l.span(hold_ms / 1_000))),
+            sale.filter(|sale| !sale.opened)
+                .map(|it| text!(l, "mailing-term-opens", time = self.time(it.opens_at))),
+            sale.and_then(|sale| sale.closes_at)
+                .map(|at| text!(l, "mailing-term-closes", time = self.time(at))),
+            self.ships_from(offer).map(|date| text!(l, "mail-order-item-ships-from", date = date)),
+            product.no_shipping.then(|| text!(l, "mailing-term-no-parcel")),
+            is_final.then(|| text!(l, "mail-order-item-not-returnable")),
+            (is_final && product.no_shipping).then(|| text!(l, "mail-order-item-not-cancelable")),
+            product
+                .extra
+                .cancel_until
+                .map(|at| text!(l, "mail-order-item-cancel-until", time = self.time(at))),
+        ];
+        Block::List {
+            heading: text!(l, "mailing-terms-now"),
+            lines: lines.into_iter().flatten().collect(),
+        }
+    }
+
+    /// What `firstcome verify draw --receipt` reads.
+    fn receipt(&self, entry: &WaitlistEntry) -> Option<Block> {
+        let (PoolId::Sale(sale), Some(lot)) = (entry.pool, entry.lot) else { return None };
+        let (index, leaf) = (lot.index, tree::leaf(entry.id, &lot.salt));
+        let draw =
+            EntryDrawBody::of(lot, leaf, &self.keys.sign(&Statement::Entry { sale, index, leaf }));
+        let receipt =
+            json!({ "id": entry.id.to_string(), "sale_id": sale.to_string(), "draw": draw });
+        Some(Block::Lines(format!("{receipt:#}")))
+    }
+
+    /// Why a sale is called off, and what becomes of this person's orders and money.
+    fn undone(&self, mailing: &Mailing, reason: &str) -> Vec<Block> {
+        let l = self.locale;
+        let filter = OrderFilter {
+            customer: Some(self.user),
+            pool: Some(mailing.target),
+            ..OrderFilter::default()
+        };
+        let mut orders = self.rows.orders(filter, Direction::Descending, None, ORDERS_MAX).items;
+        orders.retain(|order| {
+            order.lines.iter().any(|it| it.is_from(mailing.target) && it.extra.is_called_off)
+        });
+        let fate = |order: &Arc<Order>| {
+            let refunds = order.payment.extra.refunds.iter();
+            let amount =
+                refunds.filter(|it| it.created_at >= mailing.since.now).map(|it| it.amount).sum();
+            let (name, money) =
+                (name_of(order), self.money(Money { amount, currency: order.currency }));
+            Block::Text(match order.payment.status {
+                _ if !order.status.is_terminal() => {
+                    text!(l, "mailing-order-in-part", order = name, amount = money)
+                }
+                _ if amount > 0 => text!(l, "mailing-order-refunded", order = name, amount = money),
+                PaymentStatus::Confirming => text!(l, "mailing-order-unknown", order = name),
+                _ => text!(l, "mailing-order-canceled", order = name),
+            })
+        };
+        let place = orders.is_empty().then(|| Block::Text(text!(l, "mailing-called-off-place")));
+        let reason = Block::Text(text!(l, "mail-order-reason", reason = reason));
+        [reason].into_iter().chain(orders.iter().map(fate)).chain(place).collect()
+    }
+
+    fn ships_from(&self, offer: &Offer) -> Option<String> {
+        Some(self.locale.calendar_date(&rfc3339::format_date(offer.product.extra.ships_from?)))
+    }
+
+    fn time(&self, at: Millis) -> String {
+        self.locale.date_time(at.get(), &self.shop.zone)
+    }
+
+    fn money(&self, Money { amount, currency }: Money) -> String {
+        let money = MoneyBody::of(amount, currency);
+        self.locale.money(amount, money.exponent(), &money.currency)
+    }
+}

@@ -1,0 +1,104 @@
+//! Mails about orders, with the texts of `crates/i18n/locales/*/order-mails.ftl`.
+//!
+//! A notice names only its order and what happened. The mail is made from the order as it is when the
+//! mail is sent, which may be hours later. So it has what was corrected since, and a notice that the
+//! order has outlived is not sent.
+//!
+//! - `compose`: what each mail says; `refunds`: what it says about money that goes back
+//! - `writer`: sentences, prices and addresses in the customer's language
+
+mod compose;
+mod refunds;
+mod writer;
+
+use std::sync::Arc;
+
+use firstcome_api_types::address::DeliveryAddress;
+use firstcome_domain::effect::row::OrderNotice;
+use firstcome_domain::extension::lazy;
+use firstcome_domain::order::row::BeforeReturn;
+use firstcome_domain::order::{Order, Status};
+use firstcome_domain::product::Product;
+use firstcome_domain::{OrderId, View};
+use firstcome_i18n::Locale;
+
+use self::writer::Writer;
+use super::{Email, Storefront};
+
+/// What happened to an order.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Topic {
+    /// It was made from a place in line.
+    Promoted,
+    /// It entered this status.
+    Entered(Status),
+    /// Anything else.
+    Changed(OrderNotice),
+}
+
+impl Topic {
+    pub(super) const fn shows_address(self) -> bool {
+        matches!(self, Self::Entered(Status::Paid) | Self::Changed(OrderNotice::AddressChanged))
+    }
+}
+
+/// What mails about an order are made from.
+pub(super) struct OrderFacts {
+    pub(super) order: Order,
+    /// Decrypted by the caller, if the mail shows it.
+    pub(super) address: Option<DeliveryAddress>,
+    /// The name of the expired order whose place it takes.
+    replaces: Option<String>,
+    return_window_ms: i64,
+    /// Of its lines, for their pictures.
+    products: Vec<Arc<Product>>,
+}
+
+impl OrderFacts {
+    /// Reads an order, with all the time to pay that it was given.
+    pub(super) fn read(rows: &impl View, id: OrderId) -> Option<Self> {
+        let order = rows.get::<Order>(id)?;
+        let extended = lazy::extended(rows, &order);
+        let name = |id| rows.get::<Order>(id).map_or_else(|| id.to_string(), |it| name_of(&it));
+        Some(Self {
+            address: None,
+            products: order.lines.iter().filter_map(|line| rows.get(line.product)).collect(),
+            replaces: order.extra.reinstates.map(name),
+            return_window_ms: order
+                .extra
+                .return_window_ms
+                .unwrap_or_else(|| rows.settings().return_window_ms),
+            order: extended.unwrap_or_else(|| (*order).clone()),
+        })
+    }
+
+    /// The mail on a topic; `None` if that is no longer of use to the customer.
+    pub(super) fn render(
+        &self,
+        topic: Topic,
+        recipient: String,
+        locale: Locale,
+        shop: &Storefront,
+    ) -> Option<Email> {
+        let mut writer = Writer::new(&self.order, &self.products, locale, shop);
+        let subject = compose::write(&mut writer, self, topic)?;
+        Some(writer.finish(recipient, subject))
+    }
+}
+
+/// Its number, or the id of an order of level 1.
+pub(super) fn name_of(order: &Order) -> String {
+    order.number().map_or_else(|| order.id.to_string(), |number| number.to_string())
+}
+
+/// Where the order is, leaving aside a return that is only requested.
+fn stage(order: &Order) -> BeforeReturn {
+    let Order { status, entered_at, due_at, .. } = *order;
+    let stage = BeforeReturn { status, entered_at, due_at, is_assumed: order.extra.is_assumed };
+    let stage = order.extra.before_return.unwrap_or(stage);
+    // Level 1 does not record whether a timer set the status.
+    BeforeReturn { is_assumed: stage.is_assumed || order.number().is_none(), ..stage }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,239 @@
+//! Renders the mails about accounts, with the texts of `crates/i18n/locales/*/mails.ftl`.
+//!
+//! A mail is a subject and a list of blocks. A new kind of mail is an arm in [`content`].
+
+use firstcome_i18n::{Args, Locale};
+
+use super::block::Block;
+use super::email::Email;
+use super::letter::{Letter, Template};
+use super::locale_of;
+use super::storefront::{Page, Storefront};
+
+impl Letter {
+    /// Renders it in its language, or in English if this node has no texts for that.
+    pub fn render(&self, shop: &Storefront) -> Email {
+        let locale = locale_of(self.language);
+        let (subject, body) = content(&self.template, locale, shop);
+        Email::new(self.recipient.clone(), locale, shop, subject, body)
+    }
+}
+
+/// The subject, and the blocks that follow the greeting.
+fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, Vec<Block>) {
+    // Codes and tokens are blocks, so that no translation can drop them or put them in a subject.
+    let mut variables = Args::new();
+    variables.set("shop", shop.name.as_str());
+    let message = |id: &str| locale.format(id, Some(&variables));
+    let text = |id: &str| Block::Text(message(id));
+    let (subject, mut body) = match template {
+        Template::SignUpCode { code } => {
+            let code = Block::Code(code.clone());
+            let body = vec![text("mail-sign-up-code-intro"), code, text("mail-sign-up-code-outro")];
+            ("mail-sign-up-code-subject", body)
+        }
+        Template::SignInCode { code } => {
+            let code = Block::Code(code.clone());
+            let body = vec![text("mail-sign-in-code-intro"), code, text("mail-sign-in-code-outro")];
+            ("mail-sign-in-code-subject", body)
+        }
+        Template::UsePassword => {
+            ("mail-use-password-subject", vec![text("mail-use-password-body")])
+        }
+        Template::PasswordReset { token } => {
+            let link = shop.reset_link(token);
+            let reset = link.map_or_else(|| Block::Code(token.clone()), Block::Link);
+            let body =
+                vec![text("mail-password-reset-intro"), reset, text("mail-password-reset-outro")];
+            ("mail-password-reset-subject", body)
+        }
+        Template::AlreadyRegistered => {
+            ("mail-already-registered-subject", vec![text("mail-already-registered-body")])
+        }
+        Template::PasswordChanged => {
+            ("mail-password-changed-subject", vec![text("mail-password-changed-body")])
+        }
+        Template::EmailChangeCode { code } => {
+            let (intro, outro) = ("mail-email-change-code-intro", "mail-email-change-code-outro");
+            let body = vec![text(intro), Block::Code(code.clone()), text(outro)];
+            ("mail-email-change-code-subject", body)
+        }
+        Template::EmailChanged => {
+            ("mail-email-changed-subject", vec![text("mail-email-changed-body")])
+        }
+        Template::SessionReuse => {
+            ("mail-session-reuse-subject", vec![text("mail-session-reuse-body")])
+        }
+        Template::SecondFactorChanged => {
+            ("mail-second-factor-changed-subject", vec![text("mail-second-factor-changed-body")])
+        }
+        Template::SecondFactorGuessed => {
+            ("mail-second-factor-guessed-subject", vec![text("mail-second-factor-guessed-body")])
+        }
+    };
+    if let Some((label, page)) = page_of(template) {
+        body.extend(shop.button(message(label), page));
+    }
+    (message(subject), body)
+}
+
+/// The page that a mail ends with, and the label of its button.
+const fn page_of(template: &Template) -> Option<(&'static str, Page)> {
+    match template {
+        Template::PasswordReset { .. } | Template::SignInCode { .. } => None,
+        Template::SignUpCode { .. } | Template::EmailChangeCode { .. } | Template::EmailChanged => {
+            Some(("mail-link-home", Page::Home))
+        }
+        Template::AlreadyRegistered | Template::SessionReuse | Template::UsePassword => {
+            Some(("mail-link-login", Page::Login))
+        }
+        Template::PasswordChanged
+        | Template::SecondFactorChanged
+        | Template::SecondFactorGuessed => {
+            Some(("mail-link-forgot-password", Page::ForgotPassword))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use firstcome_domain::shop::Profile;
+    use firstcome_domain::value::Language;
+
+    use super::*;
+    use crate::mail::MailOptions;
+
+    fn all() -> [Template; 9] {
+        [
+            Template::SignUpCode { code: "012345".to_owned() },
+            Template::AlreadyRegistered,
+            Template::PasswordReset { token: "T".repeat(43) },
+            Template::PasswordChanged,
+            Template::EmailChangeCode { code: "012345".to_owned() },
+            Template::EmailChanged,
+            Template::SessionReuse,
+            Template::SecondFactorChanged,
+            Template::SecondFactorGuessed,
+        ]
+    }
+
+    fn letter(language: Language, template: Template) -> Letter {
+        Letter { recipient: "ann@example.org".to_owned(), language, template }
+    }
+
+    fn render(letter: &Letter, options: &MailOptions) -> Email {
+        letter.render(&Storefront::new(options, &Profile::default()))
+    }
+
+    fn options() -> MailOptions {
+        MailOptions {
+            shop_name: "Lamps & <Co> {code}".parse().unwrap(),
+            reset_url: "https://shop.example/reset/{token}?a&b".parse().unwrap(),
+            ..MailOptions::default()
+        }
+    }
+
+    /// Every language of the catalogue, as an account stores it.
+    fn languages() -> impl Iterator<Item = Language> {
+        Locale::all().map(|locale| Language::from_tag(locale.tag()).expect("a tag that fits"))
+    }
+
+    #[test]
+    fn every_letter_is_complete_in_every_language_and_both_forms() {
+        for template in all() {
+            for language in languages() {
+                let letter = letter(language, template.clone());
+                let name = format!("{letter:?} {language:?}");
+                let rendered = render(&letter, &options());
+                let tag = format!("<html lang=\"{}\">", language.tag());
+                assert!(rendered.html.contains(&tag), "{name}");
+                // A missing message shows as its id.
+                assert!(!rendered.text.lines().any(|line| line.starts_with("mail-")), "{name}");
+                assert!(rendered.subject.contains("Lamps & <Co> {code}"), "{name}");
+                assert!(!rendered.subject.contains('\n'), "{name}");
+                // The name of the shop is not a template, and the only one with braces.
+                for part in [&rendered.subject, &rendered.text, &rendered.html] {
+                    assert!(!part.replace(" {code}", "").contains(['{', '}']), "{name}: {part}");
+                }
+                assert!(rendered.html.contains("Lamps &amp; &lt;Co&gt;"), "{name}");
+                assert!(!rendered.html.contains("<Co>"), "{name}");
+                let paragraphs = rendered.text.trim_end().split("\n\n").count();
+                assert_eq!(rendered.html.matches("<p").count(), paragraphs, "{name}");
+                let is_korean =
+                    rendered.text.chars().any(|c| ('\u{ac00}'..='\u{d7a3}').contains(&c));
+                assert_eq!(is_korean, language == Language::Korean, "{name}");
+                for remote in ["src=", "url(", "<img", "<script", "@import"] {
+                    assert!(!rendered.html.contains(remote), "{name}: {remote}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn codes_and_links_are_shown_but_not_in_the_subject() {
+        for language in languages() {
+            let [code, _, reset, ..] = all();
+            let code = render(&letter(language, code), &options());
+            assert!(code.text.contains("\n012345\n") && code.html.contains("<b>012345</b>"));
+            assert!(!code.subject.contains("012345"));
+
+            let url = format!("https://shop.example/reset/{}?a", "T".repeat(43));
+            let linked = render(&letter(language, reset.clone()), &options());
+            assert!(linked.text.contains(&format!("\n{url}&b\n")), "{}", linked.text);
+            assert!(linked.html.contains(&format!("<a href=\"{url}&amp;b\">")), "{}", linked.html);
+            let bare = render(&letter(language, reset), &MailOptions::default());
+            assert!(bare.text.contains(&format!("\n{}\n", "T".repeat(43))), "{}", bare.text);
+            assert!(!bare.html.contains("href"), "{}", bare.html);
+        }
+    }
+
+    #[test]
+    fn every_letter_links_to_its_page_if_the_shop_has_an_address() {
+        let reset = format!("/password/{}", "T".repeat(43));
+        let paths =
+            ["/", "/login", &reset, "/password", "/", "/", "/login", "/password", "/password"];
+        let profile = Profile { url: Some("https://a.example".into()), ..Profile::default() };
+        for (template, path) in all().into_iter().zip(paths) {
+            let letter = letter(Language::English, template);
+            let linked = letter.render(&Storefront::new(&options(), &profile));
+            assert!(linked.text.contains(&format!(":\n\nhttps://a.example{path}\n")), "{path}");
+            let bare = render(&letter, &MailOptions::default());
+            assert!(bare.text.ends_with(".\n") && !bare.html.contains("href"), "{}", bare.text);
+        }
+    }
+
+    #[test]
+    fn a_stored_letter_in_a_language_without_texts_is_sent_in_english() {
+        let stored = r#"{"recipient":"a@b","language":{"other":"tlh"},"template":"session_reuse"}"#;
+        let stored_letter: Letter = serde_json::from_str(stored).unwrap();
+        assert_eq!(serde_json::to_string(&stored_letter).unwrap(), stored);
+        let english = render(&letter(Language::English, Template::SessionReuse), &options());
+        assert_eq!(render(&stored_letter, &options()).html, english.html);
+    }
+
+    #[test]
+    fn letters_survive_json_and_stay_small() {
+        for recipient in ["\u{1f4ee}".repeat(254), "\"\\".repeat(127)] {
+            for template in all() {
+                let letter =
+                    Letter { recipient: recipient.clone(), language: Language::Korean, template };
+                let json = serde_json::to_vec(&letter).unwrap();
+                assert!(json.len() <= 1536, "{} bytes", json.len());
+                assert_eq!(serde_json::from_slice::<Letter>(&json).unwrap(), letter);
+            }
+        }
+        // It is stored, so its form is fixed.
+        let stored = "{\"recipient\":\"a@b\",\"language\":\"en\",\
+                      \"template\":{\"sign_up_code\":{\"code\":\"012345\"}}}";
+        let [code, ..] = all();
+        let letter =
+            Letter { recipient: "a@b".to_owned(), language: Language::English, template: code };
+        assert_eq!(serde_json::to_string(&letter).unwrap(), stored);
+    }
+
+    #[test]
+    fn a_printed_letter_shows_nothing_of_it() {
+        let [code, ..] = all();
+        assert_eq!(format!("{:?}", letter(Language::English, code)), "Letter(sign_up_code)");
+    }
+}

@@ -1,0 +1,200 @@
+//! The shop as mails show it, and the pages of `crates/web/` that they link to.
+
+use firstcome_api_types::image;
+use firstcome_domain::WaitlistEntryId;
+use firstcome_domain::product::Product;
+use firstcome_domain::shop::{Profile, Seller};
+use firstcome_domain::{ImageId, OrderId};
+use firstcome_i18n::{Locale, Zone, text};
+
+use super::accent::Accent;
+use super::block::Block;
+use super::options::{MailOptions, ResetUrl, TOKEN};
+
+/// The path of the page that resets a password, up to the token.
+const RESET_PATH: &str = "/password/";
+
+/// What mails take from the shop's profile, and from the settings where that is silent.
+#[derive(Clone, Debug)]
+pub struct Storefront {
+    pub(super) name: String,
+    pub(super) is_named_by_profile: bool,
+    pub(super) zone: Zone,
+    pub(super) accent: Accent,
+    pub(super) seller: Seller,
+    /// Whether the shipping fee depends on the address.
+    pub(super) has_shipping_rules: bool,
+    /// How to pay by transfer.
+    pub(super) payment_instructions: Option<String>,
+    logo: Option<ImageId>,
+    /// The legal pages that have a text: the message id of each title, and the path below `/legal/`.
+    legal_pages: Vec<(&'static str, &'static str)>,
+    /// Without a slash at the end.
+    url: Option<String>,
+    /// It counts only without `url`.
+    reset_url: ResetUrl,
+}
+
+/// A page that a mail links to.
+#[derive(Clone, Copy)]
+pub(super) enum Page {
+    Home,
+    Login,
+    ForgotPassword,
+    Order(OrderId),
+    /// The waiting room of an entry in a draw.
+    Place(WaitlistEntryId),
+    /// The list of a buyer's places.
+    Places,
+}
+
+impl Storefront {
+    /// The shop with these settings and this profile, which is empty at feature level 1.
+    pub fn new(options: &MailOptions, profile: &Profile) -> Self {
+        let legal_pages = [
+            profile.pages.terms.as_ref().map(|_| ("mail-legal-terms", "terms")),
+            profile.pages.privacy.as_ref().map(|_| ("mail-legal-privacy", "privacy")),
+            profile.pages.returns.as_ref().map(|_| ("mail-legal-returns", "returns")),
+        ];
+        Self {
+            name: profile.name.as_deref().unwrap_or(options.shop_name.as_str()).to_owned(),
+            is_named_by_profile: profile.name.is_some(),
+            zone: Zone::named(profile.time_zone.as_deref()),
+            accent: profile.accent_color.map_or(Accent::DEFAULT, Accent),
+            seller: profile.seller.clone(),
+            has_shipping_rules: !profile.shipping.is_empty(),
+            payment_instructions: profile.payment_instructions.clone(),
+            logo: profile.logo,
+            legal_pages: legal_pages.into_iter().flatten().collect(),
+            url: profile.url.clone().or_else(|| origin_of_our_page(&options.reset_url)),
+            reset_url: options.reset_url.clone(),
+        }
+    }
+
+    /// A button that leads to a page; `None` if the shop's address is unknown.
+    pub(super) fn button(&self, label: String, page: Page) -> Option<Block> {
+        let url = self.url.as_ref()?;
+        let url = match page {
+            Page::Home => format!("{url}/"),
+            Page::Login => format!("{url}/login"),
+            Page::ForgotPassword => format!("{url}/password"),
+            Page::Order(id) => format!("{url}/orders/{id}"),
+            Page::Place(id) => format!("{url}/places/{id}"),
+            Page::Places => format!("{url}/account#places"),
+        };
+        Some(Block::Button { label, url })
+    }
+
+    pub(super) fn logo_url(&self) -> Option<String> {
+        Some(format!("{}{}", self.url.as_ref()?, image::path(self.logo?)))
+    }
+
+    /// The first picture of a product, in its small size.
+    pub(super) fn picture_url(&self, product: &Product) -> Option<String> {
+        let Some(first) = product.extra.images.first() else {
+            return product.image_url.clone().filter(|url| url.starts_with("https://"));
+        };
+        Some(format!("{}{}?size=small", self.url.as_ref()?, image::path(first.id)))
+    }
+
+    /// The title and the URL of each legal page that has a text.
+    pub(super) fn legal_links(&self, locale: Locale) -> Vec<(String, String)> {
+        let Some(url) = &self.url else { return Vec::new() };
+        let pages = self.legal_pages.iter();
+        pages.map(|(id, path)| (locale.format(id, None), format!("{url}/legal/{path}"))).collect()
+    }
+
+    /// The seller's name and postal address, in lines; `None` without an address.
+    pub(super) fn postal_address(&self) -> Option<Vec<String>> {
+        let lines = lines_of(Some(self.seller.address.as_ref()?));
+        Some([self.seller_name()].into_iter().chain(lines).map(str::to_owned).collect())
+    }
+
+    /// The seller's details for a footer. No number gets a line of its own, as a code does.
+    pub(super) fn imprint(&self, locale: Locale) -> Vec<String> {
+        if self.seller == Seller::default() {
+            return Vec::new();
+        }
+        let Seller { address, registration, email, phone, .. } = &self.seller;
+        let details = lines_of(address.as_ref()).chain(lines_of(registration.as_ref()));
+        let identity: Vec<_> = [self.seller_name()].into_iter().chain(details).collect();
+        let contact: Vec<_> = lines_of(email.as_ref()).chain(lines_of(phone.as_ref())).collect();
+        let mut lines = vec![identity.join(", ")];
+        if !contact.is_empty() {
+            lines.push(text!(locale, "mail-contact", contact = contact.join(", ")));
+        }
+        lines
+    }
+
+    fn seller_name(&self) -> &str {
+        self.seller.legal_name.as_ref().unwrap_or(&self.name)
+    }
+
+    /// Where this token resets a password.
+    pub(super) fn reset_link(&self, token: &str) -> Option<String> {
+        let ours = self.url.as_ref().map(|url| format!("{url}{RESET_PATH}{token}"));
+        ours.or_else(|| self.reset_url.with(token))
+    }
+}
+
+/// The lines of a text that are not empty.
+fn lines_of(text: Option<&String>) -> impl Iterator<Item = &str> {
+    text.into_iter().flat_map(|text| text.lines()).map(str::trim).filter(|line| !line.is_empty())
+}
+
+/// The origin of a reset URL that names our storefront's page. Any other site has other paths too.
+fn origin_of_our_page(reset_url: &ResetUrl) -> Option<String> {
+    let url = reset_url.to_string();
+    let origin = url.strip_suffix(TOKEN)?.strip_suffix(RESET_PATH)?;
+    let (_, host) = origin.split_once("://")?;
+    (!host.is_empty() && !host.contains(['/', '?', '#'])).then(|| origin.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The links to the login page and to a reset.
+    fn links(reset_url: &str, profile_url: Option<&str>) -> [Option<String>; 2] {
+        let options =
+            MailOptions { reset_url: reset_url.parse().unwrap(), ..MailOptions::default() };
+        let profile = Profile { url: profile_url.map(str::to_owned), ..Profile::default() };
+        let shop = Storefront::new(&options, &profile);
+        let login = match shop.button(String::new(), Page::Login) {
+            Some(Block::Button { url, .. }) => Some(url),
+            _ => None,
+        };
+        [login, shop.reset_link("T")]
+    }
+
+    fn both(url: &str) -> [Option<String>; 2] {
+        [Some(format!("{url}/login")), Some(format!("{url}/password/T"))]
+    }
+
+    #[test]
+    fn the_profile_decides_where_links_lead() {
+        for reset_url in ["", "https://old.example/password/{token}", "https://a.example/{token}"] {
+            assert_eq!(
+                links(reset_url, Some("https://shop.example")),
+                both("https://shop.example")
+            );
+        }
+    }
+
+    #[test]
+    fn without_a_profile_only_our_own_reset_page_gives_the_address() {
+        let ours = links("http://shop.example:8080/password/{token}", None);
+        assert_eq!(ours, both("http://shop.example:8080"));
+        assert_eq!(links("", None), [None, None]);
+        for other in [
+            "https://shop.example/reset/{token}",
+            "https://shop.example/my/password/{token}",
+            "https://shop.example?to=/password/{token}",
+            "https://shop.example#/password/{token}",
+            "https://shop.example/password/{token}/new",
+            "https://password/{token}",
+        ] {
+            assert_eq!(links(other, None), [None, Some(other.replace(TOKEN, "T"))]);
+        }
+    }
+}

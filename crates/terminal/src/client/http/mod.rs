@@ -1,0 +1,492 @@
+//! JSON over HTTP/1.1 to one node.
+
+mod failure;
+mod outage;
+pub(super) mod proof;
+mod renew;
+
+use std::io;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::list::List;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::{Call, Document, JSON, Request, Verb};
+use firstcome_api_types::problem::ProblemBody;
+use firstcome_domain::Role;
+use firstcome_secrets::keys::Keys;
+use http::header::RETRY_AFTER;
+use http::{HeaderMap, StatusCode};
+use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
+use hyper::body::Incoming;
+use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
+use hyper_util::client::legacy::Client as Pool;
+use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::rt::TokioExecutor;
+use serde::Deserialize as _;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use tokio::sync::Mutex;
+use tokio_rustls::rustls::ClientConfig;
+
+use self::failure::{is_certificate_rejected, unreachable};
+use super::intervention::{self, Interventions};
+use super::problem::refusal;
+use super::tls::ClientTls;
+use super::url::node_url;
+use crate::credentials::fresh_user;
+use crate::duration::format_duration;
+use crate::exit::{Exit, ExitError};
+use crate::session::StoredSession;
+
+/// No API response is larger.
+const BODY_BYTES_MAX: usize = 16 << 20;
+/// Longest wait for a connection.
+const CONNECT_LIMIT: Duration = Duration::from_secs(3);
+/// Pause between two attempts of [`Client::retry`].
+const RETRY_PAUSE: Duration = Duration::from_millis(50);
+
+/// A client of one node, or of several that stand in for each other.
+pub struct Client {
+    pool: Pool<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    /// URLs without a slash at the end.
+    nodes: Vec<String>,
+    /// The place of the one that is asked.
+    current: AtomicUsize,
+    token: Option<String>,
+    /// Instead of the token, which is then only for outages.
+    session: Option<Mutex<StoredSession>>,
+    limit: Duration,
+    interventions: Interventions,
+}
+
+/// A response.
+#[derive(Debug)]
+pub struct Response {
+    /// The status code.
+    pub status: StatusCode,
+    /// The headers.
+    pub headers: HeaderMap,
+    /// The body; null if empty.
+    pub body: Value,
+    /// The same as it came.
+    bytes: Bytes,
+    /// Whether the request was a write.
+    is_write: bool,
+    /// Whether the request was sent with a session.
+    by_session: bool,
+}
+
+impl Response {
+    /// Reads the body as a type of the API.
+    pub fn parse<T: DeserializeOwned>(&self) -> Result<T, ExitError> {
+        T::deserialize(&self.body)
+            .map_err(|error| lost(self.is_write, &format!("unexpected response ({error})")))
+    }
+
+    /// Like [`Self::parse`], but `None` for an error response.
+    pub fn parse_success<T: DeserializeOwned>(&self) -> Result<Option<T>, ExitError> {
+        self.status.is_success().then(|| self.parse()).transpose()
+    }
+
+    /// The version of what was read.
+    pub fn etag(&self) -> Result<String, ExitError> {
+        let etag = firstcome_client::etag(&self.headers);
+        etag.map(ToOwned::to_owned).ok_or_else(|| lost(self.is_write, "the response has no ETag"))
+    }
+
+    /// Whether the response is a problem document with this code.
+    pub fn has_code(&self, code: Code) -> bool {
+        ProblemBody::deserialize(&self.body).is_ok_and(|problem| problem.code == code)
+    }
+
+    /// The error for a response that is not successful.
+    pub fn refusal(&self) -> ExitError {
+        let mut stop = refusal(self.status, &self.body);
+        if let Some(seconds) = self.headers.get(RETRY_AFTER).and_then(|it| it.to_str().ok()) {
+            stop.message.push_str(&format!("\n  Retry-After: {seconds} s"));
+        }
+        if self.by_session && self.has_code(Code::PermissionDenied) {
+            stop.message.push_str(
+                "\n  this was asked by your session; --as admin asks with the master key instead",
+            );
+        }
+        if self.by_session && self.has_code(Code::StaleNode) {
+            stop.message.push_str(outage::ADVICE);
+        }
+        stop
+    }
+}
+
+impl Client {
+    /// A client of the node at `url`, with an access token if given.
+    pub fn new(url: &str, token: Option<String>, limit: Duration) -> anyhow::Result<Self> {
+        Self::trusting(&ClientTls::default(), &[url.to_owned()], token, limit)
+    }
+
+    /// The same for several nodes, with these certificates.
+    pub(super) fn trusting(
+        tls: &ClientTls,
+        urls: &[String],
+        token: Option<String>,
+        limit: Duration,
+    ) -> anyhow::Result<Self> {
+        let nodes = urls.iter().map(|url| node_url(url)).collect::<Result<Vec<_>, _>>()?;
+        let is_encrypted = nodes.iter().any(|node| node.starts_with("https://"));
+        let connector = connector(tls.config(is_encrypted)?);
+        let pool = Pool::builder(TokioExecutor::new()).build(connector);
+        Ok(Self {
+            pool,
+            nodes,
+            current: AtomicUsize::new(0),
+            token,
+            session: None,
+            limit,
+            interventions: Interventions::Allow,
+        })
+    }
+
+    /// Whether it asks as the user of a session.
+    pub const fn has_session(&self) -> bool {
+        self.session.is_some()
+    }
+
+    /// The same client, as the user of a session. It begins with the node at `place`.
+    pub(super) fn with_session(self, place: usize, stored: StoredSession) -> Self {
+        Self { session: Some(Mutex::new(stored)), current: AtomicUsize::new(place), ..self }
+    }
+
+    /// The same client of a session, with a token of the master key for outages.
+    pub(super) fn with_outage_token(self, token: Option<String>) -> Self {
+        Self { token, ..self }
+    }
+
+    /// The same client, which does this about interventions in a draw.
+    pub(super) fn with_interventions(self, interventions: Interventions) -> Self {
+        Self { interventions, ..self }
+    }
+
+    /// The user of its session.
+    pub fn user_id(&mut self) -> Option<String> {
+        Some(self.session.as_mut()?.get_mut().session.user_id.clone())
+    }
+
+    /// Removes its session from the file.
+    pub fn forget_session(self) -> anyhow::Result<()> {
+        let stored = self.session.map(Mutex::into_inner);
+        stored.map_or(Ok(()), |stored| stored.file.remove(&stored.url))
+    }
+
+    /// The same client, which waits at least this long for a response.
+    pub fn with_min_timeout(self, limit: Duration) -> Self {
+        Self { limit: self.limit.max(limit), ..self }
+    }
+
+    /// Whether a request may go to more than one node.
+    pub const fn has_failover(&self) -> bool {
+        self.nodes.len() > 1
+    }
+
+    /// The URL of the first node, without a slash at its end.
+    pub fn base(&self) -> &str {
+        self.nodes.first().map_or("", String::as_str)
+    }
+
+    /// The URLs of the nodes that stand in for the first.
+    pub fn other_urls(&self) -> &[String] {
+        self.nodes.get(1..).unwrap_or_default()
+    }
+
+    /// A client with the token of a new user in `role`, for the node at `host:port`.
+    pub fn as_new_user(
+        address: &str,
+        tls: Option<&ClientTls>,
+        keys: &Keys,
+        role: Role,
+        limit: Duration,
+    ) -> anyhow::Result<Self> {
+        let token = keys.mint(fresh_user(), role, 24 * 3600);
+        match tls {
+            Some(tls) => Self::trusting(tls, &[format!("https://{address}")], Some(token), limit),
+            None => Self::new(&format!("http://{address}"), Some(token), limit),
+        }
+    }
+
+    /// Sends a request and returns any response. Without a response it fails: with exit code 1 if
+    /// nothing was changed, with 2 if the request may have been executed.
+    pub async fn send(&self, request: impl Into<Call>) -> anyhow::Result<Response> {
+        let mut request = keyed(request);
+        request.refuses_interventions =
+            self.interventions != Interventions::Allow && request.operation.is_staff_write();
+        let response = self.send_renewing(&request).await?;
+        if self.interventions != Interventions::Ask || !response.has_code(Code::DrawIntervention) {
+            return Ok(response);
+        }
+        intervention::confirm(&response.parse()?)?;
+        self.send_renewing(&Call { refuses_interventions: false, ..request }).await
+    }
+
+    /// Sends a request, and again with a new access token if that of its session has expired.
+    async fn send_renewing(&self, request: &Call) -> anyhow::Result<Response> {
+        let Some(session) = &self.session else {
+            return self.send_as(request, self.token.as_deref(), None).await;
+        };
+        let mut stored = session.lock().await;
+        let mut response = self.send_in(request, &stored).await?;
+        // What another process has kept may have expired as well.
+        for _ in 0..2 {
+            // A wrong password in the body says nothing about the token, and each try is counted.
+            if response.status != StatusCode::UNAUTHORIZED || response.has_code(Code::LoginRefused)
+            {
+                break;
+            }
+            self.renew(&mut stored).await?;
+            response = self.send_in(request, &stored).await?;
+        }
+        match self.outage_token(request, &response) {
+            Some(token) => self.send_as(request, Some(token), Some(&stored)).await,
+            None => Ok(Response { by_session: true, ..response }),
+        }
+    }
+
+    /// Sends a request once, with the access token of a session.
+    async fn send_in(&self, request: &Call, stored: &StoredSession) -> anyhow::Result<Response> {
+        self.send_as(request, Some(&stored.session.access_token), Some(stored)).await
+    }
+
+    /// Sends a request once, with this access token. One that has a token `of` a session goes only
+    /// to the nodes of its cluster.
+    async fn send_as(
+        &self,
+        request: &Call,
+        token: Option<&str>,
+        of: Option<&StoredSession>,
+    ) -> anyhow::Result<Response> {
+        let is_write = request.is_write();
+        let work = async {
+            let (head, body) = self.send_with_failover(request, token, of).await?.into_parts();
+            let bytes = collect(body, is_write).await?;
+            let text = |_| Value::String(String::from_utf8_lossy(&bytes).into_owned());
+            let body = firstcome_client::decode(&bytes).unwrap_or_else(text);
+            Ok(Response {
+                bytes,
+                status: head.status,
+                headers: head.headers,
+                body,
+                is_write,
+                by_session: false,
+            })
+        };
+        let timed = tokio::time::timeout(self.limit, work).await;
+        timed.unwrap_or_else(|_| Err(self.late(is_write).into()))
+    }
+
+    /// The error for a response that took longer than the limit.
+    fn late(&self, is_write: bool) -> ExitError {
+        let limit = format_duration(self.limit);
+        lost(is_write, &format!("no response in time (the limit is {limit}; --timeout raises it)"))
+    }
+
+    /// Sends a request to the first node, from the one on that answered last, that can be reached.
+    async fn send_with_failover(
+        &self,
+        request: &Call,
+        token: Option<&str>,
+        of: Option<&StoredSession>,
+    ) -> anyhow::Result<http::Response<Incoming>> {
+        let mut failures = Vec::new();
+        let first = self.current.load(Ordering::Relaxed);
+        for (place, node) in
+            self.nodes.iter().enumerate().cycle().skip(first).take(self.nodes.len())
+        {
+            if let Some(stored) = of
+                && let Err(why) = self.require_member(node, stored).await
+            {
+                failures.push(why);
+                continue;
+            }
+            match self.pool.request(encode(node, request, token)?).await {
+                Ok(response) => {
+                    self.current.store(place, Ordering::Relaxed);
+                    return Ok(response);
+                }
+                Err(error) if error.is_connect() || is_certificate_rejected(&error) => {
+                    failures.push(unreachable(node, &error));
+                }
+                Err(error) => {
+                    if let Some(why) = self.wants_tls(node).await {
+                        failures.push(why);
+                        continue;
+                    }
+                    let cause = anyhow::Error::new(error);
+                    let why = format!("no response from {node} ({})", cause.root_cause());
+                    return Err(lost(request.is_write(), &why).into());
+                }
+            }
+        }
+        Err(ExitError::new(Exit::Unavailable, failures.join("\n")).into())
+    }
+
+    /// Sends a request and returns a successful response; any other becomes an error.
+    pub async fn send_ok(&self, request: impl Into<Call>) -> anyhow::Result<Response> {
+        let response = self.send(request).await?;
+        if response.status.is_success() { Ok(response) } else { Err(response.refusal().into()) }
+    }
+
+    /// Reads a resource; any response but a success becomes an error.
+    pub async fn get<T: DeserializeOwned>(&self, request: Request<T>) -> anyhow::Result<T> {
+        firstcome_client::Client::send(self, request).await
+    }
+
+    /// Reads all pages of a list.
+    pub async fn all<T: DeserializeOwned>(
+        &self,
+        list: impl Fn() -> Request<List<T>>,
+    ) -> anyhow::Result<Vec<T>> {
+        let (mut items, mut cursor) = (Vec::new(), None);
+        loop {
+            let page = self.get(list().page(100, cursor)).await?;
+            items.extend(page.data);
+            let Some(next) = page.next_cursor else { return Ok(items) };
+            cursor = Some(next);
+        }
+    }
+
+    /// Hands the response to a read to `take`, part by part. Fails if it ends early.
+    pub async fn download(
+        &self,
+        request: Request<Document>,
+        mut take: impl FnMut(&[u8]) -> io::Result<()>,
+    ) -> anyhow::Result<()> {
+        let request = request.call;
+        let stored;
+        let (token, of) = match &self.session {
+            None => (self.token.as_deref(), None),
+            Some(session) => {
+                // Renews the session if its token has expired. A local read needs no leader.
+                let checked = self.send(op::get_time().local()).await?;
+                stored = session.lock().await;
+                if checked.status.is_success() {
+                    (Some(stored.session.access_token.as_str()), Some(&*stored))
+                } else {
+                    let token = self.outage_token(&request, &checked);
+                    (Some(token.ok_or_else(|| checked.refusal())?), Some(&*stored))
+                }
+            }
+        };
+        let late = |_| self.late(false);
+        let response =
+            tokio::time::timeout(self.limit, self.send_with_failover(&request, token, of));
+        let response = response.await.map_err(late)??;
+        let status = response.status();
+        let mut body = response.into_body();
+        if !status.is_success() {
+            let body = collect(body, false).await?;
+            return Err(refusal(status, &serde_json::from_slice(&body).unwrap_or_default()).into());
+        }
+        while let Some(part) = tokio::time::timeout(self.limit, body.frame()).await.map_err(late)? {
+            let part =
+                part.map_err(|error| lost(false, &format!("the file is cut off: {error}")))?;
+            take(part.data_ref().map_or(&[], Bytes::as_ref))?;
+        }
+        Ok(())
+    }
+
+    /// Sends a write with one idempotency key until it succeeds; retries server errors, because a
+    /// new cluster may still be electing its leader.
+    pub async fn retry<T: DeserializeOwned>(&self, request: Request<T>) -> anyhow::Result<T> {
+        let request = keyed(request);
+        let deadline = Instant::now() + self.limit;
+        loop {
+            let response = self.send(request.clone()).await?;
+            if response.status.is_success() {
+                return Ok(response.parse()?);
+            }
+            if !response.status.is_server_error() || Instant::now() > deadline {
+                return Err(response.refusal().into());
+            }
+            tokio::time::sleep(RETRY_PAUSE).await;
+        }
+    }
+
+    /// The current version of what a request reads.
+    pub async fn etag(&self, read: impl Into<Call>) -> anyhow::Result<String> {
+        Ok(self.send_ok(read).await?.etag()?)
+    }
+}
+
+impl firstcome_client::Client for Client {
+    type Error = anyhow::Error;
+
+    async fn exchange(&self, call: Call) -> anyhow::Result<http::Response<Bytes>> {
+        let Response { bytes, headers, .. } = self.send_ok(call).await?;
+        let mut response = http::Response::new(bytes);
+        *response.headers_mut() = headers;
+        Ok(response)
+    }
+
+    fn unreadable(is_write: bool, error: serde_json::Error) -> anyhow::Error {
+        lost(is_write, &format!("unexpected response ({error})")).into()
+    }
+}
+
+/// Gives a `POST` the user's idempotency key, or else a new one. A file is known by its bytes.
+fn keyed(request: impl Into<Call>) -> Call {
+    let mut call: Call = request.into();
+    if call.operation.verb == Verb::Post && call.media() == JSON {
+        let key = call.key.map(|key| key.trim().to_owned());
+        call.key = Some(key.unwrap_or_else(|| uuid::Uuid::now_v7().to_string()));
+    }
+    call
+}
+
+/// A whole body.
+async fn collect(body: Incoming, is_write: bool) -> Result<Bytes, ExitError> {
+    match Limited::new(body, BODY_BYTES_MAX).collect().await {
+        Ok(body) => Ok(body.to_bytes()),
+        Err(error) if error.is::<LengthLimitError>() => {
+            Err(lost(is_write, &format!("the response has more than {} MiB", BODY_BYTES_MAX >> 20)))
+        }
+        Err(error) => Err(lost(is_write, &error.to_string())),
+    }
+}
+
+fn encode(
+    node: &str,
+    request: &Call,
+    token: Option<&str>,
+) -> anyhow::Result<http::Request<Full<Bytes>>> {
+    for (name, value) in [("idempotency-key", &request.key), ("if-match", &request.version)] {
+        if let Some(value) = value.as_ref().filter(|value| value.contains(char::is_control)) {
+            let message = format!("the {name} {value:?} has a line end or a control character");
+            return Err(ExitError::new(Exit::Usage, message).into());
+        }
+    }
+    let encoded = firstcome_client::encode(request, node, token).map_err(|error| {
+        let uri = format!("{node}{}", request.target());
+        ExitError::new(Exit::Usage, format!("invalid request to {uri:.200}: {error}"))
+    })?;
+    Ok(encoded.map(Full::new))
+}
+
+/// What opens connections.
+fn connector(config: ClientConfig) -> HttpsConnector<HttpConnector> {
+    let mut tcp = HttpConnector::new();
+    tcp.enforce_http(false);
+    // Of a machine that is gone; then the next node is asked.
+    tcp.set_connect_timeout(Some(CONNECT_LIMIT));
+    let builder = HttpsConnectorBuilder::new().with_tls_config(config).https_or_http();
+    builder.enable_http1().wrap_connector(tcp)
+}
+
+/// The error for a response that never arrived, or cannot be read.
+fn lost(is_write: bool, why: &str) -> ExitError {
+    if is_write {
+        let message = format!("{why}: the request may have been executed; check, then retry");
+        ExitError::new(Exit::Unknown, message)
+    } else {
+        ExitError::new(Exit::Refused, format!("{why}: nothing was changed"))
+    }
+}

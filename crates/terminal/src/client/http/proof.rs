@@ -1,0 +1,132 @@
+//! Which nodes a session holds for: those that its login named, and those that prove that they
+//! belong to the same cluster.
+//!
+//! A server is asked each time, so members that join or leave need no new login. It learns the id
+//! of the session, and no token.
+
+use std::sync::atomic::Ordering;
+
+use firstcome_api_types::auth::{NodeProofBody, NodeProofRequest};
+use firstcome_api_types::op;
+use firstcome_secrets::token::refresh::{Challenge, RefreshToken};
+use http::Uri;
+use http_body_util::{BodyExt as _, Limited};
+
+use super::{Client, encode, unreachable};
+use crate::session::StoredSession;
+
+/// A few proofs of 43 characters each.
+const PROOFS_BYTES_MAX: usize = 16 << 10;
+
+impl Client {
+    /// The session that holds for the first node that has one, and the place of that node.
+    pub(in crate::client) async fn find_session(
+        &self,
+        mut all: Vec<StoredSession>,
+    ) -> Option<(usize, StoredSession)> {
+        for (place, node) in self.nodes.iter().enumerate() {
+            if let Some(at) = named_by_login(&all, node) {
+                return Some((place, all.swap_remove(at)));
+            }
+            for at in 0..all.len() {
+                match self.ask_proof(node, &all[at]).await {
+                    Ok(true) => {
+                        let proven = Some(node.clone());
+                        return Some((place, StoredSession { proven, ..all.swap_remove(at) }));
+                    }
+                    Ok(false) => {}
+                    Err(_) => break,
+                }
+            }
+        }
+        None
+    }
+
+    /// Whether a session that was just opened here takes the place of an older one: both are of the
+    /// same cluster, and the new one holds where the old one was opened.
+    pub async fn supersedes(&self, new: &StoredSession, old: &StoredSession) -> bool {
+        let Some(here) = self.nodes.get(self.current.load(Ordering::Relaxed)) else { return false };
+        self.ask_proof(here, old).await == Ok(true)
+            && self.require_member(&old.url, new).await.is_ok()
+    }
+
+    /// Fails with the reason unless the tokens of a session may be sent to a node.
+    pub(super) async fn require_member(
+        &self,
+        node: &str,
+        stored: &StoredSession,
+    ) -> Result<(), String> {
+        if stored.trusts(node) || self.ask_proof(node, stored).await? {
+            return Ok(());
+        }
+        Err(format!(
+            "{node} did not prove that it belongs to the cluster of your login at {}: use its \
+             address in `firstcome cluster members`, or name it in `firstcome login --url`",
+            stored.url
+        ))
+    }
+
+    /// Whether a node proves that it belongs to the cluster of a session. Fails if it does not answer.
+    async fn ask_proof(&self, node: &str, stored: &StoredSession) -> Result<bool, String> {
+        let token = RefreshToken::parse(&stored.session.refresh_token);
+        let (Some(token), Some(address)) = (token, address_of(node, &stored.url)) else {
+            return Ok(false);
+        };
+        let nonce = format!("{:032x}", rand::random::<u128>());
+        let (session_id, generation) = (token.session(), token.generation);
+        let body = NodeProofRequest { session_id, generation, nonce: nonce.clone() };
+        let request = encode(node, &super::keyed(op::prove_node(&body)), None);
+        let request = request.map_err(|error| error.to_string())?;
+        let answer = async {
+            let response = self.pool.request(request).await;
+            let body = response.map_err(|error| unreachable(node, &error))?.into_body();
+            let body = Limited::new(body, PROOFS_BYTES_MAX).collect().await.ok();
+            Ok::<_, String>(body.and_then(|body| serde_json::from_slice(&body.to_bytes()).ok()))
+        };
+        let answer = tokio::time::timeout(self.limit, answer).await;
+        let answer = answer.map_err(|_| format!("no response from {node} in time"))??;
+        let by_number = address.strip_prefix("localhost:").map(|port| format!("127.0.0.1:{port}"));
+        let proofs = answer.map(|NodeProofBody { proofs }| proofs).unwrap_or_default();
+        Ok([&address].into_iter().chain(&by_number).any(|address| {
+            proofs.iter().any(|proof| Challenge { address, nonce: &nonce }.is_met(&token, proof))
+        }))
+    }
+}
+
+/// The place of the session whose login named this URL, before all others as its first.
+pub(in crate::client) fn named_by_login(all: &[StoredSession], url: &str) -> Option<usize> {
+    let first = all.iter().position(|stored| stored.url == url);
+    first.or_else(|| all.iter().position(|stored| stored.trusts(url)))
+}
+
+/// The `HOST:PORT` that a node has to prove. `None` if it could not be given the tokens anyway: they
+/// came over TLS, and would go without.
+fn address_of(node: &str, login_url: &str) -> Option<String> {
+    let is_encrypted = |url: &str| url.starts_with("https://");
+    if is_encrypted(login_url) && !is_encrypted(node) {
+        return None;
+    }
+    let uri = node.parse::<Uri>().ok().filter(|uri| uri.path() == "/")?;
+    let port = uri.port_u16().unwrap_or_else(|| if is_encrypted(node) { 443 } else { 80 });
+    Some(format!("{}:{port}", uri.host()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_url_is_proved_as_host_and_port_and_never_without_the_tls_of_the_login() {
+        let (plain, encrypted) = ("http://n1:8081", "https://n1:8081");
+        for (node, login, address) in [
+            ("http://n2:8081", plain, Some("n2:8081")),
+            ("http://n2", plain, Some("n2:80")),
+            ("https://n2", encrypted, Some("n2:443")),
+            ("https://[::1]:8081", plain, Some("[::1]:8081")),
+            ("http://n2:8081", encrypted, None),
+            ("http://n2:8081/shop", plain, None),
+        ] {
+            assert_eq!(address_of(node, login).as_deref(), address, "{node}");
+        }
+    }
+}

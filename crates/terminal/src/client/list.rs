@@ -1,0 +1,26 @@
+//! Lists, one page at a time.
+
+use firstcome_api_types::list::List;
+
+use crate::output::table_of;
+
+/// A page as a table, followed by how to get the next page.
+pub fn page_table<T>(page: &List<T>, headers: &[&str], row: impl Fn(&T) -> Vec<String>) -> String {
+    table_of(&page.data, headers, row) + &next_page(page.next_cursor.as_deref())
+}
+
+/// Which page of a list.
+#[derive(clap::Args)]
+pub struct Paging {
+    /// Rows per page, 1 to 100.
+    #[arg(long, default_value_t = 20, value_parser = crate::parse::count::<u32>)]
+    pub limit: u32,
+    /// Cursor of the next page, as printed with the previous one.
+    #[arg(long)]
+    pub cursor: Option<String>,
+}
+
+/// How to get the next page, if there is one.
+pub fn next_page(cursor: Option<&str>) -> String {
+    cursor.map(|cursor| format!("next page: --cursor {cursor}\n")).unwrap_or_default()
+}

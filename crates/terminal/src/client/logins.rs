@@ -1,0 +1,45 @@
+//! What logins remember for later commands: the URLs and the certificates.
+
+use std::sync::OnceLock;
+
+use super::http::proof::named_by_login;
+use super::tls::ClientTls;
+use crate::session::{SessionFile, StoredSession};
+
+/// Where a development node serves.
+const DEFAULT_URL: &str = "http://127.0.0.1:7400";
+
+/// The logins as they were when the command began, the newest first. A file that cannot be read has
+/// none: that is an error only for commands that need a session.
+fn all() -> &'static [StoredSession] {
+    static ALL: OnceLock<Vec<StoredSession>> = OnceLock::new();
+    ALL.get_or_init(|| {
+        let all = SessionFile::locate().ok().and_then(|file| file.all().ok());
+        all.into_iter().flatten().filter(|stored| stored.session.tls.is_some()).collect()
+    })
+}
+
+/// Where commands go without `--url`: to the newest login, or else to a development node.
+pub fn default_urls() -> Vec<String> {
+    let Some(login) = all().first() else { return vec![DEFAULT_URL.to_owned()] };
+    [&login.url].into_iter().chain(&login.session.other_urls).cloned().collect()
+}
+
+/// The certificates that were given, completed by the login that named one of these URLs.
+pub(super) fn tls_if_named(given: &ClientTls, urls: &[String]) -> Option<ClientTls> {
+    let at = encrypted(urls).find_map(|url| named_by_login(all(), url))?;
+    Some(given.or(all().get(at)?.session.tls.as_deref()?))
+}
+
+/// The certificates for these URLs, whether or not a login named them.
+pub(super) fn tls(given: &ClientTls, urls: &[String]) -> ClientTls {
+    if encrypted(urls).next().is_none() {
+        return given.clone();
+    }
+    let remembered = all().iter().filter_map(|login| login.session.tls.as_deref());
+    tls_if_named(given, urls).unwrap_or_else(|| given.beside(remembered))
+}
+
+fn encrypted(urls: &[String]) -> impl Iterator<Item = &String> {
+    urls.iter().filter(|url| url.starts_with("https://"))
+}

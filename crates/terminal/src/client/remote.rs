@@ -1,0 +1,226 @@
+//! The arguments of every command that talks to a node: which node, and as which user.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use firstcome_api_types::operation::Request;
+use firstcome_api_types::order::OrderBody;
+use firstcome_domain::{Role, UserId};
+use firstcome_secrets::keys::Keys;
+
+use super::http::Client;
+use super::http::proof::named_by_login;
+use super::intervention::Interventions;
+use super::logins;
+use super::tls::ClientTls;
+use super::url::{access_token, node_url};
+use crate::credentials::{self, fresh_user, parse_role};
+use crate::exit::{Exit, ExitError};
+use crate::parse;
+use crate::session::{SessionFile, StoredSession};
+
+/// Lifetime of a token generated for one command.
+const TOKEN_SECONDS: u64 = 600;
+
+/// The user of the tokens that are generated for [`Remote::client_for_retries`].
+const RETRYING_STAFF: UserId = UserId::new(u128::MAX);
+
+/// Which node.
+#[derive(clap::Args)]
+#[command(next_help_heading = "Node")]
+pub struct Endpoint {
+    /// URL of any node's REST API. With several, separated by commas, the next one is asked if one
+    /// cannot be reached [default: those of the last login, or `http://127.0.0.1:7400`].
+    #[arg(long, env = "FIRSTCOME_URL", global = true, value_delimiter = ',')]
+    url: Vec<String>,
+    #[command(flatten)]
+    tls: ClientTls,
+    /// Longest time to wait for a response.
+    #[arg(
+        long, default_value = "10s", value_name = parse::DURATION, global = true,
+        value_parser = parse::span
+    )]
+    timeout: Duration,
+    /// What to do if buyers would see the command as an intervention in a draw.
+    #[arg(long, env = "FIRSTCOME_INTERVENTIONS", default_value = "ask", value_name = "WHAT")]
+    #[arg(global = true, hide_short_help = true)]
+    interventions: Interventions,
+}
+
+/// Which node, and as which user.
+#[derive(clap::Args)]
+#[command(next_help_heading = "User")]
+pub struct Remote {
+    #[command(flatten)]
+    endpoint: Endpoint,
+    /// Access token; without it, the session of firstcome login is used or, if there is none, a
+    /// token generated from the master key.
+    #[arg(long, env = "FIRSTCOME_TOKEN", hide_env_values = true, global = true)]
+    token: Option<String>,
+    /// Master key to generate a token with, in spite of a session; without it
+    /// FIRSTCOME_MASTER_KEY_FILE, FIRSTCOME_MASTER_KEY or ./data/master.key.
+    #[arg(long, value_name = "FILE", global = true)]
+    key_file: Option<PathBuf>,
+    /// User for whom a token is generated, in spite of a session; a new one by default.
+    #[arg(long, value_name = "usr_...", global = true, value_parser = parse::user)]
+    subject: Option<UserId>,
+    /// Role of the token that is generated, in spite of a session: customer, support, operator or
+    /// admin. By default the one that the command needs.
+    #[arg(long = "as", value_name = "ROLE", value_parser = parse_role, global = true)]
+    as_role: Option<Role>,
+}
+
+impl Endpoint {
+    /// A client without a token.
+    pub fn client(&self) -> anyhow::Result<Client> {
+        self.client_with(None)
+    }
+
+    /// A client for a login, and the certificates that this has to remember. The authority of another
+    /// login is not trusted with a password, unless that login named the URL.
+    pub fn login_client(&self) -> anyhow::Result<(Client, ClientTls)> {
+        let urls = self.urls()?;
+        let tls = logins::tls_if_named(&self.tls, &urls).unwrap_or_else(|| self.tls.clone());
+        Ok((Client::trusting(&tls, &urls, None, self.timeout)?, tls.to_remember()))
+    }
+
+    /// A client that asks as the session of `firstcome login`, if there is one.
+    pub fn session_client(&self) -> anyhow::Result<Option<Client>> {
+        let client = self.client()?;
+        // Without a place for sessions there is none.
+        let Ok(file) = SessionFile::locate() else { return Ok(None) };
+        let mut all = file.all()?;
+        let found = match named_by_login(&all, client.base()) {
+            Some(at) => Some((0, all.swap_remove(at))),
+            None if all.is_empty() => None,
+            None => self.find_session(all)?,
+        };
+        Ok(found.map(|(place, stored)| client.with_session(place, stored)))
+    }
+
+    /// Asks the nodes which session is of their cluster, and waits for that. It takes a thread, since
+    /// this one may be running the command's own runtime.
+    fn find_session(
+        &self,
+        all: Vec<StoredSession>,
+    ) -> anyhow::Result<Option<(usize, StoredSession)>> {
+        let ask = || {
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+            let runtime = runtime.context("cannot start the runtime")?;
+            Ok(runtime.block_on(self.client()?.find_session(all)))
+        };
+        let asked = std::thread::scope(|scope| scope.spawn(ask).join());
+        asked.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    }
+
+    fn client_with(&self, token: Option<String>) -> anyhow::Result<Client> {
+        let token = token.map(|typed| access_token(&typed)).transpose()?;
+        Ok(self.client_of(&self.urls()?, token)?.with_interventions(self.interventions))
+    }
+
+    fn client_of(&self, urls: &[String], token: Option<String>) -> anyhow::Result<Client> {
+        Client::trusting(&logins::tls(&self.tls, urls), urls, token, self.timeout)
+    }
+
+    fn urls(&self) -> Result<Vec<String>, ExitError> {
+        if self.url.is_empty() {
+            return Ok(logins::default_urls());
+        }
+        self.url.iter().map(|url| node_url(url)).collect()
+    }
+}
+
+impl Remote {
+    /// A client; if it has to generate a token, the token has this role unless another is asked
+    /// for.
+    pub fn client(&self, role: Role) -> anyhow::Result<Client> {
+        self.client_as(fresh_user(), role)
+    }
+
+    /// A client without a token or a session, of this shop or else of `--url`.
+    pub fn anonymous_client(&self, shop: Option<String>) -> anyhow::Result<Client> {
+        let Some(shop) = shop else { return self.endpoint.client() };
+        self.endpoint.client_of(&[node_url(&shop)?], None)
+    }
+
+    /// A client for staff who give an idempotency key. Keys belong to their user, so a generated
+    /// token has the same one each time.
+    pub fn client_for_retries(&self) -> anyhow::Result<Client> {
+        self.client_as(RETRYING_STAFF, Role::Admin)
+    }
+
+    fn client_as(&self, user: UserId, role: Role) -> anyhow::Result<Client> {
+        let mint = |keys: Keys| self.mint(&keys, user, role);
+        match self.known()? {
+            Some(client) if client.has_session() => {
+                // Somebody who is logged in need not be able to read the key.
+                let keys = credentials::find(None).ok().flatten();
+                Ok(client.with_outage_token(keys.map(mint)))
+            }
+            Some(client) => Ok(client),
+            None => self.endpoint.client_with(credentials::find(self.key_file.as_ref())?.map(mint)),
+        }
+    }
+
+    /// A client with a token from the master key, even if a user is logged in.
+    pub fn client_of_key(&self, role: Role) -> anyhow::Result<Client> {
+        if let Some(token) = self.token.clone() {
+            return self.endpoint.client_with(Some(token));
+        }
+        let master = credentials::require_master(self.key_file.as_ref())?;
+        self.endpoint.client_with(Some(self.mint(
+            &credentials::derive(&master)?,
+            fresh_user(),
+            role,
+        )))
+    }
+
+    /// A client of the customer who placed the order at this path for staff. Without a session or a
+    /// token, the master key acts for them.
+    pub async fn client_of_buyer(&self, order: Request<OrderBody>) -> anyhow::Result<Client> {
+        if let Some(client) = self.known()? {
+            return Ok(client);
+        }
+        let keys = credentials::find(self.key_file.as_ref())?;
+        let Some(keys) = keys.filter(|_| self.subject.is_none() && self.as_role.is_none()) else {
+            return self.client(Role::Customer);
+        };
+        let acting_as =
+            |user, role| self.endpoint.client_with(Some(keys.mint(user, role, TOKEN_SECONDS)));
+        let staff = acting_as(fresh_user(), Role::Support)?;
+        let order = staff.get(order).await?;
+        let buyer = order.customer_id.parse().unwrap_or_else(|_| fresh_user());
+        acting_as(buyer, Role::Customer)
+    }
+
+    /// A token of this user and role, unless the arguments name others.
+    fn mint(&self, keys: &Keys, user: UserId, role: Role) -> String {
+        keys.mint(self.subject.unwrap_or(user), self.as_role.unwrap_or(role), TOKEN_SECONDS)
+    }
+
+    /// A client with the token that was given, or that of a session; `None` if there is neither, or
+    /// if a generated one is asked for.
+    fn known(&self) -> anyhow::Result<Option<Client>> {
+        if let Some(token) = self.token.clone() {
+            return self.endpoint.client_with(Some(token)).map(Some);
+        }
+        let generates = self.key_file.is_some() || self.subject.is_some() || self.as_role.is_some();
+        if generates { Ok(None) } else { self.endpoint.session_client() }
+    }
+
+    /// A client for what only makes sense as somebody.
+    pub fn authenticated_client(&self) -> anyhow::Result<Client> {
+        match self.known()? {
+            Some(client) => Ok(client),
+            None if self.subject.is_some() => self.client(Role::Customer),
+            None => {
+                let message = format!(
+                    "not logged in at {}: run firstcome login, or pass --token",
+                    self.endpoint.client()?.base()
+                );
+                Err(ExitError::new(Exit::Refused, message).into())
+            }
+        }
+    }
+}

@@ -1,0 +1,28 @@
+//! Downloads that become files.
+
+use std::io::Write as _;
+use std::path::Path;
+
+use anyhow::Context as _;
+use firstcome_api_types::operation::{Document, Request};
+use tempfile::NamedTempFile;
+
+use super::http::Client;
+
+/// Writes the response to a read behind `head` into a file that only its owner can read: whole, or
+/// not at all.
+pub async fn save(
+    client: &Client,
+    request: Request<Document>,
+    head: &[u8],
+    file: &Path,
+) -> anyhow::Result<()> {
+    let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
+    let cannot = || format!("cannot write {}", file.display());
+    let mut part = NamedTempFile::new_in(folder.unwrap_or(Path::new("."))).with_context(cannot)?;
+    part.write_all(head).with_context(cannot)?;
+    client.download(request, |bytes| part.write_all(bytes)).await?;
+    part.as_file().sync_all().with_context(cannot)?;
+    part.persist(file).with_context(cannot)?;
+    Ok(())
+}

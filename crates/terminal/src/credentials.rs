@@ -1,0 +1,153 @@
+//! The master key: finding, generating and writing it. Tokens are signed with it.
+
+use std::error::Error as _;
+use std::fs::{File, OpenOptions};
+use std::io::{self, ErrorKind, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use firstcome_domain::{Role, UserId};
+use firstcome_input::{secret, text};
+use firstcome_secrets::keys::{KeyError, Keys, MasterKey};
+
+use crate::exit::{Exit, ExitError};
+
+/// Where a development node keeps its generated key.
+pub(crate) const DEVELOPMENT_KEY: &str = "data/master.key";
+/// Environment variable with the path of the master key file.
+pub const KEY_FILE_VARIABLE: &str = "FIRSTCOME_MASTER_KEY_FILE";
+/// Environment variable with the master key itself.
+pub(crate) const KEY_VARIABLE: &str = "FIRSTCOME_MASTER_KEY";
+
+/// Reads a key file. The error names the file and says what to do.
+pub fn load(file: &Path) -> Result<MasterKey, ExitError> {
+    MasterKey::load(file).map_err(|error| {
+        let file = file.display();
+        let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
+        // A new key is no remedy for a file that only has to be saved again.
+        let is_repairable = match &error {
+            KeyError::Io { source, .. } => source.kind() == ErrorKind::InvalidData,
+            other => matches!(other, KeyError::Copied { .. }),
+        };
+        let advice =
+            if is_repairable { "" } else { "; `firstcome keys init FILE` creates a new one" };
+        ExitError::config(format!("master key {file}: {error}{cause}{advice}"))
+    })
+}
+
+/// The master key from the environment, if it is set there.
+pub fn from_environment() -> Result<Option<MasterKey>, ExitError> {
+    if let Some(file) = std::env::var_os(KEY_FILE_VARIABLE) {
+        return load(Path::new(&file)).map(Some);
+    }
+    let Some(text) = std::env::var_os(KEY_VARIABLE) else { return Ok(None) };
+    let text = text.to_string_lossy().into_owned();
+    // A key without a version is version 1.
+    let text = if text.contains(':') { text } else { format!("1:{text}") };
+    let key = MasterKey::parse(&text)
+        .map_err(|error| ExitError::config(format!("{KEY_VARIABLE}: {error}")))?;
+    Ok(Some(key))
+}
+
+/// Keys for signing tokens, from the given file, the environment, or the development node in the
+/// current directory. `None` if there is no key.
+pub fn find(key_file: Option<&PathBuf>) -> Result<Option<Keys>, ExitError> {
+    find_master(key_file)?.map(|key| derive(&key)).transpose()
+}
+
+/// The master key of [`find`].
+pub(crate) fn find_master(key_file: Option<&PathBuf>) -> Result<Option<MasterKey>, ExitError> {
+    let key = match key_file {
+        Some(file) => Some(load(file)?),
+        None => from_environment()?,
+    };
+    let development = Path::new(DEVELOPMENT_KEY);
+    match key {
+        None if development.exists() => load(development).map(Some),
+        key => Ok(key),
+    }
+}
+
+/// The master key of [`find`], without which the command can do nothing.
+pub fn require_master(key_file: Option<&PathBuf>) -> Result<MasterKey, ExitError> {
+    find_master(key_file)?.ok_or_else(|| {
+        ExitError::config(
+            "no master key: pass --key-file FILE, set FIRSTCOME_MASTER_KEY_FILE, or run this in \
+             the directory of a development node (with ./data)",
+        )
+    })
+}
+
+/// Derives the signing and encryption keys from the master key.
+pub fn derive(master: &MasterKey) -> Result<Keys, ExitError> {
+    Keys::new(master).map_err(|error| ExitError::new(Exit::Bug, error.to_string()))
+}
+
+/// Generates a new master key.
+pub fn generate() -> Result<MasterKey, ExitError> {
+    MasterKey::generate().map_err(|error| ExitError::new(Exit::Io, error.to_string()))
+}
+
+/// Writes and syncs a key file readable only by its owner. Never overwrites a file: without the
+/// old key, every token and every encrypted field becomes unreadable.
+pub fn create_key_file(file: &Path, key: &MasterKey) -> anyhow::Result<()> {
+    let opened = OpenOptions::new().write(true).create_new(true).mode(0o600).open(file);
+    let mut opened = match opened {
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+            let message = format!(
+                "{} already exists and was not overwritten; choose another file, or keep using this one",
+                file.display()
+            );
+            return Err(ExitError::new(Exit::Refused, message).into());
+        }
+        other => other.with_context(|| format!("cannot create {}", file.display()))?,
+    };
+    opened
+        .write_all(key.to_file_text().as_bytes())
+        .and_then(|()| opened.sync_all())
+        .with_context(|| format!("cannot write {}", file.display()))
+}
+
+/// Appends a new version to a key file, and answers its number.
+pub fn add_version(file: &Path) -> anyhow::Result<u32> {
+    let (version, lines) = load(file)?
+        .next_lines()
+        .map_err(|error| ExitError::new(Exit::Refused, error.to_string()))?;
+    let cannot_read = || format!("cannot read {}", file.display());
+    let bytes = File::open(file).and_then(|opened| secret::read(opened, secret::BYTES_MAX));
+    let bytes = bytes.with_context(cannot_read)?;
+    // In the encoding of the file: UTF-8 after UTF-16 would make all of it unreadable.
+    let (text, encoding) =
+        text::detect(&bytes).map_err(io::Error::other).with_context(cannot_read)?;
+    let lines = if text.ends_with('\n') { lines } else { format!("\n{lines}") };
+    let lines = encoding.encode_ascii(&lines);
+    OpenOptions::new()
+        .append(true)
+        .open(file)
+        .and_then(|mut opened| {
+            // A stray last byte would shift every unit that follows it.
+            opened
+                .set_len((bytes.len() - bytes.len() % encoding.encode_ascii(" ").len()) as u64)?;
+            opened.write_all(&lines)?;
+            opened.sync_all()
+        })
+        .with_context(|| format!("cannot write {}", file.display()))?;
+    Ok(version)
+}
+
+/// A new user id.
+pub fn fresh_user() -> UserId {
+    UserId::new(uuid::Uuid::now_v7().as_u128())
+}
+
+/// Parses a role name.
+pub fn parse_role(text: &str) -> Result<Role, String> {
+    match text.trim().to_ascii_lowercase().as_str() {
+        "customer" => Ok(Role::Customer),
+        "support" => Ok(Role::Support),
+        "operator" => Ok(Role::Operator),
+        "admin" => Ok(Role::Admin),
+        _ => Err("unknown role: use customer, support, operator or admin".to_owned()),
+    }
+}

@@ -1,0 +1,66 @@
+//! Keeps text from controlling the terminal. Buyers choose some of what staff print.
+
+use std::borrow::Cow;
+
+/// Writes control characters and direction overrides as `\u001b`. Line feeds and tabs stay, and CR LF
+/// becomes a line feed. JSON has the others only in strings, so it keeps its value.
+pub fn escape(text: &str) -> Cow<'_, str> {
+    if !text.contains(is_unsafe) {
+        return text.into();
+    }
+    let mut escaped = String::with_capacity(text.len());
+    for c in text.replace("\r\n", "\n").chars() {
+        if is_unsafe(c) {
+            escaped.push_str(&format!("\\u{:04x}", u32::from(c)));
+        } else {
+            escaped.push(c);
+        }
+    }
+    escaped.into()
+}
+
+/// The same on one line, so that a value cannot pass for a row of its own.
+pub(crate) fn escape_line(text: &str) -> String {
+    escape(text).replace(['\n', '\t'], " ")
+}
+
+fn is_unsafe(c: char) -> bool {
+    let is_override = matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    is_override || (c.is_control() && !matches!(c, '\n' | '\t'))
+}
+
+/// Escapes UTF-8 that arrives in parts, which may end within a character.
+#[derive(Default)]
+pub(crate) struct LineBuffer(Vec<u8>);
+
+impl LineBuffer {
+    /// The lines that this part completes.
+    pub(crate) fn push(&mut self, part: &[u8]) -> String {
+        let end = part.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1);
+        let (complete, open) = part.split_at(end);
+        self.0.extend(complete);
+        let lines = if complete.is_empty() { String::new() } else { self.finish() };
+        self.0.extend(open);
+        lines
+    }
+
+    /// What is left.
+    pub(crate) fn finish(&mut self) -> String {
+        escape(&String::from_utf8_lossy(&std::mem::take(&mut self.0))).into_owned()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stream_is_escaped_wherever_it_is_cut() {
+        let bytes = "\u{b7a8},\u{9b}2J\r\n\x1b\r.".as_bytes();
+        for at in 0..bytes.len() {
+            let (mut lines, (first, second)) = (LineBuffer::default(), bytes.split_at(at));
+            let text = [lines.push(first), lines.push(second), lines.finish()].concat();
+            assert_eq!(text, "\u{b7a8},\\u009b2J\n\\u001b\\u000d.", "{at}");
+        }
+    }
+}

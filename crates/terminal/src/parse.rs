@@ -1,0 +1,76 @@
+//! Parsers for clap: the readers of `firstcome_input`, narrowed to what an argument takes.
+
+use std::time::Duration;
+
+use firstcome_api_types::rfc3339::format_date;
+use firstcome_domain::UserId;
+use firstcome_input::flag::{self, FlagError};
+use firstcome_input::number::{self, CountError};
+use firstcome_input::{blank, code, date, duration};
+use serde_json::Value;
+
+/// The name in the help of every value that is a duration. `remarks` finds such arguments by it.
+pub const DURATION: &str = "DURATION";
+
+/// A duration such as `1h30m`, or a number of seconds.
+pub fn span(text: &str) -> Result<Duration, String> {
+    let seconds = bare_seconds(text).map(Duration::from_secs);
+    seconds.map_or_else(|| duration::read(text), Ok).map_err(|why| why.to_string())
+}
+
+/// The same in whole seconds, which the API takes.
+pub fn seconds(text: &str) -> Result<u64, String> {
+    let span = span(text)?;
+    if span.subsec_nanos() == 0 { Ok(span.as_secs()) } else { Err("use whole seconds".to_owned()) }
+}
+
+/// The seconds of a duration without a unit.
+pub fn bare_seconds(text: &str) -> Option<u64> {
+    blank::trim(text).parse().ok()
+}
+
+/// A count such as `1,000`.
+pub fn count<T: TryFrom<u64>>(text: &str) -> Result<T, CountError> {
+    number::count_as(text)
+}
+
+/// A count from `min` to `max`, which must fit `T`.
+pub fn between<T: TryFrom<u64>>(min: u64, max: u64) -> impl Fn(&str) -> Result<T, String> + Clone {
+    move |text| {
+        let count = number::count(text).ok().filter(|count| (min..=max).contains(count));
+        let count = count.and_then(|count| T::try_from(count).ok());
+        count.ok_or_else(|| format!("use a whole number from {min} to {max}"))
+    }
+}
+
+/// A count with a sign, such as `-1,000`.
+pub fn delta(text: &str) -> Result<i64, CountError> {
+    number::signed(text)
+}
+
+/// `true` or `false`, also as `yes`, `N` or `1`.
+pub fn flag(text: &str) -> Result<bool, FlagError> {
+    flag::read(text)
+}
+
+/// A pasted id. It is safe as a segment of a path; the node says whether it names anything.
+pub fn id(text: &str) -> Result<String, &'static str> {
+    let id = code::id(text).into_owned();
+    let is_plain = id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
+    if is_plain && !id.is_empty() { Ok(id) } else { Err("an id has only letters, digits and _") }
+}
+
+/// A pasted id of a user.
+pub fn user(text: &str) -> Result<UserId, String> {
+    code::id(text).parse::<UserId>().map_err(|why| why.to_string())
+}
+
+/// A date as the API takes it. Any other text stays, for the node to refuse.
+pub fn day(text: String) -> String {
+    date::read(&text).map_or(text, format_date)
+}
+
+/// JSON.
+pub fn json(text: &str) -> Result<Value, String> {
+    serde_json::from_str(blank::trim(text)).map_err(|error| format!("invalid JSON: {error}"))
+}

@@ -1,0 +1,315 @@
+//! The sessions of `firstcome login`, by the URL of the login, in a file that only its owner can read.
+//!
+//! The file is replaced as a whole, so that a reader sees the old or the new one. A lock beside it
+//! is held while it is read and written, and never while waiting for a node.
+
+use std::collections::BTreeMap;
+use std::fs::{DirBuilder, File, OpenOptions};
+use std::io::{ErrorKind, Read as _, Seek as _, Write as _};
+use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use firstcome_api_types::session::TokensBody;
+use serde::{Deserialize, Serialize};
+use tempfile::NamedTempFile;
+
+use crate::client::ClientTls;
+use crate::exit::{Exit, ExitError};
+
+/// Environment variable with the path of the file.
+const FILE_VARIABLE: &str = "FIRSTCOME_SESSION_FILE";
+/// Where it is otherwise, below the directory for state.
+const FILE: &str = "firstcome/session.json";
+
+/// How much the file may grow in one change: far more than a session takes.
+const SPARE_BYTES: u64 = 16 << 10;
+
+/// One session, as the file has it.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Session {
+    /// The address that logged in, as it was typed.
+    pub email: String,
+    pub user_id: String,
+    /// Of the session.
+    pub id: String,
+    pub access_token: String,
+    pub refresh_token: String,
+    pub refresh_expires_at: String,
+    /// The other URLs that the login named. They were trusted with the password.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_urls: Vec<String>,
+    /// The certificates that the login used. Logins of releases up to 0.3.0 lack this, and do not
+    /// change where commands go by default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tls: Option<Box<ClientTls>>,
+}
+
+impl Session {
+    /// The session of a response to a login or a refresh.
+    pub fn of(
+        email: &str,
+        other_urls: &[String],
+        tls: Option<Box<ClientTls>>,
+        tokens: TokensBody,
+    ) -> Self {
+        Self {
+            email: email.to_owned(),
+            user_id: tokens.user_id,
+            id: tokens.session_id,
+            access_token: tokens.access_token,
+            refresh_token: tokens.refresh_token,
+            refresh_expires_at: tokens.refresh_expires_at,
+            other_urls: other_urls.to_vec(),
+            tls,
+        }
+    }
+}
+
+/// A session of `firstcome login`, and where it is kept.
+pub struct StoredSession {
+    pub file: SessionFile,
+    /// The first URL of the login.
+    pub url: String,
+    pub session: Session,
+    /// A node that has proved to this process that it belongs to the same cluster.
+    pub(crate) proven: Option<String>,
+}
+
+impl StoredSession {
+    /// Whether its tokens may go to this URL without asking for a proof first.
+    pub fn trusts(&self, url: &str) -> bool {
+        let mut known = [&self.url].into_iter().chain(&self.session.other_urls).chain(&self.proven);
+        known.any(|known| known == url)
+    }
+}
+
+/// The file. By the URL of a node, without a slash at its end.
+#[derive(Default, Serialize, Deserialize)]
+struct Sessions {
+    sessions: BTreeMap<String, Session>,
+}
+
+/// A file beside that of the sessions, which will replace it. It is removed if it does not.
+pub struct Reservation(NamedTempFile);
+
+/// Where the sessions are kept.
+#[derive(Clone)]
+pub struct SessionFile(PathBuf);
+
+impl SessionFile {
+    /// The file of this user; an error if the environment names none.
+    pub fn locate() -> Result<Self, ExitError> {
+        let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
+        if let Some(path) = variable(FILE_VARIABLE) {
+            return Ok(Self(path.into()));
+        }
+        let state = variable("XDG_STATE_HOME").map(PathBuf::from).filter(|path| path.is_absolute());
+        let home = || Some(PathBuf::from(variable("HOME")?).join(".local/state"));
+        state.or_else(home).map(|state| Self(state.join(FILE))).ok_or_else(|| {
+            ExitError::config(format!("no place for the session: set {FILE_VARIABLE}, or HOME"))
+        })
+    }
+
+    /// The path of the file.
+    pub fn path(&self) -> &Path {
+        &self.0
+    }
+
+    /// All sessions, the newest first.
+    pub fn all(&self) -> anyhow::Result<Vec<StoredSession>> {
+        let stored =
+            |(url, session)| StoredSession { file: self.clone(), url, session, proven: None };
+        let mut all: Vec<_> = self.read()?.sessions.into_iter().map(stored).collect();
+        // An id begins with the time of the login.
+        all.sort_by(|one, other| other.session.id.cmp(&one.session.id));
+        Ok(all)
+    }
+
+    /// The session that was opened at a URL.
+    pub fn load(&self, url: &str) -> anyhow::Result<Option<Session>> {
+        Ok(self.read()?.sessions.remove(url))
+    }
+
+    /// Keeps a new session at a node, instead of any other.
+    pub fn put(&self, url: &str, session: Session) -> anyhow::Result<()> {
+        self.change(self.reserve()?, |sessions| {
+            sessions.insert(url.to_owned(), session);
+        })
+    }
+
+    /// Keeps the successor of a refresh token, unless another process has logged out, or has kept
+    /// a successor, meanwhile: going back to an older token would end the session. `space` was
+    /// reserved before the node was asked for the successor.
+    pub fn renew(
+        &self,
+        space: Reservation,
+        url: &str,
+        presented: &str,
+        next: Session,
+    ) -> anyhow::Result<()> {
+        self.change(space, |sessions| {
+            if let Some(kept) = sessions.get_mut(url).filter(|s| s.refresh_token == presented) {
+                *kept = next;
+            }
+        })
+    }
+
+    /// Forgets the session at a node.
+    pub fn remove(&self, url: &str) -> anyhow::Result<()> {
+        self.change(self.reserve()?, |sessions| {
+            sessions.remove(url);
+        })
+    }
+
+    fn read(&self) -> anyhow::Result<Sessions> {
+        let shown = self.0.display();
+        let text = match std::fs::read(&self.0) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Sessions::default()),
+            other => other.with_context(|| format!("cannot read {shown}"))?,
+        };
+        serde_json::from_slice(&text).map_err(|_| {
+            let message = format!("{shown} has no sessions: delete it, then log in again");
+            ExitError::new(Exit::Config, message).into()
+        })
+    }
+
+    /// Reserves what the next version of the file will take on the disk: a refresh token that cannot
+    /// be kept is lost, and with it the session.
+    pub fn reserve(&self) -> anyhow::Result<Reservation> {
+        let directory = self.0.parent().filter(|path| !path.as_os_str().is_empty());
+        let directory = directory.unwrap_or_else(|| Path::new("."));
+        let reserved = || {
+            DirBuilder::new().recursive(true).mode(0o700).create(directory)?;
+            let now = std::fs::metadata(&self.0).map_or(0, |file| file.len());
+            // A temporary file has mode 0600.
+            let mut file = NamedTempFile::new_in(directory)?;
+            std::io::copy(&mut std::io::repeat(b' ').take(now + SPARE_BYTES), &mut file)?;
+            file.as_file().sync_all()?;
+            Ok(Reservation(file))
+        };
+        reserved().map_err(|error: std::io::Error| self.unwritable(error))
+    }
+
+    fn unwritable(&self, error: std::io::Error) -> anyhow::Error {
+        anyhow::Error::new(error).context(format!("cannot write {}", self.0.display()))
+    }
+
+    fn change(
+        &self,
+        Reservation(mut file): Reservation,
+        edit: impl FnOnce(&mut BTreeMap<String, Session>),
+    ) -> anyhow::Result<()> {
+        let _lock = self.lock().map_err(|error| self.unwritable(error))?;
+        let mut all = self.read()?;
+        edit(&mut all.sessions);
+        let mut text = serde_json::to_vec_pretty(&all)?;
+        text.push(b'\n');
+        let mut written = || {
+            file.rewind()?;
+            file.write_all(&text)?;
+            file.as_file().set_len(text.len() as u64)?;
+            file.as_file().sync_all()
+        };
+        written().map_err(|error| self.unwritable(error))?;
+        file.persist(&self.0).map_err(|error| self.unwritable(error.error))?;
+        Ok(())
+    }
+
+    /// Waits until no other process changes the file.
+    fn lock(&self) -> std::io::Result<File> {
+        let mut path = self.0.clone().into_os_string();
+        path.push(".lock");
+        let file = OpenOptions::new().create(true).append(true).mode(0o600).open(path)?;
+        file.lock()?;
+        Ok(file)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    use super::*;
+
+    const HERE: &str = "http://127.0.0.1:7400";
+
+    fn session(generation: u32) -> Session {
+        Session {
+            email: "ann@example.com".to_owned(),
+            user_id: "usr_1".to_owned(),
+            id: "ses_1".to_owned(),
+            access_token: format!("access {generation}"),
+            refresh_token: format!("refresh {generation}"),
+            refresh_expires_at: "2027-01-01T00:00:00.000Z".to_owned(),
+            other_urls: Vec::new(),
+            tls: None,
+        }
+    }
+
+    fn file_in(dir: &tempfile::TempDir) -> SessionFile {
+        SessionFile(dir.path().join("state/firstcome/session.json"))
+    }
+
+    fn kept(file: &SessionFile, url: &str) -> Option<String> {
+        file.load(url).unwrap().map(|session| session.refresh_token)
+    }
+
+    #[test]
+    fn sessions_are_kept_by_node_and_for_their_owner_only() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = file_in(&dir);
+        assert_eq!(kept(&file, HERE), None);
+        file.put(HERE, session(1)).unwrap();
+        file.put("http://there", session(2)).unwrap();
+        assert_eq!(kept(&file, HERE).as_deref(), Some("refresh 1"));
+        file.remove(HERE).unwrap();
+        assert_eq!(kept(&file, HERE), None);
+        assert_eq!(kept(&file, "http://there").as_deref(), Some("refresh 2"));
+        let mode = |path: &Path| std::fs::metadata(path).unwrap().permissions().mode() & 0o777;
+        assert_eq!(mode(file.path()), 0o600);
+        assert_eq!(mode(file.path().parent().unwrap()), 0o700);
+    }
+
+    fn renew(file: &SessionFile, presented: &str, next: Session) -> anyhow::Result<()> {
+        file.renew(file.reserve()?, HERE, presented, next)
+    }
+
+    #[test]
+    fn a_late_successor_replaces_neither_a_newer_one_nor_a_logout() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = file_in(&dir);
+        file.put(HERE, session(1)).unwrap();
+        renew(&file, "refresh 1", session(2)).unwrap();
+        renew(&file, "refresh 2", session(3)).unwrap();
+        renew(&file, "refresh 1", session(2)).unwrap();
+        assert_eq!(kept(&file, HERE).as_deref(), Some("refresh 3"));
+        file.remove(HERE).unwrap();
+        renew(&file, "refresh 3", session(4)).unwrap();
+        assert_eq!(kept(&file, HERE), None);
+    }
+
+    #[test]
+    fn writers_at_the_same_time_lose_nothing() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = file_in(&dir);
+        std::thread::scope(|scope| {
+            for at in 0..8 {
+                let file = file.clone();
+                scope.spawn(move || file.put(&format!("http://{at}"), session(at)).unwrap());
+            }
+        });
+        assert_eq!(file.read().unwrap().sessions.len(), 8);
+    }
+
+    #[test]
+    fn a_damaged_file_is_named_and_not_overwritten() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = SessionFile(dir.path().join("session.json"));
+        std::fs::write(file.path(), "{").unwrap();
+        let error = file.put(HERE, session(1)).unwrap_err();
+        assert!(error.to_string().contains("session.json has no sessions"), "{error}");
+        assert_eq!(Exit::of(&error), Exit::Config);
+        assert_eq!(std::fs::read(file.path()).unwrap(), b"{");
+    }
+}

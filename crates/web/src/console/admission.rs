@@ -1,0 +1,118 @@
+//! The fields that say how a sale admits buyers, for the forms that create and edit one.
+//!
+//! A form has one list for the mode and the randomness, and one for the identities of `limit_by`.
+//! [`to_form`] and [`to_request`] convert between those and the members of the API.
+
+use firstcome_api_types::op;
+use firstcome_api_types::rfc3339;
+use firstcome_domain::Millis;
+use firstcome_domain::sale::admission::ADMIT_PER_SECOND;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+use serde_json::{Map, Value, json};
+
+use super::field::Field;
+use super::field::Kind::{NumberOr, Pick, Time};
+use super::local_time;
+use crate::form::{self, Errors};
+use crate::visit::Visit;
+
+const MODE: Field = Field("opening.mode", Pick(&["first_come", "beacon", "local"]));
+const ENTRIES_OPEN_AT: Field = Field("opening.entries_open_at", Time);
+const PACE: Field = Field("admit_per_second", NumberOr("unlimited"));
+const LIMIT_BY: Field =
+    Field("limit_by", Pick(&["default", "account", "mailbox", "claim", "mailbox-claim"]));
+const ACCESS: Field = Field("access", Pick(&["open", "code"]));
+
+/// What is fixed once the sale is open, or somebody has entered its draw.
+pub(super) const OPENING: &[Field] = &[MODE, ENTRIES_OPEN_AT];
+/// What can always be changed.
+pub(super) const TERMS: &[Field] = &[PACE, LIMIT_BY, ACCESS];
+/// The shop's own `limit_by`.
+pub(super) const SETTING: Field =
+    Field("limit_by", Pick(&["account", "mailbox", "claim", "mailbox-claim"]));
+
+/// The inputs for a new sale, as they were sent. None below feature level 2.
+pub(super) fn inputs(v: &Visit) -> Markup {
+    html! { @for field in OPENING.iter().chain(TERMS).filter(|field| v.shop.offers_field(op::create_sale::OPERATION, field.0)) {
+        (field.input(v, v.form_value(field.name()), false))
+    } }
+}
+
+/// The members of a new sale that this form sets to other values than their defaults.
+pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Map<String, Value> {
+    let mut values = Map::new();
+    for field in OPENING.iter().chain(TERMS) {
+        let value = errors.check(field.0, field.entered(v, None)).unwrap_or_default();
+        let is_default = matches!(value.as_str(), Some("first_come" | "default" | "open"));
+        if !value.is_null() && !is_default {
+            values.insert(field.0.to_owned(), value);
+        }
+    }
+    let opens_at = local_time::entered(v, "opens_at").ok();
+    // "Now" is when the form was made, so that sending it again gets the same response.
+    let opens_now = v.form_value("opens_at").is_empty()
+        || opens_at.is_some_and(|at| Some(at) <= rfc3339::parse(v.form_value("now")));
+    if values.contains_key(MODE.0) && opens_now {
+        errors.add("opens_at", text!(v, "console-admission-draw-needs-time"));
+    }
+    to_request(v, &mut values, &json!({ "opens_at": opens_at.map(rfc3339::format) }), errors);
+    values
+}
+
+/// Rewrites a sale or the settings, as the API shows them, into the values of these fields.
+pub(super) fn to_form(mut object: Value) -> Value {
+    if let Some(randomness) = object["opening"]["randomness"].as_str().map(str::to_owned) {
+        object["opening"]["mode"] = randomness.into();
+    }
+    let counts = |name: &str| Some(object["limit_by"].as_array()?.iter().any(|it| it == name));
+    let choice = match counts("mailbox").zip(counts("claim")) {
+        None => "default",
+        Some((false, false)) => "account",
+        Some((true, false)) => "mailbox",
+        Some((false, true)) => "claim",
+        Some((true, true)) => "mailbox-claim",
+    };
+    object["limit_by"] = choice.into();
+    object
+}
+
+/// Rewrites the values of these fields into members of a request. `opening` is sent whole, so what
+/// `values` lacks of it comes from `current`, an object from [`to_form`].
+pub(super) fn to_request(
+    v: &Visit,
+    values: &mut Map<String, Value>,
+    current: &Value,
+    errors: &mut Errors,
+) {
+    if values.get(PACE.0).is_some_and(|pace| !pace.is_null()) {
+        errors.check(PACE.0, form::count(v, v.form_value(PACE.0), ADMIT_PER_SECOND));
+    }
+    if let Some(limit_by) = values.get_mut(LIMIT_BY.0) {
+        let choice = limit_by.as_str().filter(|choice| *choice != "default");
+        *limit_by = json!(choice.map(|choice| choice.split('-').collect::<Vec<_>>()));
+    }
+    let (mode, entries_open_at) = (values.remove(MODE.0), values.remove(ENTRIES_OPEN_AT.0));
+    let is_changed = mode.is_some() || entries_open_at.is_some();
+    let mode = mode.as_ref().unwrap_or_else(|| MODE.of(current));
+    let opening = if let Some(randomness @ ("beacon" | "local")) = mode.as_str() {
+        let from = entries_open_at.as_ref().unwrap_or_else(|| ENTRIES_OPEN_AT.of(current));
+        let opens_at = instant(values.get("opens_at").unwrap_or(&current["opens_at"]));
+        if instant(from).zip(opens_at).is_some_and(|(from, opens_at)| from >= opens_at) {
+            errors.add(ENTRIES_OPEN_AT.0, text!(v, "console-admission-entries-late"));
+        }
+        json!({ "mode": "draw", "randomness": randomness, "entries_open_at": from })
+    } else {
+        if entries_open_at.is_some_and(|at| !at.is_null()) {
+            errors.add(ENTRIES_OPEN_AT.0, text!(v, "console-admission-entries-need-draw"));
+        }
+        json!({ "mode": "first_come" })
+    };
+    if is_changed {
+        values.insert("opening".to_owned(), opening);
+    }
+}
+
+fn instant(value: &Value) -> Option<Millis> {
+    rfc3339::parse(value.as_str()?)
+}

@@ -1,0 +1,39 @@
+//! The navigation of the console: selling first, then the shop's setup, then the system.
+
+use firstcome_api_types::op;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use crate::form;
+use crate::visit::Visit;
+use crate::words::word;
+
+/// The pages, in groups with their headings.
+const SECTIONS: [(Option<&str>, &[&str]); 3] = [
+    (None, &["today", "orders", "sales", "products", "payments", "files"]),
+    (Some("setup"), &["shop", "settings", "users", "second-factor", "checklist"]),
+    (Some("system"), &["cluster", "api-keys", "webhooks", "outbox", "audit"]),
+];
+
+pub(crate) fn navigation(v: &Visit) -> Markup {
+    let current = match v.path().split('/').nth(2) {
+        None => "today",
+        Some("drops") => "sales",
+        Some("pictures") => "products",
+        Some(section) => section,
+    };
+    html! {
+        nav aria-label=(text!(v, "layout-console")) { @for (heading, names) in SECTIONS {
+            div role="group" aria-labelledby=[heading.map(|it| format!("nav-{it}"))] {
+                @if let Some(heading) = heading { small id={ "nav-" (heading) } { (word(v, heading)) } }
+                @for name in names.iter().filter(|it| **it != "second-factor" || v.shop.offers(op::get_second_factor::OPERATION)) {
+                    a href={ "/console" @if *name != "today" { "/" (name) } } aria-current=[(*name == current).then_some("page")] { (word(v, name)) }
+                }
+            }
+        } }
+        form method="post" action="/logout" {
+            (form::hidden("next", "/console"))
+            button.quiet { (text!(v, "common-log-out")) }
+        }
+    }
+}

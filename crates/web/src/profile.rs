@@ -1,0 +1,118 @@
+//! The shop's profile, as every page needs it.
+//!
+//! It is public, and read from this node's rows instead of through the API: a page that says that the
+//! node is busy has the shop's name and colour too, and no request counts against a limit for it.
+
+use std::sync::Arc;
+
+use firstcome_api_types::country::Country;
+use firstcome_api_types::operation::Operation;
+use firstcome_api_types::shop::ShopBody;
+use firstcome_domain::kernel::version::Level;
+use firstcome_http::{Host, ShopDefaults, ShopState};
+use firstcome_i18n::Zone;
+use parking_lot::RwLock;
+
+use crate::accent::Color;
+use crate::provider_limit::ProviderLimit;
+
+/// The profile, with the node's settings where it is silent. Below feature level 2 it is empty.
+pub(crate) struct Profile {
+    pub(crate) name: String,
+    pub(crate) zone: Zone,
+    /// The country of an address that names none.
+    pub(crate) country: Country,
+    pub(crate) accent: Option<Color>,
+    pub(crate) details: ShopBody,
+    /// The cluster's feature level.
+    pub(crate) level: Level,
+    /// The time to pay, unless a sale has its own.
+    pub(crate) pay_within_seconds: i64,
+    /// For the console; `None` if no provider has a rate limit.
+    pub(crate) provider_limit: Option<ProviderLimit>,
+}
+
+impl Profile {
+    /// Whether the cluster's feature level has an operation.
+    pub(crate) fn offers(&self, operation: &Operation) -> bool {
+        operation.missing_feature(self.level, |_| false).is_none()
+    }
+
+    /// Whether it has the operation with this field. A dot leads into an object.
+    pub(crate) fn offers_field(&self, operation: &Operation, name: &str) -> bool {
+        let outermost = name.split('.').next();
+        operation.missing_feature(self.level, |field| Some(field) == outermost).is_none()
+    }
+
+    /// Whether parcels go to a country.
+    pub(crate) fn serves(&self, country: &str) -> bool {
+        self.details.shipping.is_empty() || self.details.shipping_rule(country).is_some()
+    }
+
+    /// The country to assume until the buyer names one: the shop's, or else the first that it serves.
+    pub(crate) fn home_country(&self) -> Country {
+        let named = self.details.shipping.iter().flat_map(|rule| &rule.countries);
+        let mut served = named.filter_map(|code| code.parse().ok());
+        if self.serves(self.country.code()) {
+            self.country
+        } else {
+            served.next().unwrap_or(self.country)
+        }
+    }
+
+    /// The full URL of a path, if the shop has a `url`. `Host` is no substitute: pages are cached.
+    pub(crate) fn absolute(&self, path: &str) -> Option<String> {
+        Some(format!("{}{path}", self.details.url.as_ref()?.trim_end_matches('/')))
+    }
+}
+
+/// Keeps the profile of one node up to date.
+pub(crate) struct ProfileSource {
+    host: Arc<dyn Host>,
+    defaults: ShopDefaults,
+    latest: RwLock<Arc<Profile>>,
+}
+
+impl ProfileSource {
+    pub(crate) fn new(host: Arc<dyn Host>) -> Self {
+        let defaults = host.defaults();
+        let empty = with_defaults(ShopBody::default(), (Level::FIRST, 0), &defaults);
+        Self { host, defaults, latest: RwLock::new(empty) }
+    }
+
+    /// The profile as this node has it now; the last one, if its rows cannot be read.
+    pub(crate) fn current(&self) -> Arc<Profile> {
+        let latest = Arc::clone(&self.latest.read());
+        let Some(ShopState { shop, level, pay_within_seconds, settings }) = self.host.shop() else {
+            return latest;
+        };
+        let (cluster, shown) = ((level, pay_within_seconds), &latest.details);
+        let is_known = cluster == (latest.level, latest.pay_within_seconds)
+            && (shop.row.version, settings.code_login, settings.show_customers)
+                == (shown.version, shown.code_login, shown.show_customers);
+        if is_known {
+            return latest;
+        }
+        let new = with_defaults(ShopBody::of(&shop, &settings), cluster, &self.defaults);
+        *self.latest.write() = Arc::clone(&new);
+        new
+    }
+}
+
+fn with_defaults(
+    details: ShopBody,
+    (level, pay_within_seconds): (Level, i64),
+    defaults: &ShopDefaults,
+) -> Arc<Profile> {
+    let country = details.country.as_ref().and_then(|code| code.parse().ok());
+    Arc::new(Profile {
+        name: details.name.as_ref().unwrap_or(&defaults.name).clone(),
+        zone: Zone::named(details.time_zone.as_deref()),
+        country: country.unwrap_or(defaults.country),
+        accent: details.accent_color.as_deref().and_then(Color::parse),
+        details,
+        level,
+        pay_within_seconds,
+        provider_limit: ProviderLimit::tightest(&defaults.provider_rates),
+    })
+}

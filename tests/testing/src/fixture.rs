@@ -1,0 +1,80 @@
+//! The product and the sale that tests begin with. A test overrides the fields that it is about.
+
+use firstcome_domain::command::{AccessCodesAdd, DrawThrow};
+use firstcome_domain::command::{ImageAdd, ImageChunkPut};
+use firstcome_domain::draw::{DrawPlan, Randomness};
+use firstcome_domain::image::{ChunkBytes, ImageChunk, ImageFormat};
+use firstcome_domain::kernel::id::ImageId;
+use firstcome_domain::kernel::id::{ProductId, SaleId};
+use firstcome_domain::kernel::value::{Currency, Millis, Money};
+use firstcome_domain::product::ProductExtra;
+use firstcome_domain::product::command::ProductCreate;
+use firstcome_domain::sale::Admission;
+use firstcome_domain::sale::command::SaleCreate;
+use firstcome_domain::sale::row::Disclosure;
+use sha2::{Digest as _, Sha256};
+
+/// A product that is shipped, for 1 000 won.
+pub fn product(id: ProductId, stock: u64) -> ProductCreate {
+    ProductCreate {
+        id,
+        name: "Thing".into(),
+        description: None,
+        image_url: None,
+        no_shipping: false,
+        price: Money { amount: 1000, currency: Currency::new("KRW").expect("three capitals") },
+        stock,
+        waitlist: false,
+        extra: ProductExtra::default(),
+    }
+}
+
+/// A sale that is always open, with one unit for each customer.
+pub fn sale(id: SaleId, product: ProductId, units: u64) -> SaleCreate {
+    SaleCreate {
+        id,
+        product,
+        title: "Drop".into(),
+        units,
+        price: None,
+        opens_at: Millis::new(0),
+        closes_at: None,
+        per_customer_limit: 1,
+        pay_within_ms: None,
+        disclosure: Disclosure::Exact,
+        waitlist: false,
+        allow_past: true,
+        variants: Vec::new(),
+        admission: Admission::default(),
+    }
+}
+
+/// The only chunk of a picture of three bytes.
+pub fn image_chunk(image: ImageId) -> ImageChunkPut {
+    ImageChunkPut { chunk: ImageChunk { image, number: 0, bytes: ChunkBytes(vec![1, 2, 3]) } }
+}
+
+/// Makes a picture of [`image_chunk`].
+pub const fn image(id: ImageId) -> ImageAdd {
+    ImageAdd { id, format: ImageFormat::Png, bytes: 3, width: 4, height: 5 }
+}
+
+/// The secret of [`local_draw`].
+pub const DRAW_SECRET: [u8; 32] = [7; 32];
+
+/// A draw with local randomness.
+pub fn local_draw() -> Admission {
+    let randomness = Randomness::Local { commitment: Sha256::digest(DRAW_SECRET).into() };
+    let draw = Some(Box::new(DrawPlan { randomness, entries_open_at: None }));
+    Admission { draw, ..Admission::default() }
+}
+
+/// Draws a sale with a [`local_draw`].
+pub fn throw(sale: SaleId) -> DrawThrow {
+    DrawThrow { sale, round: None, proof: DRAW_SECRET.to_vec() }
+}
+
+/// One access code with one use, whose hash is all `byte`.
+pub fn access_code(sale: SaleId, byte: u8) -> AccessCodesAdd {
+    AccessCodesAdd { sale, batch: [1; 16], hashes: vec![[byte; 16]], uses: 1 }
+}

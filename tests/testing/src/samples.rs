@@ -1,0 +1,853 @@
+//! Commands of every kind, and the values in them, each field different from its neighbours.
+//!
+//! Storage's golden files record their bytes by position. [`actions`] is released and stays as it
+//! is, and so do the lists of level 2; a new command goes at the end of [`level_3_actions`].
+
+#![allow(missing_docs, reason = "a sample is named after its type")]
+#![allow(clippy::wildcard_imports, reason = "every command is used")]
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
+use firstcome_domain::api_key::Network;
+use firstcome_domain::command::*;
+use firstcome_domain::draw::report::row::{
+    DrawPlace, DrawReport, DrawTerms, EarlyStatus, PlaceStatus, RemovedAhead, ReportState, Term,
+    TermsChange, Units,
+};
+use firstcome_domain::email_code::CodePurpose;
+use firstcome_domain::event::EventPosition;
+use firstcome_domain::extension::ExtensionLength;
+use firstcome_domain::id::{
+    AddressId, ApiKeyId, EffectId, EventId, ImageId, MessageId, OrderId, ProductId, RefundId,
+    SaleId, SessionId, UserId, WaitlistEntryId, WebhookId,
+};
+use firstcome_domain::image::row::{ImageFormat, SmallImage};
+use firstcome_domain::kernel::date::Date;
+use firstcome_domain::kernel::identity::Pass;
+use firstcome_domain::keyring::{ClusterKey, Purpose};
+use firstcome_domain::mailing::Audience;
+use firstcome_domain::order_archive::FileId;
+use firstcome_domain::payment::Provider;
+use firstcome_domain::payment::facts::{
+    Charge, ChargeRefund, Dispute, DisputeStatus, RefundStatus, Unpayable,
+};
+use firstcome_domain::payment::incident::Incidents;
+use firstcome_domain::product::{Options, ProductExtra, ProductImage};
+use firstcome_domain::reconciliation::{Difference, Finding, Report};
+use firstcome_domain::revenue::{Revenue, Sums};
+use firstcome_domain::sale::{Admission, AdmissionChanges, Disclosure};
+use firstcome_domain::second_factor::Credentials;
+use firstcome_domain::settings::{Settings, SettingsExtra};
+use firstcome_domain::shop::{Pages, Profile, Seller, ShippingRule};
+use firstcome_domain::stock::PoolId;
+use firstcome_domain::throttle::Device;
+use firstcome_domain::user;
+use firstcome_domain::value::{
+    CountryCode, Currency, EmailIndex, Language, Millis, Money, Revision, Sealed,
+};
+use firstcome_domain::waitlist::row::EntryRemoval;
+use firstcome_domain::webhook::Delivery;
+
+use crate::fixture;
+
+pub const PRODUCT: ProductId = ProductId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ab);
+pub const SALE: SaleId = SaleId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ac);
+pub const ENTRY: WaitlistEntryId = WaitlistEntryId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89b9);
+pub const ORDER: OrderId = OrderId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ad);
+pub const ADDRESS: AddressId = AddressId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89af);
+pub const USER: UserId = UserId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ae);
+pub const SESSION: SessionId = SessionId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89b0);
+pub const EFFECT: EffectId = EffectId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89b1);
+pub const API_KEY: ApiKeyId = ApiKeyId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89b2);
+pub const WEBHOOK: WebhookId = WebhookId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ba);
+pub const EMAIL: EmailIndex = EmailIndex([9; 32]);
+
+pub fn money(amount: i64) -> Money {
+    Money { amount, currency: Currency::new("KRW").expect("three capitals") }
+}
+
+pub const fn place(revision: u64) -> EventPosition {
+    EventPosition { revision: Revision::new(revision), offset: 2 }
+}
+
+pub fn delivery() -> Delivery {
+    Delivery {
+        event: EventId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89bb),
+        place: place(301),
+        at: Millis::new(48),
+        took_ms: 49,
+        status: Some(503),
+        code: Some("status".into()),
+    }
+}
+
+pub fn books() -> Report {
+    let finding = Finding {
+        difference: Difference::RefundedThere,
+        provider_ref: "pi_1".into(),
+        payment: ORDER.payment(),
+        there: Some(Money { amount: 0, currency: Currency::new("EUR").expect("three capitals") }),
+    };
+    Report { begun_at: Millis::new(53), compared: 300, findings: vec![finding], more: 2 }
+}
+
+pub fn account() -> user::Account {
+    user::Account {
+        email_index: EMAIL,
+        email_key: 300,
+        email: Sealed(vec![11; 40]),
+        profile: Sealed(vec![12; 50]),
+        password: Sealed(vec![13; 100]),
+        password_version: 300,
+        language: Language::Korean,
+    }
+}
+
+/// A bit is a permission for good.
+pub fn scopes() -> Scopes {
+    Scopes::default().with(Permission::OrdersCreate).with(Permission::OrdersRead)
+}
+
+pub fn networks() -> Vec<Network> {
+    let v4 = Network { address: IpAddr::V4(Ipv4Addr::new(203, 0, 113, 0)), prefix: 24 };
+    vec![v4, Network { address: IpAddr::V6(Ipv6Addr::LOCALHOST), prefix: 128 }]
+}
+
+pub fn cluster_keys(master: u32) -> Vec<ClusterKey> {
+    let key = |purpose| ClusterKey { purpose, number: 5, wrapped: Sealed(vec![6; 66]), master };
+    Purpose::ALL.map(key).to_vec()
+}
+
+/// The commands of level 1.
+pub fn actions() -> Vec<Action> {
+    let (id, if_version) = (SALE, Some(4));
+    let settle = |settlement| Action::PaymentSettle(PaymentSettle { order: ORDER, settlement });
+    let resolve = |resolution| {
+        let reason = Sealed(vec![4; 40]);
+        Action::PaymentResolve(PaymentResolve { order: ORDER, resolution, reason })
+    };
+    let mut actions = vec![
+        Action::ProductCreate(ProductCreate {
+            id: PRODUCT,
+            name: "thing".into(),
+            description: None,
+            image_url: Some("https://example.org/a.png".into()),
+            no_shipping: false,
+            price: money(5),
+            stock: 300,
+            waitlist: true,
+            extra: ProductExtra::default(),
+        }),
+        Action::ProductUpdate(ProductUpdate {
+            id: PRODUCT,
+            if_version: 2,
+            name: Some("other".into()),
+            description: Some(None),
+            image_url: None,
+            no_shipping: Some(true),
+            price: Some(money(6)),
+            waitlist: Some(false),
+            extra: ProductChanges::default(),
+        }),
+        Action::ProductSetStatus(ProductSetStatus {
+            id: PRODUCT,
+            if_version: 2,
+            discontinued: true,
+        }),
+        Action::StockAdjust(StockAdjust {
+            pool: PoolId::Product(PRODUCT),
+            adjustment: Adjustment::Unscrap,
+            quantity: 1_000_000_000,
+            note: Some("found".into()),
+        }),
+        Action::SaleCreate(SaleCreate {
+            id: SALE,
+            product: PRODUCT,
+            title: "drop".into(),
+            units: 10,
+            price: Some(money(4)),
+            opens_at: Millis::new(100),
+            closes_at: Some(Millis::new(200)),
+            per_customer_limit: 1,
+            pay_within_ms: None,
+            disclosure: Disclosure::Bucketed,
+            waitlist: true,
+            allow_past: true,
+            variants: Vec::new(),
+            admission: Admission::default(),
+        }),
+        Action::SaleUpdate(SaleUpdate {
+            id: SALE,
+            if_version: 3,
+            title: None,
+            price: Some(money(3)),
+            opens_at: Some(Millis::new(101)),
+            closes_at: Some(None),
+            per_customer_limit: Some(2),
+            pay_within_ms: Some(Some(60_000)),
+            disclosure: Some(Disclosure::Exact),
+            waitlist: None,
+            admission: AdmissionChanges::default(),
+        }),
+        Action::SaleAllot(SaleAllot {
+            id: SALE,
+            allotment: Allotment::Down,
+            quantity: 8,
+            note: None,
+        }),
+        Action::SalePause(SalePause { id, if_version }),
+        Action::SaleResume(SaleResume { id, if_version }),
+        Action::SaleClose(SaleClose { id, if_version }),
+        Action::OrderCreate(OrderCreate {
+            id: ORDER,
+            lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 100 }],
+            address: Some(ShipTo::Sent(Sealed(vec![3; 40]))),
+            expected_total: Some(money(700)),
+            pass: Pass::default(),
+        }),
+        Action::OrderCancel(OrderCancel { id: ORDER }),
+        Action::OrderShip(OrderShip { id: ORDER, tracking_no: Some("TR-1".into()), carrier: None }),
+        Action::OrderDeliver(OrderDeliver { id: ORDER }),
+        Action::OrderConfirm(OrderConfirm { id: ORDER }),
+        Action::OrderReturn(OrderReturn { id: ORDER }),
+        Action::ReturnReceive(ReturnReceive {
+            id: ORDER,
+            restock: true,
+            extra: ReturnReceiveExtra::default(),
+        }),
+        settle(Settlement::PaidOutside { reference: Some("bank".into()) }),
+        settle(Settlement::Captured {
+            provider: Provider::Sandbox,
+            provider_ref: "p-2".into(),
+            amount: 9,
+        }),
+        settle(Settlement::Declined { attempt: 2, code: "no".into(), is_final: true }),
+        settle(Settlement::Unknown { attempt: 2 }),
+        settle(Settlement::Created {
+            reference: "pi_1".into(),
+            client_secret: Some(Sealed(vec![6; 40])),
+        }),
+        settle(Settlement::NoNews),
+        settle(Settlement::Voided),
+        settle(Settlement::Refunded { provider_ref: "p-2".into() }),
+        Action::PaymentSelect(PaymentSelect {
+            order: ORDER,
+            provider: Provider::Toss,
+            two_phase: false,
+            reference: Some("key-1".into()),
+        }),
+        Action::PaymentBegin(PaymentBegin { order: ORDER, amount: 36, reference: None }),
+        Action::PaymentLook(PaymentLook { order: ORDER, reason: Some(Sealed(vec![4; 40])) }),
+        resolve(Resolution::Captured { provider_ref: "p-2".into(), amount: 9 }),
+        resolve(Resolution::NotCaptured),
+        resolve(Resolution::Refunded),
+        Action::OrderRefund(OrderRefund::whole(ORDER)),
+        Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings: Settings::default() }),
+        Action::Tick(Tick),
+        Action::FeatureLevelRaise(FeatureLevelRaise { to: 2, release: "0.2.0".into() }),
+        Action::WishlistSet(WishlistSet { target: PoolId::Product(PRODUCT), quantity: 99 }),
+        Action::WishlistRemove(WishlistRemove { target: PoolId::Sale(SALE) }),
+        Action::WishlistClear(WishlistClear),
+        Action::WishlistOrder(WishlistOrder {
+            id: ORDER,
+            address: Some(ShipTo::Saved(ADDRESS)),
+            expected_total: Some(money(800)),
+            pass: Pass::default(),
+        }),
+        Action::AddressAdd(AddressAdd { id: ADDRESS, body: Sealed(vec![6; 20]), country: None }),
+        Action::AddressUpdate(AddressUpdate {
+            id: ADDRESS,
+            if_version: 7,
+            body: Sealed(vec![8; 10]),
+            make_default: true,
+            country: None,
+        }),
+        Action::AddressRemove(AddressRemove { id: ADDRESS, if_version: Some(9) }),
+        Action::KeyringCreate(KeyringCreate {
+            node: 2,
+            versions: vec![MasterCheck { number: 3, check: [2; 32] }],
+            keys: cluster_keys(3),
+        }),
+        Action::MasterVersionAdd(MasterVersionAdd {
+            node: 300,
+            versions: vec![MasterCheck { number: 70_000, check: [3; 32] }],
+        }),
+        Action::MasterVersionActivate(MasterVersionActivate {
+            number: 4,
+            members: vec![1, 300],
+            keys: cluster_keys(4),
+        }),
+        Action::MasterVersionRetire(MasterVersionRetire { number: 70_000 }),
+        Action::ClusterKeyAdd(ClusterKeyAdd { key: cluster_keys(3).remove(1), after_ms: 600_000 }),
+        Action::ClusterKeysStep(ClusterKeysStep),
+        Action::UsersRekey(UsersRekey {
+            users: vec![RekeyedUser {
+                user: USER,
+                if_version: 7,
+                data_key: Sealed(vec![11; 66]),
+                email: Some((300, EMAIL)),
+            }],
+        }),
+        Action::ClusterChange(ClusterChange { request: ClusterRequest::TransferLeader(Some(300)) }),
+    ];
+    actions.extend(people());
+    actions
+}
+
+/// Commands about users and sessions, and about what is mailed to them.
+fn people() -> Vec<Action> {
+    let report = |attempt| Action::EffectReport(EffectReport { id: EFFECT, attempts: 3, attempt });
+    vec![
+        Action::EmailCodeRequest(EmailCodeRequest {
+            purpose: CodePurpose::SignUp,
+            email: EMAIL,
+            mac: [17; 32],
+            effect: EFFECT,
+            letter: Sealed(vec![18; 80]),
+        }),
+        Action::EmailCodeConfirm(EmailCodeConfirm { email: EMAIL, mac: [19; 32], proof: [20; 32] }),
+        Action::UserSignUp(UserSignUp {
+            terms_version: None,
+            id: USER,
+            data_key: Sealed(vec![10; 66]),
+            account: account(),
+            proof: [21; 32],
+            address: Some(AddressAdd { id: ADDRESS, body: Sealed(vec![22; 20]), country: None }),
+            mailbox: None,
+        }),
+        Action::AdminBootstrap(AdminBootstrap {
+            id: USER,
+            data_key: Sealed(vec![10; 66]),
+            account: account(),
+            mailbox: None,
+        }),
+        Action::UserUpdate(UserUpdate { if_version: 300, profile: Sealed(vec![23; 30]) }),
+        Action::PasswordChange(PasswordChange {
+            password_version: 2,
+            password: Sealed(vec![24; 100]),
+            session: Some(SESSION),
+        }),
+        Action::PasswordReset(PasswordReset {
+            user: USER,
+            secret: [25; 32],
+            password: Sealed(vec![26; 100]),
+        }),
+        Action::UserManage(UserManage {
+            id: USER,
+            if_version: 5,
+            role: Some(Role::Operator),
+            blocked: Some(false),
+        }),
+        Action::UserErase(UserErase { id: USER, if_version: Some(300) }),
+        Action::SessionOpen(SessionOpen {
+            id: SESSION,
+            user: USER,
+            password_version: 2,
+            refresh_key: 300,
+            rehashed: Some(Sealed(vec![18; 100])),
+            device: Device::Known,
+        }),
+        Action::LoginFail(LoginFail { email: EMAIL, device: Device::Known }),
+        Action::SessionRotate(SessionRotate { id: SESSION, generation: 300 }),
+        Action::SessionClose(SessionClose { id: SESSION, user: USER }),
+        Action::SessionIssue(SessionIssue { id: SESSION, user: USER, life_ms: 60_000 }),
+        Action::ApiKeyCreate(ApiKeyCreate {
+            id: API_KEY,
+            owner: USER,
+            name: "web shop".into(),
+            secret: [17; 32],
+            scopes: scopes(),
+            networks: networks(),
+            life_ms: 60_000,
+        }),
+        Action::ApiKeyRevoke(ApiKeyRevoke { id: API_KEY }),
+        Action::OrderCreateFor(OrderCreateFor {
+            customer: USER,
+            order: OrderCreate {
+                id: ORDER,
+                lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }],
+                address: None,
+                expected_total: None,
+                pass: Pass::default(),
+            },
+        }),
+        report(Attempt::Done),
+        report(Attempt::Retry { wait_ms: 1_000, code: "mail_busy".into() }),
+        report(Attempt::Failed { code: "mail_refused".into() }),
+        Action::OrderReveal(OrderReveal { id: ORDER, reason: Sealed(vec![27; 30]) }),
+        Action::UserReveal(UserReveal { id: USER, reason: Sealed(vec![28; 30]) }),
+        Action::ClockAdvance(ClockAdvance { by_ms: 60_000 }),
+        Action::ReconciliationRequest(ReconciliationRequest {
+            day: 20_808,
+            provider: Provider::Stripe,
+        }),
+        Action::ReconciliationReport(ReconciliationReport {
+            day: 20_808,
+            provider: Provider::Stripe,
+            report: books(),
+        }),
+        Action::OrderExtend(OrderExtend {
+            target: ExtensionTarget::Order(ORDER),
+            more: ExtensionLength::Until(Millis::new(42)),
+        }),
+        Action::OutageEnd(OutageEnd { since: Millis::new(43) }),
+        Action::WaitlistJoin(WaitlistJoin {
+            id: ENTRY,
+            target: PoolId::Sale(SALE),
+            quantity: 2,
+            address: Some(ShipTo::Saved(ADDRESS)),
+            pass: Pass::default(),
+            salt: None,
+        }),
+        Action::WaitlistLeave(WaitlistLeave { id: ENTRY }),
+        Action::WebhookCreate(WebhookCreate {
+            id: WEBHOOK,
+            url: "https://shop.example/events".into(),
+            events: vec!["order.paid".into()],
+            secret: Sealed(vec![31; 60]),
+        }),
+        Action::WebhookUpdate(WebhookUpdate {
+            id: WEBHOOK,
+            if_version: 300,
+            url: None,
+            events: Some(Vec::new()),
+            enabled: Some(true),
+        }),
+        Action::WebhookRemove(WebhookRemove { id: WEBHOOK }),
+        Action::WebhookRotate(WebhookRotate {
+            id: WEBHOOK,
+            secret: Sealed(vec![33; 60]),
+            overlap_ms: 60_000,
+        }),
+        Action::WebhookTest(WebhookTest { id: WEBHOOK }),
+        Action::WebhookReplay(WebhookReplay { id: WEBHOOK, after: place(300) }),
+        reported(RoundEnd::Fine),
+        reported(RoundEnd::Failed { wait_ms: 1_000 }),
+        reported(RoundEnd::Gone),
+        Action::AddressExport(AddressExport {
+            orders: "addresses of orders status=paid".into(),
+            reason: Sealed(vec![30; 30]),
+        }),
+        Action::EffectsHold(EffectsHold { source: RestoreSource::Backup }),
+        Action::EffectsRelease(EffectsRelease { is_forced: true }),
+        Action::ArchiveCommit(ArchiveCommit {
+            file: FileId::of(1, b"rows"),
+            orders: vec![(OrderId::new(1), 2)],
+            journal: vec![Revision::new(3)],
+        }),
+    ]
+}
+
+fn reported(end: RoundEnd) -> Action {
+    Action::WebhookReport(WebhookReport {
+        id: WEBHOOK,
+        if_version: 300,
+        after: place(301),
+        missed_until: Some(Revision::new(302)),
+        deliveries: vec![delivery()],
+        end,
+    })
+}
+
+pub const REFUND: RefundId = RefundId::new(51);
+pub const IMAGE: ImageId = ImageId::new(80);
+pub const OTHER_PRODUCT: ProductId = ProductId::new(87);
+pub const OTHER_ORDER: OrderId = OrderId::new(62);
+
+pub fn date() -> Date {
+    Date::of(Millis::new(1_800_000_000_000))
+}
+
+pub fn country() -> CountryCode {
+    CountryCode::new("DE").expect("two capitals")
+}
+
+pub fn options() -> Options {
+    [("Size".into(), "42".into())].into()
+}
+
+fn images() -> Vec<ProductImage> {
+    vec![ProductImage { id: IMAGE, alt: Some("A shoe".into()) }]
+}
+
+pub fn product_extra() -> ProductExtra {
+    ProductExtra {
+        is_final_sale: true,
+        ships_from: Some(date()),
+        sku: Some("RUN-42".into()),
+        is_draft: true,
+        is_sale_only: true,
+        images: images(),
+        tax_basis_points: Some(700),
+        variants: vec![OTHER_PRODUCT],
+        parent: Some(OTHER_PRODUCT),
+        options: options(),
+        has_own_price: true,
+        is_discontinued_alone: true,
+        cancel_until: None,
+    }
+}
+
+pub fn dispute() -> Dispute {
+    Dispute { provider_ref: "dp_1".into(), status: DisputeStatus::Lost, amount: 52 }
+}
+
+fn payment_actions() -> Vec<Action> {
+    let refund = ChargeRefund {
+        provider_ref: "re_1".into(),
+        id: Some(REFUND),
+        amount: 53,
+        status: RefundStatus::Failed,
+        failure_code: Some("declined".into()),
+    };
+    let (refunds, dispute) = (vec![refund], Some(dispute()));
+    let charge = Charge { provider_ref: "pi_1".into(), amount: 54, refunds, dispute };
+    let (news, charges) = (Some(Revision::new(55)), vec![charge]);
+    let reports = [
+        ProviderReport::News,
+        ProviderReport::Authorized { reference: "pi_2".into() },
+        ProviderReport::NotAttempted { attempt: 2 },
+        ProviderReport::Unpayable(Unpayable::CurrencyNotSupported),
+        ProviderReport::RefundRefused { refund: REFUND, code: "charge_disputed".into() },
+        ProviderReport::Charges(charges.clone()),
+        ProviderReport::Checked { news, charges, is_open: true },
+    ];
+    let (order, provider, reason) = (ORDER, Provider::Stripe, Sealed(vec![5; 3]));
+    let reports =
+        reports.map(|report| Action::PaymentReport(PaymentReport { order, provider, report }));
+    let retry = Action::RefundRetry(RefundRetry { order, reason: reason.clone() });
+    [reports.to_vec(), vec![retry, Action::PaymentReview(PaymentReview { order, reason })]].concat()
+}
+
+fn order_actions() -> Vec<Action> {
+    let (id, lines) = (ORDER, vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }]);
+    let (address, expected_total) = (Some(ShipTo::Later), None);
+    let (restock, amount, reason) = (Some(true), Some(63), Some("scratched".into()));
+    let (tracking_no, carrier) = (Some("TR-2".into()), Some("DHL".into()));
+    vec![
+        Action::OrderCreate(OrderCreate {
+            id,
+            lines: lines.clone(),
+            address,
+            expected_total,
+            pass: Pass::default(),
+        }),
+        Action::OrderAddressSet(OrderAddressSet {
+            id,
+            customer: USER,
+            address: ShipTo::SentTo(Sealed(vec![89; 8]), country()),
+            previous: Some((Sealed(vec![90; 8]), country())),
+        }),
+        Action::OrderShip(OrderShip { id, tracking_no, carrier }),
+        Action::OrderRefund(OrderRefund { id, restock, amount, lines, reason }),
+        Action::ReturnReject(ReturnReject { id, reason: "worn".into() }),
+        Action::ReturnWithdraw(ReturnWithdraw { id }),
+        Action::OrderReinstate(OrderReinstate { expired: id, id: OTHER_ORDER }),
+    ]
+}
+
+fn shop_actions() -> Vec<Action> {
+    let create = ProductCreate { extra: product_extra(), ..fixture::product(PRODUCT, 64) };
+    let update = |ships_from| {
+        Action::ProductUpdate(ProductUpdate {
+            id: PRODUCT,
+            if_version: 2,
+            name: None,
+            description: None,
+            image_url: None,
+            no_shipping: None,
+            price: None,
+            waitlist: None,
+            extra: ProductChanges {
+                variants: None,
+                is_final_sale: Some(false),
+                ships_from: Some(ships_from),
+                sku: Some(Some("RUN-42".into())),
+                is_draft: Some(true),
+                is_sale_only: Some(false),
+                images: Some(images()),
+                tax_basis_points: Some(None),
+                options: Some(options()),
+                cancel_until: None,
+            },
+        })
+    };
+    let settings = Settings::for_new_cluster();
+    vec![
+        Action::ProductCreate(create),
+        update(Some(date())),
+        update(None),
+        Action::SettingsUpdate(SettingsUpdate { if_version: 1, settings }),
+        Action::ShopUpdate(ShopUpdate { if_version: 3, profile: profile() }),
+        Action::VariantCreate(VariantCreate {
+            id: OTHER_PRODUCT,
+            parent: PRODUCT,
+            options: options(),
+            sku: Some("RUN-42".into()),
+            price: Some(money(91)),
+            stock: 92,
+        }),
+        Action::SaleCreate(SaleCreate {
+            variants: vec![(OTHER_PRODUCT, 93)],
+            ..fixture::sale(SALE, PRODUCT, 0)
+        }),
+        Action::AddressAdd(AddressAdd {
+            id: ADDRESS,
+            body: Sealed(vec![94; 8]),
+            country: Some(country()),
+        }),
+        Action::CountriesFill(CountriesFill {
+            addresses: vec![((USER, ADDRESS), 95, country())],
+            entries: vec![(ENTRY, 96, country())],
+        }),
+    ]
+}
+
+fn account_actions() -> Vec<Action> {
+    vec![
+        Action::EmailChangeRequest(EmailChangeRequest {
+            password_version: 2,
+            email: EMAIL,
+            mac: [70; 32],
+            effect: EFFECT,
+            letter: Sealed(vec![71; 8]),
+        }),
+        Action::EmailChangeConfirm(EmailChangeConfirm {
+            if_version: 3,
+            mac: [72; 32],
+            email_index: EMAIL,
+            email_key: 4,
+            email: Sealed(vec![73; 8]),
+            effect: EFFECT,
+            letter: Sealed(vec![74; 8]),
+            mailbox: [9; 16],
+        }),
+    ]
+}
+
+fn image_actions() -> Vec<Action> {
+    vec![
+        Action::ImageChunkPut(fixture::image_chunk(IMAGE)),
+        Action::ImageAdd(fixture::image(IMAGE)),
+        Action::ImageRemove(ImageRemove { id: IMAGE }),
+    ]
+}
+
+/// At least one of each command.
+pub fn all_actions() -> Vec<Action> {
+    [actions(), level_2_actions(), second_factor_actions(), opening_actions(), level_3_actions()]
+        .concat()
+}
+
+pub fn level_2_actions() -> Vec<Action> {
+    let resend = vec![Action::MailResend(MailResend { id: EFFECT })];
+    [resend, payment_actions(), order_actions(), shop_actions(), account_actions(), image_actions()]
+        .concat()
+}
+
+pub fn profile() -> Profile {
+    let text = |text: &str| Some(text.to_owned());
+    Profile {
+        url: text("https://shop.example"),
+        name: text("Shop"),
+        time_zone: text("Europe/Berlin"),
+        currency: Some(money(0).currency),
+        country: Some(country()),
+        logo: Some(IMAGE),
+        accent_color: Some([81, 82, 83]),
+        seller: Seller {
+            legal_name: text("Shop Ltd"),
+            address: text("Street 1"),
+            email: text("hello@shop.example"),
+            phone: text("030 123"),
+            registration: text("HRB 1"),
+        },
+        pages: Pages { terms: text("Terms"), privacy: text("Privacy"), returns: text("Returns") },
+        shipping: vec![ShippingRule {
+            countries: vec![Some(country()), None],
+            fee: money(84),
+            free_from: Some(85),
+        }],
+        tax_basis_points: Some(1900),
+        ..Profile::default()
+    }
+}
+
+pub fn second_factor_actions() -> Vec<Action> {
+    vec![
+        Action::SecondFactorBegin(SecondFactorBegin {
+            user: USER,
+            password_version: 2,
+            secret: Sealed(vec![7; 54]),
+        }),
+        Action::SecondFactorConfirm(SecondFactorConfirm {
+            user: USER,
+            code: CheckedCode::App { secret: Revision::new(300), step: 70_000 },
+            recovery_codes: vec![[8; 32]],
+            session: Some(SESSION),
+        }),
+        Action::SecondFactorRenew(SecondFactorRenew {
+            user: USER,
+            password_version: 2,
+            code: CheckedCode::Recovery([8; 32]),
+            recovery_codes: vec![[9; 32]],
+        }),
+        Action::SecondFactorRemove(SecondFactorRemove {
+            user: USER,
+            password_version: 2,
+            code: CheckedCode::Wrong,
+        }),
+        Action::SecondFactorReset(SecondFactorReset { user: USER }),
+        Action::SecondFactorRestore(SecondFactorRestore {
+            user: USER,
+            credentials: Some(Credentials {
+                secret: Sealed(vec![7; 54]),
+                recovery_codes: vec![[9; 32]],
+            }),
+        }),
+        Action::SessionOpenWithCode(SessionOpenWithCode {
+            open: SessionOpen {
+                id: SESSION,
+                user: USER,
+                password_version: 2,
+                refresh_key: 300,
+                rehashed: None,
+                device: Device::Known,
+            },
+            code: CheckedCode::Recovery([9; 32]),
+        }),
+    ]
+}
+
+pub fn opening_actions() -> Vec<Action> {
+    let sale = SALE;
+    let local = SaleCreate { admission: fixture::local_draw(), ..fixture::sale(sale, PRODUCT, 1) };
+    let pass = Pass { access_code: Some([8; 16]), claim: Some([9; 16]) };
+    let target = PoolId::Sale(sale);
+    let join =
+        WaitlistJoin { id: ENTRY, target, quantity: 1, address: None, pass, salt: Some([1; 32]) };
+    vec![
+        Action::SaleCreate(local),
+        Action::WaitlistJoin(join),
+        Action::DrawThrow(fixture::throw(sale)),
+        Action::MailboxesFill(MailboxesFill { users: vec![(USER, [7; 16])] }),
+        Action::AccessCodesAdd(fixture::access_code(sale, 8)),
+    ]
+}
+
+pub const MESSAGE: MessageId = MessageId::new(110);
+
+pub fn level_3_actions() -> Vec<Action> {
+    let (id, target, cancel_until) = (MESSAGE, PoolId::Sale(SALE), Some(Millis::new(111)));
+    let (subject, text) = ("Late".into(), "two\nlines".into());
+    let (to, price) = (PoolId::Product(OTHER_PRODUCT), Some(money(112)));
+    let update = SettingsUpdate { if_version: 1, settings: Settings::for_new_cluster() };
+    let extra = ProductExtra { cancel_until, ..ProductExtra::default() };
+    let lines = vec![RequestedLine { target, quantity: 2 }];
+    let code = SignInCode { mailbox: [1; 16], mac: [2; 32] };
+    vec![
+        Action::AccessCodesRevoke(AccessCodesRevoke { sale: SALE, hashes: vec![[8; 16]] }),
+        Action::MessageSend(MessageSend { id, target, to: Audience::All, subject, text }),
+        Action::MailingStep(MailingStep { id, per_day: Some(300) }),
+        Action::SaleCallOff(SaleCallOff { id: SALE, reason: "no stock".into() }),
+        Action::SaleVariantAdd(SaleVariantAdd { id: SALE, product: PRODUCT, units: 113, price }),
+        Action::WaitlistLower(WaitlistLower { id: ENTRY, quantity: 3 }),
+        Action::OrderCancelWithRestock(OrderCancelWithRestock { id: ORDER, restock: true }),
+        Action::OrderReturnLines(OrderReturnLines { id: ORDER, lines }),
+        Action::OrderExchange(OrderExchange { id: ORDER, from: target, to, quantity: 4 }),
+        Action::SettingsExtraUpdate(SettingsExtraUpdate {
+            update,
+            extra: SettingsExtra { line_mails: true, code_login: true, show_customers: true },
+        }),
+        Action::ProductCreate(ProductCreate { extra, ..fixture::product(PRODUCT, 114) }),
+        Action::WaitlistRemove(WaitlistRemove { id: ENTRY, reason: "a bot".into() }),
+        Action::SignInRequest(SignInRequest {
+            email: EmailIndex([3; 32]),
+            code,
+            effect: EffectId::new(150),
+            letter: Sealed(vec![4; 40]),
+        }),
+        Action::SignIn(SignIn {
+            code,
+            session: SessionId::new(151),
+            refresh_key: 2,
+            user: USER,
+            data_key: Sealed(vec![5; 66]),
+            account: account(),
+            terms_version: Some(3),
+        }),
+        Action::SignInConfirm(SignInConfirm { code }),
+        Action::OrdersReveal(OrdersReveal { ids: vec![ORDER], reason: Some(Sealed(vec![6; 40])) }),
+        Action::ImageShrink(ImageShrink {
+            id: ImageId::new(152),
+            small: ImageAdd {
+                id: ImageId::new(153),
+                format: ImageFormat::Webp,
+                bytes: 154,
+                width: 155,
+                height: 156,
+            },
+        }),
+        Action::IncidentReport(incidents().0.remove(0).1),
+        Action::PaymentReport(PaymentReport {
+            order: ORDER,
+            provider: Provider::Stripe,
+            report: ProviderReport::Canceled { reference: "pi_163".into() },
+        }),
+    ]
+}
+
+/// The rows that outcomes and removals added at level 3.
+pub fn report_rows() -> (DrawReport, DrawPlace, EarlyStatus, RemovedAhead, EntryRemoval) {
+    let (sale, opens_at, price) = (SALE, Millis::new(140), money(141));
+    let terms = DrawTerms { opens_at, price, per_customer_limit: 2, pay_within_ms: 142 };
+    let changes = [Term::Price, Term::Limit, Term::PayWithin, Term::Shipping];
+    let outcome = DrawReport {
+        sale,
+        product: PRODUCT,
+        state: ReportState::CalledOff,
+        revision: Revision::new(143),
+        terms,
+        changes: changes.map(|what| TermsChange { at: Millis::new(144), what, terms }).into(),
+        earlier_draws: vec![SALE],
+        units: Units {
+            at_freeze: 9,
+            added: 8,
+            withdrawn: 4,
+            to_the_draw: 3,
+            to_others: 2,
+            past_entrants: 1,
+        },
+        fates: [0, 0, 0, 0, 0, 0, 1],
+    };
+    (
+        outcome,
+        DrawPlace {
+            sale,
+            place: 0,
+            quantity: 3,
+            fate: PlaceStatus::RemovedByShop,
+            is_blocked_by_staff: true,
+        },
+        EarlyStatus { sale, index: 145, quantity: 4, fate: PlaceStatus::Left },
+        RemovedAhead { sale, entries: [(1, 146)].into() },
+        EntryRemoval { entry: ENTRY, reason: "a bot".into() },
+    )
+}
+
+/// The rows that the seller's day and small pictures added at level 3.
+pub fn shop_rows() -> (Revenue, SmallImage) {
+    let sums = vec![(money(0).currency, true, Sums { orders: 157, paid: 158, refunded: 159 })];
+    let small = SmallImage { image: ImageId::new(160), small: ImageId::new(161) };
+    (Revenue { from: Millis::new(900_000), sums }, small)
+}
+
+/// A provider that refuses the key.
+pub fn incidents() -> Incidents {
+    let report = IncidentReport {
+        provider: Provider::Stripe,
+        subject: "key".into(),
+        code: Some("refused".into()),
+    };
+    Incidents(vec![(Millis::new(162), report)])
+}

@@ -1,0 +1,239 @@
+//! Runs the files in `tests/scripts` against a store of rows.
+//!
+//! Time is given as `at_ms=`, and stays until the next one. Every time or span is in milliseconds, or
+//! in days: `14d`, and `14d-1` for a millisecond less. The prefix says who asks: `staff:` is an
+//! operator, `support:` and `admin:` are what they say, `node:` is the leader, anybody else is a
+//! customer. A command without a prefix is sent by an operator, or by the only actor that may send it.
+//! A script starts at feature level 1; `bootstrap` makes it a new cluster, and `finalize` an upgraded
+//! one.
+//!
+//! ```text
+//! product p price=1000 units=10
+//! sale s product=p units=1 opens_ms=100 limit=1
+//! c1: order o1 s=1 at_ms=100 key=k1
+//! stock s
+//! ```
+//!
+//! `catalogue`, `customers` and `orders` parse commands, `queries` shows rows, and `output` shows
+//! decisions.
+
+mod args;
+mod catalogue;
+mod customers;
+mod orders;
+mod output;
+mod queries;
+
+use std::collections::BTreeMap;
+
+use firstcome_domain::audit::AuditEntry;
+use firstcome_domain::command::{Action, Actor, Command, Role, Settlement};
+use firstcome_domain::id::{AddressId, OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
+use firstcome_domain::invariant::Violation;
+use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
+use firstcome_domain::stock::PoolId;
+use firstcome_domain::value::{Millis, Revision};
+use firstcome_domain::view::View;
+use goldenscript::{ArgumentConsumer, Command as Line, Context};
+
+use self::args::{Fail, millis, take_receipt};
+use super::memory::{Lookups as _, Memory, Step};
+
+/// What a script runs against.
+pub trait Store {
+    /// Decides the command at the next place in the log, and applies the decision.
+    fn step(&mut self, command: &Command, now: Millis) -> Step;
+    /// Rows as the last command left them.
+    type View<'a>: View
+    where
+        Self: 'a;
+    /// The rows as the last command left them.
+    fn view(&self) -> Self::View<'_>;
+    /// The invariants that do not hold.
+    fn violations(&self) -> Vec<Violation>;
+    /// Goes through whatever a restart goes through: a snapshot, a file.
+    fn restart(&mut self);
+}
+
+impl Store for Memory {
+    type View<'a> = Self;
+
+    fn step(&mut self, command: &Command, now: Millis) -> Step {
+        Self::step(self, command, now)
+    }
+
+    fn view(&self) -> Self {
+        self.clone()
+    }
+
+    fn violations(&self) -> Vec<Violation> {
+        let Ok(violations) = firstcome_domain::invariant::check(self);
+        violations
+    }
+
+    fn restart(&mut self) {
+        *self = self.clone();
+    }
+}
+
+type Reply = Result<String, Fail>;
+/// `None`: the command belongs to another module.
+type Parsed = Result<Option<Action>, Fail>;
+
+/// One run of one script.
+pub struct Script<S> {
+    store: S,
+    now: Millis,
+    ids: BTreeMap<String, u128>,
+    /// The log entry that decided the last command.
+    decided: Revision,
+}
+
+impl<S: Store> Script<S> {
+    /// A run at time 0 on an empty store.
+    pub const fn new(store: S) -> Self {
+        Self { store, now: Millis::new(0), ids: BTreeMap::new(), decided: Revision::new(0) }
+    }
+
+    /// The bits of a name's id; a new name gets the next number.
+    fn bits(&mut self, name: &str) -> u128 {
+        let next = u128::try_from(self.ids.len()).unwrap_or(0).saturating_add(1);
+        *self.ids.entry(name.into()).or_insert(next)
+    }
+
+    fn product(&mut self, name: &str) -> ProductId {
+        ProductId::new(self.bits(name))
+    }
+
+    fn sale(&mut self, name: &str) -> SaleId {
+        SaleId::new(self.bits(name))
+    }
+
+    fn order(&mut self, name: &str) -> OrderId {
+        OrderId::new(self.bits(name))
+    }
+
+    /// A pool is named as its sale or product is.
+    fn pool(&mut self, name: &str) -> PoolId {
+        let sale = self.sale(name);
+        let is_sale = self.store.view().sale(sale).is_some();
+        if is_sale { PoolId::Sale(sale) } else { PoolId::Product(self.product(name)) }
+    }
+
+    fn actor(&mut self, prefix: &str) -> Actor {
+        let role = match prefix {
+            "node" => return Actor::Node,
+            "cluster" => return Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin },
+            "support" => Role::Support,
+            "staff" => Role::Operator,
+            "admin" => Role::Admin,
+            _ => Role::Customer,
+        };
+        Actor::User { id: UserId::new(self.bits(prefix)), role }
+    }
+
+    /// Ids in a text, as the names that the script gave them.
+    fn named(&self, mut text: String) -> String {
+        for (name, bits) in &self.ids {
+            for id in [
+                OrderId::new(*bits).to_string(),
+                AddressId::new(*bits).to_string(),
+                SaleId::new(*bits).to_string(),
+                ProductId::new(*bits).to_string(),
+                UserId::new(*bits).to_string(),
+                WaitlistEntryId::new(*bits).to_string(),
+                OrderId::new(*bits).payment().to_string(),
+            ] {
+                text = text.replace(&id, name);
+            }
+        }
+        text
+    }
+
+    fn propose(
+        &mut self,
+        prefix: Option<&str>,
+        receipt: Option<(&str, &str)>,
+        action: Action,
+    ) -> String {
+        let asker = match (prefix, &action) {
+            (Some(prefix), _) => prefix,
+            (None, Action::Tick(_)) => "node",
+            (None, Action::PaymentSettle(settle)) => match settle.settlement {
+                Settlement::PaidOutside { .. } => "staff",
+                Settlement::Captured { .. }
+                | Settlement::Declined { .. }
+                | Settlement::Unknown { .. }
+                | Settlement::Created { .. }
+                | Settlement::NoNews
+                | Settlement::Voided
+                | Settlement::Refunded { .. } => "node",
+            },
+            (None, Action::SettingsUpdate(_) | Action::FeatureLevelRaise(_)) => "admin",
+            (None, _) => "staff",
+        };
+        let actor = self.actor(asker);
+        let receipt = receipt.map(|(key, body)| ReceiptKey {
+            scope: ReceiptScope(padded(&format!("{asker}/{}/{key}", action.name()))),
+            fingerprint: padded(body),
+        });
+        let command = Command { actor, receipt, newcomer: None, action };
+        let decision = self.store.step(&command, self.now);
+        self.decided = decision.decided.revision;
+        self.named(output::shown(&decision))
+    }
+
+    fn action(&mut self, verb: &str, args: &mut ArgumentConsumer<'_>) -> Result<Action, Fail> {
+        for parse in [Self::about_catalogue, Self::about_customers, Self::about_orders] {
+            if let Some(action) = parse(self, verb, args)? {
+                return Ok(action);
+            }
+        }
+        Err(format!("no command {verb}").into())
+    }
+}
+
+impl<S: Store> goldenscript::Runner for Script<S> {
+    type Command = Line;
+
+    fn run(&mut self, line: &Line, context: &Context) -> Reply {
+        let (verb, mut args) = (line.name.as_str(), line.consume_args());
+        if let Some(now) = millis(&mut args, "at_ms")? {
+            self.now = Millis::new(now);
+        }
+        if let Some(out) = self.query(verb, &mut args)? {
+            return Ok(self.named(out));
+        }
+        match verb {
+            "restart" => self.store.restart(),
+            "sign_up" => self.sign_up(&mut args)?,
+            "promoted" => self.name_promoted(&mut args)?,
+            _ => {
+                let receipt = take_receipt(&mut args);
+                let action = self.action(verb, &mut args)?;
+                args.reject_next()?;
+                let asker =
+                    if verb == "bootstrap" { Some("cluster") } else { context.prefix.as_deref() };
+                return Ok(self.propose(asker, receipt, action));
+            }
+        }
+        Ok(String::new())
+    }
+
+    fn end_command(&mut self, _: &Line, _: &Context) -> Reply {
+        let mut violations = self.store.violations().into_iter().map(|found| found.to_string());
+        match violations.next() {
+            None => Ok(String::new()),
+            Some(first) => Err(self.named(first).into()),
+        }
+    }
+}
+
+/// A readable stand-in for a hash: the text itself, cut or filled up to 32 bytes.
+fn padded(text: &str) -> [u8; 32] {
+    let mut bytes = [0; 32];
+    for (to, from) in bytes.iter_mut().zip(text.bytes()) {
+        *to = from;
+    }
+    bytes
+}
