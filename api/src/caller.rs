@@ -7,20 +7,20 @@ use firstcome_domain::command::Scopes;
 use firstcome_domain::{Actor, ApiKeyId, Permission, Role, SessionId, UserId};
 use firstcome_secrets::external::IdentityClaim;
 
-/// The caller, as the token and the rows name them.
+/// The caller, identified by the token and the stored rows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Caller {
     /// The user.
     pub(crate) id: UserId,
-    /// The role that they have now.
+    /// The user's current role.
     pub(crate) role: Role,
     /// The session that they logged in with.
     pub(crate) session: Option<SessionId>,
-    /// The API key with which a program asks for them.
+    /// The API key, if a program is acting for the user.
     pub(crate) key: Option<KeyGrant>,
-    /// The person behind a shop's own user, if their token says.
+    /// The identity claim in an external user's token, if it has one.
     pub(crate) claim: Option<IdentityClaim>,
-    /// A shop's own user whose name there is not kept yet.
+    /// Whether this is an external user whose name at the issuer is not stored yet.
     pub(crate) is_new: bool,
     /// Staff who act as a customer until they have set up a second factor.
     pub(crate) lacks_second_factor: bool,
@@ -34,7 +34,7 @@ pub(crate) struct KeyGrant {
 }
 
 impl Caller {
-    /// A user with a role, by a token without a session.
+    /// A user with a role, authenticated by a token that has no session.
     pub(crate) const fn new(id: UserId, role: Role) -> Self {
         Self {
             id,
@@ -47,13 +47,13 @@ impl Caller {
         }
     }
 
-    /// Whether they have a permission.
+    /// Whether the caller has a permission.
     pub(crate) fn may(self, permission: Permission) -> bool {
         let in_scope = |key: KeyGrant| permission.is_public() || key.scopes.has(permission);
         permission.allows(self.role) && self.key.is_none_or(in_scope)
     }
 
-    /// The actor, with at most the role `most`.
+    /// The actor for a command, with its role capped at `most`.
     pub(crate) fn actor(self, most: Role) -> Actor {
         let role = self.role.min(most);
         match (self.key, self.session) {
@@ -65,7 +65,8 @@ impl Caller {
         }
     }
 
-    /// Whether they see drafts and exact stock. A key that only issues tokens is on a public server.
+    /// Whether the caller sees drafts and exact stock. A key that only issues tokens does not,
+    /// because it is kept on a public server.
     pub(crate) fn sees_hidden(self) -> bool {
         let only_tokens = Scopes::default().with(Permission::TokensIssue);
         self.is_staff() && self.key.is_none_or(|key| key.scopes != only_tokens)

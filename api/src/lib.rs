@@ -1,9 +1,9 @@
 //! HTTP in, HTTP out, on any node.
 //!
 //! A request becomes at most one [`firstcome_domain::Command`]. Its route checks the caller, the
-//! `Idempotency-Key` and the JSON body, draws ids, seals personal data, and proposes the command
-//! through [`firstcome_raft::Node`]. The response is built from the outcome alone, so a replay is
-//! equal byte for byte. Everything that goes wrong becomes a [`problem`] document.
+//! `Idempotency-Key` and the JSON body, generates ids, seals personal data, and proposes the
+//! command through [`firstcome_raft::Node`]. The response is built from the outcome alone, so a
+//! replay is equal byte for byte. Everything that goes wrong becomes a [`problem`] document.
 //!
 //! A module uses only those above it:
 //!

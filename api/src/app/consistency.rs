@@ -1,4 +1,4 @@
-//! Linearizable reads and writes of requests. Those of one page share a read index: see [`ReadScope`].
+//! Linearizable reads and writes. The requests of one page share a read index: see [`ReadScope`].
 
 use std::borrow::Borrow;
 use std::time::Duration;
@@ -9,12 +9,12 @@ use firstcome_raft::{Failure, Reply};
 
 use super::App;
 
-/// How long a page waits for its own write to be applied here, before it asks the leader after all.
+/// How long a page waits for this node to apply the page's own write before it asks the leader.
 const OWN_WRITE_WAIT: Duration = Duration::from_secs(1);
 
 impl App {
-    /// Makes sure that reads from now on see everything decided before the request or its page began,
-    /// and what that has written since.
+    /// Ensures that later reads see everything decided before the request or its page began, and
+    /// everything that the request or page has written since.
     pub(crate) async fn linearize(&self) -> Result<(), Failure> {
         if let Some(scope) = ReadScope::current()
             && self.node.is_current_since(scope.since)

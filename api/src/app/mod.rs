@@ -28,7 +28,7 @@ use crate::telemetry::metrics::Metrics;
 pub(crate) struct App {
     pub(crate) node: Node,
     pub(crate) keys: Arc<Keys>,
-    /// What the keys have to fit.
+    /// Loads the cluster's keyring, which `keys` must match.
     pub(crate) keyring: KeyLoader,
     pub(crate) options: ApiOptions,
     pub(crate) metrics: Metrics,
@@ -40,7 +40,7 @@ pub(crate) struct App {
     pub(crate) outcomes: Outcomes,
     /// When a slow request was last logged.
     pub(crate) slow_logged_at: Mutex<Option<Instant>>,
-    /// Asks every member how far it is.
+    /// Asks every member for its replication progress.
     pub(crate) cluster_status: SharedRound<Result<ClusterStatus, Failure>>,
     /// Every route, in the order of the counters.
     pub(crate) specs: Vec<&'static Spec>,

@@ -24,13 +24,13 @@ use crate::limit::rate::RateLimits;
 use crate::request::query::Consistency;
 use crate::response::cors::Origins;
 
-/// The default of `idle_timeout`, and that of the port for monitoring.
+/// The default `idle_timeout`, and the idle timeout of the health port.
 pub(crate) const IDLE_TIME: Duration = Duration::from_mins(1);
 
 /// Settings of the HTTP side of one node.
 #[derive(Clone, Debug)]
 pub struct ApiOptions {
-    /// What this program was built from.
+    /// The commit that this program was built from.
     pub commit: &'static str,
     /// The settings that differ from their defaults, as `key = value`, for a dump.
     pub settings: Vec<String>,
@@ -42,7 +42,7 @@ pub struct ApiOptions {
     pub bench_routes: bool,
     /// Lets admins move log time, for tests. Never in production.
     pub test_clock: bool,
-    /// Refuses tokens of `firstcome token`, except for making the first admin.
+    /// Refuses tokens from `firstcome token`, except to create the first admin.
     pub production: bool,
     /// Maximum number of open connections. Further ones replace idle ones, or get 503 at once.
     pub max_connections: usize,
@@ -50,17 +50,18 @@ pub struct ApiOptions {
     pub max_connections_ip: usize,
     /// How long a connection stays open between two requests.
     pub idle_timeout: Duration,
-    /// What this node has seen of proxies on its machine.
+    /// Proxies that this node has detected on its own machine.
     pub local_proxies: Arc<LocalProxies>,
     /// The connections that are open, for `/readyz` and the metrics.
     pub connections: Arc<Connections>,
-    /// What refuses watchers under load.
+    /// Sheds watchers' requests under load.
     pub shedder: Arc<LoadShedder>,
-    /// Finds the session in the cookies of the pages. It gives a read priority, and no permission.
+    /// Extracts the session tokens from a browser's cookies. They decide the priority of a read and
+    /// grant no permission.
     pub browser_tokens: fn(&HeaderMap) -> BrowserTokens,
-    /// Changes of watched sales. Its worker has to run.
+    /// Publishes changes to watched sales. Its worker must be running.
     pub sale_feed: Arc<SaleFeed>,
-    /// Where passwords are hashed.
+    /// The pool that hashes passwords.
     pub passwords: Arc<PasswordPool>,
     /// Maximum number of in-flight purchases; further ones wait up to 500 ms, then get 503.
     pub purchase_slots: usize,
@@ -68,27 +69,27 @@ pub struct ApiOptions {
     pub certificates: Arc<Certificates>,
     /// How many requests a client may send.
     pub limits: RateLimits,
-    /// Whose tokens make their bearers customers.
+    /// External issuers whose tokens are accepted as customer tokens.
     pub issuers: Arc<Issuers>,
     /// Other sites whose scripts may use the API.
     pub cors: Origins,
-    /// The payment providers that this node can ask.
+    /// The payment providers that this node can call.
     pub payments: Arc<Providers>,
-    /// Their settings, for the checklist.
+    /// The payment settings, for the checklist.
     pub payment_options: PaymentOptions,
-    /// What becomes the `url` of the shop's profile when the link creates the first admin.
+    /// Stored as the `url` of the shop's profile when the setup link creates the first admin.
     pub setup_url: Option<String>,
-    /// Where an address is that does not say so.
+    /// The default country for an address that names none.
     pub country: Country,
-    /// What mail says of the shop, and how it is sent.
+    /// The shop's details in mail, and how mail is sent.
     pub mail: MailOptions,
-    /// What tells webhooks of events on this node.
+    /// Delivers events to webhooks from this node.
     pub webhooks: Arc<WebhookSender>,
-    /// The chain that new draws with a beacon name.
+    /// The beacon chain that new draws use.
     pub beacon_chain: Chain,
-    /// What makes backups on this node.
+    /// Makes backups on this node.
     pub backups: Arc<Backups>,
-    /// What sends mail on this node, for its state to be shown.
+    /// This node's mailer, so that its status can be shown.
     pub mailer: Option<Arc<Mailer>>,
 }
 

@@ -12,10 +12,10 @@ use firstcome_secrets::keys::{Keys, Mac, Version, feed, mac};
 pub(crate) use firstcome_services::application::has_admin;
 use hmac::Mac as _;
 
-/// An hour: time to start the proxy, and little for a log that others read later.
+/// One hour: long enough to start the proxy, short enough to expire before others read the log.
 const LIFE_MS: i64 = 60 * 60 * 1000;
 
-/// A new token, unless the rows of this node have an admin.
+/// Creates a token, unless this node's state already has an admin.
 pub fn setup_token(node: &Node, keys: &Keys) -> Option<String> {
     if node.read(has_admin).ok()? {
         return None;
@@ -29,7 +29,7 @@ fn mint(keys: &Keys, cluster: &str, now: Millis) -> Option<String> {
     Some(URL_SAFE_NO_PAD.encode([expiry.as_slice(), tag.as_slice()].concat()))
 }
 
-/// Whether a token is of this cluster, and has not expired.
+/// Whether a token belongs to this cluster and has not expired.
 pub(crate) fn is_valid(keys: &Keys, cluster: &str, token: &str, now: Millis) -> bool {
     let bytes = URL_SAFE_NO_PAD.decode(token).unwrap_or_default();
     let Some((expiry, tag)) = bytes.split_first_chunk() else { return false };

@@ -16,16 +16,16 @@ use crate::problem::{Code, Problem};
 /// A body up to this size is always read or sent: 10 000 connections with one each take 160 MB.
 const SMALL_BODY_BYTES: usize = 16 * 1024;
 const KIB: usize = 1024;
-/// Requests that wait for a payment provider. Each takes a connection, so not all may.
+/// Maximum number of requests that wait for a payment provider. Each one holds a connection.
 const PROVIDER_WAITS_MAX: usize = 4096;
-/// About 500 KiB: all that a heartbeat or a purchase can find in front of it, per node that uploads.
+/// About 500 KiB per uploading node: the most that can be queued ahead of a heartbeat or a purchase.
 const CHUNKS_PROPOSED_MAX: usize = 8;
 /// About 64 MiB. A slow client holds one or two.
 const CHUNKS_UNSENT_MAX: usize = 1024;
-/// How long a chunk waits for room: as long as a client may read nothing.
+/// How long a chunk waits for buffer space: as long as a client may go without reading.
 const CHUNK_WAIT: Duration = Duration::from_secs(30);
 
-/// A body that takes room until it is sent.
+/// A body that counts against a memory budget until it is sent.
 struct BufferedBody {
     body: Bytes,
     _room: OwnedSemaphorePermit,
@@ -37,45 +37,45 @@ impl AsRef<[u8]> for BufferedBody {
     }
 }
 
-/// What a request takes from a budget; `None` from one that has no end.
+/// A request's permit from a budget; `None` if the budget is unbounded.
 pub(crate) type Permit<'a> = Option<SemaphorePermit<'a>>;
 
 /// Which budget a route draws from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Budget {
-    /// Health, metrics, documents, changes of the cluster: never refused, since they show what is
-    /// wrong, or mend it.
+    /// Health, metrics, documents and cluster changes. Never refused, because operators need them
+    /// to diagnose and fix problems.
     Unbounded,
-    /// Cluster status: cheap, because those that wait share one round to the members.
+    /// Cluster status. Cheap, because concurrent requests share one round trip to the members.
     ClusterStatus,
     /// State hashes: each asks every member.
     StateHash,
     /// Catalogue and stock.
     PublicRead,
-    /// Pictures. A page has many, and they must not use up the limits of those who read a sale.
+    /// Pictures. A page has many, and they must not use up the limits for reading a sale.
     Image,
     /// Placing an order.
     Purchase,
     /// Paying, which may wait for a provider: a slow one must not hold up purchases.
     Payment,
-    /// Payment providers that call back.
+    /// Callbacks from payment providers.
     Callback,
     /// All other customer requests.
     Customer,
-    /// Sign-up, login and what comes before them. Passwords are hashed in a pool of their own.
+    /// Sign-up, login and the steps before them. Passwords are hashed in a separate pool.
     Auth,
-    /// Sign-in by code, which hashes nothing. It shares the places of `Auth`, but not its rate limits.
+    /// Sign-in by code, which hashes nothing. It shares the slots of `Auth`, but not its rate limits.
     SignIn,
     /// All staff requests.
     Admin,
-    /// Files that staff send: each is in memory while it is worked through.
+    /// Files that staff upload. Each is held in memory while it is processed.
     Import,
-    /// What the pages of winners and staff would draw from the budgets that a crowd fills.
+    /// Used by the pages of winners and staff instead of the budgets that a crowd can exhaust.
     Reserved,
 }
 
 impl Budget {
-    /// The budget of a request that may come first.
+    /// Returns `Reserved` instead of a crowded budget if the request has top priority.
     pub(crate) const fn reserved_if(self, is_first: bool) -> Self {
         match self {
             Self::PublicRead | Self::Image | Self::Customer | Self::Auth | Self::SignIn
@@ -88,7 +88,7 @@ impl Budget {
     }
 }
 
-/// A budget of its own.
+/// The slots of one budget.
 struct Slots {
     places: Semaphore,
     size: usize,
@@ -118,10 +118,10 @@ pub(crate) struct Budgets {
     reserved: Slots,
     waits: Semaphore,
     public_waits: Semaphore,
-    /// Room for larger bodies, in KiB.
+    /// Memory for large request bodies, in KiB.
     bodies: Semaphore,
     public_bodies: Semaphore,
-    /// Room for responses that their clients have not read yet, in KiB.
+    /// Memory for responses that clients have not read yet, in KiB.
     responses: Arc<Semaphore>,
     public_responses: Arc<Semaphore>,
     /// Chunks of pictures that are proposed and not decided.
@@ -136,11 +136,11 @@ impl Budgets {
         Self {
             cluster_status: Slots::new(256),
             state_hash: Slots::new(8),
-            // They hardly wait for anything, so more would only delay everybody else.
+            // These requests hardly ever wait, so more slots would only delay everybody else.
             public_read: Slots::new(64),
             image: Slots::new(64),
             purchase: Slots::new(purchase_slots.clamp(1, Semaphore::MAX_PERMITS)),
-            // Half of them may wait for a provider, so a confirmation is always recorded at once.
+            // At most half may wait for a provider, so a confirmation is always recorded at once.
             payment: Slots::new(2 * PROVIDER_WAITS_MAX),
             provider_waits: Semaphore::new(PROVIDER_WAITS_MAX),
             callback: Slots::new(256),
@@ -160,8 +160,8 @@ impl Budgets {
         }
     }
 
-    /// Counts a request that waits for a revision, which it does before its budget. Those without a
-    /// token have places of their own, so that strangers cannot keep customers from waiting.
+    /// Takes a slot to wait for a revision, before the request enters its budget. Anonymous
+    /// requests have separate slots, so that they cannot crowd out customers.
     pub(crate) fn wait(&self, has_token: bool) -> Result<SemaphorePermit<'_>, Problem> {
         let places = if has_token { &self.waits } else { &self.public_waits };
         places.try_acquire().map_err(|_| Problem::new(Code::RevisionNotReached))
@@ -196,7 +196,7 @@ impl Budgets {
         place.map(Some)
     }
 
-    /// Adds how full the budgets are.
+    /// Registers the metrics of budget usage.
     pub(crate) fn register_metrics(&self, registry: &mut Registry) {
         let (used, sizes) = (Family::<_, Gauge>::default(), Family::<_, Gauge>::default());
         let refusals = Family::<_, Counter>::default();
@@ -226,8 +226,8 @@ impl Budgets {
         registry.register("budget_refusals", help, refusals);
     }
 
-    /// Waits briefly for room in memory for a body of up to `bytes`. Those without a token have room
-    /// of their own, so that strangers cannot take that of customers and staff.
+    /// Waits briefly for memory for a body of up to `bytes`. Anonymous requests have a separate
+    /// allowance, so that they cannot use up that of customers and staff.
     pub(crate) async fn room(&self, bytes: usize, has_token: bool) -> Result<Permit<'_>, Problem> {
         if bytes <= SMALL_BODY_BYTES {
             return Ok(None);
@@ -237,9 +237,9 @@ impl Budgets {
         take(room, kib, 1000).await.map(Some)
     }
 
-    /// The body of a response. A client that does not read keeps its room for as long as it stays
-    /// connected, so a long response is refused when there is none left.
-    /// Strangers have room of their own.
+    /// Reserves memory for a response body until it is sent. A client that does not read holds that
+    /// memory while it stays connected, so a large response is refused when none is left. Anonymous
+    /// requests have a separate allowance.
     pub(crate) fn unsent(&self, body: Bytes, has_token: bool) -> Result<Bytes, Problem> {
         if body.len() <= SMALL_BODY_BYTES {
             return Ok(body);
@@ -251,12 +251,13 @@ impl Budgets {
         Ok(Bytes::from_owner(BufferedBody { body, _room: room }))
     }
 
-    /// Waits for the turn of a chunk of a picture to be proposed.
+    /// Waits for a permit to propose a chunk of a picture.
     pub(crate) async fn propose_chunk(&self) -> Permit<'_> {
         self.chunks_proposed.acquire().await.ok()
     }
 
-    /// Waits for room for a chunk of a picture, then reads it. It keeps the room until it is sent.
+    /// Waits for memory for a chunk of a picture, then reads it. The memory stays reserved until
+    /// the chunk is sent.
     pub(crate) async fn unsent_chunk(&self, read: impl FnOnce() -> Option<Bytes>) -> Option<Bytes> {
         let room = Arc::clone(&self.chunks_unsent).acquire_owned();
         let room = tokio::time::timeout(CHUNK_WAIT, room).await.ok()?.ok()?;

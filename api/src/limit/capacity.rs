@@ -9,11 +9,13 @@ use std::path::Path;
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Files kept for storage, peers, health checks, and calls to providers, mail servers and webhooks.
+/// File descriptors reserved for storage, peers, health checks, and calls to providers, mail
+/// servers and webhooks.
 const RESERVED: usize = 2048;
-/// A connection with TLS, HTTP/2 and an event stream, with its socket; see docs/operate/performance.md.
+/// The memory of one connection with TLS, HTTP/2 and an event stream, including its socket; see
+/// docs/operate/performance.md.
 const CONNECTION_BYTES: usize = 64 * 1024;
-/// The default is never lower, however little memory there is or can be found.
+/// The lowest default, used even if memory is scarce or its size is unknown.
 const DEFAULT_MIN: usize = 10_000;
 
 /// Raises the soft limit on open files to the hard one, and returns how many of `wanted` client
@@ -35,8 +37,8 @@ pub fn connections_max(wanted: Option<usize>) -> usize {
     connections
 }
 
-/// The connections that fit into half of the memory of the machine, or of this process's control
-/// group and those above it. `root` has `proc` and `sys`.
+/// How many connections fit into half of the memory. That is the machine's memory, or the lowest
+/// limit of this process's control group and its ancestors. `root` contains `proc` and `sys`.
 fn fitting_memory(root: &Path) -> usize {
     let read = |file: &Path| read_to_string(root.join(file)).unwrap_or_default();
     let machine = read(Path::new("proc/meminfo")).lines().find_map(|line| {
@@ -46,7 +48,7 @@ fn fitting_memory(root: &Path) -> usize {
     let groups = read(Path::new("proc/self/cgroup"));
     let own = groups.lines().find_map(|line| line.strip_prefix("0::/")).unwrap_or_default();
     let files = Path::new(own).ancestors().map(|group| group.join("memory.max"));
-    // The second is where a container of cgroup v1 has it.
+    // A cgroup v1 container has its limit in this file instead.
     let files = files.chain(["memory/memory.limit_in_bytes".into()]);
     let limit = |file| read(&Path::new("sys/fs/cgroup").join(file)).trim().parse::<usize>().ok();
     let bytes = machine.map_or(0, |machine| files.filter_map(limit).fold(machine, usize::min));

@@ -13,13 +13,13 @@ use crate::limit::rate::RateLimits;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ClientAddress {
     pub(crate) ip: IpAddr,
-    /// It stands for all clients of a bare proxy, so a limit on it must not throttle a sale.
+    /// Whether all clients of a bare proxy share the address. Limiting it must not throttle a sale.
     pub(crate) is_shared: bool,
 }
 
 impl RateLimits {
-    /// Who is limited for a request; `None` for a program on this machine. What a proxy on this
-    /// machine passes on is not from this machine.
+    /// The address to rate-limit a request by; `None` for a program on this machine. A request that
+    /// a local proxy forwards does not count as local.
     pub(crate) fn counted(
         &self,
         peer: PeerAddress,
@@ -29,7 +29,7 @@ impl RateLimits {
         let ip = peer.ip.to_canonical();
         let is_stranger = match peer.bare_proxy {
             BareProxy::Yes => true,
-            // It may be the shop's own server: only passwords, mails and metrics are kept from it.
+            // This may be the shop's own server, so only passwords, mail and metrics are restricted.
             BareProxy::Maybe => matches!(budget, Budget::Auth | Budget::SignIn | Budget::Unbounded),
             BareProxy::No => false,
         };
@@ -50,16 +50,16 @@ impl RateLimits {
             .then(|| self.behind_proxies(ip, headers))
     }
 
-    /// Whether this is a proxy whose `X-Forwarded-For` is believed.
+    /// Whether this address is a proxy whose `X-Forwarded-For` is trusted.
     pub(crate) fn trusts(&self, address: IpAddr) -> bool {
         self.trusted_proxies.iter().any(|net| net.contains(&address))
     }
 
-    /// The last address that no trusted proxy has: whatever is before it, anybody can write.
+    /// The last address in `X-Forwarded-For` that is not a trusted proxy. Earlier ones can be forged.
     fn behind_proxies(&self, peer: IpAddr, headers: &HeaderMap) -> IpAddr {
         let mut client = peer;
         let lines = headers.get_all(X_FORWARDED_FOR).iter().rev();
-        // Apart, because what a client wrote may be anything.
+        // Split before decoding, because a client's part may contain any bytes.
         let sent = lines.flat_map(|line| line.as_bytes().rsplit(|byte| *byte == b','));
         for part in sent {
             if !self.trusts(client) {
@@ -72,7 +72,7 @@ impl RateLimits {
     }
 }
 
-/// An address as proxies write it: some add the port, and put brackets around IPv6.
+/// Parses an address as proxies write it: some add the port, and put brackets around IPv6.
 fn forwarded(part: &[u8]) -> Option<IpAddr> {
     let text = str::from_utf8(part).ok()?.trim();
     let bare = text.strip_prefix('[').and_then(|text| text.strip_suffix(']')).unwrap_or(text);
@@ -121,7 +121,7 @@ mod tests {
             None,
             "clients on this machine are not limited"
         );
-        // A proxy on this machine, also one that is not trusted or says nothing of use.
+        // A local proxy's clients are limited, even if it is untrusted or its header is useless.
         assert_eq!(seen(&limits, "127.0.0.1", &["127.0.0.1"]), client("127.0.0.1"));
         assert_eq!(seen(&limits, "127.0.0.1", &["unknown"]), client("127.0.0.1"));
         assert_eq!(seen(&limits, "::1", &["203.0.113.7"]), client("::1"));
@@ -133,7 +133,7 @@ mod tests {
         }
     }
 
-    /// Story: one byte that is no text hid what the proxy had written behind it.
+    /// Story: one non-text byte from a client hid the address that the proxy had appended.
     #[test]
     fn bytes_of_a_client_do_not_hide_its_address() {
         let trusted_proxies = vec!["127.0.0.1/32".parse().unwrap()];
@@ -148,7 +148,7 @@ mod tests {
         assert_eq!(seen(b"\xff"), Some(address("127.0.0.1")));
     }
 
-    /// An API key for 127.0.0.1 is meant for programs on this machine.
+    /// An API key restricted to 127.0.0.1 is meant for programs on this machine.
     #[test]
     fn the_clients_of_a_local_proxy_are_not_at_its_address() {
         let (limits, local, mut headers) = (RateLimits::default(), direct("::1"), HeaderMap::new());

@@ -1,8 +1,8 @@
 //! The rate limit on wrong access codes, by account and by address.
 //!
-//! Past a limit a right code is refused too, or else the response would still tell right from wrong.
-//! There is one exception, because a stranger can use up the limit of a campus or a mobile network: an
-//! account without a recent wrong code gets one try from any address.
+//! Over the limit, a correct code is refused too; otherwise the response would still reveal which
+//! codes are correct. There is one exception, because a stranger can use up the limit of a campus
+//! or a mobile network: an account without a recent wrong code gets one try from any address.
 
 use std::net::IpAddr;
 
@@ -12,7 +12,7 @@ use crate::limit::rate::{Checked, Client, Limit, Limits};
 use crate::problem::Problem;
 
 impl Limits {
-    /// Admits a code, and counts it unless it is right.
+    /// Checks the limits for an attempt, and counts the attempt unless the code is correct.
     pub(crate) fn check_access_code(
         &self,
         user: UserId,
@@ -30,7 +30,7 @@ impl Limits {
         let shared = count(address).map(drop);
         match shared {
             Ok(()) if is_right => [account, address].into_iter().for_each(refund),
-            // It learns nothing of its code, so it has not had a try.
+            // The caller learns nothing about the code, so this does not count as a try.
             Err(_) if !is_first => refund(account),
             _ => {}
         }

@@ -1,4 +1,5 @@
-//! Proxies on this machine that do not name their clients, such as nginx with a bare `proxy_pass`.
+//! Detects bare proxies: proxies on this machine that do not forward their clients' addresses, such
+//! as nginx with a bare `proxy_pass`.
 //!
 //! Programs on this machine are trusted, and such a proxy makes every stranger look like one. It is
 //! recognised by what its clients cannot change:
@@ -7,11 +8,11 @@
 //! |---|---|
 //! | nginx before 1.29.7, by default | HTTP/1.0 |
 //! | one that sends only other forwarding headers | `X-Real-IP` and the like |
-//! | any other | a browser says that it is on a site that is not this machine |
+//! | any other | a browser's headers name a site that is not this machine |
 //!
-//! Scripts do not give the last sign, so the node remembers the `Connection` header of that proxy,
-//! and suspects all local requests that have the same. Nothing tells them apart before the first
-//! browser has come.
+//! Scripts do not show the last sign, so the node remembers that proxy's `Connection` header and
+//! suspects every local request with the same header. Such a proxy cannot be detected until the
+//! first browser request arrives.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -30,9 +31,9 @@ const PROXY_HEADERS: [&str; 5] =
     ["forwarded", "via", "x-forwarded-host", "x-forwarded-proto", "x-real-ip"];
 /// Load balancers check these with HTTP/1.0 and without forwarding headers.
 const HEALTH_CHECKS: [&str; 2] = ["/livez", "/readyz"];
-/// How long a sign counts: one `curl --http1.0` must not count for good.
+/// How long a sign is remembered: one `curl --http1.0` must not count forever.
 const MEMORY: Duration = Duration::from_hours(1);
-/// Values of [`style`].
+/// The number of values that [`style`] can return.
 const STYLES: usize = 6;
 
 const BARE: &str = "A proxy on this node's machine sends no X-Forwarded-For, so all its clients \
@@ -43,17 +44,18 @@ const BARE: &str = "A proxy on this node's machine sends no X-Forwarded-For, so 
 #[derive(Debug)]
 pub struct LocalProxies {
     born: Instant,
-    /// Requests of bare proxies by [`style`], whose `Host` was this machine.
+    /// When a bare proxy last sent a request whose `Host` was this machine, by [`style`].
     bare_local: [LastSeen; STYLES],
-    /// The same with any other `Host`.
+    /// When a bare proxy last sent a request with any other `Host`.
     bare_named: [LastSeen; STYLES],
-    /// By [`style`]: only browsers reveal this proxy. Never forgotten, as none may come all night.
+    /// Proxies that only browsers reveal, by [`style`]. Never forgotten, because a whole night may
+    /// pass without a browser.
     silent: [AtomicBool; STYLES],
     /// Requests with `X-Forwarded-For`.
     forwarding: LastSeen,
 }
 
-/// The second at which something is forgotten, counted from `born`.
+/// When an observation expires, in seconds since `born`.
 #[derive(Default, Debug)]
 struct LastSeen(AtomicU64);
 
@@ -64,7 +66,7 @@ impl LastSeen {
 
     fn note(&self, now: u64) {
         let until = now + MEMORY.as_secs();
-        // Reading first keeps the threads from fighting over it at every request.
+        // Reading first avoids a contended write on every request.
         if self.0.load(Ordering::Relaxed) < until {
             self.0.store(until, Ordering::Relaxed);
         }
@@ -84,7 +86,7 @@ impl Default for LocalProxies {
 }
 
 impl LocalProxies {
-    /// Judges a request, and remembers what it shows.
+    /// Decides whether a request came through a bare proxy, and records the evidence.
     pub(crate) fn observe<B>(&self, peer: IpAddr, request: &Request<B>) -> BareProxy {
         if !peer.to_canonical().is_loopback() || HEALTH_CHECKS.contains(&request.uri().path()) {
             return BareProxy::No;
@@ -92,7 +94,7 @@ impl LocalProxies {
         let (headers, style) = (request.headers(), style(request));
         let now = self.born.elapsed().as_secs();
         if headers.contains_key(X_FORWARDED_FOR) {
-            // A bare proxy passes on what its client wrote there.
+            // A bare proxy forwards any `X-Forwarded-For` that its client sent.
             let is_known =
                 self.bare_local[style].is_recent(now) || self.silent[style].load(Ordering::Relaxed);
             if self.bare_named[style].is_recent(now)
@@ -124,7 +126,7 @@ impl LocalProxies {
         self.bare_local.iter().chain(&self.bare_named).any(|seen| seen.is_recent(now))
     }
 
-    /// What `doctor` says about them.
+    /// The advice that `doctor` gives about local proxies.
     pub(crate) fn advice(&self, trusted: &[IpNet]) -> Option<String> {
         let now = self.born.elapsed().as_secs();
         let this_machine = [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()];
@@ -146,7 +148,8 @@ impl LocalProxies {
     }
 }
 
-/// How a request treats its connection. A proxy decides that, whatever its client sent.
+/// Classifies a request by its HTTP version and `Connection` header. A proxy sets both, whatever
+/// its client sent.
 fn style<B>(request: &Request<B>) -> usize {
     match (request.version(), request.headers().get(CONNECTION)) {
         (version, _) if version < Version::HTTP_11 => 0,
@@ -158,7 +161,7 @@ fn style<B>(request: &Request<B>) -> usize {
     }
 }
 
-/// Whether a browser says that what it asks for is not on this machine.
+/// Whether a browser's headers show that it is visiting a site other than this machine.
 fn is_browser_on_other_site(headers: &HeaderMap) -> bool {
     let Some(site) = headers.get("sec-fetch-site") else { return false };
     // A page of any site may link to this machine, but then the request is `cross-site`.
@@ -167,7 +170,7 @@ fn is_browser_on_other_site(headers: &HeaderMap) -> bool {
         || (is_from_that_site && [ORIGIN, REFERER].iter().any(|it| names_other_host(headers, it)))
 }
 
-/// Whether a header has a host, alone or in a URL, that is not this machine's loopback.
+/// Whether a header names a host, alone or in a URL, other than this machine's loopback.
 fn names_other_host(headers: &HeaderMap, name: &HeaderName) -> bool {
     let value = headers.get(name).filter(|value| *value != "null");
     let url = value.and_then(|value| Uri::try_from(value.as_bytes()).ok());

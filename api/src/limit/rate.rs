@@ -1,9 +1,9 @@
-//! Rate limits: how many requests a client may send in a time, by address and by account.
+//! Rate limits: how many requests a client may send per period, by address and by account.
 //!
-//! Each limit is the generic cell rate algorithm of the `governor` crate over a bounded map, on this
-//! node alone. When the map is full it drops an old client, whose bucket is then full again; those
-//! that sent more than others stay longer.
-//! The header fields are those of draft-ietf-httpapi-ratelimit-headers.
+//! Each limit is the generic cell rate algorithm of the `governor` crate over a bounded map, on
+//! this node alone. When the map is full it evicts an old client, which refills that client's
+//! bucket; clients that sent more than others stay longer. The header fields are those of
+//! draft-ietf-httpapi-ratelimit-headers.
 
 use std::collections::{HashMap, VecDeque};
 use std::net::{IpAddr, Ipv6Addr};
@@ -33,19 +33,19 @@ const RATE_LIMIT_POLICY: HeaderName = HeaderName::from_static("ratelimit-policy"
 /// Clients that one limit remembers: about 10 MB.
 const CLIENTS_MAX: usize = 100_000;
 
-/// How many more pictures and callbacks than public reads a client may send: a page has many
-/// pictures, and Stripe calls three times for each of its 25 payments a second.
+/// The limits on pictures and callbacks, as a multiple of the limit on public reads: a page has
+/// many pictures, and Stripe calls three times for each of its 25 payments a second.
 const PER_READ: u32 = 4;
 
-/// Clients that are spared in one go when the oldest is to be forgotten.
+/// Maximum number of heavy clients that one eviction skips.
 const SPARED_MAX: usize = 8;
 
-/// A number of requests per time; a client may send them all at once after a pause.
+/// A number of requests per period; a client may send them all at once after a pause.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Rate {
-    /// How many.
+    /// The number of requests.
     pub requests: NonZeroU32,
-    /// In which time.
+    /// The period.
     pub per: Duration,
 }
 
@@ -72,15 +72,15 @@ pub struct RateLimits {
     pub purchase_account: Option<Rate>,
     /// Payments and their confirmations, per address.
     pub payment_ip: Option<Rate>,
-    /// The same, per account.
+    /// Payments and their confirmations, per account.
     pub payment_account: Option<Rate>,
     /// All other requests of customers, per account.
     pub customer_account: Option<Rate>,
     /// Requests of staff, per account.
     pub admin_account: Option<Rate>,
-    /// Sign-up, login and what comes before them, per address.
+    /// Sign-up, login and the steps before them, per address.
     pub auth_ip: Option<Rate>,
-    /// The same, per e-mail address.
+    /// Sign-up, login and the steps before them, per e-mail address.
     pub auth_account: Option<Rate>,
     /// Mails with a code or a link, per address.
     pub verification_ip: Option<Rate>,
@@ -88,13 +88,13 @@ pub struct RateLimits {
     pub sign_in_ip: Option<Rate>,
     /// Wrong access codes, per address.
     pub access_code_ip: Option<Rate>,
-    /// The same, per account, also for clients on this machine.
+    /// Wrong access codes, per account. Also applies to clients on this machine.
     pub access_code_account: Option<Rate>,
     /// Whether clients on this machine are limited too.
     pub loopback: bool,
-    /// Whether requests from this machine that look like a bare proxy's count as strangers'.
+    /// Whether local requests that seem to come through a bare proxy are treated as remote.
     pub detect_proxies: bool,
-    /// Proxies that are believed when they say for whom they ask (`X-Forwarded-For`).
+    /// Proxies whose `X-Forwarded-For` header is trusted.
     pub trusted_proxies: Vec<IpNet>,
 }
 
@@ -124,15 +124,15 @@ impl Default for RateLimits {
     }
 }
 
-/// Whom a limit counts.
+/// The key that a limit counts requests under.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Client {
-    /// Of a [`network`].
+    /// The address of a [`network`].
     Address(IpAddr),
     Account(UserId),
     ApiKey(ApiKeyId),
-    /// The first half of the hash of an e-mail address, with an account or without, and whether
-    /// the device is known.
+    /// The first half of the hash of an e-mail address (which need not have an account), and
+    /// whether the device is known.
     Email(u128, bool),
 }
 
@@ -150,14 +150,14 @@ impl Client {
     }
 }
 
-/// Whether a request that failed like this is taken back from its limits. Those for logging in are
-/// so tight that a few retries at a busy node would use them up.
+/// Whether a request that failed with this code is refunded to its rate limits. The login limits
+/// are so tight that a few retries at a busy node would use them up.
 pub(crate) fn is_refunded(budget: Budget, code: Code) -> bool {
     let is_unavailable = matches!(code, Code::Overloaded | Code::NoQuorum | Code::NotReady);
     code == Code::AuthBusy || (matches!(budget, Budget::Auth | Budget::SignIn) && is_unavailable)
 }
 
-/// What one customer has: an IPv4 address, or the first half of an IPv6 address.
+/// The network that counts as one client: an IPv4 address, or the /64 of an IPv6 address.
 pub(crate) fn network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => {
@@ -177,13 +177,13 @@ struct Buckets {
 #[derive(Default, Debug)]
 struct BucketMap {
     full_at: HashMap<Client, Nanos>,
-    /// Those in the map, oldest first.
+    /// The clients in the map, oldest first.
     order: VecDeque<Client>,
 }
 
 impl BucketMap {
-    /// Forgets the oldest client, but first looks for one that has not sent more than a new one,
-    /// whose bucket is full at `full_at`: many addresses must not give one client a full bucket.
+    /// Evicts the oldest client, but first skips those that have sent more than a new client (whose
+    /// bucket is full at `full_at`). Otherwise a flood of addresses would reset a client's limit.
     fn forget_one(&mut self, full_at: Nanos) {
         for _ in 0..SPARED_MAX {
             let oldest = self.order.front().and_then(|oldest| self.full_at.get(oldest));
@@ -220,7 +220,7 @@ impl StateStore for Buckets {
 /// One limit.
 pub(super) struct Limit {
     limiter: RateLimiter<Client, Buckets, DefaultClock, StateInformationMiddleware>,
-    /// Those of the limiter, which has no way to give a request back.
+    /// The limiter's buckets, shared because the limiter has no way to refund a request.
     buckets: Buckets,
     rate: Rate,
     name: &'static str,
@@ -250,7 +250,7 @@ impl Limit {
         match self.limiter.check_key(&client) {
             Ok(state) => {
                 let left = state.remaining_burst_capacity();
-                // Full again after one period per request that is missing.
+                // The bucket refills by one request per interval.
                 let missing = self.rate.requests.get().saturating_sub(left);
                 let full_in = self.rate.per / self.rate.requests.get() * missing;
                 Checked { limit: self, left, wait: full_in, is_over: false }
@@ -263,11 +263,11 @@ impl Limit {
     }
 }
 
-/// What a limit says of a request.
+/// The result of checking a request against a limit.
 pub(crate) struct Checked<'a> {
     limit: &'a Limit,
     left: u32,
-    /// Until the bucket is full, or until the next request is allowed if this one was not.
+    /// Time until the bucket is full or, if this request was refused, until the next is allowed.
     wait: Duration,
     is_over: bool,
 }
@@ -283,13 +283,13 @@ impl Checked<'_> {
         !self.is_over && self.left + 1 == self.limit.rate.requests.get()
     }
 
-    /// The refusal, if the request is one too many.
+    /// The refusal, if the request is over the limit.
     pub(crate) fn refusal(&self) -> Option<Problem> {
         let problem = || Problem::new(Code::RateLimited).retry_after(self.seconds().max(1));
         self.is_over.then(problem)
     }
 
-    /// Adds the header fields that tell the client where it stands.
+    /// Adds the `RateLimit` and `RateLimit-Policy` header fields.
     pub(crate) fn show(&self, headers: &mut HeaderMap) {
         headers.insert(RATE_LIMIT_POLICY, self.limit.policy.clone());
         let state = format!("\"{}\";r={};t={}", self.limit.name, self.left, self.seconds());
@@ -346,8 +346,8 @@ impl Limits {
         Some(self.of_address(budget)?.check(Client::at(address)))
     }
 
-    /// Counts a public read of a page that comes first. It has the limit of an address to itself, so
-    /// that watchers on the same network cannot use it up.
+    /// Counts a public read of a top-priority page. The user gets a separate bucket of the
+    /// per-address limit, so that watchers on the same network cannot use it up.
     pub(crate) fn check_own_reads(&self, user: UserId) -> Option<Checked<'_>> {
         Some(self.public_read_ip.as_ref()?.check(Client::Account(user)))
     }
@@ -413,8 +413,8 @@ impl Limits {
         }
     }
 
-    /// Counts a request of somebody who is not logged in against the limit of the e-mail address
-    /// that they name. Strangers use up nothing of an owner whose device is known.
+    /// Counts an anonymous request against the limit of the e-mail address that it names. Known
+    /// devices have a separate bucket, so strangers cannot use up the owner's limit.
     pub(crate) fn check_email(&self, email: EmailIndex, device: Device) -> Option<Checked<'_>> {
         Some(self.auth_account.as_ref()?.check(Client::email(email, device)))
     }
@@ -532,7 +532,7 @@ mod tests {
             assert!(!is_over(id));
         }
         assert!(is_over(0));
-        // But if all have sent as much, one of them goes.
+        // If all clients have sent equally much, one of them is still evicted.
         for id in 200..220 {
             assert!((0..3).all(|_| !is_over(id)));
         }

@@ -267,7 +267,7 @@ fn json_content(name: &str, schemas: &Schemas) -> (&'static str, Value) {
     ("application/json", json!({ "schema": schema, "example": example }))
 }
 
-/// The document that a client gets.
+/// An example of the problem document for a code.
 fn problem(code: Code) -> Value {
     let problem = match code {
         Code::ValidationFailed => {

@@ -12,8 +12,8 @@ use serde_json::{Map, Value, json};
 
 use crate::openapi::spec::Spec;
 
-/// What ids begin with, and the words for what they name: in `order_id`, in `/orders/{id}`, and in the
-/// `object` that has an `id`.
+/// Id prefixes, with the words that identify each kind of id: in a field name (`order_id`), in a
+/// path (`/orders/{id}`), and in the `object` field next to an `id`.
 const IDS: [(&str, &[&str]); 14] = [
     (ImageId::PREFIX, &["image", "images"]),
     (UserId::PREFIX, &["user", "users", "customer", "owner", "actor"]),
@@ -31,8 +31,8 @@ const IDS: [(&str, &[&str]); 14] = [
     ("(sal|prd)_", &["target", "pool"]),
 ];
 
-/// What the fields and parameters of a name look like, for examples. Where the name says too little, the
-/// field has an example of its own: `#[schema(example = "...")]`.
+/// Example values for fields and parameters, by name. If the name is ambiguous, the field has its
+/// own example: `#[schema(example = "...")]`.
 const SAMPLES: &[(&str, &str)] = &[
     ("Accept-Language", "en"),
     ("Idempotency-Key", "5f0c1c8e-9d0b-4f3a-8a52-3f4f5d0e6b11"),
@@ -105,7 +105,7 @@ const INSTANT: &str = "2026-11-22T01:00:00.000Z";
 pub(super) struct Schemas(Map<String, Value>);
 
 impl Schemas {
-    /// Everything that the bodies and responses of routes consist of.
+    /// Collects the schemas of all request and response bodies of these routes.
     pub(super) fn of(specs: &[&Spec]) -> Self {
         let mut derived = BTreeMap::new();
         let mut lists = Map::new();
@@ -128,7 +128,7 @@ impl Schemas {
             derived.iter().map(|(name, schema)| (name.clone(), flat(schema, &derived))).collect();
         schemas.append(&mut lists);
         schemas.values_mut().for_each(complete);
-        // What was a part of others is nothing by itself.
+        // Drop the schemas that nothing refers to after flattening.
         let text = json!(schemas).to_string();
         let is_used = |name: &str| text.contains(&format!("\"{}\"", path(name)));
         let named: Vec<_> = specs.iter().flat_map(|spec| named(spec)).collect();
@@ -136,12 +136,12 @@ impl Schemas {
         Self(schemas)
     }
 
-    /// An example of a request body: what it must have.
+    /// An example request body, with only the required fields.
     pub(super) fn request(&self, of: SchemaOf) -> Value {
         self.example(&reference(&(of.name)()), false)
     }
 
-    /// An example of a response, with all that it can have.
+    /// An example response, with all fields.
     pub(super) fn response(&self, schema: &Value) -> Value {
         self.example(schema, true)
     }
@@ -176,7 +176,7 @@ impl Schemas {
         }
     }
 
-    /// Adds one that no type stands for.
+    /// Adds a schema that has no Rust type.
     pub(super) fn with(mut self, name: &str, schema: Value) -> Map<String, Value> {
         self.0.insert(name.to_owned(), schema);
         self.0
@@ -222,8 +222,8 @@ fn list(of: SchemaOf) -> Value {
     })
 }
 
-/// Makes one object of an object and what `#[serde(flatten)]` adds to it, as it is on the wire. Many
-/// generated clients lose the fields of one of them otherwise.
+/// Merges an object and its `#[serde(flatten)]` parts into one object, as it is on the wire.
+/// Otherwise many generated clients lose the fields of some part.
 fn flat(schema: &Value, all: &BTreeMap<String, Value>) -> Value {
     let Some(parts) = schema["allOf"].as_array() else { return schema.clone() };
     let (mut fields, mut required) = (Map::new(), Vec::new());
@@ -242,7 +242,7 @@ fn flat(schema: &Value, all: &BTreeMap<String, Value>) -> Value {
     json!({ "type": "object", "description": text, "required": required, "properties": fields })
 }
 
-/// Adds to a schema what its fields have in common with those of others.
+/// Applies the API's conventions to each field of a schema.
 fn complete(schema: &mut Value) {
     on_one_line(schema);
     let object = schema["properties"]["object"]["example"].as_str().unwrap_or_default().to_owned();
@@ -275,8 +275,7 @@ fn on_one_line(schema: &mut Value) {
     }
 }
 
-/// Adds to the schema of a text what its name says: the pattern of an id, that it is a time, and an
-/// example.
+/// Adds what a string field's name implies to its schema: an id pattern, a time format, an example.
 pub(super) fn describe(name: &str, schema: &mut Value) {
     let Some(schema) = schema.as_object_mut() else { return };
     if schema.contains_key("enum") {
@@ -296,7 +295,7 @@ pub(super) fn describe(name: &str, schema: &mut Value) {
     }
 }
 
-/// The pattern of the ids of something, and an example.
+/// The pattern and an example for the kind of id that `word` names.
 pub(super) fn id_of(word: &str) -> Option<(String, String)> {
     let (prefix, _) = IDS.iter().find(|(_, words)| words.contains(&word))?;
     let one = prefix.trim_start_matches('(').get(..3)?;

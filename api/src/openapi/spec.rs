@@ -33,7 +33,7 @@ pub(crate) enum IfMatch {
     Unused,
     /// Optional: the change is refused if the object has another version.
     Accepted,
-    /// Required, because people edit what others edit too.
+    /// Required, because several people may edit the object at once.
     Required,
 }
 
@@ -42,7 +42,7 @@ pub(crate) enum IfMatch {
 pub(crate) enum Reads {
     /// It writes, or reads no rows.
     None,
-    /// What this node has applied.
+    /// Reads what this node has applied.
     Local,
     /// As `ApiOptions::default_consistency` says.
     Default,
@@ -62,7 +62,7 @@ pub(crate) enum Form {
     Text,
     /// Text, in a parameter that may be repeated.
     Texts,
-    /// The id of a `sale`, or of what a path calls `sales`.
+    /// An id of the named kind: `sale`, or `sales` as in a path.
     Id(&'static str),
     /// The id or the number of an order.
     Order,
@@ -70,11 +70,11 @@ pub(crate) enum Form {
     Flag,
     /// One of these.
     Words(&'static [&'static str]),
-    /// A whole number from the first to the second.
+    /// An integer in this inclusive range.
     Whole(u64, u64),
     /// An RFC 3339 instant.
     Instant,
-    /// What a regular expression matches.
+    /// Text that matches this regular expression.
     Pattern(&'static str),
 }
 
@@ -83,7 +83,7 @@ pub(crate) const fn parameter(name: &'static str, form: Form, text: &'static str
     Parameter { name, form, text }
 }
 
-/// What staff can call an order in a path.
+/// The description of the order parameter in the paths of staff routes.
 const ORDER_NAME: &str = "The order's ID, or its number, such as `K0F3QZ`.";
 
 pub(crate) const CURSOR: Parameter = parameter(
@@ -101,9 +101,11 @@ const CONSISTENCY: Parameter = parameter(
     "`linearizable` sees every acknowledged write; `local` may be behind.",
 );
 
-/// The operation that makes the first admin: it takes tokens of `firstcome token` even in production.
+/// The operation that creates the first admin. It accepts tokens from `firstcome token` even in
+/// production.
 pub(crate) const SETUP: &str = op::create_first_admin::OPERATION.name;
-/// So does the one that resets a second factor. Its handler limits them to the only admin.
+/// The operation that resets a second factor. It accepts those tokens too, but its handler allows
+/// them only for the sole admin.
 pub(crate) const FACTOR_RESET: &str = op::reset_second_factor::OPERATION.name;
 
 /// One route.
@@ -131,13 +133,13 @@ pub(crate) struct Spec {
     pub(crate) status: u16,
     /// Codes beyond those that the other fields imply.
     pub(crate) codes: &'static [Code],
-    /// Whether anyone may keep the response for a moment: the public catalogue.
+    /// Whether any cache may keep the response briefly, as for the public catalogue.
     pub(crate) is_cacheable: bool,
     /// Whether its response has `X-Poll-Interval`.
     pub(crate) is_polled: bool,
-    /// Whether a crowd asks for it, so that it is found without the router.
+    /// Whether it is a hot route, which is matched without the router.
     pub(crate) is_direct: bool,
-    /// Whether the master key may use it in production during an outage, although it is for admins.
+    /// Whether this admin route accepts the master key's tokens in production during an outage.
     pub(crate) is_for_outages: bool,
     /// Left out of the OpenAPI document.
     pub(crate) hidden: bool,
@@ -148,7 +150,7 @@ pub(crate) struct Spec {
 impl Spec {
     /// A linearizable read of one object.
     pub(crate) const GET: Self = Self {
-        // Each route names its own; a test checks that no two are the same.
+        // Each route sets its own operation; a test checks that no two share one.
         operation: op::live::OPERATION,
         tag: "",
         summary: "",

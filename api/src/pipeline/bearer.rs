@@ -19,8 +19,8 @@ pub(crate) fn sent(headers: &HeaderMap) -> Result<Option<&str>, TokenError> {
     }
 }
 
-/// Verifies a token, the cluster's own or one of an issuer. What rows and log time say of it is left
-/// to `identity`.
+/// Verifies a token from the cluster or from an external issuer. Checks against rows and log time
+/// are left to `identity`.
 pub(crate) fn verify(keys: &Keys, issuers: &Issuers, token: &str) -> Result<Bearer, TokenError> {
     if token.starts_with(api_key::PREFIX) {
         return api_key::parse(token).map(Bearer::ApiKey).ok_or(TokenError::Invalid);

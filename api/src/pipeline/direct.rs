@@ -1,4 +1,4 @@
-//! The routes that a crowd asks for, found without the router.
+//! The hot routes, which are matched without the router.
 //!
 //! Axum's router clones and boxes services and fills extensions for each request. These routes pass
 //! through the same [`serve`] with the same [`Spec`], and the router has them too, for any other
@@ -16,7 +16,7 @@ use super::{Handler, serve};
 use crate::app::App;
 use crate::openapi::spec::Spec;
 
-/// All that a node responds to.
+/// All endpoints of a node.
 #[derive(Clone)]
 pub struct Endpoints {
     /// Has every route.
@@ -55,7 +55,7 @@ impl Pattern {
     }
 }
 
-/// One of these routes.
+/// A route that is matched without the router.
 #[derive(Clone)]
 pub(crate) struct DirectRoute {
     pub(crate) app: Arc<App>,

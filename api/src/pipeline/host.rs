@@ -1,4 +1,4 @@
-//! The node, as its pages see it.
+//! The node's implementation of `Host`, through which the pages reach the API.
 
 use std::sync::{Arc, LazyLock};
 
@@ -25,14 +25,14 @@ use super::{bearer, identity, loser, polling, priority};
 use crate::app::App;
 use crate::request::body;
 
-/// No node's metrics are longer.
+/// An upper bound on the size of a node's metrics.
 const METRICS_BYTES_MAX: usize = 4 << 20;
 
 static TLS: LazyLock<Option<TlsConnector>> = LazyLock::new(outbound::tls);
 
 pub(crate) struct NodeHost {
     pub(crate) app: Arc<App>,
-    /// Without the pages.
+    /// The API's endpoints, without the pages.
     pub(crate) api: Endpoints,
 }
 

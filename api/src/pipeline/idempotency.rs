@@ -1,8 +1,8 @@
 //! The `Idempotency-Key` header, and the scope and fingerprint of a request.
 //!
-//! The scope says whose key it is and for which route. The fingerprint says whether a repeat is
-//! the same request: it covers what the client sent (path parameter and JSON body), never the
-//! command, whose ids and nonces differ on a retry through another node.
+//! The scope identifies the key's owner and route. The fingerprint tells whether a retry is the
+//! same request: it covers what the client sent (path parameter and JSON body), never the command,
+//! whose ids and nonces differ on a retry through another node.
 
 use firstcome_domain::receipt::ReceiptScope;
 use firstcome_secrets::keys::{Mac, feed};
@@ -47,7 +47,7 @@ pub(crate) fn scope(principal: &[u8], route: &Spec, key: &[u8]) -> ReceiptScope 
     ReceiptScope(scope.finalize().into())
 }
 
-/// The fingerprint of a request, by the cluster's key for that. `Null` stands for no body.
+/// The fingerprint of a request, under the cluster's fingerprint key. `Null` stands for no body.
 pub(crate) fn fingerprint(mut mac: Mac, route: &Spec, path_id: &str, body: &Json<'_>) -> [u8; 32] {
     for part in [route.operation.name, path_id] {
         feed(&mut mac, part.as_bytes());

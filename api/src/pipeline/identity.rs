@@ -1,7 +1,7 @@
 //! The caller: a verified token, checked against the session and user rows of this node.
 //!
 //! Closed sessions, blocked users and changed roles take effect as soon as this node has applied
-//! them. `decide` looks at the same rows again for every change of state.
+//! them. `decide` checks the same rows again for every change of state.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -23,7 +23,7 @@ use crate::openapi::spec::Spec;
 use crate::pipeline::seeded;
 use crate::problem::{Code, Problem};
 
-/// How long the token of a session waits for the log entry that opened it.
+/// How long a request waits for this node to apply the log entry that opened its session.
 const OPENED_WAIT: Duration = Duration::from_millis(500);
 /// After this long without a leader, a node no longer knows which sessions are open.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
@@ -57,7 +57,7 @@ pub(crate) async fn caller(
     }
 }
 
-/// A user of a shop's own issuer. Blocking one ends the tokens from before.
+/// A user of an external issuer. Blocking the user revokes the tokens issued before the block.
 fn of_issuer(app: &App, External { id, issued_at, claim }: External) -> Result<Caller, Problem> {
     let user = user(app, id)?;
     let since = user.as_ref().and_then(|user| user.epoch_at);
@@ -69,7 +69,7 @@ fn of_issuer(app: &App, External { id, issued_at, claim }: External) -> Result<C
     Ok(Caller { claim, is_new, ..Caller::new(id, Role::Customer) })
 }
 
-/// Refuses to look at rows that may say of a closed session or a revoked key that it is open.
+/// Fails if this node's rows may be stale, and so show a closed session or a revoked key as valid.
 fn require_fresh(app: &App) -> Result<(), Problem> {
     let is_fresh = app.node.heard_leader_within(SILENCE_MAX);
     if is_fresh { Ok(()) } else { Err(Problem::new(Code::StaleNode)) }
@@ -154,7 +154,7 @@ fn refused(refusal: &Refusal) -> Problem {
     Problem::new(if is_blocked { Code::UserBlocked } else { Code::TokenRevoked })
 }
 
-/// A caller once more, after this node has applied what it had not when the request came in.
+/// Checks a caller again, after this node has caught up with the log.
 pub(crate) fn again(app: &App, caller: Caller) -> Result<Caller, Problem> {
     match (caller.key, caller.session) {
         (Some(key), _) => with_key(app, key.id),
@@ -207,7 +207,7 @@ mod tests {
         let ahead = of_session(&app, claim(applied + 1_000)).await.unwrap_err();
         assert_eq!((ahead.code(), ahead.status().as_u16()), (Code::RevisionNotReached, 503));
         assert!(since.elapsed() >= OPENED_WAIT);
-        // The entry comes while the request waits: then the rows tell.
+        // The entry is applied while the request waits, so the rows decide.
         let keyring = firstcome_secrets::keyring::KeyLoader::new(node.clone(), &keys);
         let (decided, _) = tokio::join!(of_session(&app, claim(applied + 1)), keyring.ensure());
         assert_eq!(decided.unwrap_err().code(), Code::TokenRevoked);

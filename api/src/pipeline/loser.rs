@@ -1,7 +1,8 @@
-//! Recognises a click that finds no units, without a call of the API. Most clicks of a rush are such.
+//! Detects that a click is sold out without calling the API. In a rush, most clicks are.
 //!
-//! The rules judge it as they would judge its order: a repeat of a click that won, a buyer at their
-//! limit and a closed session are all left to the API. It is limited and counted like that order.
+//! The rules evaluate the click as they would its order. A retry of a winning click, a buyer at
+//! their limit and a closed session are all left to the API. The click is rate-limited and counted
+//! like that order.
 
 use std::time::Instant;
 
@@ -21,13 +22,13 @@ use crate::problem::Code;
 pub(super) async fn refuse(orders: &DirectRoute, click: Click<'_>) -> Option<()> {
     let (DirectRoute { app, spec, slot, .. }, since) = (orders, Instant::now());
     let bearer = bearer::verify(&app.keys, &app.options.issuers, click.token).ok();
-    // A token of another issuer may name a person, who has a limit of their own.
+    // An external token may carry an identity claim, which has its own purchase limit.
     let bearer = bearer.filter(|it| matches!(it, Bearer::Session(_)))?;
     let caller = identity::caller(app, bearer, || None).await.ok()?;
     let scope = idempotency::scope(caller.id.to_string().as_bytes(), spec, click.key.as_bytes());
     let command = Command {
         actor: caller.actor(Role::Customer),
-        // Any receipt under this key is left to the API, whatever its request was.
+        // If this key has any receipt, the API handles the click, whatever the original request was.
         receipt: Some(ReceiptKey { scope, fingerprint: [0; 32] }),
         newcomer: None,
         action: Action::OrderCreate(OrderCreate {

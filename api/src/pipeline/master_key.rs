@@ -1,4 +1,4 @@
-//! Where a node in production takes a token of `firstcome token`.
+//! Decides when a production node accepts a token from `firstcome token`.
 //!
 //! Without a leader nobody can log in, and a node cannot tell whether a session or an API key was
 //! revoked. The master key is the one credential that it can check alone.
@@ -11,10 +11,11 @@ use crate::app::App;
 use crate::openapi::spec::{FACTOR_RESET, SETUP, Spec};
 use crate::problem::{Code, Problem};
 
-/// A leader that appears within this time was only being elected, or this node has just started.
+/// If a leader appears within this time, it was an election or this node's startup, not an outage.
 const ELECTION_MAX: Duration = Duration::from_secs(2);
 
-/// Takes it for the first admin, for one who has lost their second factor, and for the tools that an outage needs.
+/// Accepts the token to create the first admin, to reset an admin's lost second factor, and for the
+/// tools needed in an outage.
 pub(super) async fn admit(app: &App, route: &Spec) -> Result<(), Problem> {
     if matches!(route.operation.name, SETUP | FACTOR_RESET)
         || (route.permission == Permission::ClusterRead && app.node.leader_name().is_none())

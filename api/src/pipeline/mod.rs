@@ -1,7 +1,7 @@
 //! What every request passes through, in one function and in this order: rate limits, token and
-//! permission, load shedding, query, `Idempotency-Key`, `Min-Revision`, budget, body, feature level,
-//! handler; then headers, counters and one log line. So nobody makes a node wait for a body, or keep one, who may not send
-//! it.
+//! permission, load shedding, query, `Idempotency-Key`, `Min-Revision`, budget, body, feature
+//! level, handler; then headers, counters and one log line. So an unauthorised client cannot make a
+//! node wait for a body or buffer one.
 //!
 //! There are no tower layers: a purchase is the hot path, and each boxed layer costs an allocation.
 //! Identity comes from the token and from no other header. The log line has ids, codes and
@@ -52,7 +52,7 @@ use crate::response::stream;
 use crate::response::success::ApiResponse;
 
 const URI_BYTES_MAX: usize = 8 * 1024;
-/// Header fields of most responses.
+/// The number of header fields that most responses have.
 const HEADERS_USUAL: usize = 12;
 const REQUEST_ID_BYTES_MAX: usize = 128;
 /// Maximum wait for `Min-Revision`.
@@ -73,8 +73,8 @@ const X_SERVED_BY: HeaderName = HeaderName::from_static("x-served-by");
 /// The handler of a route. Its future is boxed so that this file is compiled once, not for each route.
 pub(crate) type Handler = fn(Call) -> BoxFuture<'static, Result<ApiResponse, Problem>>;
 
-/// Serves one request of a route. `slot` is the index of the route's counters, and `ids` are those in
-/// its path.
+/// Serves one request of a route. `slot` is the index of the route's counters, and `ids` are the
+/// ids in its path.
 pub(crate) async fn serve(
     app: &Arc<App>,
     route: &'static Spec,
@@ -133,18 +133,18 @@ pub(crate) async fn serve(
     response
 }
 
-/// What the response says about the request, also if it was refused.
+/// What the response needs to know about the request, even if the request was refused.
 #[derive(Default)]
 struct ResponseContext<'a> {
     caller: Option<Caller>,
     limits: RateLimits<'a>,
-    /// It is part of the visit of a winner, or of staff.
+    /// Whether the request has top priority: it belongs to a page of a winner or of staff.
     is_first: bool,
     /// The body was not read to its end.
     leaves_body: bool,
 }
 
-/// An internal error of a write may come after the command was decided.
+/// Marks a write's internal error as possibly executed: the command may already be decided.
 fn in_doubt(problem: Problem, verb: Verb) -> Problem {
     if problem.code() == Code::Internal && verb != Verb::Get {
         problem.executed(Executed::Maybe)
@@ -179,7 +179,7 @@ struct RequestHead {
     traceparent: Option<HeaderValue>,
     locale: Locale,
     accept: Accept,
-    /// The site whose script asks.
+    /// The `Origin` header of a cross-site request.
     origin: Option<HeaderValue>,
 }
 
@@ -205,7 +205,7 @@ fn request_id_of(headers: &HeaderMap) -> Option<HeaderValue> {
     (plain && (1..=REQUEST_ID_BYTES_MAX).contains(&bytes.len())).then(|| sent.clone())
 }
 
-/// Only what looks like one: anything else may be personal data.
+/// Accepts only a well-formed `traceparent`: anything else may be personal data.
 fn traceparent_of(headers: &HeaderMap) -> Option<HeaderValue> {
     let sent = headers.get(TRACEPARENT)?;
     let mut parts = sent.as_bytes().split(|byte| *byte == b'-');
@@ -216,8 +216,8 @@ fn traceparent_of(headers: &HeaderMap) -> Option<HeaderValue> {
     (has(2) && has(32) && has(16) && has(2) && parts.next().is_none()).then(|| sent.clone())
 }
 
-/// Checks a request, and takes a place for it and room for its body. `known` gets what it turns out to be, as soon as that
-/// is clear.
+/// Checks a request, then takes a budget slot and memory for its body. Fills in `known` as it goes,
+/// so that a refusal can use it too.
 async fn admit<'a>(
     app: &'a Arc<App>,
     route: &'static Spec,
@@ -255,7 +255,7 @@ async fn admit<'a>(
     if !has_keyring && route.operation.verb != Verb::Get {
         Box::pin(app.keyring.ensure()).await?;
     }
-    // First, because waiting for it must not keep a place from others.
+    // Take the memory first, so that no slot is held while waiting for it.
     let room = app.budgets.room(body_size, caller.is_some()).await?;
     let place = app.budgets.enter(route.budget.reserved_if(known.is_first)).await?;
     let call = Call {
@@ -276,8 +276,8 @@ async fn admit<'a>(
     Ok((call, place, room))
 }
 
-/// Waits for the turn of a request that is no part of a page, or refuses it. Only anonymous reads are
-/// refused, and neither the polls of waiting pages nor the pictures of a winner's page.
+/// Load shedding: queues or refuses a request that is not part of a page. Only anonymous reads are
+/// refused, and never the polls of waiting pages or the pictures of a winner's page.
 async fn shed(
     app: &App,
     route: &Spec,
@@ -292,7 +292,7 @@ async fn shed(
     } else if caller.is_some() || route.operation.verb != Verb::Get {
         shedder.give_way();
     } else if route.is_polled && request.uri.query() == Some("consistency=local") {
-        // It costs no more than its refusal, and tells the client to ask less often.
+        // A poll costs no more to serve than to refuse, and tells the client to poll less often.
         shedder.queue_watcher().await;
     } else if matches!(route.budget, Budget::PublicRead | Budget::Image)
         && shedder.refuses_watcher()
@@ -328,7 +328,7 @@ async fn authenticate(
     identity::permitted(route, identity::caller(app, bearer, from).await?).map(Some)
 }
 
-/// Whom the token of a request stands for, if it has one.
+/// The verified token of a request, if it has one.
 pub(crate) fn bearer(app: &App, headers: &HeaderMap) -> Result<Option<Bearer>, Problem> {
     let Some(text) = bearer::sent(headers)? else { return Ok(None) };
     Ok(Some(bearer::verify(&app.keys, &app.options.issuers, text)?))
@@ -393,7 +393,7 @@ fn respond(
             const { HeaderValue::from_static("default-src 'none'; frame-ancestors 'none'") };
         headers.insert(header::CONTENT_SECURITY_POLICY, policy);
     }
-    // What only the caller may see is never stored, and neither is an error.
+    // Private responses and errors must never be cached.
     let is_public = known.caller.is_none() && code.is_none();
     if !headers.contains_key(header::CACHE_CONTROL) || !is_public {
         headers.insert(header::CACHE_CONTROL, const { HeaderValue::from_static("no-store") });
@@ -467,7 +467,7 @@ fn log(
     }
 }
 
-/// The client's id, or the one that all repeats of a keyed request share, or a random one.
+/// The client's request id, or the one that all retries of a keyed request share, or a random one.
 fn request_id(sent: &RequestHead, seed: Option<u128>) -> HeaderValue {
     if let Some(id) = &sent.request_id {
         return id.clone();
@@ -539,7 +539,7 @@ fn success(
         stream
     } else {
         let body = sent.accept.grant(&mut response, answer.body);
-        // What was done must be told, however large it is.
+        // The response to a write must be sent, however large it is.
         let is_read = sent.method == Method::GET || sent.method == Method::HEAD;
         let has_token = known.caller.is_some();
         Body::from(if is_read { app.budgets.unsent(body, has_token)? } else { body })

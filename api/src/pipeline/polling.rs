@@ -10,9 +10,9 @@ const SECONDS_MIN: u32 = 2;
 /// With jitter and a cached response, a pause or a new opening time still shows within a minute. It
 /// is also below the default idle timeout, so a poll finds its connection open.
 const SECONDS_MAX: u32 = 45;
-/// What a node's connections together should ask of it: a few percent of one core.
+/// The target for all of a node's connections together: a few percent of one core.
 const POLLS_PER_SECOND: usize = 1000;
-/// What the heaviest load adds. Behind a proxy, the number of connections says little.
+/// The seconds added at full load. Behind a proxy, the number of connections says little.
 const LOAD_SECONDS: u32 = 20;
 
 /// The interval for a sale with this opening.

@@ -1,8 +1,8 @@
-//! Who comes first on a busy node.
+//! Request priorities on a busy node.
 //!
-//! A page is admitted once, as a whole, and its calls of the API carry its [`Priority`] as an
-//! extension of the request, which no client can send. Coming first takes a valid session, and a role
-//! or an order in this node's rows.
+//! A page is admitted once, as a whole, and its API calls carry its [`Priority`] as a request
+//! extension, which no client can send. Top priority requires a valid session, and either a staff
+//! role or an order in this node's rows.
 
 use firstcome_domain::order::row::UnpaidOrders;
 use firstcome_domain::session::Session;
@@ -16,21 +16,21 @@ use super::{bearer, identity};
 use crate::app::App;
 use crate::caller::Caller;
 
-/// For how long after an order was paid or ended its buyer still comes first, to see the result.
+/// How long a buyer keeps top priority after their order is paid or ended, to see the result.
 const AFTER_ORDER_MS: i64 = 10 * 60_000;
-/// The page that confirms a new entry is the end of that click, for this long.
+/// How long a new entry gives its buyer purchase priority, to load the confirmation page.
 const AFTER_ENTRY_MS: i64 = 60_000;
-/// How many of a buyer's newest orders are looked at for that.
+/// How many of a buyer's newest orders are checked to decide their priority.
 const ORDERS_MAX: usize = 3;
 
-/// Waits for the turn of a purchase or an entry. Holding an order is no advantage in that race, so
-/// the signature of a token is all that this hot path looks at.
+/// Queues a purchase or an entry. Holding an order gives no advantage in this race, so a valid
+/// token signature is all that this hot path needs.
 pub(super) async fn purchase(app: &App, tokens: &BrowserTokens) -> Priority {
     let has_session = verified(app, tokens).is_some() || caller_of(app, tokens).await.is_some();
     queue_form(app, has_session).await
 }
 
-/// Waits for the turn of any other form.
+/// Queues any other form.
 pub(super) async fn form(app: &App, tokens: &BrowserTokens) -> Priority {
     let caller = caller_of(app, tokens).await;
     match rank(app, caller) {
@@ -52,7 +52,7 @@ async fn queue_form(app: &App, has_session: bool) -> Priority {
     }
 }
 
-/// Waits for the turn of a page that has to be made. `None` if it is shed.
+/// Queues a page that has to be rendered. `None` if it is shed.
 pub(super) async fn page(app: &App, tokens: &BrowserTokens) -> Option<Priority> {
     let shedder = &app.options.shedder;
     shedder.count();
@@ -73,14 +73,14 @@ pub(super) async fn page(app: &App, tokens: &BrowserTokens) -> Option<Priority> 
     (!is_shed).then_some(priority)
 }
 
-/// Waits for the turn of a page from the cache, which is never refused.
+/// Queues a cached page, which is never refused.
 pub(super) async fn cached_page(app: &App, tokens: &BrowserTokens) {
     let shedder = &app.options.shedder;
     shedder.count();
     if !shedder.slows_watchers() {
         return;
     }
-    // No other limit counts these pages, and one order must not buy a flood of them.
+    // No other limit counts these pages, and one order must not allow a flood of them.
     let is_first = matches!(priority_of(app, tokens).await, Priority::First(user)
         if app.limits.check_own_reads(user).is_none_or(|it| it.refusal().is_none()));
     if !is_first {
@@ -111,12 +111,12 @@ async fn caller_of(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
     ring.own.refresh.all().find(|(_, mac)| token.verify(mac.clone()))?;
     let id: SessionId = token.session().parse().ok()?;
     let session = app.node.read(|rows| rows.get::<Session>(id)).ok()??;
-    // The one before the current token is still good for a while.
+    // The previous token stays valid for a while.
     let is_current = token.generation.saturating_add(1) >= session.generation;
     Some(identity::in_session(app, session.user, id).ok().filter(|_| is_current)?.0)
 }
 
-/// Tells the shedder of one who comes first.
+/// The caller's priority. Notifies the shedder if it is top priority.
 fn rank(app: &App, caller: Option<Caller>) -> Priority {
     let Some(caller) = caller else { return Priority::Watcher };
     let (id, now) = (caller.id, app.node.log_time());

@@ -1,4 +1,4 @@
-//! Counts one request against the rate limits: a call of the API, or a click that finds no units.
+//! Counts one request against the rate limits: an API call, or a click that is sold out.
 
 use std::net::IpAddr;
 
@@ -16,14 +16,15 @@ use crate::problem::Problem;
 /// What a request was counted against so far.
 #[derive(Default)]
 pub(super) struct RateLimits<'a> {
-    /// Where the client is, if rate limits apply to it.
+    /// The client's address, if rate limits apply to it.
     pub(super) address: Option<ClientAddress>,
     /// The limit that is closest to being reached.
     pub(super) tightest: Option<Checked<'a>>,
 }
 
 impl<'a> RateLimits<'a> {
-    /// Counts it against the client's address. The reads of a winner's page count against the winner.
+    /// Counts the request against the client's address. The reads of a winner's page count against
+    /// the winner instead.
     pub(super) fn check_client(
         &mut self,
         app: &'a App,
@@ -39,7 +40,7 @@ impl<'a> RateLimits<'a> {
         }))
     }
 
-    /// Counts it against the caller's account, after [`Self::check_client`].
+    /// Counts the request against the caller's account, after [`Self::check_client`].
     pub(super) fn check_caller(
         &mut self,
         app: &'a App,
@@ -66,7 +67,7 @@ impl<'a> RateLimits<'a> {
         }
     }
 
-    /// Notes a limit, and refuses the request if it is over.
+    /// Tracks the tightest limit, and refuses the request if it is over this one.
     fn keep_to(&mut self, checked: Option<Checked<'a>>) -> Result<(), Problem> {
         let refusal = checked.as_ref().and_then(Checked::refusal);
         self.tightest = tighter(self.tightest.take(), checked);
@@ -74,9 +75,9 @@ impl<'a> RateLimits<'a> {
     }
 }
 
-/// The address whose limit a request counts against. All clients of a bare proxy have the same, so
-/// it limits only passwords and mails: not those who are logged in, and not the callbacks of payment
-/// providers, which a stranger could otherwise crowd out.
+/// The address whose limit a request counts against. All clients of a bare proxy share one address,
+/// so there only passwords and mails are limited. Logged-in users and payment callbacks are not,
+/// because a stranger could crowd them out.
 fn limited_address(route: &Spec, address: ClientAddress) -> Option<IpAddr> {
     let is_open_to_abuse = matches!(route.budget, Budget::Auth | Budget::SignIn)
         && !matches!(route.operation.name, "refresh_session" | "log_out");

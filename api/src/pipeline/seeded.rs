@@ -1,6 +1,6 @@
-//! The wrong code of the seeded bugs of this crate. None of it runs unless a test arms its bug.
+//! The faulty code of this crate's seeded bugs. None of it runs unless a test arms the bug.
 //!
-//! Each function stands where the right code calls it, and does nothing otherwise.
+//! The correct code calls each function, which does nothing while its bug is not armed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,15 +9,15 @@ use firstcome_domain::value::EmailIndex;
 use firstcome_fault::{Bug, armed};
 use parking_lot::Mutex;
 
-/// Tries of a code, as the rules have it.
+/// The number of tries that the rules allow for a code.
 const TRIES_MAX: u32 = 5;
 
-/// The sessions that logged out here.
+/// The sessions that logged out on this node.
 static LOGGED_OUT: Mutex<BTreeSet<SessionId>> = Mutex::new(BTreeSet::new());
-/// How often a code of an address was tried here.
+/// How many codes were tried on this node, per e-mail address.
 static TRIES: Mutex<BTreeMap<[u8; 32], u32>> = Mutex::new(BTreeMap::new());
 
-/// [`Bug::RevocationOnOneNode`]: which session the log closes; nobody has session 0.
+/// [`Bug::RevocationOnOneNode`]: the session to close in the log. Session 0 does not exist.
 pub(crate) fn closed(session: SessionId) -> SessionId {
     if !armed(Bug::RevocationOnOneNode) {
         return session;

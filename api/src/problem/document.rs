@@ -76,12 +76,12 @@ impl Problem {
         problem
     }
 
-    /// One invalid field, which the catalogue words.
+    /// One invalid field, with its message from the catalogue.
     pub(crate) fn invalid(invalid: Invalid) -> Self {
         Self::validation(vec![invalid.into()])
     }
 
-    /// One invalid field, with a sentence of its own.
+    /// One invalid field, with a custom message.
     pub(crate) fn field(
         pointer: impl Into<String>,
         code: impl Into<Cow<'static, str>>,
@@ -105,8 +105,8 @@ impl Problem {
         self
     }
 
-    /// Gives every repeat of a keyed request the same request id, so that their documents are
-    /// equal byte for byte.
+    /// Gives every retry of a keyed request the same request id, so that their documents are equal
+    /// byte for byte.
     #[must_use]
     pub(crate) fn seeded(mut self, seed: Option<u128>) -> Self {
         self.0.request_seed = seed;
@@ -132,7 +132,7 @@ impl Problem {
         self
     }
 
-    /// The same, as an instant of log time, which was `now` when it was decided.
+    /// Like `retry_after`, but until the log time `at`. `now` is the log time of the decision.
     #[must_use]
     pub(crate) fn retry_from(self, at: Millis, now: Millis) -> Self {
         let wait_ms = at.get().saturating_sub(now.get()).max(0).unsigned_abs();

@@ -1,4 +1,4 @@
-//! Invalid fields, and their sentences from `crates/i18n/locales/*/details.ftl`.
+//! Invalid fields, and their messages from `crates/i18n/locales/*/details.ftl`.
 
 use firstcome_domain::field::Invalid;
 use firstcome_i18n::{Args, Locale, text};
@@ -9,12 +9,13 @@ use serde::Serialize;
 pub(crate) struct FieldError {
     #[serde(flatten)]
     pub(crate) invalid: Invalid,
-    /// A handler's own sentence, in English. Without one, the catalogue words the code and the limits.
+    /// A handler's custom message, in English. Without one, the catalogue supplies a message for
+    /// the code and the limits.
     pub(crate) detail: Option<String>,
 }
 
 impl FieldError {
-    /// The same, with a sentence.
+    /// A copy of this error with its message filled in.
     pub(super) fn worded(&self, locale: Locale) -> Self {
         let detail = self.detail.clone().unwrap_or_else(|| detail(&self.invalid, locale));
         Self { invalid: self.invalid.clone(), detail: Some(detail) }
@@ -27,7 +28,7 @@ impl From<Invalid> for FieldError {
     }
 }
 
-/// The sentence for this code at this field, or else for the code.
+/// The message for this code and field, or else the general one for the code.
 fn detail(invalid: &Invalid, locale: Locale) -> String {
     if let Some(code) = invalid.code_point {
         let (line, character) = (invalid.line.unwrap_or(0), format!("U+{code:04X}"));

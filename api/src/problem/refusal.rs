@@ -187,7 +187,7 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
 
 const DRAW_ENTERED: &str = "Somebody has entered the draw, so neither the draw nor the time of the opening can be changed.";
 
-/// What keeps a customer from being erased: a word for programs, and a sentence.
+/// A reason why a customer cannot be erased yet: a machine-readable code, and a message.
 type Cause = (&'static str, &'static str);
 
 const OPEN_ORDERS: Cause = ("open_orders", "The customer has orders that are not finished.");
@@ -207,7 +207,7 @@ fn in_status(code: Code, status: Status) -> Problem {
         .member("order_status", status)
 }
 
-/// Names the pool, and where to get in line for it.
+/// Names the pool, and the URL for joining its waitlist.
 fn sold_out(pool: PoolId, available: Option<u64>, waitlist: bool) -> Problem {
     let problem = Problem::new(Code::SoldOut);
     let (name, id, list) = match pool {
@@ -468,13 +468,13 @@ mod tests {
                 named.filter(|name| json.get(name).is_none()).map(|name| format!("{code}: {name}")),
             );
         }
-        // A field of the request.
+        // `expected_total` is a field of the request, not of the problem document.
         assert_eq!(missing, ["price_changed: expected_total"]);
     }
 
     #[test]
     fn every_code_is_a_refusal_of_the_domain_or_listed_here() {
-        // What is refused before there is a command, and what fails without an outcome.
+        // Codes of requests refused before there is a command, and of failures without an outcome.
         let ours = [
             "malformed_json",
             "malformed_request",
@@ -513,7 +513,7 @@ mod tests {
         ];
         let all = one_of_each();
         let mut codes: Vec<&str> = all.iter().map(|(_, code, ..)| *code).chain(ours).collect();
-        // Refusals that share a code stand next to each other.
+        // Refusals that share a code are adjacent.
         codes.dedup();
         let unique: BTreeSet<&str> = codes.iter().copied().collect();
         assert_eq!(unique.len(), codes.len(), "a code is listed twice");

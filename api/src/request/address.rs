@@ -22,7 +22,7 @@ pub(crate) fn clean_address(
     clean_except_phone(DeliveryAddress { phone, ..sent }, at, default, fields)
 }
 
-/// The same for an address whose phone number is stored already, and stays.
+/// Like `clean_address`, but leaves the phone number as it is, because it is already stored.
 pub(crate) fn clean_except_phone(
     sent: DeliveryAddress,
     at: &str,

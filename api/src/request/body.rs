@@ -1,4 +1,4 @@
-//! The body of a request: read whole within limits, then typed.
+//! The body of a request: read whole within limits, then deserialized.
 //!
 //! A body that is not JSON is 400; JSON of the wrong shape is 422 with a pointer.
 
@@ -19,14 +19,14 @@ use crate::problem::{Code, FieldError, Problem};
 use crate::request::json::Json;
 use crate::request::tidy;
 
-/// The whole body must arrive within this time, and one that may be larger than JSON within a minute.
+/// The whole body must arrive within this time. Uploads, which may be larger than JSON, get a minute.
 const BODY_TIME: Duration = Duration::from_secs(10);
 const UPLOAD_TIME: Duration = Duration::from_mins(1);
-/// What a client sends together with the head is here by then.
+/// A body that the client sends together with the head arrives within this time.
 const PROMPT_TIME: Duration = Duration::from_millis(20);
 const DISCARDED_BYTES_MAX: usize = 2 * 1024 * 1024;
 
-/// The most that a body can become: what its client says, or else what the route takes.
+/// An upper bound on the body's size: the declared length, or else the route's maximum.
 pub(crate) fn size(body: &Body, bytes_max: usize) -> Result<usize, Problem> {
     let said = body.size_hint();
     if said.lower() > u64::try_from(bytes_max).unwrap_or(u64::MAX) {
@@ -51,8 +51,8 @@ async fn in_time(
     })
 }
 
-/// Reads the whole body of a request that has a place. A client that does not send it at once gives
-/// up the place, and gets another one from `enter` when the body is there.
+/// Reads the whole body of a request that holds a budget slot. If the body does not arrive at once,
+/// releases the slot and takes a new one from `enter` when the body is complete.
 pub(crate) async fn read_in_place<P, F>(
     body: Body,
     bytes_max: usize,
@@ -74,8 +74,8 @@ where
     Ok((read, enter().await?))
 }
 
-/// Throws away a body that nobody needs, if it is short and comes at once. Otherwise the answer is
-/// `false`, and the connection cannot be used again.
+/// Discards an unneeded body, if it is short and arrives at once. Otherwise returns `false`, and
+/// the connection cannot be reused.
 pub(crate) async fn discard(mut body: Body) -> bool {
     if body.is_end_stream() {
         return true;
@@ -124,8 +124,8 @@ fn too_large(bytes_max: usize) -> Problem {
     Problem::new(Code::BodyTooLarge).detail(detail).member("limit_bytes", bytes_max)
 }
 
-/// Types a body, and shows it to `show` if that succeeds. An empty one counts as `{}` where
-/// `may_be_empty`, and is shown as `null`.
+/// Deserializes a body and, on success, passes its tree to `show`. With `may_be_empty`, an empty
+/// body counts as `{}` and is passed as `null`.
 pub(crate) fn parse<T: DeserializeOwned>(
     headers: &HeaderMap,
     body: &[u8],
@@ -138,14 +138,14 @@ pub(crate) fn parse<T: DeserializeOwned>(
         return Ok(value);
     }
     require_media(headers, "application/json")?;
-    // Some editors begin a file with a byte order mark. It says nothing about UTF-8.
+    // Some editors begin a file with a byte order mark, which has no meaning in UTF-8.
     let body = body.strip_prefix(b"\xef\xbb\xbf").unwrap_or(body);
     let mut tree = serde_json::from_slice(body).map_err(|error| {
         let detail = format!("The body is not a single JSON value (line {}).", error.line());
         Problem::new(Code::MalformedJson).detail(detail)
     })?;
     tidy::codes(&mut tree);
-    // First with its blank texts, so that one in place of a number or an object is refused.
+    // Try with blank strings intact first, so that one in place of a number or an object is refused.
     let value = typed(&tree)?;
     let value = if tidy::blanks(&mut tree) { typed(&tree)? } else { value };
     show(&tree);
@@ -176,7 +176,7 @@ pub(crate) fn require_media(headers: &HeaderMap, wanted: &str) -> Result<(), Pro
 }
 
 fn typed<T: DeserializeOwned>(tree: &Json<'_>) -> Result<T, Problem> {
-    // Following the path costs time, so only what is refused is read that way.
+    // Tracking the path is slow, so it is done only after a first attempt has failed.
     T::deserialize(tree).or_else(|_| {
         serde_path_to_error::deserialize(tree).map_err(|error| {
             let message = error.inner().to_string();
@@ -197,8 +197,8 @@ fn pointer(path: &serde_path_to_error::Path, message: &str) -> String {
         pointer.push('/');
         pointer.push_str(&last);
     }
-    // The path of a missing or repeated field ends at the object around it; that of an unknown one
-    // may.
+    // For a missing or repeated field, the path ends at the enclosing object. For an unknown field
+    // it sometimes does.
     let is_unknown = message.starts_with("unknown field");
     let about_a_field = is_unknown
         || message.starts_with("missing field")
@@ -213,9 +213,9 @@ fn pointer(path: &serde_path_to_error::Path, message: &str) -> String {
     pointer
 }
 
-/// A code and a sentence for what serde found. They never repeat what was sent.
+/// A code and a message for a serde error. Neither echoes the client's input.
 fn explain(pointer: &str, message: &str) -> FieldError {
-    // From the right: what was sent comes before it and could contain the same words.
+    // Split from the right: the client's input comes first and could contain the same words.
     let expected = message.rsplit_once(", expected ").map_or("another value", |(_, rest)| rest);
     let max = match expected {
         "u8" => Some(u8::MAX.into()),
@@ -366,7 +366,7 @@ mod tests {
         }
     }
 
-    /// Story: a number that was too large "must be u32".
+    /// Story: the error for a number that was too large said "must be u32".
     #[test]
     fn texts_name_no_types_of_the_program() {
         let detail = |body: &str| ask(body)["errors"][0]["detail"].as_str().unwrap().to_owned();

@@ -1,7 +1,8 @@
 //! Reads the fields of a request, so that one response lists every invalid one.
 //!
-//! Limits belong to the `check` of a command, which [`Fields::merge`] joins with what could not be
-//! read. A field that cannot be read gets a placeholder, so that the others are still checked.
+//! A command's `check` enforces the limits, and [`Fields::merge`] combines its errors with the
+//! parse errors. A field that cannot be parsed gets a placeholder, so that the others are still
+//! checked.
 
 use std::fmt::Display;
 use std::ops::RangeInclusive;
@@ -23,7 +24,8 @@ use firstcome_secrets::invalid::Invalid as Refused;
 
 use crate::problem::{FieldError, Problem};
 
-/// Invalid fields that a response lists. It only counts the rest: a file may have thousands.
+/// Maximum number of invalid fields that a response lists. The rest are only counted: a file may
+/// have thousands.
 const LISTED_MAX: usize = 100;
 
 /// Collects the invalid fields of a request.
@@ -31,7 +33,7 @@ const LISTED_MAX: usize = 100;
 pub(crate) struct Fields {
     errors: Vec<FieldError>,
     unlisted: usize,
-    /// Texts that became longer when they were tidied, with the characters that were typed.
+    /// Pointers of texts that grew when they were tidied, each with its length as typed.
     grown: Vec<(String, usize)>,
 }
 
@@ -55,7 +57,7 @@ impl Fields {
         }
     }
 
-    /// Records an invalid field, with a sentence of its own.
+    /// Records an invalid field, with a custom message.
     pub(crate) fn wrong(&mut self, pointer: impl Display, code: &'static str, detail: &str) {
         self.push(FieldError { invalid: Invalid::new(pointer, code), detail: Some(detail.into()) });
     }
@@ -63,7 +65,7 @@ impl Fields {
     /// Records the errors of a check.
     pub(crate) fn add(&mut self, errors: Errors) {
         for error in errors.0 {
-            // A text is not called too long for characters that nobody typed or sees.
+            // Do not report a text as too long because of characters that nobody typed or can see.
             let typed = self.grown.iter().find(|(pointer, _)| *pointer == error.pointer);
             let did_fit = typed.is_some_and(|(_, count)| i64::try_from(*count).ok() <= error.max);
             self.push(if did_fit { Invalid::hidden(error.pointer) } else { error });
@@ -103,19 +105,19 @@ impl Fields {
         parsed.map_err(|why| self.push(refused(pointer, why))).ok()
     }
 
-    /// A field that only some kinds of a request must have.
+    /// Requires a field that is mandatory only for some kinds of request.
     pub(crate) fn required<T>(&mut self, pointer: &str, value: Option<T>) -> Option<T> {
         self.check(value.is_some(), pointer, "required", "is required");
         value
     }
 
-    /// A text in the form that rows store, for a command that checks it.
+    /// Normalises a text to its stored form. The command validates it.
     pub(crate) fn tidy(&mut self, pointer: &str, text: &str, multiline: bool) -> String {
         let trimmed = blank::trim(text);
         let lines = (multiline && trimmed.contains('\r')).then(|| trimmed.replace("\r\n", "\n"));
         let trimmed = lines.as_deref().unwrap_or(trimmed);
         if multiline && trimmed.contains(|c| !is_allowed(c, true)) {
-            // The check refuses it, and has to count the lines as they were sent.
+            // The check will refuse this text, and must report line numbers as they were sent.
             let above = text.chars().take_while(|c| blank::is_blank(*c)).filter(|c| *c == '\n');
             return above.chain(trimmed.chars()).collect();
         }
@@ -129,7 +131,7 @@ impl Fields {
         tidy
     }
 
-    /// The same for an optional text. A blank one is none.
+    /// Like `tidy`, for an optional text. A blank text becomes `None`.
     pub(crate) fn tidy_if_any(
         &mut self,
         pointer: &str,
@@ -155,7 +157,7 @@ impl Fields {
         if self.count() == before { text } else { String::new() }
     }
 
-    /// An optional text. A blank one is none.
+    /// An optional text. A blank text becomes `None`.
     pub(crate) fn optional_text(
         &mut self,
         pointer: impl AsRef<str>,
@@ -197,7 +199,7 @@ impl Fields {
         options
     }
 
-    /// An optional address on the web, for browsers.
+    /// An optional web URL that browsers can load.
     pub(crate) fn optional_url(
         &mut self,
         pointer: &str,
@@ -300,7 +302,7 @@ fn bad_tracking_no(pointer: &str, why: &TrackingError) -> FieldError {
 fn is_web_url(text: &str) -> bool {
     let Ok(uri) = text.parse::<http::Uri>() else { return false };
     let is_web = matches!(uri.scheme_str(), Some("http" | "https"));
-    // Browsers do not load pictures from addresses with a user.
+    // Browsers do not load pictures from URLs that contain a user name.
     let host = uri.authority().filter(|authority| !authority.as_str().contains('@'));
     is_web && host.is_some_and(|authority| !authority.host().is_empty())
 }

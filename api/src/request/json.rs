@@ -1,8 +1,8 @@
-//! One JSON value, parsed once: typed for the handler, and hashed for the fingerprint of a request
-//! with an `Idempotency-Key`.
+//! One JSON value, parsed once: deserialized for the handler, and hashed for the fingerprint of a
+//! request with an `Idempotency-Key`.
 //!
-//! A body becomes a tree that borrows from its text. The typed reader is stricter than that of
-//! `serde_json`: objects have names for their members and are never lists, and a word is a string. A
+//! A body becomes a tree that borrows from its text. The deserializer is stricter than that of
+//! `serde_json`: a struct must be an object, never an array, and an enum must be a string. A
 //! repeated member stays in the tree, so that it is refused.
 
 use std::borrow::Cow;
@@ -20,9 +20,9 @@ use serde::de::{
 pub(crate) enum Json<'de> {
     Null,
     Bool(bool),
-    /// From 0.
+    /// A non-negative integer.
     Whole(u64),
-    /// Below 0.
+    /// A negative integer.
     Negative(i64),
     /// Has a decimal point or an exponent, or does not fit into 64 bits.
     Fraction(f64),
@@ -30,7 +30,7 @@ pub(crate) enum Json<'de> {
     /// A text that an optional field reads as `null`.
     Blank(Cow<'de, str>),
     List(Vec<Self>),
-    /// In the order of the text.
+    /// Members in the order in which they were sent.
     Object(Vec<(Cow<'de, str>, Self)>),
 }
 

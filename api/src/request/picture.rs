@@ -11,12 +11,12 @@ use sha2::{Digest as _, Sha256};
 
 use crate::problem::{Code, Problem};
 
-/// A browser needs four bytes for each, and a small file can ask for billions.
+/// A browser needs four bytes per pixel, and a small file can declare billions of pixels.
 const PIXELS_MAX: u64 = 100_000_000;
 
 const PNG_SIGNATURE: &[u8] = b"\x89PNG\r\n\x1a\n";
 
-/// What a file is, unless it is not a whole JPEG, PNG or WebP picture.
+/// Identifies a picture. Fails unless the file is a complete JPEG, PNG or WebP.
 pub(crate) fn recognise(file: &[u8]) -> Result<ImageAdd, Problem> {
     let refused = |detail: &str| Problem::new(Code::UnsupportedMediaType).detail(detail);
     let (format, is_whole) = if file.starts_with(b"\xff\xd8\xff") {
@@ -45,8 +45,8 @@ pub(crate) fn recognise(file: &[u8]) -> Result<ImageAdd, Problem> {
     Ok(ImageAdd { id, format, bytes, width, height })
 }
 
-/// Skips the segments before the first scan, which may hold a whole thumbnail, and looks for the end
-/// of the image behind them.
+/// Skips the segments before the first scan, which may hold a whole thumbnail, and looks for the
+/// end-of-image marker after them.
 fn jpeg_end(file: &[u8]) -> Option<()> {
     const START_OF_SCAN: u8 = 0xda;
     const END_OF_IMAGE: [u8; 2] = [0xff, 0xd9];

@@ -1,4 +1,4 @@
-//! A change of the shop's profile: validated, then merged with what is there.
+//! A change of the shop's profile: validated, then merged into the stored profile.
 
 use firstcome_api_types::country::Country;
 use firstcome_api_types::shop::{
@@ -55,7 +55,8 @@ pub(crate) fn apply(change: ShopChange, profile: &mut Profile) -> Result<(), Pro
     errors.finish_with(profile.check(), ORDER)
 }
 
-/// Keeps a field that was not sent, removes one that is `null`, and else sets what `read` makes of it.
+/// Keeps a field that was not sent, removes one that is `null`, and otherwise stores the result of
+/// `read`.
 #[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
 fn merge<S, T>(kept: &mut Option<T>, sent: Option<Option<S>>, read: impl FnOnce(S) -> Option<T>) {
     if let Some(sent) = sent {

@@ -1,6 +1,7 @@
-//! Query parameters: only those that the route declares, and each at most once unless it says so.
+//! Query parameters: only those that the route declares, each at most once unless it is repeatable.
 //!
-//! A blank value is refused like any other wrong one: a filter that got lost must not list everything.
+//! A blank value is refused like any other invalid one: a filter that lost its value must not list
+//! everything.
 
 use std::str::FromStr;
 
@@ -46,7 +47,8 @@ impl Query {
             {
                 return Err(wrong(&name, "duplicate_field", "this parameter is sent twice"));
             }
-            // An issuer may tell its customers apart by any character, and a search may end a word.
+            // Do not trim these: any character may distinguish an issuer's customers, and a
+            // trailing space ends a word in a search.
             let is_literal = matches!(&*name, "external_subject" | "q");
             let value = if is_literal { &*value } else { blank::trim(&value) };
             let value = tidy::value(&name, value).into_owned();

@@ -1,7 +1,6 @@
 //! Tables in requests and responses. [`firstcome_input::sheet`] reads and writes them.
 //!
-//! A file that comes in is read whole, and what is wrong is reported by its line, before anything
-//! is done with it.
+//! An uploaded file is read whole, and its errors are reported by line, before any of it is applied.
 
 use std::borrow::Cow;
 
@@ -24,7 +23,8 @@ pub(crate) const MEDIA: &str = "text/csv";
 /// The media type of .xlsx.
 pub(crate) const WORKBOOK_MEDIA: &str =
     "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
-/// What else clients call such files. Windows gives CSV the type of Excel, so the content decides.
+/// Other media types that clients send for such files. Windows labels CSV as Excel, so the content
+/// decides.
 const OTHER_MEDIA: [&str; 5] = [
     WORKBOOK_MEDIA,
     "application/vnd.ms-excel",
@@ -33,7 +33,8 @@ const OTHER_MEDIA: [&str; 5] = [
     "text/tab-separated-values",
 ];
 
-/// The file in a request, how it was understood, and what is wrong with its lines.
+/// Reads the file in a request. Returns its table, how it was interpreted, and the errors in its
+/// lines.
 pub(crate) async fn read(
     call: &Call,
     layouts: &'static [Layout],
@@ -99,7 +100,7 @@ fn mapping(query: &Query, layouts: &[Layout]) -> Result<Mapping, Problem> {
     Ok(Mapping { sheet: query.get("sheet").map(str::to_owned), columns })
 }
 
-/// Where the errors of a line point to.
+/// The JSON pointer for the errors of a line.
 pub(crate) fn pointer(line: usize) -> String {
     format!("/lines/{line}")
 }
@@ -120,12 +121,12 @@ pub(crate) fn report(faults: Vec<Fault>, fields: &mut Fields) {
     }
 }
 
-/// The cell of a value.
+/// A value as a cell.
 pub(crate) fn text(value: &impl ToString) -> Cow<'static, str> {
     Cow::Owned(value.to_string())
 }
 
-/// The same, or an empty one.
+/// An optional value as a cell, which is empty for `None`.
 pub(crate) fn optional(value: Option<impl ToString>) -> Cow<'static, str> {
     value.map_or(Cow::Borrowed(""), |value| text(&value))
 }

@@ -1,7 +1,7 @@
-//! What is forgiven in every JSON body and query: pasted codes and ids, and blank optional fields.
+//! Normalises every JSON body and query: pasted codes and ids, and blank optional fields.
 //!
-//! A field's name says what kind of value it has, the same in every route. Values are tidied before
-//! the fingerprint of a request is taken, so every spelling of an id is the same request.
+//! A field's name determines its kind of value, in every route. Values are tidied before the
+//! fingerprint of a request is taken, so every spelling of an id is the same request.
 
 use std::borrow::Cow;
 
@@ -9,7 +9,7 @@ use firstcome_input::{blank, code};
 
 use super::json::Json;
 
-/// A code or an id as the shop writes it. Other values are borrowed as they are.
+/// A code or an id in its canonical form. Other values are borrowed as they are.
 pub(crate) fn value<'t>(name: &str, text: &'t str) -> Cow<'t, str> {
     match name {
         "id" | "address_id" | "customer_id" | "order_id" | "owner_id" | "parent_id"
@@ -32,11 +32,11 @@ pub(crate) fn codes(body: &mut Json<'_>) {
     });
 }
 
-/// Makes the blank texts of a body count as `null` where that is allowed. Says whether there are any.
+/// Marks a body's blank strings, which optional fields read as `null`. Returns whether it found any.
 pub(crate) fn blanks(body: &mut Json<'_>) -> bool {
     let mut found = false;
     each_text(body, "", &mut |name, member| {
-        // Clients know an empty phone number by the code `invalid`; `null` has `required`.
+        // Clients expect the code `invalid` for an empty phone number; `null` would give `required`.
         if let Json::Text(text) = member
             && name != "phone"
             && blank::filled(text).is_none()
@@ -57,7 +57,7 @@ fn each_text<'de>(json: &mut Json<'de>, name: &str, visit: &mut impl FnMut(&str,
                 each_text(item, name, visit);
             }
         }
-        // The names of a variant's options are the shop's own words.
+        // Skip a variant's options: their names are chosen by the shop.
         Json::Object(members) if name != "options" => {
             for (name, member) in members {
                 each_text(member, name, visit);

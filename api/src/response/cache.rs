@@ -1,4 +1,4 @@
-//! Public responses of the newest revision, so that a crowd costs as much as one reader.
+//! Caches public responses at the newest revision, so that a crowd costs as much as one reader.
 //!
 //! A response is reused only where building it again would give the same bytes: at the same revision,
 //! and before any sale in it opens or closes. So nothing here can disagree with the rows.
@@ -14,13 +14,13 @@ use parking_lot::Mutex;
 use crate::request::query::Query;
 use crate::response::success::{ApiResponse, SharedResponse};
 
-/// Each request has one slot, and takes it from whatever was there.
+/// Each request maps to one slot, and evicts whatever was there.
 const SLOTS: usize = 256;
-/// With the slots, this bounds the memory: a default page of long descriptions fits. A typed body
-/// has no length to check, so its handler must keep it small.
+/// Together with `SLOTS`, this bounds the memory: a default page of long descriptions fits. A typed
+/// body has no length to check, so its handler must keep it small.
 const BODY_BYTES_MAX: usize = 128 << 10;
 
-/// The time of a read, which notes for how long its result stays right.
+/// The time of a read, which also tracks how long the result stays valid.
 pub(crate) struct ReadTime {
     now: Millis,
     until: Cell<Millis>,
@@ -31,7 +31,8 @@ impl ReadTime {
         Self { now, until: Cell::new(Millis::new(i64::MAX)) }
     }
 
-    /// The time, to tell the phase of this sale.
+    /// The time, for computing this sale's phase. The result expires when the sale next opens or
+    /// closes.
     pub(crate) fn for_sale(&self, sale: &Sale) -> Millis {
         self.until_any([Some(sale.opens_at), sale.closes_at])
     }
@@ -62,7 +63,7 @@ struct Entry {
 /// The responses of one node.
 pub(crate) struct ResponseCache {
     slots: Vec<Mutex<Option<Entry>>>,
-    /// Keyed, so that nobody can aim at the slot of a sale.
+    /// Keyed, so that an attacker cannot force collisions with a sale's slot.
     hasher: RandomState,
 }
 
@@ -128,7 +129,7 @@ mod tests {
             [false, true, true, false]
         );
         assert!(!is_kept(key, Revision::new(8), 100));
-        // Enough of them that some share its slot.
+        // Enough other keys that some share the cached key's slot.
         for other in (2..5_000).map(|n| format!("sal_{n}")) {
             assert!(cache.get(CacheKey { path_id: &other, ..key }, revision, time.now).is_none());
         }

@@ -1,4 +1,4 @@
-//! Request coalescing: one piece of work for all requests that wait for it.
+//! Request coalescing: waiting requests share one piece of work.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

@@ -7,13 +7,13 @@ use axum::body::Body;
 use axum::response::Response;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 
-/// How long a browser may remember what another site may do.
+/// How long a browser may cache a preflight response.
 const PREFLIGHT_SECONDS: &str = "600";
-/// What a script of another site may send.
+/// The headers that a script on another site may send.
 const REQUEST_HEADERS: &str = "authorization, content-type, idempotency-key, if-match, \
                                if-none-match, last-event-id, min-revision, request-id, traceparent, \
                                x-draw-interventions";
-/// What it may read, besides what every script may.
+/// The headers that such a script may read, besides the CORS-safelisted ones.
 const RESPONSE_HEADERS: &str = "etag, idempotency-replayed, location, ratelimit, \
                                 ratelimit-policy, request-id, retry-after, x-poll-interval, \
                                 x-revision";
@@ -40,7 +40,7 @@ impl FromStr for Origins {
             let uri: http::Uri = word.parse().map_err(|_| wrong())?;
             let is_web = matches!(uri.scheme_str(), Some("https" | "http"));
             let host = uri.authority().map_or("", http::uri::Authority::as_str);
-            // Browsers send it in lower case, without a path.
+            // Browsers send `Origin` in lower case, without a path.
             let is_bare = word.ends_with(host) && !host.contains('@') && !host.is_empty();
             let is_exact = is_web && is_bare && word.to_ascii_lowercase() == word;
             if is_exact { HeaderValue::from_str(word).map_err(|_| wrong()) } else { Err(wrong()) }
@@ -72,7 +72,7 @@ impl Origins {
         }
     }
 
-    /// The response to a browser that asks whether a script of a listed site may send a request.
+    /// The response to a CORS preflight request from a listed site.
     pub(crate) fn preflight(&self, method: &Method, headers: &HeaderMap) -> Option<Response> {
         let origin = headers.get(header::ORIGIN)?;
         let asks = headers.contains_key(header::ACCESS_CONTROL_REQUEST_METHOD);

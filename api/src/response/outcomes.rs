@@ -1,8 +1,8 @@
-//! The outcomes of draws, signed. Each costs a read of all its places, so a node computes it at most
-//! once a second, however many ask.
+//! The signed outcomes of draws. Computing one reads all of the draw's places, so a node does it at
+//! most once a second, however many clients ask.
 //!
-//! The first reader of a newer revision waits for the rest of that second. So a lone reader is never
-//! behind, and a crowd is served from memory meanwhile.
+//! The first reader of a newer revision waits for the rest of that second. So a lone reader never
+//! gets a stale outcome, and a crowd is served from memory meanwhile.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ const PAGE_ROWS: u32 = 1_000;
 /// An outcome with its places, all of one revision.
 pub(crate) struct SignedOutcome {
     pub(crate) body: OutcomeBody,
-    /// The quantity and the fate of each.
+    /// The quantity and the status of each place.
     pub(crate) places: Vec<(u8, PlaceStatus)>,
     /// The revision of the rows that it was read from.
     pub(crate) read_at: Revision,
@@ -34,7 +34,7 @@ pub(crate) struct SignedOutcome {
 }
 
 impl SignedOutcome {
-    /// `None` if the line has no outcome.
+    /// `None` if the sale's draw has no outcome.
     pub(crate) fn read(view: &ReadView, keys: &FairnessKeys, sale: SaleId) -> Option<Self> {
         let (row, root) = (view.get::<DrawReport>(sale)?, view.get::<Draw>(sale)?.root?);
         let (made, reached) = (Instant::now(), row.reached());
@@ -62,13 +62,13 @@ pub(crate) struct Outcomes(Mutex<BTreeMap<SaleId, Arc<Slot>>>);
 #[derive(Default)]
 struct Slot {
     last: Mutex<Option<Arc<SignedOutcome>>>,
-    /// When the last computation began. It is locked by the reader who makes the next.
+    /// When the last computation began. The reader that runs the next one holds the lock.
     began: tokio::sync::Mutex<Option<Instant>>,
 }
 
 impl Outcomes {
-    /// An outcome whose revision `is_wanted`, or one that is computed anew. If it `may_lag`, also one
-    /// of the last second while another reader waits for the next.
+    /// A cached outcome whose revision `is_wanted`, or else a newly computed one. With `may_lag`,
+    /// one up to a second old is accepted too while another reader waits to compute the next.
     pub(crate) async fn get(
         &self,
         sale: SaleId,
@@ -95,7 +95,7 @@ impl Outcomes {
         }
         *began = Some(Instant::now());
         let slot = Arc::clone(&slot);
-        // It is kept even if this reader has gone by then.
+        // The result is cached even if this reader has disconnected by then.
         let computed = tokio::task::spawn_blocking(move || {
             let outcome = compute().map(Arc::new);
             slot.last.lock().clone_from(&outcome);
@@ -107,7 +107,7 @@ impl Outcomes {
     fn slot(&self, sale: SaleId) -> Arc<Slot> {
         let mut slots = self.0.lock();
         if slots.len() >= DRAWS_MAX && !slots.contains_key(&sale) {
-            // Ids are in the order of time.
+            // Ids sort by creation time, so this evicts the oldest sale.
             slots.pop_first();
         }
         Arc::clone(slots.entry(sale).or_default())

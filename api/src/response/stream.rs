@@ -1,9 +1,9 @@
 //! Server-sent events: responses that go on until the client leaves or the node stops
 //! (<https://html.spec.whatwg.org/multipage/server-sent-events.html>).
 //!
-//! A client that comes back sends the `id` of the last event that it got as `Last-Event-ID`.
+//! A client that reconnects sends the `id` of its last event as `Last-Event-ID`.
 //!
-//! A stream keeps its connection for as long as it likes, so streams get only a share of them: half
+//! A stream holds its connection indefinitely, so streams get only a share of the connections: half
 //! for watchers, and a tenth for staff, whose downloads count as well. The rest is left to buyers.
 
 use std::collections::HashMap;
@@ -33,20 +33,20 @@ pub(crate) const HEARTBEAT: Duration = Duration::from_secs(15);
 /// The media type.
 pub(crate) const MEDIA: &str = "text/event-stream";
 
-/// When a refused client should come back. Streams last, so sooner would not help.
+/// When a refused client should retry. Streams are long-lived, so sooner would not help.
 const RETRY_SECONDS: RangeInclusive<u32> = 30..=60;
-/// Streams of one account.
+/// Maximum number of streams per account.
 const ACCOUNT_MAX: usize = 5;
-/// Streams of one address without a token: a family, or an office.
+/// Maximum number of anonymous streams per address: enough for a family or an office.
 const ADDRESS_MAX: usize = 20;
 
-/// Who has a stream.
+/// The key that streams are counted under.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 enum Client {
     Account(UserId),
-    /// Those at an address who have no token.
+    /// The anonymous clients at an address.
     Anonymous(IpAddr),
-    /// All watchers at an address, who share its connections with its buyers.
+    /// All watchers at an address. They share its connection limit with its buyers.
     Address(IpAddr),
 }
 
@@ -74,7 +74,7 @@ impl Open {
     }
 }
 
-/// A place among the streams, until it is dropped.
+/// A stream's slot, released on drop.
 pub(crate) struct StreamSlot {
     open: Arc<Mutex<Open>>,
     is_staff: bool,
@@ -82,7 +82,7 @@ pub(crate) struct StreamSlot {
 }
 
 impl Streams {
-    /// The shares of a node with these limits on connections, in all and for one address.
+    /// Derives the shares from the node's connection limits, in total and per address.
     pub(crate) fn new(connections: usize, connections_ip: usize) -> Self {
         let share = |max: usize| Share { open: 0, max, refusals: 0 };
         let (watchers, staff) = (share(connections / 2), share(connections.div_ceil(10)));
@@ -90,8 +90,8 @@ impl Streams {
         Self { open: Arc::new(Mutex::new(open)), address_max: connections_ip.div_ceil(2) }
     }
 
-    /// Takes a place for a client. Clients on this machine are not counted one by one, and those
-    /// of a bare proxy only by account.
+    /// Takes a slot for a client. Local clients have no per-client limit, and those behind a bare
+    /// proxy are limited only by account.
     pub(crate) fn enter(
         &self,
         caller: Option<Caller>,
@@ -134,7 +134,7 @@ impl Streams {
         Ok(StreamSlot { open: Arc::clone(&self.open), is_staff, clients })
     }
 
-    /// Adds how many there are, and how full the shares are.
+    /// Registers the metrics of open streams and of how full the shares are.
     pub(crate) fn register_metrics(&self, registry: &mut Registry) {
         let open = self.open.lock();
         let all = ConstGauge::new(open.watchers.open + open.staff.open);
@@ -182,7 +182,8 @@ pub(crate) fn heartbeat() -> String {
     ": still here\n\n".to_owned()
 }
 
-/// A body of what `next` gives, part by part, until it gives nothing. The place is kept as long.
+/// A body that streams the parts that `next` yields until it returns `None`. It holds the slot
+/// until then.
 pub(crate) fn body<S, F>(
     place: StreamSlot,
     state: S,

@@ -24,21 +24,21 @@ pub(crate) struct ApiResponse {
     pub(crate) version: Option<u64>,
     pub(crate) revision: Option<Revision>,
     pub(crate) replayed: bool,
-    /// Anyone may keep it for a moment.
+    /// Whether any cache may keep the response briefly.
     pub(crate) is_cacheable: bool,
     /// The body is gzip.
     pub(crate) is_gzip: bool,
-    /// Instead of `body`, for responses that go on.
+    /// Instead of `body`, for streamed responses.
     pub(crate) stream: Option<Body>,
     /// The length of the stream, if it is known.
     pub(crate) stream_bytes: Option<u32>,
-    /// The `ETag` of what never changes: anyone may keep it for good.
+    /// The `ETag` of an immutable response, which any cache may keep forever.
     pub(crate) immutable_tag: Option<String>,
     /// Overrides the `Cache-Control` that `immutable_tag` implies.
     pub(crate) cache_control: Option<&'static str>,
-    /// The `ETag`, if it was worked out before.
+    /// The `ETag`, if it is already computed.
     pub(crate) known_tag: Option<HeaderValue>,
-    /// Of what a waiting crowd polls: the opening of its sale.
+    /// For a response that a waiting crowd polls: when its sale opens.
     pub(crate) polled_opening: Option<Millis>,
 }
 
@@ -105,13 +105,13 @@ impl ApiResponse {
         }
     }
 
-    /// The same for a body that gzip has compressed.
+    /// Like `media`, for a gzip-compressed body.
     pub(crate) fn packed(route: &Spec, media: &'static str, gzip: &'static [u8]) -> Self {
         Self { is_gzip: true, ..Self::media(route, media, Bytes::from_static(gzip)) }
     }
 
-    /// The `ETag`. Stock moves without a new version, so the tag of what shows it is weak, and has a
-    /// hash of the body behind the version.
+    /// The `ETag`. Stock changes without a new version, so a response that shows stock has a weak
+    /// tag: the version, then a hash of the body.
     pub(crate) fn tag(&self) -> Option<HeaderValue> {
         let tag = match (&self.immutable_tag, self.version, self.is_cacheable) {
             _ if self.known_tag.is_some() => return self.known_tag.clone(),
@@ -126,7 +126,7 @@ impl ApiResponse {
         HeaderValue::try_from(tag).ok()
     }
 
-    /// A response that goes on: server-sent events, or a file.
+    /// A streamed response: server-sent events, or a file.
     pub(crate) fn stream(route: &Spec, media: &'static str, stream: Body) -> Self {
         Self { stream: Some(stream), ..Self::media(route, media, Bytes::new()) }
     }
@@ -152,7 +152,7 @@ impl ApiResponse {
         self
     }
 
-    /// Names the interval at which to poll a sale with this opening.
+    /// Adds the poll interval for a sale that opens at this time.
     #[must_use]
     pub(crate) fn polled(mut self, opens_at: Millis) -> Self {
         self.polled_opening = Some(opens_at);

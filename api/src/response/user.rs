@@ -63,7 +63,7 @@ pub(crate) fn staff_user_body(keys: &Keys, user: &User) -> Result<StaffUserBody,
     })
 }
 
-/// A user of whom nothing is kept has no row, and so no stamps.
+/// A user with no stored data has no row, and so no timestamps.
 struct Stamps {
     created_at: Option<String>,
     updated_at: Option<String>,

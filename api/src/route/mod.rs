@@ -42,7 +42,7 @@ pub fn router(node: Node, keys: &Keys, options: ApiOptions) -> Router {
     endpoints(node, keys, options).0.router
 }
 
-/// Like [`router`], for a server. Also returns what its pages need of the node.
+/// Like [`router`], for a server. Also returns the `Host` that its pages use.
 pub fn endpoints(node: Node, keys: &Keys, options: ApiOptions) -> (Endpoints, Arc<dyn Host>) {
     let routes = routes(options.bench_routes);
     let app = Arc::new(App::new(node, keys, options, specs()));
@@ -68,7 +68,7 @@ mod tests {
         for spec in specs() {
             let open = spec.permission.is_public();
             let write = spec.operation.verb != Verb::Get;
-            // A provider can say that there is news, and nothing else.
+            // A provider's callback can only signal that something has changed.
             let callback = spec.permission == Permission::ProviderCallback;
             assert_eq!(
                 callback,
@@ -76,7 +76,7 @@ mod tests {
                 "{}",
                 spec.operation.path
             );
-            // Who has no account yet, or is not logged in yet, can say who they are only here.
+            // Only these routes let people without an account or a session identify themselves.
             let auth = spec.operation.path.starts_with("/v1/auth/");
             assert_eq!(auth, spec.permission == Permission::AuthPublic, "{}", spec.operation.path);
             assert!(
@@ -91,7 +91,7 @@ mod tests {
         }
     }
 
-    /// Story: the retirement of a key version looks at every row, and ended after 15 seconds.
+    /// Story: retiring a key version scans every row, and timed out after 15 seconds.
     #[test]
     fn only_what_looks_at_many_rows_or_takes_a_file_may_take_long() {
         let specs = specs();
@@ -255,7 +255,7 @@ mod tests {
         }
     }
 
-    /// A field without one gets `#[schema(example = "...")]`, or a sample by its name.
+    /// To give a field an example, add `#[schema(example = "...")]` or a sample for its name.
     #[test]
     fn every_parameter_and_every_text_has_an_example() {
         let (_, document) = document();

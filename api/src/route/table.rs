@@ -57,7 +57,7 @@ macro_rules! routes {
 }
 pub(crate) use routes;
 
-/// Calls a handler. A closure gets the type of its parameter from here.
+/// Calls a handler. This lets a closure infer the type of its parameter.
 pub(crate) fn run<F>(handler: impl FnOnce(Call) -> F, call: Call) -> F {
     handler(call)
 }

@@ -26,7 +26,7 @@ use crate::server::startup_gate::StartupGate;
 
 const DRAIN_TIME: Duration = Duration::from_secs(10);
 const HANDSHAKE_TIME: Duration = Duration::from_secs(5);
-/// What the kernel takes of a response before the client has room for it.
+/// How many unsent bytes of a response the kernel buffers.
 const UNSENT_BYTES: u32 = 64 * 1024;
 
 /// Serves until `shutdown` resolves, then waits up to 10 s for in-flight requests.
@@ -105,14 +105,15 @@ async fn accept_all(
     Ok(())
 }
 
-/// Without the second option the kernel keeps up to 4 MiB for a client that reads nothing, and slows
-/// down every connection of the machine once that is too much.
+/// Without `TCP_NOTSENT_LOWAT` the kernel buffers up to 4 MiB for a client that reads nothing, and
+/// slows down every connection of the machine once those buffers add up.
 fn configure(stream: &TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)?;
     SockRef::from(stream).set_tcp_notsent_lowat(UNSENT_BYTES)
 }
 
-/// Serves a connection once it is encrypted. A client that does not begin in time is cut off.
+/// Serves a connection after its TLS handshake. A client that is too slow to finish it is
+/// disconnected.
 async fn encrypted(
     tls: TlsAcceptor,
     stream: TcpStream,

@@ -25,7 +25,7 @@ pub struct StartupGate {
     /// Whether its requests come over TLS.
     pub(crate) is_encrypted: bool,
     pub(crate) idle_timeout: Duration,
-    /// `None` where proxies are not looked for.
+    /// `None` if proxy detection is off.
     pub(crate) local_proxies: Option<Arc<LocalProxies>>,
 }
 
@@ -41,7 +41,7 @@ impl StartupGate {
         Self { inner, is_encrypted: false, idle_timeout: IDLE_TIME, local_proxies: None }
     }
 
-    /// The same gate at the API's port.
+    /// This gate, configured for the API port.
     pub(crate) fn of_api(self, options: &ApiOptions) -> Self {
         let local_proxies =
             options.limits.detect_proxies.then(|| Arc::clone(&options.local_proxies));
@@ -52,7 +52,7 @@ impl StartupGate {
         Self { is_encrypted: true, ..self }
     }
 
-    /// From now on, these routes answer.
+    /// Opens the gate: these routes answer all further requests.
     pub fn open(&self, routes: Endpoints) {
         drop(self.inner.routes.set(routes));
     }
@@ -86,8 +86,8 @@ pub(crate) fn is_health(path: &str) -> bool {
     HEALTH.contains(&path)
 }
 
-/// The refusal of a node that is full or starting. A browser gets a page that needs no other file,
-/// and loads itself again unless it answers a form.
+/// The refusal of a node that is full or starting. A browser gets a self-contained page, which
+/// reloads itself unless it answers a form.
 pub(crate) fn busy<B>(problem: &Problem, request: &Request<B>) -> Response<Body> {
     let (path, accepted) = (request.uri().path(), request.headers().get(header::ACCEPT));
     let mut response = refusal(problem, path);
@@ -113,7 +113,7 @@ pub(crate) fn busy<B>(problem: &Problem, request: &Request<B>) -> Response<Body>
     response
 }
 
-/// A problem of which no route knows.
+/// A problem response for a request that reached no route.
 pub(crate) fn refusal(problem: &Problem, path: &str) -> Response<Body> {
     let id = format!("{:032x}", rand::random::<u128>());
     let mut response = Response::new(Body::from(problem.to_json(path, &id, Locale::ENGLISH)));

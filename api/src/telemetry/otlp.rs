@@ -1,7 +1,7 @@
 //! Spans for an OpenTelemetry collector, one for each request: feature `otlp`.
 //!
-//! The caller decides which requests have one: those with a token, and with a `traceparent` that says that
-//! they are sampled.
+//! The caller decides which requests get a span: those with a token and a `traceparent` that is
+//! marked as sampled.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use opentelemetry_sdk::trace::SdkTracerProvider;
 
 use crate::openapi::spec::Spec;
 
-/// Sends spans until it is dropped, which sends the last ones.
+/// Exports spans until it is dropped; dropping it flushes the rest.
 #[derive(Debug)]
 pub struct Traces(SdkTracerProvider);
 

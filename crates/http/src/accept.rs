@@ -12,17 +12,17 @@ use crate::content::{Content, Encoding};
 /// Shorter bodies are not worth the work.
 const COMPRESSED_FROM: usize = 1024;
 
-/// What a read says about the form of its response.
+/// A read request's content negotiation headers.
 #[derive(Debug, Default)]
 pub struct Accept {
     takes_zstd: bool,
     takes_gzip: bool,
-    /// Tags of what the client has.
+    /// The `If-None-Match` header: the tags of the client's cached copies.
     known: Option<HeaderValue>,
 }
 
 impl Encoding {
-    /// Whether the client takes it.
+    /// Whether the client accepts this encoding.
     fn is_taken(self, headers: &HeaderMap) -> bool {
         let sent = headers.get_all(header::ACCEPT_ENCODING).iter();
         let mut words =
@@ -37,7 +37,7 @@ impl Encoding {
 }
 
 impl Accept {
-    /// Only reads have any: the response to a write is what a retry must get again.
+    /// Only reads are negotiated: a retry of a write must get the same response.
     pub fn of(method: &Method, headers: &HeaderMap) -> Self {
         if *method != Method::GET && *method != Method::HEAD {
             return Self::default();
@@ -47,7 +47,7 @@ impl Accept {
         Self { takes_zstd, takes_gzip: Encoding::Gzip.is_taken(headers), known }
     }
 
-    /// The best encoding that the client takes.
+    /// The best encoding that the client accepts.
     fn encoding(&self) -> Option<Encoding> {
         let gzip = self.takes_gzip.then_some(Encoding::Gzip);
         self.takes_zstd.then_some(Encoding::Zstd).or(gzip)
@@ -64,8 +64,8 @@ impl Accept {
         is_known
     }
 
-    /// Turns the response to a read into what the client wants, and returns the body to send: none if
-    /// the client has it, a compressed one if it is long. A body with a `Content-Encoding` is gzip already.
+    /// Applies content negotiation to a read's response, and returns the body to send: empty if the
+    /// client has it, compressed if it is long. A body with a `Content-Encoding` is already gzip.
     pub fn grant(&self, response: &mut Response, body: Content) -> Bytes {
         if self.is_unmodified(response) {
             return Bytes::new();
@@ -90,7 +90,7 @@ impl Accept {
     }
 }
 
-/// What gzip has compressed.
+/// Decompresses gzip.
 fn unpacked(body: &[u8]) -> Bytes {
     let mut decoder = GzDecoder::new(Vec::new());
     let written = decoder.write_all(body).and_then(|()| decoder.finish());

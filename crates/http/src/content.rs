@@ -1,4 +1,4 @@
-//! The bytes of a response, and their compression: once, if many clients get the same.
+//! The bytes of a response. Shared content is compressed only once, however many clients get it.
 
 use std::io::Write as _;
 use std::sync::{Arc, OnceLock};
@@ -7,7 +7,7 @@ use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-/// Fast: the time belongs to purchases.
+/// A fast level, to leave CPU time for purchases.
 const ZSTD_LEVEL: i32 = 1;
 
 /// A value of `Content-Encoding`.
@@ -41,7 +41,7 @@ impl Encoding {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Content {
     plain: Bytes,
-    /// By [`Encoding`]. Only shared content has them.
+    /// The compressed forms, by [`Encoding`]. Only shared content caches them.
     compressed: Option<Arc<[OnceLock<Option<Bytes>>; 2]>>,
 }
 
@@ -52,7 +52,7 @@ impl<T: Into<Bytes>> From<T> for Content {
 }
 
 impl Content {
-    /// The same, and its clones share their compressed forms.
+    /// Makes all clones of this content share its compressed forms.
     #[must_use]
     pub fn shared(self) -> Self {
         Self { compressed: Some(Arc::default()), ..self }
@@ -63,7 +63,7 @@ impl Content {
         &self.plain
     }
 
-    /// The same, owned.
+    /// Its uncompressed bytes, owned.
     pub fn into_plain(self) -> Bytes {
         self.plain
     }

@@ -1,4 +1,4 @@
-//! The node, as its pages see it. Everything else that a page needs is an operation of the API.
+//! The interface from pages to their node. Everything else that a page needs is an API operation.
 
 use std::sync::Arc;
 
@@ -22,30 +22,30 @@ use crate::{BrowserTokens, PeerAddress, Priority};
 pub trait Host: Send + Sync {
     /// Responds to a call of the API.
     fn call(&self, request: Request<Body>) -> BoxFuture<'_, Response>;
-    /// The default address of the buyer with this access token, in this node's rows. `None` if only
-    /// the API can tell, or say why not.
+    /// The default address of the buyer with this access token, from this node's rows. `None` if
+    /// the page has to ask the API, for the address or for the error.
     fn default_address<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<DefaultAddress>>;
-    /// Refuses a click as sold out, if the API would. With `false`, only the API can tell.
+    /// Refuses a click as sold out, if the API would. On `false`, the page has to call the API.
     fn is_sold_out<'a>(&'a self, click: Click<'a>) -> BoxFuture<'a, bool>;
-    /// Waits for the turn of a purchase or an entry.
+    /// Queues a purchase or an entry.
     fn admit_purchase<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority>;
-    /// Waits for the turn of any other form.
+    /// Queues any other form.
     fn admit_form<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority>;
-    /// Waits for the turn of a page that has to be made. `None` if it is shed.
+    /// Queues a page that has to be rendered. `None` if it is shed.
     fn admit_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Option<Priority>>;
-    /// Waits for the turn of a page from the cache, which is never refused.
+    /// Queues a cached page, which is never refused.
     fn admit_cached_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, ()>;
     /// Delays the refusal of a page that was shed.
     fn hold_back(&self) -> BoxFuture<'_, ()>;
-    /// Whether the node's threads are behind.
+    /// Whether the node's threads are overloaded.
     fn is_busy(&self) -> bool;
-    /// The seconds between two polls of a page, about a sale with this opening.
+    /// The poll interval in seconds, for a page about a sale that opens at this time.
     fn poll_seconds(&self, opens_at: Option<Millis>) -> u32;
     /// Reads a whole body, within the API's time limits.
     fn read_body(&self, body: Body, bytes_max: usize) -> BoxFuture<'_, Result<Bytes, StatusCode>>;
     /// Encrypts a form so that every node can open it, for this action only.
     fn seal_form(&self, action: &str, plain: &[u8]) -> Option<Vec<u8>>;
-    /// Opens such a form.
+    /// Decrypts a form that `seal_form` encrypted.
     fn open_form(&self, action: &str, sealed: Vec<u8>) -> Option<Vec<u8>>;
     /// The shop in this node's rows, if they can be read.
     fn shop(&self) -> Option<ShopState>;
@@ -69,7 +69,7 @@ pub struct Click<'a> {
     pub line: RequestedLine,
     /// Where it comes from, for the rate limits.
     pub peer: Option<PeerAddress>,
-    /// The browser's, for the same.
+    /// The browser's headers, also for the rate limits.
     pub headers: &'a HeaderMap,
 }
 
@@ -77,7 +77,7 @@ pub struct Click<'a> {
 pub enum DefaultAddress {
     /// They have none.
     Missing,
-    /// This one, in that country.
+    /// Its id and its country.
     Saved(AddressId, CountryCode),
 }
 
@@ -89,7 +89,7 @@ pub struct ShopState {
     pub level: Level,
     /// The time to pay, unless a sale has its own.
     pub pay_within_seconds: i64,
-    /// The settings that the profile repeats.
+    /// The settings that are shown with the profile.
     pub settings: Arc<SettingsExtra>,
 }
 
@@ -97,7 +97,7 @@ pub struct ShopState {
 pub struct ShopDefaults {
     /// The name of a shop whose profile has none.
     pub name: String,
-    /// Likewise its country.
+    /// The country of a shop whose profile has none.
     pub country: Country,
     /// The rate limits of the providers that are set up.
     pub provider_rates: Vec<ProviderRate>,
@@ -106,12 +106,12 @@ pub struct ShopDefaults {
 /// One rate limit of one payment provider.
 #[derive(Clone, Copy)]
 pub struct ProviderRate {
-    /// Its name, for people.
+    /// The provider's display name.
     pub provider: &'static str,
     /// The setting that holds the limit.
     pub setting: &'static str,
     /// Requests a second.
     pub rate: u64,
-    /// The requests of one payment that count against it.
+    /// How many requests of one payment count against the limit.
     pub calls: u64,
 }

@@ -1,5 +1,5 @@
 //! What the API and the pages share, so that neither depends on the other: content negotiation, and
-//! the [`Host`], which is the node as its pages see it.
+//! the [`Host`], the interface from pages to their node.
 
 mod accept;
 mod content;
@@ -15,8 +15,8 @@ pub use read_scope::ReadScope;
 pub use typed::{AcceptTyped, TypedBody};
 pub use visitor::{BareProxy, BrowserTokens, PeerAddress, Priority};
 
-/// Only files of this site, no script inside a page, and no page inside that of another site.
-/// Pictures of products may be anywhere on the web.
+/// The content security policy: only this site's files, no inline scripts, and no framing. Product
+/// pictures may be anywhere on the web.
 pub const HTML_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
                       img-src 'self' data: https: http:; connect-src 'self'; form-action 'self'; \
                       base-uri 'none'; frame-ancestors 'none'";

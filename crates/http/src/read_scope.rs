@@ -1,8 +1,8 @@
 //! The read scope of a page: all its calls of the API share one read index.
 //!
-//! To its visitor a page is one operation. It is linearizable if its reads see what was acknowledged
-//! before it began, and what it has written itself. So any read index that was asked for after its
-//! start will do, and only the first read has to wait for the leader.
+//! To its visitor a page is one operation. It is linearizable if its reads see every write that was
+//! acknowledged before it began, and its own writes. So any read index requested after its start
+//! will do, and only the first read has to wait for the leader.
 //!
 //! The scope belongs to the task, so no client can send one, and no page can forget to pass it on.
 
@@ -35,8 +35,8 @@ impl ReadScope {
         CURRENT.try_with(Cell::get).ok()
     }
 
-    /// Notes a write of the running page, if there is one. Without a revision its outcome is unknown,
-    /// and only a new read index can tell.
+    /// Records a write of the running page, if there is one. Without a revision the write's outcome
+    /// is unknown, so later reads need a new read index.
     pub fn note_write(decided: Option<Revision>) {
         let Some(scope) = Self::current() else { return };
         let scope = match decided {

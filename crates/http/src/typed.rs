@@ -1,10 +1,10 @@
-//! A response that stays in the process needs no JSON. These are extensions of a request and of its
-//! response, so no client can send or see them.
+//! Typed bodies: an in-process response needs no JSON. These types are request and response
+//! extensions, so no client can send or see them.
 
 use std::any::Any;
 use std::sync::Arc;
 
-/// Asks for a [`TypedBody`]. Only the routes that a crowd uses have one; the others respond with JSON.
+/// Asks for a [`TypedBody`]. Only the hot routes provide one; the others respond with JSON.
 #[derive(Clone, Copy)]
 pub struct AcceptTyped;
 

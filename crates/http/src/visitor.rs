@@ -7,16 +7,16 @@ use firstcome_domain::UserId;
 /// The tokens in a browser's cookies, not yet verified.
 #[derive(Clone, Default)]
 pub struct BrowserTokens {
-    /// Gone once it has expired.
+    /// The access token. The browser drops it when it expires.
     pub access: Option<String>,
-    /// What then gets a new one.
+    /// The refresh token, which gets a new access token.
     pub refresh: Option<String>,
 }
 
-/// The rank of a visit.
+/// The priority of a visit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Priority {
-    /// Staff, and buyers who hold an order; one whose turn has come does.
+    /// Staff, and buyers who hold an order, including one promoted from a waitlist.
     First(UserId),
     /// Purchases, entries and the other forms of buyers who are logged in.
     Purchase,
@@ -29,16 +29,17 @@ pub enum Priority {
 pub struct PeerAddress {
     /// Its address.
     pub ip: IpAddr,
-    /// Whether it stands for other clients.
+    /// Whether it is a proxy that hides its clients.
     pub bare_proxy: BareProxy,
 }
 
-/// Whether a request came through a proxy on this machine that does not name its clients.
+/// Whether a request came through a proxy on this machine that does not forward its clients'
+/// addresses.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum BareProxy {
     /// It did not.
     No,
-    /// There is one, and its requests look like this.
+    /// Such a proxy exists, and this request looks like one of its requests.
     Maybe,
     /// It did.
     Yes,

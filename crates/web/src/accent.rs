@@ -1,13 +1,13 @@
 //! The shop's accent colour, and the colours that are derived from it so that text stays readable.
 //!
-//! Contrast is that of WCAG 2.2. The result is a stylesheet of its own, because the content security
-//! policy allows no style inside a page.
+//! Contrast is as defined in WCAG 2.2. The result is a separate stylesheet, because the content
+//! security policy forbids inline styles.
 
 use std::fmt;
 
 /// Level AA for normal text.
 const CONTRAST_MIN: f64 = 4.5;
-/// Links and badges also stand on tinted backgrounds, which are this close to text at worst.
+/// Links and badges also appear on tinted backgrounds. These two have the lowest contrast with text.
 const LIGHT_GROUND: Color = Color([0xe3, 0xe3, 0xe3]);
 const DARK_GROUND: Color = Color([0x2f, 0x31, 0x35]);
 const BLACK: Color = Color([0; 3]);
@@ -43,7 +43,7 @@ impl Color {
         let light = self.readable_on(LIGHT_GROUND, BLACK);
         let dark = self.readable_on(DARK_GROUND, WHITE);
         let (fill, label) = self.button();
-        // A button that would vanish in a dark page is as bright as links are there.
+        // In dark mode, a button that would be too dark to see takes the link colour.
         let (dark_fill, dark_label) =
             if fill.contrast(BLACK) < 2.0 { (dark, BLACK) } else { (fill, label) };
         format!(
@@ -53,7 +53,7 @@ impl Color {
         )
     }
 
-    /// The first colour on the way to `limit` that can be read on `ground`.
+    /// Blends towards `limit` until the colour is readable on `ground`.
     fn readable_on(self, ground: Self, limit: Self) -> Self {
         let mut steps = (0..100).map(|percent| self.mixed(limit, percent));
         steps.find(|color| color.contrast(ground) >= CONTRAST_MIN).unwrap_or(limit)

@@ -37,17 +37,17 @@ static HASH: LazyLock<u64> =
 static CONTENTS: LazyLock<[Content; FILES.len()]> =
     LazyLock::new(|| FILES.map(|(_, _, text)| Content::from(text).shared()));
 
-/// The address of a file.
+/// The URL of a file.
 pub(super) fn path(name: &str) -> String {
     format!("/assets/{:016x}/{name}", *HASH)
 }
 
-/// The address of the stylesheet for an accent colour. Its name is all that it is made from.
+/// The URL of the stylesheet for an accent colour. The stylesheet is generated from its file name.
 pub(super) fn accent_path(accent: Color) -> String {
     path(&format!("{accent}.css"))
 }
 
-/// The address of the icon for a shop without a logo.
+/// The URL of the icon for a shop without a logo.
 pub(super) fn icon_path(accent: Option<Color>) -> String {
     path(&format!("{}.ico", accent.unwrap_or(Color::DEFAULT)))
 }
@@ -64,7 +64,7 @@ fn file(address: &str) -> Option<(&'static str, Content)> {
     }
 }
 
-/// The file at an address.
+/// The response with the file at a URL.
 pub(super) fn response(address: &str, accept: &Accept) -> Response {
     let Some((media, content)) = file(address) else {
         return (StatusCode::NOT_FOUND, [(header::CACHE_CONTROL, "no-store")]).into_response();

@@ -1,4 +1,4 @@
-//! Cookies: the tokens of a login, and the click that waits for one. All are hidden from scripts.
+//! Cookies: the tokens of a login, and a click that waits for a login. All are hidden from scripts.
 
 use std::net::IpAddr;
 
@@ -6,7 +6,8 @@ use firstcome_api_types::session::TokensBody;
 use firstcome_http::BrowserTokens;
 use http::{HeaderMap, HeaderValue, header};
 
-/// The access token ends earlier than the cookie may say; then the other one gets a new one.
+/// The refresh token. It gets a new access token when that expires, which may be before its cookie
+/// does.
 const REFRESH: &str = "fc_rt";
 const ACCESS: &str = "fc_at";
 /// Stays when the customer logs out.
@@ -16,14 +17,14 @@ const INTENT: &str = "fc_in";
 const NAMES: [&str; 4] = [ACCESS, REFRESH, DEVICE, INTENT];
 /// No other site can set a cookie with this prefix, not even one below the same domain.
 const PREFIX: &str = "__Host-";
-/// No session lives longer without a visit.
+/// The longest that a session can last without a visit.
 const REFRESH_SECONDS: u64 = 400 * 24 * 60 * 60;
 
 /// The cookies of one visit.
 #[derive(Default)]
 pub(super) struct Cookies {
-    /// Whether they are `Secure` and `__Host-`, which browsers take only over TLS. They are, unless
-    /// the site is `localhost` or an address, and nothing says that the browser uses TLS.
+    /// Whether the cookies are `Secure` and `__Host-`, which browsers accept only over TLS. True
+    /// unless the site is `localhost` or an IP address and nothing shows that the browser uses TLS.
     is_secure: bool,
     pub(super) access: Option<String>,
     pub(super) refresh: Option<String>,
@@ -41,7 +42,7 @@ pub fn browser_tokens(headers: &HeaderMap) -> BrowserTokens {
 }
 
 impl Cookies {
-    /// Those that the browser sent. `may_hide_tls`: a proxy may have removed every sign of TLS.
+    /// The cookies that the browser sent. `may_hide_tls`: a proxy may have removed every sign of TLS.
     pub(super) fn sent(headers: &HeaderMap, may_hide_tls: bool) -> Self {
         let is_secure = !headers.get(header::HOST).is_some_and(is_local_host)
             || uses_tls(headers)
@@ -73,7 +74,7 @@ impl Cookies {
         self.refresh = Some(tokens.refresh_token.clone());
     }
 
-    /// Keeps what the next login on this device shows.
+    /// Stores the device token, which the next login on this device presents.
     pub(super) fn keep_device(&mut self, token: &str) {
         self.set(DEVICE, token, REFRESH_SECONDS);
     }
@@ -116,8 +117,8 @@ fn pairs(headers: &HeaderMap) -> impl Iterator<Item = (&str, &str)> {
     lines.flat_map(|line| line.split(';')).filter_map(|cookie| cookie.split_once('='))
 }
 
-/// Whether the browser uses TLS, whatever a proxy has made of `Host`. A login is a form, which has
-/// an `Origin`; from then on, the names of the cookies tell.
+/// Whether the browser uses TLS, even if a proxy has rewritten `Host`. A login is a form, which has
+/// an `Origin`; after that, the names of the cookies show it.
 fn uses_tls(headers: &HeaderMap) -> bool {
     let is_own = |name: &str| NAMES.contains(&name);
     let is_from_here = starts_with(headers, "sec-fetch-site", "same-origin");
@@ -176,7 +177,7 @@ mod tests {
         }
     }
 
-    /// Story: any site below the same domain can set a cookie for all of it, but not one of these.
+    /// Story: a sibling site can set a cookie for the whole domain, but not a `__Host-` cookie.
     #[test]
     fn a_site_with_a_name_takes_only_cookies_of_its_own() {
         let both = "fc_at=planted; __Host-fc_at=own; __Host-fc_rt=r";

@@ -18,7 +18,8 @@ pub(super) enum PageError {
     /// The visit was shed.
     Busy,
     Refused(Box<Problem>),
-    /// Staff have to be warned first. It is no refusal, so that no form takes it for a wrong input.
+    /// Staff have to be warned first. Separate from `Refused`, so that no form treats it as invalid
+    /// input.
     Intervention(Box<Problem>),
 }
 
@@ -55,7 +56,7 @@ impl PageError {
         }
     }
 
-    /// What an order would cost now, if it was refused because that is not what the page showed.
+    /// An order's current total, if it was refused because the page showed a different one.
     pub(super) fn new_total(&self) -> Option<&MoneyBody> {
         match self {
             Self::Refused(problem) if problem.code == Code::PriceChanged => problem.total.as_ref(),
@@ -64,7 +65,8 @@ impl PageError {
     }
 }
 
-/// The result of a search. Half an address or a mistyped id finds nothing, and the search box stays.
+/// The result of a search. A partial e-mail address or a mistyped id gives an empty list, not an
+/// error page.
 pub(super) fn or_nothing<T>(found: Result<List<T>, PageError>) -> Result<List<T>, PageError> {
     match found {
         Err(PageError::Refused(problem)) if problem.status == 422 => {

@@ -1,13 +1,13 @@
-//! An invalid field of the API, as a form shows it: which input it is, and a sentence in the visitor's
+//! An invalid field of the API, as a form shows it: its input, and a message in the visitor's
 //! language.
 //!
-//! The sentence follows from the field, the error's code and its limits, and never from its detail.
+//! The message is derived from the field, the error's code and its limits, never from its detail.
 
 use firstcome_api_types::problem::FieldErrorBody;
 use firstcome_domain::field::HIDDEN_CHARACTERS;
 use firstcome_i18n::{Locale, text};
 
-/// Members that only hold others, which a form has as inputs of their own.
+/// Members that only group other members. A form has a separate input for each of those.
 const CONTAINERS: [&str; 4] = ["query", "address", "lines", "shipping"];
 /// Fields that a form has once in each of several rows.
 const IN_ROWS: [&str; 7] =
@@ -50,7 +50,7 @@ impl Place {
     }
 }
 
-/// What is wrong and how to put it right. `page` is the path that the form was sent to.
+/// What is wrong and how to fix it. `page` is the path that the form was sent to.
 pub(super) fn sentence(locale: Locale, page: &str, error: &FieldErrorBody) -> String {
     let (Place { field, .. }, code) = (Place::of(&error.pointer), error.code.as_str());
     let name = field.rsplit('.').next().unwrap_or_default();
@@ -98,7 +98,7 @@ fn range(locale: Locale, name: &str, error: &FieldErrorBody) -> String {
     }
 }
 
-/// A value of the wrong form: the sentence shows the right one.
+/// The message for a value in the wrong format, which shows the right format.
 fn invalid(locale: Locale, page: &str, field: &str, cause: Option<&str>) -> String {
     match field {
         "to" if page.ends_with("/exchanges") => text!(locale, "field-other-variant"),

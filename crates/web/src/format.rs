@@ -55,7 +55,7 @@ pub(super) fn address_lines(v: &Visit, address: &DeliveryAddress) -> Markup {
     }
 }
 
-/// Every country with its name, sorted by that.
+/// Every country with its name, sorted by name.
 pub(super) fn countries(v: &Visit) -> Vec<(Country, String)> {
     let mut all: Vec<_> = Country::all().map(|it| (it, v.locale.country(it.code()))).collect();
     // By code point, the Åland Islands would come after Zimbabwe.

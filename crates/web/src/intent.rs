@@ -1,9 +1,8 @@
-//! The click of a buyer who is logged out: kept through login, sign-up and password reset, and then
-//! carried out.
+//! A logged-out buyer's click: saved through login, sign-up and password reset, and then carried out.
 //!
-//! Its form is [sealed](sealed_form) in a cookie, with the price that was shown and an idempotency key
-//! of its own, so it counts once. Only a form of this site records it, and only the form of a login
-//! carries it out: no link does either.
+//! Its form is [sealed](sealed_form) in a cookie, with the price that was shown and its own
+//! idempotency key, so it takes effect once. Only a form of this site records it, and only a login
+//! form carries it out: a link can do neither.
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_i18n::text;
@@ -18,17 +17,18 @@ use crate::url;
 use crate::visit::{ACCESS_CODE, Visit, price_field_of};
 
 const LIFE_SECONDS: u32 = 30 * 60;
-/// What it is sealed for. No request has this path, so it opens as no other form.
+/// The purpose that a click is sealed for. It is not a request path, so the cookie cannot be opened
+/// as any other form.
 const PURPOSE: &str = "waiting click";
 /// Browsers drop a cookie above 4096 bytes.
 const SEALED_BYTES_MAX: usize = 3900;
 /// What is kept of the form, besides the price of the chosen size.
 const FIELDS: [&str; 9] =
     ["target", "quantity", "add", "price", "currency", "no_shipping", "room", "next", ACCESS_CODE];
-/// The field of a login form with the key of the click that it has announced.
+/// The field of a login form that holds the key of the click that the form promised to carry out.
 const MARKER: &str = "clicked";
 
-/// A click that waits.
+/// A click that waits for a login.
 pub(super) struct Intent {
     pub(super) action: Uri,
     pub(super) form: Form,
@@ -46,7 +46,7 @@ impl Intent {
     }
 }
 
-/// Keeps the form of this request, and leads to the login. `name` says what it is for.
+/// Saves this request's form, and redirects to the login. `name` is the item's display name.
 pub(super) fn record(v: &Visit, name: String, quantity: u32) -> Page {
     let (page, own_price) = (v.next_without_code(), price_field_of(v.form_value("target")));
     let mut form = v.form().clone();
@@ -68,8 +68,8 @@ pub(super) fn record(v: &Visit, name: String, quantity: u32) -> Page {
     Page::Redirect(url::login(&page))
 }
 
-/// The click that the login of this request is for. A login that leads elsewhere, such as that of
-/// another tab or of the console, leaves it alone.
+/// The saved click that belongs to this request's login. A login with another destination, such as
+/// one from another tab or for the console, ignores it.
 fn waiting(v: &Visit) -> Option<Intent> {
     let sealed = v.cookies.lock().intent.clone()?;
     let form = sealed_form::open(&*v.host, PURPOSE, &sealed, sealed_form::now())?;
@@ -78,7 +78,7 @@ fn waiting(v: &Visit) -> Option<Intent> {
     is_meant.then_some(intent)
 }
 
-/// The same, to be carried out now, unless the form has announced another.
+/// Removes the saved click to carry it out, unless the login form promised a different one.
 pub(super) fn take(v: &Visit) -> Option<Intent> {
     let announced = v.form().get(MARKER);
     let mut intent = waiting(v).filter(|it| announced.is_none_or(|key| key == it.field("key")))?;
@@ -93,7 +93,7 @@ pub(super) fn withdraw(v: &Visit) -> Page {
     Page::Redirect(url::login(&v.next()))
 }
 
-/// Puts a form of the login between what is waiting and a button that withdraws it.
+/// Wraps a login form: the saved click above it, and a button that withdraws the click below.
 pub(super) fn around(v: &Visit, content: &Markup) -> Markup {
     let Some(intent) = waiting(v) else { return content.clone() };
     let (promise, price) = match (intent.action.path(), intent.field("room")) {
@@ -118,13 +118,14 @@ pub(super) fn around(v: &Visit, content: &Markup) -> Markup {
     }
 }
 
-/// For each form that can end in a login, so that [`expired`] knows what was promised.
+/// The hidden field for each form that can end in a login, so that [`expired`] knows what was
+/// promised.
 pub(super) fn marker(v: &Visit) -> Markup {
     let key = waiting(v).map(|it| it.field("key").to_owned());
     html! { @if let Some(key) = key.or_else(|| v.optional_form_value(MARKER)) { (hidden(MARKER, &key)) } }
 }
 
-/// The page after a login whose click is gone or replaced, if its form has announced one.
+/// The page after a login whose form promised a click that has since expired or been replaced.
 pub(super) fn expired(v: &Visit) -> Option<Page> {
     v.form().contains_key(MARKER).then(|| {
         let title = text!(v, "intent-expired");

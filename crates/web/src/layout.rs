@@ -49,7 +49,7 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
     Bytes::from(page.into_string())
 }
 
-/// A wide logo has the name in it. In a square one, no lettering could be read at this height.
+/// A wide logo is assumed to contain the shop's name. In a square one it would be too small to read.
 fn brand(v: &Visit, logo: Option<String>) -> Markup {
     let size = v.shop.details.logo.as_ref().and_then(|id| v.host.picture_size(id.parse().ok()?));
     let has_name = size.is_some_and(|(wide, high)| wide >= high.saturating_add(high / 2));
@@ -59,7 +59,7 @@ fn brand(v: &Visit, logo: Option<String>) -> Markup {
     }
 }
 
-/// Open Graph needs full URLs, so without the profile's `url` there is no picture of this site.
+/// Open Graph needs absolute URLs, so an uploaded picture is left out unless the profile has a `url`.
 fn link_preview(v: &Visit, title: &str, preview: &Preview) -> Markup {
     let image = preview.image.as_ref().or(v.shop.details.logo_url.as_ref());
     let image = image

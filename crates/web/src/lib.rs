@@ -1,9 +1,9 @@
 //! The storefront and the console.
 //!
-//! A page is a client of the REST API: it calls its own node as the visitor. So the API's
-//! rules and limits apply, and no page can do what another client cannot.
-//! The little else that it needs of the node, such as the shop's public [`profile`], is its [`Host`].
-//! Everything works with links and forms; scripts add countdowns and live stock.
+//! A page is a client of the REST API: it calls its own node as the visitor. So the API's rules and
+//! limits apply, and no page can do what another client cannot. The little else that it needs from
+//! the node, such as the shop's public [`profile`], comes from its [`Host`]. Everything works with
+//! links and forms; scripts add countdowns and live stock.
 //!
 //! Start with [`mod@serve`], [`visit`] (the request and the API client) and [`layout`]. The pages are in [`store`],
 //! [`console`] and, for both, [`auth`]. Their texts are in `crates/i18n/locales/`.
@@ -79,7 +79,7 @@ struct Pages {
     host: Arc<dyn Host>,
     profile: ProfileSource,
     cache: PageCache,
-    /// The pages that say "sold out". Apart, so that forms evict no other page.
+    /// The "sold out" pages. A separate cache, so that forms cannot evict other pages.
     refusals: PageCache,
 }
 
@@ -111,7 +111,7 @@ pub fn router(api: Router, host: Arc<dyn Host>, faces: Faces) -> Router {
     }
 }
 
-/// An address without a route: a browser gets a page, and a program the API's problem document.
+/// A URL without a route: a browser gets a page, and a program gets the API's problem document.
 async fn unknown(pages: Arc<Pages>, request: Request<Body>) -> Response {
     let accepted = request.headers().get(header::ACCEPT).and_then(|it| it.to_str().ok());
     let is_browser = accepted.is_some_and(|media| media.contains("text/html"));

@@ -5,7 +5,7 @@ use pulldown_cmark::{Event, HeadingLevel, LinkType, Options, Parser, Tag, TagEnd
 
 /// The text as a part of a page that has its own `h1`.
 pub(crate) fn render(text: &str) -> Markup {
-    // The text's first level of headings becomes `h2`, whichever it is.
+    // The text's top heading level becomes `h2`, whichever level it is.
     let levels = parse(text).filter_map(|event| match event {
         Event::Start(Tag::Heading { level, .. }) => Some(level as usize),
         _ => None,

@@ -21,9 +21,9 @@ pub(super) struct Part {
     pub(super) content: Option<Bytes>,
 }
 
-/// Reads a form as it arrives. It keeps no content above `part_bytes_max`, and no files once it has
-/// kept `files_bytes_max`, so that a file that is too large does not cost the rest of the form.
-/// `None` if the form is malformed or cut off, or its texts alone are too large.
+/// Reads a form as it arrives. It drops content above `part_bytes_max`, and drops files once it has
+/// kept `files_bytes_max`, so that an oversized file does not lose the rest of the form. `None` if
+/// the form is malformed or cut off, or its texts alone are too large.
 pub(super) async fn parts(
     content_type: &str,
     mut body: Body,
@@ -32,7 +32,8 @@ pub(super) async fn parts(
 ) -> Option<Vec<Part>> {
     let delimiter = delimiter(content_type)?;
     let (mut parts, mut kept) = (Vec::new(), 0);
-    // What may still hold a delimiter, and the part before it. There is none before the first.
+    // The bytes that may still contain a delimiter, and the current part (`None` before the first
+    // delimiter).
     let (mut unread, mut current) = (b"\r\n".to_vec(), None::<Vec<u8>>);
     let keep = |current: &mut Option<Vec<u8>>, bytes: &[u8]| {
         if let Some(part) = current {
@@ -81,7 +82,7 @@ fn parse(part: &[u8], bytes_max: usize) -> Option<Part> {
     })
 }
 
-/// What stands between two parts.
+/// The delimiter between two parts.
 fn delimiter(content_type: &str) -> Option<String> {
     let mut parameters = content_type.split(';').map(str::trim);
     parameters.next().filter(|media| media.eq_ignore_ascii_case(MEDIA))?;

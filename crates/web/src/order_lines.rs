@@ -1,4 +1,4 @@
-//! The lines of an order, as forms that give units back need them.
+//! The lines of an order, for the refund and return forms.
 
 use firstcome_api_types::order::{LineBody, NewLine, OrderBody};
 

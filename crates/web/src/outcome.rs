@@ -1,6 +1,6 @@
 //! The outcome of a draw in plain words, the same for buyers and for staff.
 //!
-//! It is the shop's statement. `draw-check.js` checks its signature, its places and its sums.
+//! The outcome is the shop's own claim. `draw-check.js` checks its signature, its places and its sums.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,10 +18,11 @@ use crate::format::{money, number};
 use crate::url;
 use crate::visit::Visit;
 
-/// Values of a term, or earlier draws, that are named. More would not fit a phone's first screen.
+/// Maximum number of a term's values, or of earlier draws, to list. More would not fit a phone's
+/// first screen.
 const NAMED_MAX: usize = 4;
 
-/// What can be said of one line.
+/// What is known about the outcome of one waitlist's draw.
 pub(crate) enum Outcome {
     Early,
     ClosedBeforeDraw,
@@ -96,7 +97,8 @@ impl Outcome {
     }
 }
 
-/// Names each kind of intervention in these lines. It says that there is none only if all are known.
+/// Lists each kind of intervention in these draws. Says that there were none only if all outcomes
+/// are known.
 pub(crate) fn interventions(v: &Visit, lines: &[Outcome]) -> Markup {
     let signed: Vec<_> = lines.iter().filter_map(Outcome::signed).collect();
     let removed = signed.iter().map(|it| u64::from(it.fates.removed_by_shop)).sum();

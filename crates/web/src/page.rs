@@ -23,12 +23,12 @@ pub(crate) struct HtmlPage {
     pub(crate) body: Markup,
     /// Without script, the page is loaded again after this many seconds.
     pub(crate) refresh_seconds: Option<u32>,
-    /// What is loaded then, if not the address in the browser.
+    /// The URL that the reload goes to, if not the current one.
     pub(crate) refresh_to: Option<String>,
     pub(crate) preview: Option<Preview>,
     /// The seconds of a `Retry-After` header.
     pub(crate) retry_after: Option<u32>,
-    /// The same for everyone: it may be kept for a second.
+    /// Whether the page is the same for everyone, and so may be cached for a second.
     pub(crate) is_public: bool,
     /// The content security policy of a page with the form of a payment provider.
     pub(crate) policy: Option<&'static str>,

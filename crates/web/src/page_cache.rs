@@ -1,5 +1,6 @@
 //! Caches public pages for a second, so a crowd that waits for a sale costs as much as one visitor.
-//! A page that cannot be made anew is served older. Its forms carry their prices, so that is safe.
+//! If a page cannot be rendered, a stale copy is served. That is safe, because its forms carry
+//! their prices.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -10,13 +11,13 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 const TTL: Duration = Duration::from_secs(1);
-/// A page that nobody asked for in the meantime is made anew for the first who does.
+/// A page older than this is not served as fresh: the next visitor renders it again.
 const AGE_MAX: Duration = Duration::from_secs(3);
-/// The oldest page that is better than a refusal.
+/// The maximum age of a stale page that is served instead of a refusal.
 const STALE_MAX: Duration = Duration::from_mins(1);
-/// Pages that are made each second however busy the node is: a few percent of one core.
+/// Pages that are rendered each second however busy the node is: a few percent of one core.
 const FILLS_UNDER_LOAD: u32 = 50;
-/// More pages than a shop shows at a time; when there are more, the old ones go.
+/// More pages than a shop shows at a time. When the cache is full, expired pages are evicted.
 const PAGES_MAX: usize = 1024;
 
 /// Path; search text, cursor and chosen variant; language; and the version of the shop's profile.
@@ -26,19 +27,19 @@ pub(super) type Key = (String, [Option<String>; 3], Locale, u64);
 #[derive(Default)]
 pub(super) struct PageCache {
     pages: Mutex<HashMap<Key, Entry>>,
-    /// When the current second began, and how many of [`FILLS_UNDER_LOAD`] it has had.
+    /// When the current second began, and how many of [`FILLS_UNDER_LOAD`] it has used.
     fills: Mutex<Option<(Instant, u32)>>,
 }
 
 struct Entry {
     made_at: Instant,
-    /// When somebody began to make it anew. The others get the old one meanwhile.
+    /// When a request began to render it again. Other requests get the old page meanwhile.
     renewed_at: Instant,
     page: Content,
 }
 
 impl PageCache {
-    /// The page, or `None` for the one who is to make it.
+    /// The page, or `None` if the caller has to render it.
     pub(super) fn get(&self, key: &Key) -> Option<Content> {
         let mut pages = self.pages.lock();
         let kept = pages.get_mut(key).filter(|kept| kept.made_at.elapsed() < AGE_MAX)?;
@@ -49,7 +50,7 @@ impl PageCache {
         Some(kept.page.clone())
     }
 
-    /// The old page, for one who could not make it. The next visitor may try.
+    /// The stale page, for a caller that failed to render it. The next visitor may try again.
     pub(super) fn get_stale(&self, key: &Key) -> Option<Content> {
         let mut pages = self.pages.lock();
         let kept = pages.get_mut(key).filter(|kept| kept.made_at.elapsed() < STALE_MAX)?;
@@ -57,7 +58,7 @@ impl PageCache {
         Some(kept.page.clone())
     }
 
-    /// Whether a visitor who would be shed may make a page, which then serves everyone.
+    /// Whether a visitor who would be shed may render a page, which then serves everyone.
     pub(super) fn may_fill_under_load(&self) -> bool {
         let mut fills = self.fills.lock();
         let current = fills.filter(|(since, _)| since.elapsed() < TTL);

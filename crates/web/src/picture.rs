@@ -11,13 +11,14 @@ fn uploaded_id(url: &str) -> Option<ImageId> {
     url.rsplit('/').next()?.parse().ok().filter(|id| image::path(*id) == url)
 }
 
-/// The small size of an uploaded picture. Any other has only one.
+/// The URL of an uploaded picture's small size. External pictures have only one size.
 pub(super) fn small(url: &str) -> String {
     if uploaded_id(url).is_some() { format!("{url}?size=small") } else { url.to_owned() }
 }
 
-/// A photo that is `width` wide on a large screen. Phones are told of a quarter of the small size, so
-/// they take that at any pixel ratio. The real shape keeps the page from moving while it loads.
+/// A photo that is `width` wide on a large screen. For phones, `sizes` is a quarter of the small
+/// size's width, so they pick that size at any pixel ratio. The real dimensions prevent layout
+/// shift while it loads.
 pub(super) fn photo(v: &Visit, url: &str, alt: &str, width: &str, is_lazy: bool) -> Markup {
     let id = uploaded_id(url);
     let (wide, high) = id.and_then(|id| v.host.picture_size(id)).unwrap_or((800, 800));

@@ -16,7 +16,7 @@ use parking_lot::RwLock;
 use crate::accent::Color;
 use crate::provider_limit::ProviderLimit;
 
-/// The profile, with the node's settings where it is silent. Below feature level 2 it is empty.
+/// The profile, with the node's settings as defaults. Below feature level 2 it is empty.
 pub(crate) struct Profile {
     pub(crate) name: String,
     pub(crate) zone: Zone,
@@ -38,7 +38,7 @@ impl Profile {
         operation.missing_feature(self.level, |_| false).is_none()
     }
 
-    /// Whether it has the operation with this field. A dot leads into an object.
+    /// Whether the feature level has the operation with this field. A dot names a nested field.
     pub(crate) fn offers_field(&self, operation: &Operation, name: &str) -> bool {
         let outermost = name.split('.').next();
         operation.missing_feature(self.level, |field| Some(field) == outermost).is_none()
@@ -80,7 +80,7 @@ impl ProfileSource {
         Self { host, defaults, latest: RwLock::new(empty) }
     }
 
-    /// The profile as this node has it now; the last one, if its rows cannot be read.
+    /// This node's current profile; the last known one if its rows cannot be read.
     pub(crate) fn current(&self) -> Arc<Profile> {
         let latest = Arc::clone(&self.latest.read());
         let Some(ShopState { shop, level, pay_within_seconds, settings }) = self.host.shop() else {

@@ -1,4 +1,4 @@
-//! How many payments a second the providers take: the pace that the console proposes for a line.
+//! How many payments a second the providers accept: the admission rate that the console proposes.
 
 use firstcome_domain::sale::admission::ADMIT_PER_SECOND;
 use firstcome_http::ProviderRate;

@@ -30,7 +30,7 @@ pub(super) fn html(
     response
 }
 
-/// Sends the browser to another page, which it asks for anew.
+/// Redirects the browser to another page.
 pub(super) fn redirect(v: &Visit, to: &str) -> Response {
     let mut response = Response::new(Body::empty());
     *response.status_mut() =
@@ -43,7 +43,7 @@ pub(super) fn redirect(v: &Visit, to: &str) -> Response {
     response
 }
 
-/// Has the browser save a file.
+/// A response that the browser saves as a file.
 pub(super) fn download(v: &Visit, name: &str, body: Body) -> Response {
     let mut response = Response::new(body);
     let headers = response.headers_mut();
@@ -64,8 +64,8 @@ pub(super) fn download(v: &Visit, name: &str, body: Body) -> Response {
 fn add_security_headers(v: &Visit, headers: &mut HeaderMap) {
     headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(HTML_POLICY));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    // With no-referrer, browsers would not say where a form was.
-    // An access code, also one in the `next` of a login, stays out of the logs of later requests.
+    // With `no-referrer`, browsers would not send a form's origin. `strict-origin` keeps an access
+    // code, even one in the `next` of a login, out of the logs of later requests.
     let has_code = v.uri().query().is_some_and(|it| it.contains("code=") || it.contains("code%3D"));
     let referrer = if has_code { "strict-origin" } else { "same-origin" };
     headers.insert(header::REFERRER_POLICY, HeaderValue::from_static(referrer));

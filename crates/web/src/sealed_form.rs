@@ -15,7 +15,7 @@ const LIFE_SECONDS: i64 = 10 * 60;
 /// The fields of a form, by name.
 pub(super) type Form = BTreeMap<String, String>;
 
-/// Seconds since 1970 on this machine: log time stands still without a leader.
+/// Seconds since 1970 by this machine's clock, because log time stands still without a leader.
 pub(super) fn now() -> i64 {
     time::OffsetDateTime::now_utc().unix_timestamp()
 }
@@ -25,7 +25,7 @@ pub(super) fn seal(host: &dyn Host, action: &str, form: &Form, now: i64) -> Opti
     seal_until(host, action, form, now + LIFE_SECONDS)
 }
 
-/// The same with another end.
+/// Like `seal`, with a given expiry time.
 pub(super) fn seal_until(host: &dyn Host, action: &str, form: &Form, end: i64) -> Option<String> {
     let plain = Zeroizing::new(serde_json::to_vec(&(end, form)).ok()?);
     Some(URL_SAFE_NO_PAD.encode(host.seal_form(action, &plain)?))
@@ -37,7 +37,7 @@ pub(super) fn open(host: &dyn Host, action: &str, field: &str, now: i64) -> Opti
     unexpired(&Zeroizing::new(host.open_form(action, sealed)?), now)
 }
 
-/// The form in what was sealed, until its end.
+/// Parses a decrypted form, unless it has expired.
 fn unexpired(plain: &[u8], now: i64) -> Option<Form> {
     let (expires_at, form): (i64, Form) = serde_json::from_slice(plain).ok()?;
     (now < expires_at).then_some(form)

@@ -19,7 +19,7 @@ use crate::{
 
 /// The longest that a page waits for the API.
 const API_TIMEOUT: Duration = Duration::from_secs(20);
-/// For a file to arrive and be imported.
+/// How long a file may take to arrive and be imported.
 const IMPORT_TIMEOUT: Duration = Duration::from_mins(5);
 
 pub(super) async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body>) -> Response {
@@ -38,7 +38,7 @@ pub(super) async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body
     }
 }
 
-/// A page that is the same for everyone comes from the cache: fresh, or else in place of a refusal.
+/// Public pages come from the cache: fresh if possible, or stale instead of a refusal.
 async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     let (key, tokens) = (v.cache_key(), v.tokens());
     if let Some(page) = key.as_ref().and_then(|key| pages.cache.get(key)) {
@@ -66,7 +66,7 @@ async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     respond(pages, &v, accept, page.unwrap_or_else(|error| error.page(&v)))
 }
 
-/// Forms wait for their turn, and are never shed.
+/// Forms are queued, and never shed.
 async fn write(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     v.priority = Some(if store::is_purchase(v.path()) {
         v.host.admit_purchase(&v.tokens()).await
@@ -91,10 +91,10 @@ async fn write(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     }
 }
 
-/// A login goes on to the click that waited for it.
+/// Handles a form. After a login, carries out the click that was waiting for it.
 async fn submit(v: &mut Visit) -> Result<Page, PageError> {
     if v.path().starts_with("/console/") {
-        // Files may take longer to arrive than a page may take.
+        // Outside the page's timeout, because files may take longer to arrive.
         Box::pin(console::pictures::receive(v)).await?;
     }
     let page = in_time(v).await?;
@@ -137,7 +137,7 @@ pub(super) fn respond(pages: &Pages, visit: &Visit, accept: &Accept, page: Page)
 
 /// Routes a request to its page or form.
 async fn route(v: &Visit) -> Result<Page, PageError> {
-    // One that could be opened has been replaced by its content.
+    // A valid sealed form has already been replaced by its content, so this one is invalid or expired.
     if v.form().contains_key(sealed_form::FIELD) {
         return Ok(retry_form::expired(v));
     }

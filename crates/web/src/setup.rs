@@ -41,7 +41,7 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     let Err(error) = v.send_public(op::set_up(&body)).await else {
         return auth::log_in(v).await;
     };
-    // The admin may be the one of this form, if it was sent twice.
+    // If the form was submitted twice, it has created the admin itself, so try to log in.
     if matches!(&error, PageError::Refused(problem) if problem.code == Code::AdminExists)
         && let Ok(page @ Page::Redirect(_)) = auth::log_in(v).await
     {

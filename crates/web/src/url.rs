@@ -22,7 +22,7 @@ pub(super) fn with_code(page: String, code: Option<&str>) -> String {
     format!("{page}{}code={}", if page.contains('?') { '&' } else { '?' }, encode(code))
 }
 
-/// The login, which leads on to `next`.
+/// The login page, which then redirects to `next`.
 pub(super) fn login(next: &str) -> String {
     format!("/login?next={}", encode(next))
 }

@@ -1,10 +1,10 @@
-//! Admission of connections: how many may be open, in all and for one client.
+//! Admission of connections: how many may be open, in total and per client.
 //!
 //! An idle connection keeps its slot only until a new one needs it: then the one that has been idle
-//! longest is closed, as nginx does it. When there is none, a few spare slots remain for health
-//! checks. Event streams are never idle; [`crate::response::stream`] limits them to a share.
+//! longest is closed, as in nginx. If none is idle, a few spare slots remain for health checks.
+//! Event streams are never idle; [`crate::response::stream`] limits them to a share.
 
-/// What the requests of a connection may be about.
+/// Which requests a connection may make.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Scope {
     Everything,
@@ -47,9 +47,9 @@ pub struct Connections(Mutex<State>);
 struct State {
     open: usize,
     spare: usize,
-    /// Of the clients that are limited, by network.
+    /// Open connections per network, for clients that are limited.
     by_client: HashMap<IpAddr, usize>,
-    /// In the order in which they became idle.
+    /// Idle connections, in the order in which they became idle.
     idle: BTreeMap<u64, Idle>,
     idle_by_client: BTreeSet<(IpAddr, u64)>,
     last_idle: u64,
@@ -134,12 +134,12 @@ pub(crate) struct Slots {
     connections: Arc<Connections>,
     max: usize,
     scope: Scope,
-    /// How many one client may have, and who is exempt. `None` on a port that customers do not reach.
+    /// The limit per client, and who is exempt. `None` on a port that customers do not reach.
     per_client: Option<(usize, RateLimits)>,
 }
 
 impl Slots {
-    /// Those of the port of the API.
+    /// The slots of the API port.
     pub(crate) const fn of_api(
         connections: Arc<Connections>,
         max: usize,
@@ -148,7 +148,7 @@ impl Slots {
         Self { connections, max, scope: Scope::Everything, per_client: Some(per_client) }
     }
 
-    /// Those of a port for health checks and metrics alone.
+    /// The slots of a port that serves only health checks and metrics.
     pub(crate) fn of_health_port() -> Self {
         let (connections, scope) = (Arc::default(), Scope::HealthPort);
         Self { connections, max: SPARE_SLOTS, scope, per_client: None }
@@ -159,15 +159,15 @@ impl Slots {
         self.per_client.is_some()
     }
 
-    /// The network that a peer is counted under, and its limit. As for requests, there is none for
-    /// proxies, nor for clients on this machine unless `limits.loopback` is set.
+    /// The network that a peer is counted under, and its limit. As with rate limits, trusted
+    /// proxies are exempt, and so are local clients unless `limits.loopback` is set.
     fn client(&self, peer: IpAddr) -> Option<(IpAddr, usize)> {
         let ((max, limits), peer) = (self.per_client.as_ref()?, peer.to_canonical());
         (!limits.trusts(peer) && (limits.loopback || !peer.is_loopback()))
             .then(|| (network(peer), *max))
     }
 
-    /// A slot within the limits.
+    /// Takes a slot, if the limits allow it.
     pub(crate) fn take(&self, peer: IpAddr) -> Option<Slot> {
         let client = self.client(peer);
         let mut state = self.connections.0.lock();
@@ -191,7 +191,7 @@ impl Slots {
         Some(self.slot(self.scope, client))
     }
 
-    /// A slot beyond the limits, good for one health check.
+    /// Takes a spare slot beyond the limits, good for one health check.
     pub(crate) fn take_spare(&self) -> Option<Slot> {
         let mut state = self.connections.0.lock();
         (state.spare < SPARE_SLOTS).then(|| {
@@ -232,7 +232,7 @@ impl Slot {
         Arc::clone(&self.eviction)
     }
 
-    /// Says that the connection is idle after this many requests, or with `None` that it is busy.
+    /// Marks the connection as idle after this many requests, or as busy if `after` is `None`.
     pub(crate) fn set_idle(&mut self, after: Option<u64>) {
         let is_unchanged = match self.status {
             Status::Busy => after.is_none() || self.scope == Scope::OverLimit,

@@ -1,4 +1,4 @@
-//! Who gets a slot, and who gives way, in virtual time.
+//! Tests of slot allocation and eviction, in virtual time.
 
 use futures_util::FutureExt as _;
 use tokio::time::advance;
@@ -62,7 +62,7 @@ async fn the_connection_that_has_been_idle_longest_gives_way() {
     advance(IDLE_MIN).await;
     let new = take(&slots, "127.0.0.1").unwrap();
     assert_eq!(open.each_ref().map(is_evicted), [false, false, true]);
-    // It had a request under way after all.
+    // The evicted connection turns out to have had a request in flight.
     open[2].set_idle(Some(2));
     drop(open);
     let state = slots.connections.0.lock();

@@ -15,10 +15,10 @@ use super::Call;
 use crate::pipeline::bearer;
 use crate::problem::Problem;
 
-/// Whose personal data a request brings.
+/// The customer whose personal data a request carries.
 pub(crate) struct Customer {
     pub(crate) id: UserId,
-    /// How a shop's own user is called there, if that may not be kept yet.
+    /// An external user's name at their issuer, if it may not be stored yet.
     pub(crate) name: Option<ExternalName>,
 }
 
@@ -31,8 +31,8 @@ impl Customer {
         Ok(Self { id: caller.id, name: caller.is_new.then(name).flatten() })
     }
 
-    /// The customer whom staff or a shop's server name: by the id in `field`, or by the name that
-    /// they have in the shop.
+    /// The customer that staff or a shop's server specify: by the id in `field`, or by their name
+    /// at the shop's issuer.
     pub(crate) fn named(
         call: &Call,
         (field, id): (&str, Option<&str>),
@@ -61,28 +61,28 @@ impl Customer {
 }
 
 impl Call {
-    /// The country of an address that is sent without one: the profile's, or else the setting's.
+    /// The country for an address that names none: from the shop's profile, or else from the settings.
     pub(crate) fn default_country(&self) -> Country {
         let of_shop = self.app.node.read(|rows| rows.shop().profile.country).ok().flatten();
         of_shop.and_then(|code| code.as_str().parse().ok()).unwrap_or(self.app.options.country)
     }
 
-    /// What rules may see of a clean address: its country, from feature level 2 on.
+    /// The only part of a validated address that the rules see: its country, from feature level 2 on.
     pub(crate) fn country_of(&self, address: &DeliveryAddress) -> Option<CountryCode> {
         let is_kept = self.app.node.read(View::level).is_ok_and(|level| level >= Level::SECOND);
         address.country.as_deref().filter(|_| is_kept).and_then(CountryCode::new)
     }
 
-    /// The key that opens a user's personal data, read from the rows of this node: a user has it
+    /// The key that opens a user's personal data. A local read is enough, because the key is stored
     /// before any row with such data.
     pub(crate) fn data_key(&self, id: UserId) -> Result<Option<DataKey>, Problem> {
         let user = self.app.node.read(|rows| rows.get::<User>(id))?;
         Ok(DataKey::of(&self.app.keys, user.as_deref())?)
     }
 
-    /// The key that seals a customer's personal data in this request. For a customer without a key,
-    /// it is a new one. That key, and the name of a shop's own user, are stored with the next
-    /// proposal: see [`Call::propose_sealed`].
+    /// The key that seals a customer's personal data in this request, newly created if the customer
+    /// has none. A new key, and an external user's name, are stored with the next proposal: see
+    /// [`Call::propose_sealed`].
     pub(crate) fn data_key_or_create(&self, customer: Customer) -> Result<DataKey, Problem> {
         let Customer { id, name } = customer;
         let keys = &self.app.keys;

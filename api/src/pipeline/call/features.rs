@@ -1,4 +1,4 @@
-//! Refuses what the cluster's feature level does not have, as the operation declares it.
+//! Refuses an operation that needs features above the cluster's feature level.
 
 use firstcome_api_types::operation::Verb;
 use firstcome_domain::Refusal;
@@ -12,7 +12,8 @@ impl Call {
         self.require_features_of(|name| self.query.get(name).is_some()).await
     }
 
-    /// The same with fields of the body, for a handler that needs them before it has a command.
+    /// Like `require_features`, but for body fields. For handlers that need the check before they
+    /// build a command.
     pub(crate) async fn require_features_of(
         &self,
         is_used: impl Fn(&str) -> bool,

@@ -41,7 +41,7 @@ pub(crate) struct Call {
     pub(crate) app: Arc<App>,
     pub(crate) route: &'static Spec,
     pub(crate) caller: Option<Caller>,
-    /// Where the client is, if rate limits apply to it.
+    /// The client's address, if rate limits apply to it.
     pub(crate) address: Option<ClientAddress>,
     /// The id in the path; empty if the route has none.
     pub(crate) path_id: String,
@@ -51,11 +51,12 @@ pub(crate) struct Call {
     pub(crate) query: Query,
     pub(crate) body: Bytes,
     pub(crate) key: Option<String>,
-    /// It is from a page of this node, which takes an object in place of its JSON.
+    /// Whether the request comes from a page of this node, which accepts a typed object instead of
+    /// JSON.
     pub(crate) accepts_typed: bool,
-    /// What the next proposal leaves behind of a customer of whom nothing was kept so far.
+    /// The data key and name of a new customer, to be stored with the next proposal.
     pub(crate) newcomer: Mutex<Option<Box<NewCustomer>>>,
-    /// Of a keyed request, once its body was typed.
+    /// The fingerprint of a request with an `Idempotency-Key`, set when its body is parsed.
     pub(crate) fingerprint: OnceLock<[u8; 32]>,
 }
 
@@ -86,7 +87,7 @@ impl Call {
     }
 
     fn fingerprint_key(&self) -> Result<Mac, Problem> {
-        // The pipeline has seen to it that the keyring is known before a write comes here.
+        // The pipeline loads the keyring before a write gets here.
         self.app.keys.fingerprint().ok_or_else(|| Problem::new(Code::NotReady))
     }
 
@@ -107,8 +108,8 @@ impl Call {
         Ok(Some(ReceiptKey { scope, fingerprint: *fingerprint }))
     }
 
-    /// Whether a request with this key has an outcome, which a repeat gets again. The rows of this
-    /// node must be current.
+    /// Whether this idempotency key already has an outcome that a retry would replay. This node's
+    /// rows must be up to date.
     pub(crate) fn is_repeat(&self, principal: &[u8]) -> Result<bool, Problem> {
         let Some(key) = self.receipt_key(principal)? else { return Ok(false) };
         let now = self.now();
@@ -121,8 +122,8 @@ impl Call {
         self.if_match_sent()?.ok_or_else(|| Problem::new(Code::PreconditionRequired))
     }
 
-    /// The version that `If-Match` names, if it is sent: of a weak tag too, since only versions are
-    /// compared. A foreign tag matches no version.
+    /// The version in `If-Match`, if the header is sent. Weak tags are accepted, since only
+    /// versions are compared. A tag in an unknown format matches no version.
     pub(crate) fn if_match_sent(&self) -> Result<Option<u64>, Problem> {
         let mut sent = self.headers.get_all(http::header::IF_MATCH).iter();
         let Some(tag) = sent.next() else { return Ok(None) };
@@ -137,7 +138,7 @@ impl Call {
         Ok(Some(digits.parse().unwrap_or(u64::MAX)))
     }
 
-    /// The `id` of the last event that a client got before it came back.
+    /// The `id` of the last event that a client received before it reconnected.
     pub(crate) fn last_event_id(&self) -> Option<&str> {
         self.headers.get("last-event-id")?.to_str().ok()
     }
@@ -164,7 +165,7 @@ impl Call {
         checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)
     }
 
-    /// Refuses a client that has too many mails sent.
+    /// Refuses a client that has requested too many mails.
     pub(crate) fn limit_mail(&self) -> Result<(), Problem> {
         let checked = self.address.and_then(|client| self.app.limits.check_mail(client.ip));
         checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)

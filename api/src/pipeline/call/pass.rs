@@ -1,4 +1,4 @@
-//! What a buyer shows with an order or an entry: an access code, and the identity claim of their token.
+//! What a buyer presents with an order or an entry: an access code, and their token's identity claim.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use super::Call;
 use crate::problem::{Code, Problem};
 
 impl Call {
-    /// The caller's pass. It refuses those who sent too many wrong codes.
+    /// The caller's pass. Fails if the caller has sent too many wrong codes.
     pub(crate) fn pass(&self, access_code: Option<&str>) -> Result<Pass, Problem> {
         self.pass_of(self.caller()?.id, access_code)
     }
@@ -31,20 +31,20 @@ impl Call {
         if let Some(hash) = access_code {
             self.limit_guesses(customer, hash)?;
         }
-        // Nobody asked to send a claim, so it must not make an order fail before finalize.
+        // The client did not choose to send the claim, so it must not fail an order before the
+        // upgrade is finalized.
         let is_kept = self.app.node.read(View::level)? >= Level::SECOND;
         let claim = claim.filter(|_| is_kept).map(|claim| claim.digest(keys));
         Ok(Pass { access_code, claim })
     }
 
-    /// The cluster's own keys. The pipeline has seen to it that they are known before a write comes
-    /// here.
+    /// The cluster's own keys. The pipeline loads them before a write gets here.
     pub(crate) fn ring(&self) -> Result<Arc<LoadedKeyring>, Problem> {
         self.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))
     }
 
-    /// Counts before proposing, so that guesses in parallel get no further than guesses in a row. The
-    /// rules still judge the code: this node may not have applied it yet.
+    /// Counts a guess before proposing, so that parallel guesses get no more tries than sequential
+    /// ones. The rules still validate the code, because this node may not have applied it yet.
     fn limit_guesses(&self, customer: UserId, hash: Digest) -> Result<(), Problem> {
         let exists = self.app.node.read(|rows| rows.get::<AccessCode>(hash).is_some())?;
         let address = self.address.filter(|address| !address.is_shared).map(|address| address.ip);

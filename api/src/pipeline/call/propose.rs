@@ -21,7 +21,7 @@ use crate::problem::{Code, Problem};
 /// How long a node may need to apply what was decided for one of its clients.
 const DECIDED_WAIT: Duration = Duration::from_secs(5);
 
-/// How often a change without `If-Match` is proposed.
+/// Maximum number of attempts for a change without `If-Match`.
 const ATTEMPTS_MAX: u32 = 5;
 
 impl Call {
@@ -38,9 +38,8 @@ impl Call {
         async { self.decide(command?).await }
     }
 
-    /// Proposes an action that has personal data. If that was sealed with a key that is no longer
-    /// right, because another request of the customer or a change of the master key was first, it is
-    /// made once more.
+    /// Proposes an action with sealed personal data. If a concurrent request of the customer or a
+    /// master key rotation made the sealing key stale, builds and proposes the action once more.
     pub(crate) async fn propose_sealed(
         &self,
         make: impl Fn() -> Result<Action, Problem>,
@@ -54,8 +53,8 @@ impl Call {
         }
     }
 
-    /// Proposes a change of an object; `make` reads it as it is now. Without `If-Match`, a change that
-    /// came second is made anew.
+    /// Proposes a change that `make` builds from the object's current state. Without `If-Match`, a
+    /// change that loses a race is rebuilt and retried.
     pub(crate) async fn propose_change<F>(
         &self,
         if_version: Option<u64>,
@@ -74,7 +73,7 @@ impl Call {
         self.propose(make().await?).await
     }
 
-    /// Proposes an action; `principal` says whose the `Idempotency-Key` is, if there is one.
+    /// Proposes an action. `principal` is the owner of the `Idempotency-Key`, if there is one.
     pub(crate) async fn propose_as(
         &self,
         actor: Actor,
@@ -85,8 +84,8 @@ impl Call {
         self.decide(self.command(actor, receipt, action)).await
     }
 
-    /// Proposes one of the many actions of a request, once per `part`: a request that is repeated
-    /// gets the first outcome.
+    /// Proposes one of a request's many actions, at most once per `part`: a retry gets the first
+    /// outcome.
     pub(crate) async fn propose_part(
         &self,
         part: [u8; 32],
@@ -98,13 +97,13 @@ impl Call {
         self.decide(self.command(caller.actor(Role::Admin), Some(receipt), action)).await
     }
 
-    /// Boxed: a command is large, and each future on its way would hold a copy.
+    /// Boxed, because a command is large and each future that it passes through would hold a copy.
     fn command(&self, actor: Actor, receipt: Option<ReceiptKey>, action: Action) -> Box<Command> {
         Box::new(Command { actor, receipt, newcomer: self.newcomer.lock().take(), action })
     }
 
     async fn decide(&self, command: Box<Command>) -> Result<Reply, Problem> {
-        // A new product is in no draw, and an import creates thousands.
+        // Skip new products: they are not in any draw, and an import creates thousands.
         if self.route.operation.is_staff_write()
             && self.headers.contains_key(INTERVENTIONS)
             && !matches!(command.action, Action::ProductCreate(_))
@@ -117,7 +116,8 @@ impl Call {
         let is_retired = *refusal == Refusal::KeyVersionRetired;
         let is_retired = is_retired && self.route.permission != Permission::KeysRotate;
         if is_retired || *refusal == Refusal::DataKeyDiffers {
-            // Sealed by a node that lags behind; nothing happened. A repeat follows the rows.
+            // This node sealed with a stale key, and nothing changed. Catch up, so that a retry
+            // uses the current key.
             self.app.node.linearize().await?;
             return Err(Problem::new(Code::NotReady));
         }
@@ -126,8 +126,8 @@ impl Call {
         Err(problem.replay(reply.replayed).seeded(seed.map(u128::from_be_bytes)))
     }
 
-    /// `draw_intervention` if the command would be one now. The rows may change before it is decided:
-    /// this warns, and the outcome records.
+    /// Fails with `draw_intervention` if the command would intervene in a draw. The rows may change
+    /// before it is decided, so this is only a warning; the outcome is the record.
     async fn refuse_intervention(&self, command: &Command) -> Result<(), Problem> {
         let read = self.read_current(|view| {
             let next = view.applied().revision.unwrap_or_default().get().saturating_add(1);
@@ -141,12 +141,12 @@ impl Call {
         Err(problem.member("causes", Vec::from_iter(causes)))
     }
 
-    /// The user whom a decision was about, as this node has them once it has applied it. Outcomes only
-    /// name users, so that nothing of a person outlives them in a receipt.
+    /// Waits until this node has applied a decision, then reads the user it was about. Outcomes
+    /// hold only user ids, so that no personal data outlives its user in a receipt.
     pub(crate) async fn decided_user(&self, reply: &Reply) -> Result<Arc<User>, Problem> {
         let Outcome::Done(Done::User(id)) = reply.outcome else { return Err(unexpected(reply)) };
         let applied = self.app.node.wait_applied(reply.decided.revision, DECIDED_WAIT).await;
-        // It was decided, so the client must not take it for undone.
+        // The command was decided, so the client must not assume that it had no effect.
         let unknown = Failure { reason: FailureReason::OutcomeUnknown, executed: Executed::Maybe };
         applied.map_err(|_| unknown)?;
         let user = self.app.node.read(|rows| rows.get::<User>(id))?;

@@ -29,8 +29,8 @@ impl Call {
         self.read_applied(read)
     }
 
-    /// The same for a response that all but staff get alike. It is built once for them, so it must
-    /// follow from the path, the query, the rows and the given time alone.
+    /// Like `read`, for a response that is identical for everyone except staff. It is built once
+    /// and cached, so it must depend only on the path, the query, the rows and the given time.
     pub(crate) async fn read_shared(
         &self,
         build: impl FnOnce(&ReadView, &ReadTime) -> Result<ApiResponse, Problem>,
@@ -46,7 +46,7 @@ impl Call {
         {
             return Ok(kept);
         }
-        // Cursors are signed, and this one may be kept.
+        // Cursors need the signing key, and this response may be cached.
         self.app.keyring.follow()?;
         let time = ReadTime::new(now);
         let Read { value, revision } = self.read_applied(|view| build(view, &time))?;
@@ -60,13 +60,13 @@ impl Call {
     pub(super) async fn be_consistent(&self) -> Result<(), Problem> {
         if self.consistency()? == Consistency::Linearizable {
             self.linearize().await?;
-            // A node that just joined may have met the keyring only now.
+            // A node that has just joined may only now have received the keyring.
             self.app.keyring.follow()?;
         }
         Ok(())
     }
 
-    /// Reads rows that a write depends on: as they are, whatever reads default to.
+    /// Reads rows that a write depends on. Always linearizable, whatever the default consistency.
     pub(crate) async fn read_current<R>(
         &self,
         read: impl FnOnce(&ReadView) -> R,
@@ -80,14 +80,14 @@ impl Call {
         self.find_order(&self.path_id).await?.ok_or_else(|| Problem::new(Code::NotFound))
     }
 
-    /// The id that a text is, or that of the order whose number it is.
+    /// Parses an order id, or looks up the id for an order number.
     pub(crate) async fn find_order(&self, text: &str) -> Result<Option<OrderId>, Problem> {
         let Ok(number) = text.parse::<OrderNumber>() else { return Ok(text.parse().ok()) };
         Ok(self.read_current(|rows| number.find(rows)).await?.value)
     }
 
-    /// Waits until this node has applied everything that was acknowledged before. That may have
-    /// ended the session of the caller or changed their role.
+    /// Waits until this node has applied every acknowledged write, then checks the caller again:
+    /// those writes may have ended their session or changed their role.
     async fn linearize(&self) -> Result<(), Problem> {
         self.app.linearize().await?;
         let Some(caller) = self.caller else { return Ok(()) };

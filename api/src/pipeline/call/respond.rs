@@ -18,7 +18,7 @@ use crate::response::success::ApiResponse;
 /// The page that a request asks for.
 pub(crate) struct PageRequest<P> {
     pub(crate) list: ListName,
-    /// `Down` unless the route is sortable and the request asks for `asc`.
+    /// `Descending` unless the route is sortable and the request asks for `asc`.
     pub(crate) direction: Direction,
     /// The last row of the previous page.
     pub(crate) after: Option<P>,

@@ -1,4 +1,4 @@
-//! The caller's saved addresses. Another customer's gives the same 404 as none.
+//! The caller's saved addresses. Another customer's address gives the same 404 as a missing one.
 //!
 //! The log carries sealed bodies only: a change of single fields opens the body on this node and
 //! proposes a new one for the version that was opened, so that no other change is lost.
@@ -49,13 +49,14 @@ routes! {
     remove_address { if_match: IfMatch::Accepted } => remove;
 }
 
-/// The address with the changed fields, unchecked but for those that cannot be removed.
+/// The address with the changes applied. Checks only that no required field is removed, and a
+/// changed phone number.
 fn changed_address(
     body: AddressChange,
     old: DeliveryAddress,
     fields: &mut Fields,
 ) -> DeliveryAddress {
-    // A stored number is not checked again: it must not stand in the way of another change.
+    // An unchanged phone number is not validated again, so that it cannot block another change.
     let phone = kept("/phone", body.phone, fields).filter(|sent| *sent != old.phone);
     DeliveryAddress {
         label: body.label.unwrap_or(old.label),
@@ -70,7 +71,7 @@ fn changed_address(
     }
 }
 
-/// The new value of a field that every address has, if one was sent.
+/// The new value of a required field, if one was sent.
 #[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
 fn kept<T>(pointer: &str, sent: Option<Option<T>>, fields: &mut Fields) -> Option<T> {
     fields.check(!matches!(sent, Some(None)), pointer, "required", "must not be empty or null");
@@ -88,7 +89,7 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
         Ok(Action::AddressAdd(AddressAdd { id, body, country: call.country_of(&address) }))
     });
     let reply = reply.await?;
-    // The key of a new customer came with the address. To show it, this node needs both.
+    // A new customer's key is stored with the address. This node needs both to show the address.
     let applied = call.app.node.wait_applied(reply.decided.revision, APPLY_MAX).await;
     applied.map_err(|_| Problem::outcome_unknown())?;
     let (address, answer) = answer(&call, &reply)?;
@@ -136,7 +137,7 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     Ok(answer(&call, &reply)?.1)
 }
 
-/// The command that makes the change to the address as it is now.
+/// Builds the command that applies the change to the current address.
 async fn changed(
     call: &Call,
     id: AddressId,

@@ -151,7 +151,8 @@ async fn sign_up(call: Call) -> Result<ApiResponse, Problem> {
     let index = email_index(&call, &email).await?;
     let work = async {
         let proof = hash_of(&verification_token);
-        // Hashing and the log are not for strangers. A repeat has used its proof, but has a receipt.
+        // Check the proof before hashing or proposing. A retry has used up its proof, but has a
+        // receipt.
         let code = EmailCode::key_of((CodePurpose::SignUp, index));
         let Read { value: code, revision } =
             call.read_current(|rows| rows.get::<EmailCode>(code)).await?;
@@ -225,7 +226,7 @@ async fn reset(call: Call) -> Result<ApiResponse, Problem> {
     let work = async {
         let keys = call.ring()?;
         let user = call.read_current(|rows| account::find(rows, &keys.own, &email)).await?.value;
-        // Without an account no mail is sent; the rest must look the same.
+        // Without an account no mail is sent, but everything else must look the same.
         let index = user
             .as_ref()
             .and_then(|user| Some(user.account.as_ref()?.email_index))

@@ -1,7 +1,7 @@
 //! Accounts for `bench --real-buyers`. Served only if the options enable it, never in production.
 //!
-//! They come from the commands of a sign-up and a login. Only the password is not hashed for each,
-//! which would take an hour for a benchmark's buyers; nobody knows it.
+//! They are created with the commands of a real sign-up and login. All share one password hash,
+//! because hashing for each buyer would take an hour. Nobody knows the password.
 
 use firstcome_api_types::bench::{BenchAccountBody, NewBenchAccount};
 use firstcome_api_types::op;

@@ -16,7 +16,7 @@ use uuid::Uuid;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 
-/// What a code is good for. Its MAC covers all of it.
+/// What a code is valid for. Its MAC covers the whole scope.
 pub(super) struct CodeScope {
     purpose: CodePurpose,
     email: EmailIndex,
@@ -40,14 +40,14 @@ impl CodeScope {
         Ok(Self { purpose: CodePurpose::EmailChange, email, context })
     }
 
-    /// Signing in with this address, of this mailbox.
+    /// Signing in with this address, which belongs to this mailbox.
     pub(super) fn sign_in(mailbox: Digest, address: &EmailAddress) -> Self {
         let (email, context) =
             (SignInCode::row_index(mailbox), format!("sign_in {}", address.as_str()));
         Self { purpose: CodePurpose::SignIn, email, context }
     }
 
-    /// A code opens an account by itself, and anybody can have one sent, so it is longer.
+    /// Sign-in codes are longer: one is enough to log in, and anybody can request one.
     pub(super) fn digits(&self) -> u8 {
         if self.purpose == CodePurpose::SignIn { 8 } else { 6 }
     }
@@ -59,8 +59,8 @@ impl CodeScope {
         Ok((code, mac))
     }
 
-    /// The MAC of a code as it was typed. While the key is being replaced, the code may have been
-    /// sent with the one before.
+    /// The MAC of a typed code. During a key rotation, the code may have been issued under the
+    /// previous key.
     pub(super) async fn typed_mac(
         &self,
         call: &Call,

@@ -21,8 +21,8 @@ use crate::problem::{Code, Problem};
 use crate::request::fields::{Fields, refused};
 use crate::response::success::ApiResponse;
 
-/// Does the work of a request that names an e-mail address, within the limit of that address. It
-/// does not count if the node was too busy for it.
+/// Runs `work` under the rate limit of the e-mail address that the request names. The request is
+/// refunded if the node was too busy.
 pub(super) async fn limited(
     call: &Call,
     (email, device): (EmailIndex, Device),
@@ -32,7 +32,7 @@ pub(super) async fn limited(
     work.await.inspect_err(|problem| refund(call, (email, device), problem))
 }
 
-/// Takes a request off the limit of an address, if it failed because the node was too busy.
+/// Refunds a request to an e-mail address's limit, if it failed because the node was too busy.
 pub(super) fn refund(call: &Call, (email, device): (EmailIndex, Device), problem: &Problem) {
     if call.address.is_some() && is_refunded(call.route.budget, problem.code()) {
         call.app.limits.refund_email(email, device);
@@ -47,7 +47,7 @@ pub(crate) async fn read_email(
     indexed(call, EmailAddress::parse(typed)).await
 }
 
-/// The same, to find an account: no mail is sent to it.
+/// Like `read_email`, for an address that is only used to find an account and gets no mail.
 pub(crate) async fn lookup_email(
     call: &Call,
     typed: &str,
@@ -64,7 +64,7 @@ async fn indexed(
     Ok((email, index))
 }
 
-/// The hash under which rows about an address are: its account, or else a code that was sent to it.
+/// The keyed hash that indexes an address's rows: its account, or else a code that was sent to it.
 pub(crate) async fn email_index(call: &Call, email: &EmailAddress) -> Result<EmailIndex, Problem> {
     let not_ready = || Problem::new(Code::NotReady);
     let ring = call.app.keys.ring().ok_or_else(not_ready)?;
@@ -90,7 +90,7 @@ pub(crate) async fn email_index(call: &Call, email: &EmailAddress) -> Result<Ema
     Ok(found.or_else(|| all.first().copied()).unwrap_or(newest))
 }
 
-/// What the shop is called: in its profile, or else in this node's settings.
+/// The shop's name: from its profile, or else from this node's settings.
 pub(super) fn shop_name(call: &Call) -> String {
     let named = call.app.node.read(|rows| rows.shop().profile.name.clone());
     named.ok().flatten().unwrap_or_else(|| call.app.options.mail.shop_name.as_str().to_owned())
@@ -105,7 +105,7 @@ pub(crate) struct NewAccount<'b> {
 }
 
 impl NewAccount<'_> {
-    /// Checks every field. There is no address only if `fields` says so.
+    /// Checks every field. The address is `None` only if `fields` has an error for it.
     pub(crate) fn check(self, call: &Call, fields: &mut Fields) -> (Option<EmailAddress>, Profile) {
         let email = fields.accept("/email", EmailAddress::parse(self.email));
         let local = email.as_ref().map_or("", EmailAddress::local);
@@ -116,9 +116,9 @@ impl NewAccount<'_> {
     }
 }
 
-/// Checks a password that was typed for an address, with an account or without: both take as long,
-/// are counted the same way, and get the same responses. Returns the hash to store from now on if
-/// the one of the account is outdated. The rows of this node must be current.
+/// Checks the password for an address, whether or not it has an account: both cases take equally
+/// long, count the same way and get the same responses. Returns a new hash to store if the
+/// account's hash is outdated. This node's rows must be up to date.
 pub(crate) async fn verify_password(
     call: &Call,
     (email, device): (EmailIndex, Device),
@@ -171,7 +171,7 @@ pub(crate) fn seal_password(key: &DataKey, hash: &str) -> Result<Sealed, Problem
     Ok(key.seal(AccountField::Password, hash.as_bytes())?)
 }
 
-/// The hash of a new account's mailbox. Level 1 has no room for it; the leader fills it in later.
+/// The hash of a new account's mailbox. Level 1 cannot store it; the leader fills it in later.
 pub(crate) fn mailbox(call: &Call, email: &EmailAddress) -> Result<Option<Digest>, Problem> {
     let is_kept = call.app.node.read(View::level)? >= Level::SECOND;
     let ring = call.ring()?;

@@ -71,7 +71,7 @@ async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
     Ok(call.wrote(&user_body(&call.app.keys, &user)?, &reply)?.tagged(user.row.version))
 }
 
-/// The command that moves the account, as it is now, to a new address.
+/// Builds the command that moves the current account to a new e-mail address.
 async fn change(
     call: &Call,
     (address, email_index): (&EmailAddress, EmailIndex),

@@ -1,4 +1,4 @@
-//! The export of what is kept of the caller.
+//! The export of the caller's personal data.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -40,11 +40,11 @@ routes! {
     export_me { codes: &[NotReady] } => export;
 }
 
-/// Orders of an export.
+/// Maximum number of orders in an export.
 const EXPORTED_ORDERS_MAX: usize = 1_000;
-/// Sessions of an export: all there can be.
+/// An export has all sessions: this is the most that a user can have.
 const SESSIONS_MAX: usize = SessionKind::Login.most() + SessionKind::Issued.most();
-/// Rows that one read takes up.
+/// Rows that are read at a time.
 const EXPORT_STEP: usize = 100;
 
 async fn export(call: Call) -> Result<ApiResponse, Problem> {
@@ -102,7 +102,7 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
     call.shown(&body, revision)
 }
 
-/// A customer's orders, newest first: all of them, or more than an export takes.
+/// A customer's orders, newest first. Stops reading once there are more than an export holds.
 async fn orders_of(call: &Call, customer: UserId) -> Result<Vec<Arc<Order>>, Problem> {
     let filter = OrderFilter { customer: Some(customer), ..OrderFilter::default() };
     let (mut orders, mut after) = (Vec::new(), None);

@@ -20,7 +20,7 @@ use crate::pipeline::idempotency;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 
-/// How long a login with a code can be repeated under its key: as long as a refresh can.
+/// How long a login with a code can be retried under its idempotency key: as long as a refresh.
 const REPEAT_MS: i64 = 5 * 60 * 1000;
 
 pub(super) async fn log_in(mut call: Call) -> Result<ApiResponse, Problem> {
@@ -40,11 +40,11 @@ async fn open(
     LoginRequest { password, code, .. }: LoginRequest,
 ) -> Result<ApiResponse, Problem> {
     let keys = call.ring()?;
-    // Checked before the password, or its refusal would tell that the password is right.
+    // Check the header before the password. Otherwise its error would reveal a correct password.
     let key = code.as_ref().map(|_| idempotency::header(&call.headers, KeyRule::Accepted));
     let key = key.transpose()?.flatten();
     let user = call.read_current(|rows| account::find(rows, &keys.own, address)).await?.value;
-    // A blocked user is told no more than somebody without an account.
+    // A blocked user gets the same response as somebody without an account.
     let user = user.filter(|user| user.is_active());
     let opened = user.as_ref().map(|user| UnlockedAccount::of(&call.app.keys, user));
     let opened = opened.transpose()?.flatten();
@@ -60,11 +60,13 @@ async fn open(
         rehashed,
         device,
     };
-    // A missing code is refused in the log too: only there is it known whether the password had to wait.
+    // A missing code is refused through the log too, because only the rules know whether password
+    // attempts were throttled.
     let action = match (code, user.second_factor()) {
         (Some(typed), factor @ Some(_)) => {
-            // The code is used up even if the response is lost. The key counts only from here on, so
-            // that no receipt keeps a wrong password from being counted.
+            // The code is used up even if the response is lost, so a retry needs the idempotency
+            // key. The key is set only here, so that no receipt keeps a wrong password from being
+            // counted.
             call.key = key;
             let code = checked(&opened.key, factor, &typed)?;
             Action::SessionOpenWithCode(SessionOpenWithCode { open, code })

@@ -89,7 +89,7 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     Ok(call.wrote(&user_body(&call.app.keys, &user)?, &reply)?.tagged(user.row.version))
 }
 
-/// The command that makes the change to the profile as it is now.
+/// Builds the command that applies the change to the current profile.
 async fn changed(
     call: &Call,
     if_version: Option<u64>,
@@ -138,7 +138,7 @@ pub(super) async fn verify(
     })
 }
 
-/// The same with a password or a sign-in code, whichever the request has.
+/// Verifies the caller's password or sign-in code, whichever the request has.
 pub(super) async fn verify_either(
     call: &Call,
     sent: (Option<Password>, Option<String>),

@@ -18,7 +18,7 @@ const TAG: &str = "accounts and sessions";
 
 use super::table::Route;
 
-/// The tables of this folder.
+/// The route tables of this folder.
 pub(super) static TABLES: &[&[Route]] = &[
     address::ROUTES,
     auth::ROUTES,

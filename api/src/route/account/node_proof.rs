@@ -1,4 +1,4 @@
-//! Lets a client check that this node belongs to the cluster of its session, before it sends a token.
+//! Lets a client check, before it sends a token, that this node belongs to its session's cluster.
 //!
 //! No row is read, so it works without a leader, and tells nobody whether a session exists.
 

@@ -125,7 +125,7 @@ async fn remove(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&(), &reply)
 }
 
-/// Checks the password and the code of a request. Returns the caller's key, and what was found.
+/// Checks the password and the code of a request. Returns the caller's data key and the results.
 async fn both_factors(call: &Call) -> Result<(DataKey, SecondFactorRemove), Problem> {
     let SecondFactorChangeRequest { current_password, code } = call.json()?;
     let user = current(call).await?;

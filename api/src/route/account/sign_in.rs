@@ -58,7 +58,7 @@ async fn log_in(call: Call) -> Result<ApiResponse, Problem> {
     let (address, email) = read_email(&call, &email).await?;
     let code = typed(&call, &address, &code).await?;
     let (keys, ring, user) = (&call.app.keys, call.ring()?, UserId::new(Uuid::now_v7().as_u128()));
-    // Only the log knows whether the account exists.
+    // Prepare a new account in any case: only the rules can tell whether one exists.
     let (key, profile) =
         (DataKey::draw(keys, user)?, Profile { name: String::new(), phone: String::new() });
     let ask = SignIn {
@@ -92,7 +92,7 @@ async fn typed(call: &Call, address: &EmailAddress, code: &str) -> Result<SignIn
     let mailbox = account::mailbox(&call.ring()?.own, address);
     let scope = CodeScope::sign_in(mailbox, address);
     let Some(code) = OneTimeCode::parse(code, scope.digits()) else {
-        // It cannot be the code, so it needs no log entry.
+        // A malformed code cannot be correct, so it needs no log entry.
         return Err(Problem::new(Code::EmailCodeInvalid));
     };
     Ok(SignInCode { mailbox, mac: scope.typed_mac(call, &code).await? })

@@ -26,7 +26,7 @@ routes! {
 
     /// Withdraws access codes. Orders and places that were made with them stay.
     revoke_access_codes {
-        // A whole batch, with room for white space.
+        // Fits a whole batch of codes, with room for white space.
         body_bytes_max: 512 << 10,
         codes: &[PartOfSale],
     } => revoke;
@@ -42,7 +42,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let hashes = codes(keys, batch, count).filter_map(|code| hash(keys, &code)).collect();
     let add = AccessCodesAdd { sale, batch, hashes, uses };
     let reply = call.propose(Action::AccessCodesAdd(add)).await?;
-    // A repeat gets the batch of the first request.
+    // A retry gets the batch of the first request.
     let Outcome::Done(Done::AccessCodes { batch, .. }) = reply.outcome else {
         return Err(unexpected(&reply));
     };
@@ -54,7 +54,7 @@ async fn revoke(call: Call) -> Result<ApiResponse, Problem> {
     let (sale, NewRevocation { codes }) = (call.id()?, call.json()?);
     fields::require(field::check().range("/codes", codes.len(), 1..=CODES_MAX))?;
     let ring = call.ring()?;
-    // An empty text is no code of the sale either.
+    // An empty text gets the default hash, which matches no code of the sale.
     let hashes: Vec<_> =
         codes.iter().map(|code| hash(&ring.own.fairness, code).unwrap_or_default()).collect();
     let revoked = hashes.iter().collect::<BTreeSet<_>>().len() as u64;

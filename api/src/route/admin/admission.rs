@@ -1,4 +1,4 @@
-//! Staff: the fields of a sale that say how it admits buyers.
+//! Staff: the fields of a sale that control how it admits buyers.
 
 use firstcome_api_types::admission::{
     Access, Identity, NewOpening, OpeningMode, RandomnessKind, limit_by,
@@ -23,7 +23,7 @@ pub(super) struct AdmissionFields {
 }
 
 impl AdmissionFields {
-    /// What they change in a whole sale. Call it after reading `opens_at`.
+    /// The changes that these fields make to a whole sale. Call this after reading `opens_at`.
     pub(super) fn read(
         self,
         call: &Call,
@@ -55,7 +55,7 @@ fn draw(
     }
     let entries_open_at =
         opening.entries_open_at.as_ref().map(|at| fields.instant(ENTRIES_OPEN_AT, at));
-    // It cannot be compared with an opening that is unreadable.
+    // Drop the time if `opens_at` is invalid, since the two cannot be compared.
     let entries_open_at = entries_open_at.filter(|_| !fields.is_wrong("/opens_at"));
     let randomness = match opening.randomness.unwrap_or_default() {
         RandomnessKind::Beacon => Randomness::Beacon(call.app.options.beacon_chain.clone()),

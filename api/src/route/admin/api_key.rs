@@ -23,7 +23,7 @@ use crate::route::table::routes;
 
 const TAG: &str = "staff: API keys";
 
-/// How long a key lasts unless the request says: 90 days.
+/// The default lifetime of a key: 90 days.
 const TTL_SECONDS: i64 = 90 * 24 * 60 * 60;
 
 routes! {
@@ -31,14 +31,14 @@ routes! {
         tag: TAG,
         permission: ApiKeysManage,
         budget: Admin,
-        // A receipt would not have the key.
+        // A replay from a receipt could not include the API key.
         key: KeyRule::Unused,
         if_match: IfMatch::Unused,
     }
 
     /// Creates a key for a program. The response is the only one that shows it.
     create_api_key {
-        // It checks a password.
+        // This route checks a password.
         budget: Auth,
         codes: &[LoginRefused, LoginThrottled, AuthBusy, IdInUse],
     } => create;

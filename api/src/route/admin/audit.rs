@@ -1,4 +1,4 @@
-//! Staff: personal data with a reason, and the log of what staff did.
+//! Staff: revealing personal data for a stated reason, and the audit log.
 
 use std::sync::Arc;
 
@@ -38,7 +38,7 @@ routes! {
     with {
         permission: PiiReveal,
         budget: Admin,
-        // A key would answer a repeat from its receipt, and the audit log would not have it.
+        // With an idempotency key, a retry would be replayed without an entry in the audit log.
         key: KeyRule::Unused,
     }
 
@@ -106,7 +106,7 @@ async fn reveal_order(call: Call) -> Result<ApiResponse, Problem> {
             archived.await.map_err(|error| Problem::from(error).executed(Executed::Maybe));
         archived?.ok_or_else(|| unexpected(&reply))?.0
     };
-    // The key of the customer, or that they were erased, may not have reached this node yet.
+    // This node may not have applied the customer's data key, or their erasure, yet.
     let customer = call.read_current(|rows| rows.get::<User>(order.customer)).await;
     let customer = customer.map_err(|problem| problem.executed(Executed::Maybe))?.value;
     let body = OrderRevealBody {
@@ -137,7 +137,7 @@ async fn reveal_orders(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&OrdersRevealBody { object: "orders_reveal".into(), data: data? }, &reply)
 }
 
-/// Who has placed an order, and where it goes.
+/// The customer and the delivery address of an order.
 pub(super) fn customer_of(
     call: &Call,
     order: &Order,

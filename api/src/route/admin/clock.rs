@@ -23,7 +23,7 @@ routes! {
     advance_test_clock { codes: &[TestClockOff] } => advance;
 }
 
-/// How long to wait for what has become due.
+/// How long to wait for due work to finish.
 const PATIENCE: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(5);
 
@@ -36,7 +36,7 @@ async fn advance(call: Call) -> Result<ApiResponse, Problem> {
     let by_ms = seconds.saturating_mul(1_000);
     let wanted = call.now().plus(by_ms);
     let reply = call.propose(Action::ClockAdvance(ClockAdvance { by_ms })).await?;
-    // The clock has moved already for a repeat.
+    // For a replay, the clock has already moved.
     let wanted = if reply.replayed { call.now() } else { wanted };
     // Respond when everything that became due is done, so that the next request sees it.
     let is_pending = || {

@@ -48,19 +48,19 @@ fn place(text: &str) -> Result<EventPosition, Problem> {
         .ok_or_else(|| wrong("after", "invalid", "must be REVISION:OFFSET, such as 918273:0"))
 }
 
-/// Events behind a position.
+/// Events after a position.
 #[derive(Default)]
 struct EventPage {
     items: Vec<(EventPosition, EventBody)>,
-    /// Where to go on, if there may be more.
+    /// Where to continue, if there may be more.
     next: Option<EventPosition>,
     /// The newest revision whose events are gone.
     removed_until: Revision,
 }
 
 fn unread(view: &ReadView, after: Option<EventPosition>, limit: usize) -> EventPage {
-    // A row holds the events of one log entry, at least one. One row more tells whether there
-    // is a next page, and the first may have been read to its end already.
+    // A row holds the events of one log entry, at least one. Read two extra rows: one shows whether
+    // there is a next page, and the first row may already be fully read.
     let from = after.map_or(Revision::new(0), |after| after.revision);
     let Page { items: rows, next: unread_from } = view.events(from, limit + 2);
     let all = rows.iter().flat_map(|row| {
@@ -74,7 +74,7 @@ fn unread(view: &ReadView, after: Option<EventPosition>, limit: usize) -> EventP
     let mut items: Vec<_> = unread.take(limit + 1).collect();
     let more = items.len() > limit;
     items.truncate(limit);
-    // Entries without events may lie between: then the page is short, and the list goes on.
+    // Entries without events can make a page short although the list continues.
     let skipped = unread_from.map(|revision| {
         let revision = Revision::new(revision.get().saturating_sub(1));
         EventPosition::end_of(revision)
@@ -83,7 +83,7 @@ fn unread(view: &ReadView, after: Option<EventPosition>, limit: usize) -> EventP
     EventPage { items, next, removed_until: view.events_removed_until() }
 }
 
-/// Events that one request looks through for those of an order.
+/// Maximum number of events that one request searches for an order's events.
 const SEARCHED_MAX: usize = 2000;
 
 fn unread_of(
@@ -101,7 +101,7 @@ fn unread_of(
     found
 }
 
-/// Events that retention has removed cannot be read any more.
+/// Fails if retention has removed events after this position.
 fn require_kept(after: Option<EventPosition>, unread: &EventPage) -> Result<(), Problem> {
     let removed_until = unread.removed_until;
     if after.is_some_and(|after| after.revision < removed_until) {
@@ -113,7 +113,7 @@ fn require_kept(after: Option<EventPosition>, unread: &EventPage) -> Result<(), 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {
     let PageRequest { list, after: cursor, limit, .. } =
         call.page_of(ListName::new("events"), &["after", "order_id"])?;
-    // A cursor was made for this `after`, and is already behind it.
+    // A cursor takes precedence: it was made for this `after` and is already past it.
     let after = match (cursor, call.query.get("after")) {
         (None, Some(text)) => Some(place(text)?),
         (cursor, _) => cursor,
@@ -146,13 +146,13 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     call.page(&list, &items, next.as_ref(), read.revision)
 }
 
-/// Events that are sent at once at most.
+/// Maximum number of events in one batch.
 const BATCH: usize = 100;
-/// What happens within this time is sent together.
+/// Events within this time are sent together.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Sends events as they happen: those behind the last one that the client got, or behind `after`, or
-/// from now on.
+/// Streams events as they happen, starting after `Last-Event-ID`, or else after `after`, or else
+/// from the present.
 async fn follow(call: &Call, after: Option<EventPosition>) -> Result<ApiResponse, Problem> {
     if call.query.get("limit").is_some() {
         return Err(wrong("limit", "invalid", "cannot be used with a stream"));
@@ -170,7 +170,7 @@ async fn follow(call: &Call, after: Option<EventPosition>) -> Result<ApiResponse
     let route = call.route;
     let body = stream::body(place, state, move |(app, mut after)| async move {
         loop {
-            // A session that ends, or another role, ends the stream as well.
+            // The stream ends when the session ends or the caller loses the permission.
             identity::permitted(route, identity::again(&app, caller).ok()?).ok()?;
             let unread = app.node.read(|view| unread(view, Some(after), BATCH)).ok()?;
             require_kept(Some(after), &unread).ok()?;

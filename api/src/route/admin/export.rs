@@ -1,7 +1,8 @@
 //! Staff: orders, products and the ledger as CSV files.
 //!
-//! A file is written page by page while the client reads it, so its size takes no memory. It has the rows
-//! that were there when it was asked for, each as it is when its turn comes.
+//! A file is written page by page while the client reads it, so memory use does not depend on its
+//! size. It has the rows that existed at the time of the request, each in its state when its page
+//! is read.
 
 use std::borrow::Cow;
 use std::io;
@@ -136,7 +137,8 @@ routes! {
     export_ledger => ledger;
 }
 
-/// A file: `page` adds the rows behind a place, up to a revision, and says where to go on.
+/// Streams a file. `page` adds the rows after a position, up to a revision, and returns the next
+/// position.
 pub(super) async fn file<P: Send + 'static>(
     call: Call,
     columns: Vec<&'static str>,
@@ -159,7 +161,7 @@ pub(super) async fn file<P: Send + 'static>(
             let part = Bytes::from(sheet.into_bytes()?);
             Ok(Some((part, (call, place, next.map(Some)))))
         };
-        // An error ends the response before its end, so that nobody takes a part for the whole.
+        // An error aborts the response, so that a partial file is not mistaken for a complete one.
         std::future::ready(step().inspect_err(|error: &io::Error| {
             tracing::error!(%error, "an export was cut off");
         }))
@@ -236,13 +238,13 @@ async fn order_file(
     .await
 }
 
-/// Enters into the audit log who takes the addresses of which orders, and why.
+/// Records in the audit log who exports the addresses of which orders, and why.
 async fn note_addresses(call: &Call, search: OrderSearch) -> Result<(), Problem> {
     if !call.caller()?.may(Permission::PiiReveal) {
         let detail = "Addresses need the permission pii:reveal.";
         return Err(Problem::new(Code::PermissionDenied).detail(detail));
     }
-    // A customer by the id alone: how the shop calls them is personal data.
+    // Record only the customer's id: their external name is personal data.
     let customer = search.filter.customer.map(|id| ("customer_id", id.to_string()));
     let nobody = search.is_unknown_email.then(|| ("customer_id", "none".to_owned()));
     let number = search.number.map(|number| ("number", number.to_string()));

@@ -41,7 +41,7 @@ routes! {
     /// ID, and is stored once.
     upload_image {
         body_bytes_max: IMAGE_BYTES_MAX,
-        // A slow line may take a minute for the body alone.
+        // On a slow connection, the body alone may take a minute.
         time_max: Duration::from_secs(90),
         query: &[parameter(
             "small_of",
@@ -65,14 +65,15 @@ async fn upload(mut call: Call) -> Result<ApiResponse, Problem> {
     call.body = clean.await.map_err(|_| Problem::new(Code::Internal))?;
     let add = picture::recognise(&call.body)?;
     let full: Option<ImageId> = call.query.typed("small_of", "the id of a picture")?;
-    // The key is for the last command alone, and the file is what a repeat must have in common.
+    // The idempotency key applies only to the last command, and the fingerprint covers the file.
     let key = call.key.take();
     call.fingerprint.get_or_init(|| {
         let full = full.map(|id| id.to_string()).unwrap_or_default();
         Sha256::new_with_prefix(Key::of(&add.id).as_slice()).chain_update(full).finalize().into()
     });
     if call.read_current(|rows| rows.get::<Image>(add.id)).await?.value.is_none() {
-        // Chunks alone are no picture, whatever became of them.
+        // Chunks alone do not create a picture, so the upload had no effect even if their outcome
+        // is unknown.
         put_chunks(&call, add.id).await.map_err(|problem| match problem.code() {
             Code::OutcomeUnknown => Problem::new(Code::Overloaded),
             _ => problem,
@@ -92,7 +93,7 @@ async fn put_chunks(call: &Call, image: ImageId) -> Result<(), Problem> {
     stream::iter(puts).buffer_unordered(AT_ONCE).try_collect().await
 }
 
-/// Has a chunk stored, by the next leader if one is lost meanwhile.
+/// Stores a chunk, retrying through a change of leader.
 async fn put_chunk(call: &Call, image: ImageId, number: u8, bytes: &[u8]) -> Result<(), Problem> {
     let _turn = call.app.budgets.propose_chunk().await;
     let deadline = Instant::now() + PATIENCE;
@@ -133,7 +134,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     call.page(&list, &items, next.as_ref(), read.revision)
 }
 
-/// Release 0.2.0 stored pictures as they came, so only their bytes can tell.
+/// Whether a picture contains a location. Release 0.2.0 stored uploads unchanged, so the bytes have
+/// to be checked.
 fn has_location(rows: &ReadView, image: &Image) -> bool {
     let mut file = Vec::new();
     for chunk in image.chunks().filter_map(|at| rows.get::<ImageChunk>((image.id, at))) {

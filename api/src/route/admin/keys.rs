@@ -1,5 +1,4 @@
-//! Admins: which version of the master key signs and seals, which is no longer used, and new keys of
-//! the cluster itself.
+//! Admins: activating and retiring versions of the master key, and rotating the cluster's own keys.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -46,7 +45,7 @@ routes! {
     /// Ends the use of a version of the master key that no row needs. Its tokens are refused from
     /// then on. Earlier backups still need it.
     retire_key_version {
-        // It looks at every row.
+        // Retiring a version scans every row.
         time_max: Duration::from_mins(10),
         names: &[VERSION],
         codes: &[NotFound, KeyVersionInUse],
@@ -157,9 +156,8 @@ async fn retire(call: Call) -> Result<ApiResponse, Problem> {
 /// Rows looked at in one step.
 const STEP: usize = 256;
 
-/// How many rows have something that is sealed with a version. Looks at every row, in steps, so
-/// that other requests are served in between. `look` gives what is sealed in a row, and the first
-/// key behind it.
+/// Counts the rows that hold data sealed with a version. Scans every row, in steps, so that other
+/// requests are served in between. `look` returns a row's sealed data and the next key after it.
 async fn sealed_with<R: Declared>(
     call: &Call,
     number: u32,

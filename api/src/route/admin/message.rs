@@ -1,4 +1,4 @@
-//! Staff: messages to the people of a sale or a product.
+//! Staff: messages to the customers of a sale or a product.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -34,7 +34,7 @@ pub(crate) mod webhook;
 
 use super::table::Route;
 
-/// The tables of this folder.
+/// The route tables of this folder.
 pub(super) static TABLES: &[&[Route]] = &[
     access_code::ROUTES,
     api_key::ROUTES,

@@ -113,7 +113,7 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     call.page(&list, &items, next.as_ref(), read.revision)
 }
 
-/// An order as staff see it. How the shop calls its customer is for those who may see personal data.
+/// An order as staff see it. The customer's external name is shown only with `pii:reveal`.
 fn shown(call: &Call, order: &Order) -> Result<OrderBody, Problem> {
     let mut body = OrderBody::of(order);
     if !call.caller()?.may(Permission::PiiReveal) {

@@ -95,7 +95,7 @@ pub(super) fn parcel(order: &Order, address: &DeliveryAddress) -> Option<Vec<Cel
 #[derive(Clone, Copy)]
 pub(super) struct OrderColumns {
     pub(super) with_addresses: bool,
-    /// What the file lists gets shipped, so `quantity` leaves refunded units out.
+    /// The file is used for shipping, so `quantity` leaves out refunded units.
     pub(super) is_for_labels: bool,
 }
 

@@ -17,7 +17,7 @@ use crate::request::fields::refused;
 use crate::request::query::wrong;
 use crate::route::shop::order::{STATUS, status_of};
 
-/// More than the orders that one log entry makes.
+/// More than the number of orders that one log entry can create.
 const PER_TICKET_MAX: usize = 256;
 
 /// Which orders staff want.
@@ -103,7 +103,7 @@ impl OrderSearch {
         let Some(number) = self.number else {
             return view.orders(self.filter, direction, after, limit);
         };
-        // A number names its ticket, and the orders of a ticket are next to each other.
+        // An order number contains its ticket, and the orders of a ticket are adjacent.
         let before = Revision::new(number.ticket.get().saturating_sub(1));
         let ticket_after = self.filter.ticket_after.max(Some(before));
         let filter = OrderFilter { ticket_after, ..self.filter };
@@ -134,7 +134,7 @@ async fn account_of(call: &Call, typed: &str) -> Result<Option<UserId>, Problem>
     call.read(find).await?.value
 }
 
-/// The customer whom the filter names as the shop does.
+/// The customer that the filter names by issuer and external subject.
 fn external_customer(call: &Call) -> Result<Option<UserId>, Problem> {
     let (issuer, subject) = (call.query.get("issuer"), call.query.get("external_subject"));
     let Some(subject) = subject else {

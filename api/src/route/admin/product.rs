@@ -90,7 +90,7 @@ fn variant_command(body: NewProduct, parent: &str) -> Result<VariantCreate, Prob
     let sent = fields.required("/options", body.options);
     let mut command = VariantCreate {
         id: fresh_id(),
-        // Text that is not an id names no product either: none has this one.
+        // An unparsable id becomes 0, which matches no product.
         parent: parent.parse().unwrap_or(ProductId::new(0)),
         sku: fields.tidy_if_any("/sku", body.sku, false),
         price: body.price.map(|price| fields.money("/price", &price)),
@@ -112,7 +112,7 @@ fn images(sent: Vec<NewProductImage>, fields: &mut Fields) -> Vec<ProductImage> 
         id: fields.image(&format!("/images/{at}/id"), &image.id).unwrap_or(none),
         alt: fields.tidy_if_any(&format!("/images/{at}/alt"), image.alt, false),
     });
-    // Those beyond the limit are only counted.
+    // Images beyond the limit become placeholders, so that the check still sees their number.
     read.chain(iter::repeat(ProductImage { id: none, alt: None })).take(count).collect()
 }
 
@@ -161,7 +161,7 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
         images: body.images.map(|sent| images(sent, &mut fields)),
         tax_basis_points: body.tax_basis_points,
         options: body.options.map(|sent| fields.options("/options", sent.iter())),
-        // The rules refuse a list in which one is missing.
+        // An unparsable id becomes 0; the rules then refuse the list because a variant is missing.
         variants: body
             .variants
             .map(|ids| ids.iter().map(|id| id.parse().unwrap_or(ProductId::new(0))).collect()),

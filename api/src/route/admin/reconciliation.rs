@@ -37,7 +37,7 @@ routes! {
     reconcile { permission: PaymentsResolve } => create;
 }
 
-/// Reads a date. Time zones and times of day have no place in it.
+/// Parses a plain date, without a time of day or a time zone.
 fn day_of(text: &str) -> Option<u32> {
     let day = rfc3339::parse(&format!("{text}T00:00:00Z")).map(Reconciliation::day_of)?;
     (day_text(day) == text).then_some(day)

@@ -51,7 +51,7 @@ fn revenue(
     let first = day_of(now)?.checked_sub((i32::from(days) - 1).days()).ok()?;
     let from = Millis::new(zone.to_timestamp(first.at(0, 0, 0, 0)).ok()?.as_millisecond());
     let mut all = BTreeMap::<_, Sums>::new();
-    // A day has up to 100 quarters of an hour.
+    // A day has up to 100 quarter-hours (25 hours when the clocks go back).
     for row in view.rows::<Revenue>(from, usize::from(days) * 100) {
         for (currency, _, sums) in row.sums.iter().filter(|it| includes_test_orders || !it.1) {
             all.entry((day_of(row.from)?, *currency)).or_default().add(*sums);
@@ -62,7 +62,8 @@ fn revenue(
             [paid, refunded, paid.saturating_sub(refunded)].map(|it| MoneyBody::of(it, currency));
         DayBody { date: date.to_string(), orders, paid, refunded, net }
     });
-    // Revenue and stored return windows both start at level 3, so an order without one is not counted.
+    // Revenue and stored return windows both start at level 3, so an order without a return window
+    // is not counted.
     let oldest = view.orders(OrderFilter::default(), Direction::Ascending, None, 1).items.pop();
     let counted_from = oldest.filter(|it| it.extra.return_window_ms.is_none()).map(|_| {
         rfc3339::format(view.rows::<Revenue>(Millis::new(0), 1).pop().map_or(now, |row| row.from))

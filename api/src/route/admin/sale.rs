@@ -85,7 +85,7 @@ const ORDER: &str = "title variants units price amount opens_at closes_at per_cu
 
 fn variants(named: &[NewSaleVariant], fields: &mut Fields) -> Vec<(ProductId, u64)> {
     fields.range("/variants", named.len(), 1..=VARIANTS_MAX);
-    // Text that is not an id names no variant either: none has this one.
+    // An unparsable id becomes 0, which matches no variant.
     let read = |it: &NewSaleVariant| (it.product_id.parse().unwrap_or(ProductId::new(0)), it.units);
     named.iter().take(VARIANTS_MAX).map(read).collect()
 }
@@ -209,7 +209,7 @@ async fn call_off(call: Call) -> Result<ApiResponse, Problem> {
 async fn add_variant(call: Call) -> Result<ApiResponse, Problem> {
     let (id, AddedSaleVariant { product_id, units, price }) = (call.id()?, call.json()?);
     let mut fields = Fields::default();
-    // Text that is not an id names no variant either: none has this one.
+    // An unparsable id becomes 0, which matches no variant.
     let product = product_id.parse().unwrap_or(ProductId::new(0));
     let price = price.map(|price| fields.money("/price", &price));
     let command = SaleVariantAdd { id, product, units, price };

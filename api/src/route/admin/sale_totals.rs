@@ -1,8 +1,8 @@
-//! Staff: what a sale has taken, given back, and still owes.
+//! Staff: a sale's revenue, its refunds, and the refunds that it still owes.
 //!
-//! The sums are computed from the sale's orders, a page at a time, each as it is when its turn comes.
-//! Payments belong to whole orders, so an order's money is split over its lines, and so is its
-//! shipping fee.
+//! The sums are computed from the sale's orders a page at a time, each order in its state when its
+//! page is read. Payments belong to whole orders, so an order's money is split over its lines, and
+//! so is its shipping fee.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -114,11 +114,11 @@ fn was_paid(order: &Order) -> bool {
     !order.payment.captures.is_empty() || order.paid_at().is_some()
 }
 
-/// What was paid, refunded, owed and charged back for the lines of a sale. Money that goes back
-/// counts for refunded units first, and then for what is left of each line.
+/// What was paid, refunded, owed and charged back for an order's lines from this sale. Returned
+/// money is attributed to refunded units first, and then to the rest of each line.
 fn share_of(order: &Order, pool: PoolId) -> [i64; 4] {
     let of_pool = |parts: &[i64]| of_pool(order, pool, parts);
-    // Free lines share a shipping fee equally.
+    // If all lines are free, they share the shipping fee equally.
     let weight = |line: &Line| if order.subtotal() == 0 { 1 } else { line.price_of(line.quantity) };
     let paid = split(order.payment.captured(), &order.lines.iter().map(weight).collect::<Vec<_>>());
     let (mut of_refunded_units, mut of_kept_units): (Vec<_>, Vec<_>) = order
@@ -139,7 +139,7 @@ fn share_of(order: &Order, pool: PoolId) -> [i64; 4] {
     [of_pool(&paid), back(refunds::refunded(order)), back(order.payment.owed()), back(lost)]
 }
 
-/// The same for the tax that was charged, and refunded.
+/// The tax that was charged and refunded for an order's lines from this sale.
 fn tax_of(order: &Order, pool: PoolId) -> [i64; 2] {
     let tax = |line: &Line, units| included_tax(line.price_of(units), line.extra.tax_basis_points);
     let mut weights: Vec<_> = order.lines.iter().map(|line| tax(line, line.quantity)).collect();
@@ -157,12 +157,12 @@ fn tax_of(order: &Order, pool: PoolId) -> [i64; 2] {
     [of_pool(order, pool, &charged), back.into_iter().sum()]
 }
 
-/// The sum of those parts of an order, one for each line, that are of a sale.
+/// Sums the `parts` (one per order line) of the lines from this sale.
 fn of_pool(order: &Order, pool: PoolId, parts: &[i64]) -> i64 {
     order.lines.iter().zip(parts).filter(|(line, _)| line.is_from(pool)).map(|(_, it)| it).sum()
 }
 
-/// Takes as much of an amount as there is from some balances, in proportion. Returns the parts.
+/// Takes as much of `amount` as possible from the balances, in proportion. Returns the parts.
 fn take(amount: &mut i64, balances: &mut [i64]) -> Vec<i64> {
     let taken = balances.iter().sum::<i64>().min(*amount);
     let parts = split(taken, balances);

@@ -37,8 +37,8 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
 async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let if_version = call.if_match()?;
     let change: SettingsChange = call.json()?;
-    // Fields that are left out keep the values read here. If they have changed since the editor
-    // read them, the decision refuses the command by its version.
+    // Omitted fields keep the values read here. If those have changed since the editor read them,
+    // the version check refuses the command.
     call.app.linearize().await?;
     let mut settings = call.app.node.read(View::settings)?;
     let extra = call.app.node.read(|rows| rows.get::<SettingsExtra>(()))?;

@@ -1,4 +1,4 @@
-//! Staff: webhooks, which tell a shop's own server of events.
+//! Staff: webhooks, which send events to a shop's own server.
 
 use firstcome_api_types::event::{EventBody, event_position};
 use firstcome_api_types::op;
@@ -31,7 +31,7 @@ use crate::route::table::routes;
 
 const TAG: &str = "staff: webhooks";
 
-/// How long an old secret signs unless the request says: a day.
+/// How long an old secret keeps signing by default: a day.
 const OVERLAP_SECONDS: i64 = 24 * 60 * 60;
 
 routes! {
@@ -40,7 +40,7 @@ routes! {
     /// Has events sent to a server from now on, signed by the rules of Standard Webhooks. The
     /// response is the only one that shows the secret.
     create_webhook {
-        // A receipt would not have the secret.
+        // A replay from a receipt could not include the secret.
         key: KeyRule::Unused,
         codes: &[IdInUse],
     } => create;
@@ -110,7 +110,7 @@ fn events(mut names: Vec<String>, fields: &mut Fields) -> Vec<String> {
     names
 }
 
-/// The rows that a command left.
+/// The rows in a command's outcome.
 fn rows(reply: &Reply) -> Result<(&Webhook, &WebhookProgress), Problem> {
     let Outcome::Done(Done::Webhook(webhook, progress)) = &reply.outcome else {
         return Err(unexpected(reply));
@@ -191,7 +191,7 @@ async fn rotate(call: Call) -> Result<ApiResponse, Problem> {
 
 async fn test(call: Call) -> Result<ApiResponse, Problem> {
     let id: WebhookId = call.id()?;
-    // For the audit log.
+    // Proposed so that the audit log records the test.
     let reply = call.propose(Action::WebhookTest(WebhookTest { id })).await?;
     let (webhook, _) = rows(&reply)?;
     let at = call.now();

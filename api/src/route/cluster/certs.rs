@@ -1,5 +1,5 @@
-//! The certificates of all members. Both routes work without a leader: a certificate may be why
-//! there is none.
+//! The certificates of all members. Both routes work without a leader, because a bad certificate
+//! may be the reason that there is none.
 
 use firstcome_api_types::certificate::{Certificate, CertificatesBody, MemberCertificates};
 use firstcome_api_types::empty::EmptyBody;

@@ -81,7 +81,7 @@ pub(crate) fn mailer(call: &Call) -> Result<&Mailer, Problem> {
     call.app.options.mailer.as_deref().ok_or_else(|| Problem::new(Code::NotReady))
 }
 
-/// Waits for a test mail, and answers with what became of it.
+/// Waits for a test mail to be sent, and responds with the result.
 pub(crate) async fn tested(
     call: &Call,
     sending: impl Future<Output = TestReport>,

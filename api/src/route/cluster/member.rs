@@ -1,4 +1,4 @@
-//! Changes of members, and what each would do to the majority.
+//! Membership changes, and their effect on the quorum.
 
 use std::num::NonZeroU64;
 

@@ -34,7 +34,7 @@ use crate::response::cluster::{cluster_body, hash_body, member_body};
 use crate::response::success::ApiResponse;
 use crate::route::table::{Route, routes};
 
-/// The tables of this folder.
+/// The route tables of this folder.
 pub(super) static TABLES: &[&[Route]] = &[
     certs::ROUTES,
     checklist::ROUTES,
@@ -137,7 +137,7 @@ fn rejected(why: String) -> Problem {
     Problem::new(Code::ClusterChangeRejected).detail(why)
 }
 
-/// Enters a request into the audit log before it is carried out, so that none is missing there.
+/// Records a request in the audit log before it is carried out, so that none can be missed.
 async fn record(call: &Call, request: ClusterRequest) -> Result<(), Problem> {
     call.propose(Action::ClusterChange(ClusterChange { request })).await.map(drop)
 }
@@ -160,7 +160,7 @@ async fn snapshot(call: Call) -> Result<ApiResponse, Problem> {
 /// The file is made while the client reads it.
 async fn backup(call: Call) -> Result<ApiResponse, Problem> {
     let place = call.app.streams.enter(call.caller, call.address)?;
-    // A backup is needed most when there is no majority to record it.
+    // Continue without the audit entry: a backup is needed most when there is no quorum.
     if record(&call, ClusterRequest::Backup(call.app.node.id())).await.is_err() {
         tracing::warn!(by = %call.caller()?.id, "this backup may be missing from the audit log");
     } else {
@@ -171,7 +171,7 @@ async fn backup(call: Call) -> Result<ApiResponse, Problem> {
     tracing::info!("a backup is read from this node");
     let parts = stream::try_unfold((file, place), |(mut file, place)| async move {
         let made = tokio::task::spawn_blocking(move || file.next_part().map(|part| (part, file)));
-        // An error ends the response before its end, so that nobody takes a part for the whole.
+        // An error aborts the response, so that a partial file is not mistaken for a complete one.
         let made = made.await.map_err(io::Error::other)?;
         let (part, file) = made.map_err(|error| {
             tracing::error!(%error, "a backup was cut off");

@@ -1,4 +1,4 @@
-//! Ends the alarm of a cluster that was restored or recovered.
+//! Clears the alarm of a cluster that was restored or recovered.
 
 use firstcome_api_types::op;
 use firstcome_api_types::reconciliation::day_text;
@@ -34,7 +34,7 @@ async fn clear(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&(), &reply)
 }
 
-/// Not a rule of `decide`, which does not know the providers that nodes are set up for.
+/// Checked here because `decide` does not know which providers the nodes are configured for.
 async fn require_reconciled(call: &Call) -> Result<(), Problem> {
     let (providers, now) = (&call.app.options.payments, call.now());
     for provider in [Provider::Toss, Provider::Stripe] {

@@ -1,4 +1,4 @@
-//! Creates the first admin from the set-up link, which nodes print until there is one.
+//! Creates the first admin from the setup link, which nodes print until an admin exists.
 
 use firstcome_api_types::op;
 use firstcome_api_types::setup::{SetupCheckRequest, SetupRequest};
@@ -50,7 +50,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let hash = call.app.passwords.hash(password).await?;
     let id = UserId::new(Uuid::now_v7().as_u128());
     let (actor, keys) = (Actor::User { id, role: Role::Admin }, &call.app.keys);
-    // First, because the link is used up afterwards, and a failure could not be retried.
+    // Do this first: creating the admin uses up the link, so a later failure could not be retried.
     adopt_url(&call, actor).await?;
     let key = DataKey::draw(keys, id)?;
     let account = account::seal(keys, &key, (&email, index), &profile, &hash, call.language())?;
@@ -70,7 +70,7 @@ async fn require_usable(call: &Call, token: &str) -> Result<(), Problem> {
     if has_admin { Err(Problem::new(Code::AdminExists)) } else { Ok(()) }
 }
 
-/// Gives the shop's profile the URL of the settings, unless it has one.
+/// Copies the configured URL into the shop's profile, unless the profile has one.
 async fn adopt_url(call: &Call, actor: Actor) -> Result<(), Problem> {
     let Some(url) = &call.app.options.setup_url else { return Ok(()) };
     let read = call.read_applied(|rows| (rows.level() >= Level::SECOND).then(|| rows.shop()))?;
@@ -78,7 +78,7 @@ async fn adopt_url(call: &Call, actor: Actor) -> Result<(), Problem> {
     let mut update = ShopUpdate { if_version: shop.row.version, profile: shop.profile.clone() };
     update.profile.url = Some(url.clone());
     match call.propose_as(actor, &[], Action::ShopUpdate(update)).await {
-        // The same form, sent twice.
+        // The form was submitted twice, and the other request set the URL.
         Err(problem) if problem.code() == Code::VersionMismatch => Ok(()),
         reply => reply.map(drop),
     }

@@ -1,4 +1,4 @@
-//! Ends the alarm of data whose test clock was advanced.
+//! Clears the alarm that the test clock has been advanced on this data.
 
 use firstcome_api_types::op;
 use firstcome_domain::Action;

@@ -1,5 +1,5 @@
-//! The upper bound of the HTTP side: does everything a purchase does here, except propose it.
-//! Served only if the options enable it, never in production.
+//! Measures the upper bound on HTTP throughput: does everything that a purchase does except propose
+//! it. Served only if the options enable it, never in production.
 
 use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;

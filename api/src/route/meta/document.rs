@@ -90,7 +90,7 @@ fn errors_page(markdown: &str) -> String {
     }
     let parts = Parser::new_ext(&text, Options::ENABLE_TABLES | Options::ENABLE_HEADING_ATTRIBUTES);
     let parts = parts.filter_map(|part| match part {
-        // The pages that it links to are not on the node.
+        // Drop the links: this node does not serve their targets.
         Event::Start(Tag::Link { .. }) | Event::End(TagEnd::Link) => None,
         Event::SoftBreak => Some(Event::HardBreak),
         part => Some(part),

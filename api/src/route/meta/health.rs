@@ -72,7 +72,7 @@ pub(crate) async fn metrics_text(call: &Call) -> Result<String, Problem> {
     if let Some(mailer) = &app.options.mailer {
         mailer.register_metrics(registry);
     }
-    // Not limited: it came from this machine, or to the port that customers do not reach.
+    // Rate limits do not apply, so the request came from this machine or to the health port.
     let is_inside = call.address.is_none();
     app.node.read(|rows| {
         app.options.webhooks.register_metrics(rows, now, registry);

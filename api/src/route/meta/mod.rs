@@ -8,7 +8,7 @@ pub(crate) mod next;
 
 use super::table::Route;
 
-/// The tables of this folder.
+/// The route tables of this folder.
 pub(super) static TABLES: &[&[Route]] = &[
     document::ROUTES,
     health::ROUTES,

@@ -1,5 +1,5 @@
-//! What the build with the feature `next` can be asked for, and this release cannot: for tests of
-//! both releases in one cluster.
+//! Routes that only the build with the feature `next` has, for tests that mix both releases in one
+//! cluster.
 
 use firstcome_api_types::order::OrderBody;
 use firstcome_domain::command::{FeatureLevelRaise, OrderAnnotate};

@@ -139,8 +139,8 @@ async fn products(call: Call) -> Result<ApiResponse, Problem> {
     if status == Some("discontinued") && !call.caller()?.sees_hidden() {
         return Err(Problem::new(Code::PermissionDenied).detail("Only staff list these products."));
     }
-    // In the form that names are stored in: some systems send the parts of a letter apart.
-    // An empty search box is no search.
+    // Normalise to NFC, as names are stored: some systems send decomposed letters. An empty search
+    // box means no search.
     let part = call.query.get("q").filter(|part| !part.is_empty());
     let part = part.map(|part| part.nfc().collect::<String>().to_lowercase());
     if part.as_ref().is_some_and(|part| words(part).is_empty()) {
@@ -244,7 +244,7 @@ async fn sales(call: Call) -> Result<ApiResponse, Problem> {
         call.page_of(ListName::new("sales"), &["state"])?;
     let staff = is_staff(&call);
     call.read_shared(|view, time| {
-        // Time closes a sale before its row says so, so closed ones are looked for among all.
+        // A sale closes by time before its row says so, so a search for closed sales scans all sales.
         let closed = state.filter(|state| *state != Phase::Closed).map(|_| false);
         let page = view.sales(closed, direction, after, limit, |sale| {
             let current = show_sale(view, sale, time, staff, phase);
@@ -278,7 +278,7 @@ async fn sale_stock(call: Call) -> Result<ApiResponse, Problem> {
     .await
 }
 
-/// A client that comes back and has seen everything hears nothing until something happens.
+/// A client that reconnects and is up to date gets no event until something changes.
 async fn sale_events(call: Call) -> Result<ApiResponse, Problem> {
     let id: SaleId = call.id()?;
     let staff = is_staff(&call);

@@ -1,4 +1,4 @@
-//! Where an order goes, as a request says it: an address, a saved one, or one that follows.
+//! The delivery address in a request: a new address, a saved one, or one to be given later.
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_domain::AddressId;
@@ -9,7 +9,7 @@ use crate::problem::Problem;
 use crate::request::address::{clean_address, seal_address};
 use crate::request::fields::Fields;
 
-/// Where an order goes, as the request says.
+/// The delivery address, as the request specifies it.
 pub(crate) struct Delivery {
     address_id: Option<String>,
     address: Option<DeliveryAddress>,
@@ -31,7 +31,7 @@ impl Delivery {
         Self { address_id, address, is_later: false }
     }
 
-    /// Lets the address follow, if the request says so.
+    /// Allows the address to be given later, if the request asks for that.
     pub(crate) fn or_later(self, is_later: bool, fields: &mut Fields) -> Self {
         let detail = "must not be sent with address or address_id";
         fields.check(!is_later || self.is_empty(), "/address_later", "invalid", detail);
@@ -43,8 +43,8 @@ impl Delivery {
         self.address.is_none() && self.address_id.is_none()
     }
 
-    /// As the command says it: an address that was sent is sealed for the customer, a saved one is
-    /// named.
+    /// Converts to the command's form: a new address is sealed for the customer, and a saved one is
+    /// referred to by id.
     pub(crate) fn ship_to(
         self,
         call: &Call,
@@ -53,7 +53,7 @@ impl Delivery {
         let keeps = self.address.is_some() || customer.name.is_some();
         let owner = keeps.then(|| call.data_key_or_create(customer)).transpose()?;
         if let Some(id) = self.address_id {
-            // Text that is not an id names no address either: nobody has this one.
+            // An unparsable id becomes 0, which matches no address.
             let id = id.parse().unwrap_or(AddressId::new(0));
             return Ok(Some(ShipTo::Saved(id)));
         }

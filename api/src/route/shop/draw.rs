@@ -1,4 +1,4 @@
-//! Public reads of a fair opening: a draw, its leaves, and how the lines of a sale move.
+//! Public reads of a fair opening: a draw, its leaves, and the progress of a sale's waitlists.
 
 use std::io;
 use std::ops::Range;
@@ -58,7 +58,7 @@ routes! {
     get_line { is_polled: true, is_direct: true, codes: &[] } => line;
 }
 
-/// Reads what belongs to the sale that the path names, if the caller may see that.
+/// Runs `read` on the sale in the path, if the caller may see that sale.
 pub(super) async fn read_sale<R>(
     call: &Call,
     read: impl FnOnce(&ReadView, Arc<Sale>) -> Result<R, Problem>,
@@ -91,7 +91,7 @@ pub(super) fn draw_of(view: &ReadView, sale: &Sale) -> Result<Arc<Draw>, Problem
     view.get::<Draw>(sale.id).ok_or_else(none)
 }
 
-/// What the cluster signs about a list, once it is frozen.
+/// The statement that the cluster signs about a draw's list, once the list is frozen.
 fn statement(sale: &Sale, draw: &Draw) -> Option<Statement> {
     let plan = sale.extra.admission.draw.as_ref()?;
     let (round, commitment) = match &plan.randomness {
@@ -123,7 +123,7 @@ fn rows(view: &ReadView, sale: SaleId, indexes: Range<u32>) -> Vec<Arc<DrawLeaf>
     view.rows::<DrawLeaf>((sale, indexes.start), indexes.len())
 }
 
-/// The list that a request pages through by number, and the numbers that it asks for.
+/// The name of a list that is paged by index, and the indexes that the request asks for.
 pub(super) fn page_of(call: &Call, list: &str) -> Result<(ListName, Range<u32>), Problem> {
     let limit = call.query.typed("limit", "a number from 1 to 1000")?.unwrap_or(LEAVES_MAX);
     fields::require(field::check().range("/query/limit", limit, 1..=LEAVES_MAX))?;
@@ -133,7 +133,7 @@ pub(super) fn page_of(call: &Call, list: &str) -> Result<(ListName, Range<u32>),
     Ok((list, first..first.saturating_add(limit)))
 }
 
-/// Even a frozen page is cached for a moment only: its cursor ends with the key that signed it.
+/// Even a frozen page is cached only briefly, because its cursor expires with the signing key.
 async fn leaves(call: Call) -> Result<ApiResponse, Problem> {
     let (list, wanted) = page_of(&call, "draw leaves")?;
     let read = read_sale(&call, |view, sale| {
@@ -147,13 +147,14 @@ async fn leaves(call: Call) -> Result<ApiResponse, Problem> {
     call.page(&list, &items, next.as_ref(), read.revision)
 }
 
-/// The leaves that were there when it was asked for. They never change, so no view stays open.
+/// Streams the leaves that existed at the time of the request. They never change, so no view stays
+/// open.
 async fn file(call: Call) -> Result<ApiResponse, Problem> {
     let read = read_sale(&call, |view, sale| draw_of(view, &sale)).await?;
     let Draw { sale, entries, root, .. } = *read.value;
     let (app, place) = (Arc::clone(&call.app), call.app.streams.enter(call.caller, call.address)?);
     let chunks = stream::iter(0..entries.div_ceil(LEAVES_MAX)).then(move |number| {
-        // The stream keeps its place until it is dropped.
+        // The stream holds its slot until it is dropped.
         let _ = &place;
         let first = number * LEAVES_MAX;
         chunk(Arc::clone(&app), sale, first..first.saturating_add(LEAVES_MAX).min(entries))
@@ -165,7 +166,7 @@ async fn file(call: Call) -> Result<ApiResponse, Problem> {
 
 /// Reads lines of the file when the client is ready for them.
 async fn chunk(app: Arc<App>, sale: SaleId, indexes: Range<u32>) -> io::Result<Bytes> {
-    // A fast client must not keep the thread from buyers.
+    // Yield, so that a fast client cannot starve buyers on this thread.
     tokio::task::yield_now().await;
     let read = || {
         let rows = app.node.read(|view| rows(view, sale, indexes)).ok()?;
@@ -187,7 +188,7 @@ async fn line(call: Call) -> Result<ApiResponse, Problem> {
         let sale = visible_sale(view, id, staff)?;
         let show = |id: SaleId| {
             let (own, draw) = (view.get::<Sale>(id)?, view.get::<Draw>(id));
-            // `visible_sale` has said who may see a draft.
+            // `visible_sale` has already checked who may see a draft.
             SaleContext::read(view, &own, time.for_sale(&own), true, |context| WaitlistBody {
                 sale_id: id.to_string(),
                 draw: draw.as_ref().map(|draw| draw.state().as_str().into()),

@@ -47,11 +47,11 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     };
     let mut read = call.read(find).await?;
     if read.value.is_none() {
-        // Another node may have taken it just now.
+        // It may have just been uploaded through another node.
         read = call.read_current(find).await?;
     }
     let image = read.value.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
-    // It may still get a small size.
+    // Not immutable: a small version of the picture may still be added.
     let cache_control = (wants_small && image.id == id).then_some("public, max-age=3600");
     let id = image.id;
     let app = Arc::clone(&call.app);
@@ -62,7 +62,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     Ok(ApiResponse { stream_bytes, immutable_tag, cache_control, ..file }.at(read.revision))
 }
 
-/// Reads a chunk when the client is ready for it, so that a slow one holds no whole picture.
+/// Reads a chunk when the client is ready for it, so that a slow client never holds a whole picture.
 async fn chunk(app: Arc<App>, image: ImageId, number: u8) -> io::Result<Bytes> {
     let read = || {
         let chunk = app.node.read(|rows| rows.get::<ImageChunk>((image, number))).ok()??;

@@ -16,7 +16,7 @@ pub(crate) mod wishlist;
 
 use super::table::Route;
 
-/// The tables of this folder.
+/// The route tables of this folder.
 pub(super) static TABLES: &[&[Route]] = &[
     catalogue::ROUTES,
     draw::ROUTES,

@@ -141,7 +141,7 @@ pub(crate) fn order_command(
     let delivery = delivery.or_later(body.address_later, &mut fields);
     let expected_total = body.expected_total.map(|total| fields.money("/expected_total", &total));
     fields.finish()?;
-    // Text that is not an id of its kind names no target either.
+    // An id that does not parse is treated as a target that does not exist.
     let lines = wanted.into_iter().collect::<Option<Vec<_>>>();
     let lines = lines.ok_or_else(no_target)?;
     let pass = call.pass_of(customer.id, body.access_code.as_deref())?;
@@ -203,7 +203,7 @@ pub(crate) fn status_of(query: &Query) -> Result<Option<Status>, Problem> {
     query.word("status", &Status::ALL.map(|status| (status.as_str(), status)))
 }
 
-/// Orders as they are with all the time to pay that they were given.
+/// A page of orders, with all extensions of their payment deadlines applied.
 pub(crate) fn page_of(
     view: &ReadView,
     filter: OrderFilter,
@@ -216,7 +216,7 @@ pub(crate) fn page_of(
     (shown.collect(), page.next)
 }
 
-/// An order as it is with all the time to pay that it was given.
+/// An order with all extensions of its payment deadline applied.
 pub(crate) fn current(view: &ReadView, order: &Arc<Order>) -> Arc<Order> {
     lazy::extended(view, order).map_or_else(|| Arc::clone(order), Arc::new)
 }
@@ -264,7 +264,8 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     Ok(call.shown(&shown, read.revision)?.tagged(order.row.version))
 }
 
-/// A list that is empty or names nothing is refused: without lines, everything would go back.
+/// Refuses an empty list or an unknown line: without lines, the whole order would be returned or
+/// refunded.
 pub(crate) fn lines_of_order(lines: &[NewLine], fields: &mut Fields) -> Vec<RequestedLine> {
     fields.range("/lines", lines.len(), 1..=LINES_MAX);
     let lines = lines.iter().enumerate().filter_map(|(at, line)| {

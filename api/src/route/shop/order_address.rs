@@ -38,7 +38,7 @@ async fn set_any(call: Call) -> Result<ApiResponse, Problem> {
     let id = call.order_id().await?;
     let order = match call.read_current(|rows| rows.get::<Order>(id)).await?.value {
         Some(order) => order,
-        // That says whether it is archived.
+        // `read_order` tells an archived order from a missing one.
         None => read_order(&call, id, None).await?.value,
     };
     set(&call, id, Some(&order), || Ok(Customer { id: order.customer, name: None })).await

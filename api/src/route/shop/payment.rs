@@ -1,4 +1,4 @@
-//! Paying for an order: choosing a provider, confirming, and what became of it.
+//! Paying for an order: choosing a provider, confirming, and reading the result.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,9 +27,9 @@ use crate::route::table::routes;
 
 /// How long a request waits for the provider.
 const PATIENCE: Duration = Duration::from_secs(8);
-/// The first wait between two looks at the payment; each further one doubles it.
+/// The first interval between polls of the payment; it doubles each time.
 const FIRST_LOOK: Duration = Duration::from_millis(5);
-/// The longest.
+/// The longest interval between polls.
 const LAST_LOOK: Duration = Duration::from_millis(250);
 
 routes! {
@@ -85,7 +85,7 @@ pub(crate) fn provider_of(word: &str) -> Option<Provider> {
 
 async fn select(call: Call) -> Result<ApiResponse, Problem> {
     let id: OrderId = call.id()?;
-    // A node that lags behind asks for current rows. A stale total only lets the provider refuse.
+    // Catch up only if this node lacks the order. With a stale total, at worst the provider refuses.
     let mut order = call.read_applied(|view| view.get::<Order>(id))?.value;
     if order.is_none() {
         order = call.read_current(|view| view.get::<Order>(id)).await?.value;
@@ -97,7 +97,7 @@ async fn select(call: Call) -> Result<ApiResponse, Problem> {
         let command = select_command(call.json()?, &call, id)?;
         require_payable(&call, &command, order.as_deref())?;
         if command.two_phase {
-            // What the provider has for the buyer's browser is going to be sealed for them.
+            // The provider's client secret will be sealed for the buyer, so they need a data key.
             call.data_key_or_create(Customer::caller(&call)?)?;
         }
         Ok(Action::PaymentSelect(command))
@@ -135,8 +135,9 @@ async fn select(call: Call) -> Result<ApiResponse, Problem> {
     Ok(answer.located(format!("/v1/payments/{}", chosen.payment_id())))
 }
 
-/// A buyer who chooses the same provider again may come from a form that did not load, because the
-/// provider has canceled the payment. Its callback says so too, but may be late or not set up.
+/// Reports a payment that the provider has canceled, so that it is replaced. A buyer may choose the
+/// same provider again because its form failed to load for that reason. The provider's callback
+/// reports this too, but may be late or not configured.
 async fn replace_if_canceled(call: &Call, order: &Order) -> Result<(), Problem> {
     let caller = call.caller()?.id;
     if let Some(provider) = provider_of(&call.json::<NewPayment>()?.provider)
@@ -155,8 +156,8 @@ async fn replace_if_canceled(call: &Call, order: &Order) -> Result<(), Problem> 
     Ok(())
 }
 
-/// Refuses a provider whose documents say that it does not take the total of the caller's order. The
-/// rules refuse a currency that it lacks, and an order that cannot be paid.
+/// Refuses a provider whose documented limits exclude the total of the caller's order. The rules
+/// refuse an unsupported currency, and an order that cannot be paid.
 fn require_payable(call: &Call, ask: &PaymentSelect, order: Option<&Order>) -> Result<(), Problem> {
     let caller = call.caller()?.id;
     let order =
@@ -194,7 +195,7 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
     let owner = if sealed.is_some() { call.data_key(order.customer)? } else { None };
     let secret =
         owner.zip(sealed).and_then(|(key, it)| key.open_client_secret(order.payment_id(), it));
-    // In a shop that has set no tax rate, a rate of 0 says nothing.
+    // If the shop has set no tax rate, a rate of 0 does not mean tax-free.
     let has_rates =
         order.tax() > 0 || call.read_applied(View::shop)?.value.profile.tax_basis_points.is_some();
     Ok(body.with_checkout(CheckoutBody {
@@ -234,8 +235,8 @@ fn confirmed_attempt(body: &Confirmation, payment: PaymentId) -> Result<Option<u
         .ok_or_else(|| Problem::field(pointer, "invalid", detail))
 }
 
-/// Refuses what the browser authenticated for another attempt than the next one. The provider would,
-/// too, but that would use up an attempt.
+/// Refuses a confirmation that the browser authenticated for any attempt but the next. The provider
+/// would refuse it too, but that would use up an attempt.
 async fn require_next(call: &Call, id: PaymentId, attempt: u32) -> Result<(), Problem> {
     let caller = call.caller()?.id;
     let order = call.read_current(|view| view.get::<Order>(id.order())).await?.value;
@@ -274,13 +275,13 @@ async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
         return Err(Problem::outcome_unknown().detail(detail).at(revision));
     }
     match order.payment.status {
-        // A refund came after the money was taken.
+        // A refund implies that the payment succeeded.
         PaymentStatus::Paid | PaymentStatus::RefundPending | PaymentStatus::Refunded => {
             let mut answer = call.shown(&PaymentBody::of(&order), revision)?;
             answer.replayed = reply.replayed;
             Ok(answer)
         }
-        // The order expired or was called off before the provider was reached. Nobody declined.
+        // The order expired or was canceled before the provider was reached. This is not a decline.
         status
             if status == PaymentStatus::Canceled
                 || order.payment.last_code.as_deref() == Some(NOT_ATTEMPTED) =>
@@ -302,7 +303,7 @@ async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
     }
 }
 
-/// Waits until an order is as it should be, but not for long, and not at all if too many do.
+/// Waits briefly until an order satisfies `is_done`. Does not wait if too many requests already do.
 async fn when(
     call: &Call,
     id: OrderId,

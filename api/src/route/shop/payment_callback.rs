@@ -1,7 +1,7 @@
 //! Callbacks of payment providers.
 //!
-//! A callback never says what became of money: at most it has the provider called. So a forged one
-//! does no harm.
+//! A callback is never trusted about money: at most it triggers a call to the provider. So a forged
+//! one does no harm.
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-/// Orders whose charges share the end of their name.
+/// Maximum number of orders to check among those whose charge names end in the same suffix.
 const SAME_KEY_MAX: usize = 16;
 
 routes! {
@@ -61,7 +61,8 @@ async fn webhook(call: Call) -> Result<ApiResponse, Problem> {
         })?
     };
     if let Some(event) = event {
-        // Rows that lag behind could take news for old, and the provider does not say it twice.
+        // Read current rows: stale ones could make the callback look old, and the provider does not
+        // resend it.
         let action = call.read_current(|rows| action_for(rows, provider, event)).await?.value;
         if let Some(action) = action {
             call.propose_as(Actor::Node, &[], action).await?;
@@ -70,8 +71,8 @@ async fn webhook(call: Call) -> Result<ApiResponse, Problem> {
     ApiResponse::json(call.route, &ReceivedBody { object: "webhook_receipt".into() })
 }
 
-/// What a callback leads to, if anything. One about a payment that this shop does not know is no
-/// mistake of the provider's.
+/// The action for a callback, if any. A callback about a payment that this shop does not know is
+/// not an error.
 fn action_for(rows: &ReadView, provider: Provider, event: Callback) -> Option<Action> {
     let order = order_of(rows, &event)?;
     let payment = &order.payment;
@@ -116,14 +117,14 @@ fn order_of(rows: &ReadView, event: &Callback) -> Option<Arc<Order>> {
     rows.get::<Order>(order)
 }
 
-/// Whether a call that has not begun yet is going to bring this news anyway.
+/// Whether a pending call to the provider will fetch this update anyway.
 fn is_about_to_ask(rows: &ReadView, order: &Order, provider: Provider) -> bool {
     let effect = rows.get::<Effect>(EffectId::new(order.id.get()));
     let is_later = effect.is_some_and(|effect| match effect.work {
         Work::Payment(wanted) if matches!(wanted.call, ProviderCall::Check { .. }) => {
             wanted.begun_at.is_none()
         }
-        // News makes a look-up due at once.
+        // A callback makes a lookup due at once.
         Work::Payment(wanted) if wanted.call == ProviderCall::Lookup => {
             effect.next_at <= rows.applied().now
         }

@@ -31,7 +31,7 @@ routes! {
         tag: "staff: settings",
         permission: SettingsWrite,
         budget: Admin,
-        // Three legal pages, in a script with three bytes a letter.
+        // Fits three legal pages in a script that takes three bytes per character.
         body_bytes_max: 512 * 1024,
     } => update;
 }
@@ -56,7 +56,7 @@ async fn terms(call: Call) -> Result<ApiResponse, Problem> {
 async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let if_version = call.if_match()?;
     let change: ShopChange = call.json()?;
-    // If the profile has changed since the editor read it, the decision refuses by its version.
+    // If the profile has changed since the editor read it, the version check refuses the command.
     let mut profile = call.read_current(View::shop).await?.value.profile.clone();
     profile::apply(change, &mut profile)?;
     let reply = call.propose(Action::ShopUpdate(ShopUpdate { if_version, profile })).await?;

@@ -1,4 +1,4 @@
-//! The caller's places in line: for sold-out stock, or in a draw.
+//! The caller's waitlist entries: for sold-out stock, or in a draw.
 
 use firstcome_api_types::draw::EntryDrawBody;
 use firstcome_api_types::op;
@@ -95,7 +95,7 @@ async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiRespo
         fields.finish()?;
         let target = target.ok_or_else(no_target)?;
         let pass = call.pass(access_code.as_deref())?;
-        // Whatever this node knows of the sale: it may have got a draw just now.
+        // Do not rely on this node's copy of the sale: a draw may have just been added.
         let may_have_draw =
             matches!(target, PoolId::Sale(_)) && call.app.node.read(View::level)? >= Level::SECOND;
         let salt = may_have_draw.then(rand::random::<[u8; 32]>);
@@ -107,7 +107,7 @@ async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiRespo
     let Outcome::Done(Done::WaitlistEntry { entry, position }) = &reply.outcome else {
         return Err(unexpected(&reply));
     };
-    // It was decided, so the client must not take it for undone.
+    // The command was decided, so the client must not assume that it had no effect.
     let shown = joined(&call, entry, *position).await.map_err(|_| Problem::outcome_unknown())?;
     Ok(call.typed(shown)?.decided(&reply).located(format!("/v1/waitlist-entries/{}", entry.id)))
 }
@@ -140,7 +140,7 @@ async fn opened_with_draw(call: &Call, id: SaleId) -> Result<bool, Problem> {
     Ok(sale.is_some_and(|sale| sale.extra.admission.draw.is_some()))
 }
 
-/// What an entry has in its draw from the start.
+/// An entry's signed receipt in its draw, which exists from the moment it joins.
 fn receipt(
     call: &Call,
     sale: SaleId,
@@ -152,7 +152,7 @@ fn receipt(
     Ok(EntryDrawBody::of(lot, leaf, &signature))
 }
 
-/// An entry as it is now, with what has become of its offer.
+/// An entry's current state, and whether its target is still on offer.
 pub(crate) fn show(
     call: &Call,
     view: &ReadView,
@@ -183,7 +183,7 @@ fn positioned(
     view: &ReadView,
     entry: &WaitlistEntry,
 ) -> Result<WaitlistEntryBody, Problem> {
-    // One more tells whether there are more.
+    // Count one past the maximum, to tell whether there are more.
     let most = usize::try_from(POSITION_MAX).unwrap_or(usize::MAX).saturating_add(1);
     let draw = if let PoolId::Sale(sale) = entry.pool { view.get::<Draw>(sale) } else { None };
     let Some(draw) = draw else {
@@ -221,7 +221,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     Ok(call.typed(shown?.with_address(address))?.at(read.revision))
 }
 
-/// Answers with the entry as it is afterwards: it may have become an order.
+/// Responds with the entry's state after the change: it may have become an order.
 async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let (id, WaitlistEntryChange { quantity }) = (call.id()?, call.json()?);
     fields::require(field::check().quantity("/quantity", quantity))?;

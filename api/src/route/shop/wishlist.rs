@@ -1,4 +1,4 @@
-//! The caller's wishlist: what they keep for later, at the prices of now.
+//! The caller's wishlist: items saved for later, at current prices.
 
 use firstcome_api_types::op;
 use firstcome_api_types::wishlist::{NewQuantity, NewWishlistOrder, WishBody};
@@ -25,7 +25,7 @@ use crate::route::table::routes;
 
 const TAG: &str = "wishlist";
 
-/// Those of any order, and one more.
+/// The error codes of any order, plus `WishlistEmpty`.
 const ORDER_CODES: [Code; order::PLACE_ORDER.codes.len() + 1] = {
     let mut codes = [Code::WishlistEmpty; order::PLACE_ORDER.codes.len() + 1];
     let (_, of_orders) = codes.split_at_mut(1);
@@ -71,7 +71,7 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     call.page(&list, &items, next.as_ref(), read.revision)
 }
 
-/// An item with the rows of its target, which are never deleted; `None` while that is a draft.
+/// An item with its target's rows, which are never deleted; `None` while the product is a draft.
 fn wish(view: &ReadView, item: &WishlistItem) -> Option<Wish> {
     let (product, sale) = match item.target {
         PoolId::Product(id) => (id, None),
@@ -95,7 +95,7 @@ async fn set(call: Call) -> Result<ApiResponse, Problem> {
     fields::require(field::check().quantity("/quantity", quantity))?;
     let reply = call.propose(Action::WishlistSet(WishlistSet { target, quantity })).await?;
     let Outcome::Done(Done::Wish(wish)) = &reply.outcome else { return Err(unexpected(&reply)) };
-    // Without a tag: what is shown changes with stock, and nobody else edits the list.
+    // No `ETag`: the response changes with stock, and nobody else edits the list.
     call.wrote(&WishBody::of(wish, reply.decided.now, is_staff(&call)), &reply)
 }
 

@@ -5,13 +5,13 @@
 //! | request head, from its first byte | 5 s |
 //! | request body | 10 s ([`crate::request::body`]) |
 //! | handler | 15 s for most routes ([`crate::openapi::spec`]) |
-//! | response of which the client takes nothing | 30 s |
+//! | a response that the client does not read | 30 s |
 //! | between two requests | `admission.idle_timeout`, or until another connection needs the slot ([`crate::limit::connections`]) |
 //! | the connection | 1 hour, then it closes after a response; streams go on |
 //! | a body that nobody reads, after the response | 5 s; 16 MiB, or its `Content-Length` up to 256 MiB |
 //!
-//! hyper has one timer for heads and for idle connections, and none for clients that do not read, so
-//! the stream is watched here. [`http2`] has the same limits for HTTP/2.
+//! hyper has one timer for both heads and idle connections, and none for clients that do not read,
+//! so the stream is monitored here. [`http2`] has the same limits for HTTP/2.
 
 pub(crate) mod http2;
 
@@ -52,19 +52,19 @@ const WRITE_TIME: Duration = Duration::from_secs(30);
 const LIFE_TIME: Duration = Duration::from_hours(1);
 const LINGER_TIME: Duration = Duration::from_secs(5);
 const LINGER_BYTES: usize = 16 * 1024 * 1024;
-/// A file that is far too large still gets its refusal, if it has announced no more than this.
+/// An oversized upload still gets its error response if it declares at most this length.
 const LINGER_BYTES_ANNOUNCED: usize = 256 * 1024 * 1024;
 /// A URI above the 8 KiB limit still gets a problem document.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 pub(crate) const FULL: &str = "Too many connections are open.";
 
-/// How much of a body is read and thrown away, so that its sender comes to read the response.
+/// How much of an unwanted body is drained, so that its sender gets to read the response.
 fn linger_bytes(body: &impl hyper::body::Body) -> usize {
     let announced = body.size_hint().exact().and_then(|bytes| usize::try_from(bytes).ok());
     announced.filter(|bytes| *bytes <= LINGER_BYTES_ANNOUNCED).unwrap_or(0).max(LINGER_BYTES)
 }
 
-/// Serves a connection until it ends, or until the node stops and the last response is out.
+/// Serves a connection until it ends, or until the node stops and the last response is sent.
 pub(crate) async fn serve(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     peer: Option<IpAddr>,
@@ -89,7 +89,7 @@ pub(crate) async fn serve(
     let mut connection = pin!(builder.serve_connection(io, service));
     let (eviction, mut look) = (slot.eviction(), tokio::time::interval(HEAD_TIME / 2));
     look.set_missed_tick_behavior(MissedTickBehavior::Skip);
-    // Polled only when they are woken themselves, and not with each request.
+    // These futures are polled only when they are woken, not on every request.
     let mut events = stream::select_all([
         stream::once(eviction.notified()).map(|()| Event::Evicted).boxed(),
         stream::once(stopping.changed()).map(|told| Event::Stopping(told.is_ok())).boxed(),
@@ -117,8 +117,8 @@ pub(crate) async fn serve(
         let is_stream = || phase.is_stream.load(Ordering::Relaxed);
         match event {
             Event::Evicted | Event::Stopping(_) => {
-                // A request that has just arrived still gets its response. A stream would never end
-                // by itself; its client comes back to another node.
+                // A request that has just arrived still gets its response. An event stream would
+                // never end by itself, so it is closed and its client reconnects to another node.
                 let served = poll_fn(|cx| Poll::Ready(connection.as_mut().poll(cx))).await;
                 if served.is_ready() || (is_stream() && event != Event::Evicted) {
                     return;
@@ -145,35 +145,35 @@ pub(crate) async fn serve(
 enum Event {
     /// Another connection needs its slot.
     Evicted,
-    /// The node stops; `false` if its server has ended already.
+    /// The node is stopping; `false` if its server has already ended.
     Stopping(bool),
-    /// It is time to look at its limits.
+    /// It is time to check the connection's timeouts.
     Look,
-    /// It closes after the current response.
+    /// The connection has reached its lifetime, and closes after the current response.
     Old,
 }
 
-/// What a connection is in the middle of, and since when: in milliseconds after `born`, plus 1. 0
-/// means that it is not.
+/// The phases that a connection is in. Each `_since` field is the phase's start in milliseconds
+/// after `born`, plus 1; 0 means that the connection is not in that phase.
 struct Phase {
     born: Instant,
     /// A request head began.
     head_since: AtomicU64,
-    /// The client has not taken any of what there is for it.
+    /// The client has stopped reading the pending output.
     unread_since: AtomicU64,
     /// A handler is working on a request, so what arrives now is its body.
     in_flight: AtomicBool,
     /// Requests so far.
     requests: AtomicU64,
-    /// The last response is made while it is sent, so its end is not known here.
+    /// The last response is generated while it is sent, so its end is not known here.
     is_open_ended: AtomicBool,
-    /// The response goes on until somebody leaves.
+    /// The response is an event stream, which continues until one side closes.
     is_stream: AtomicBool,
-    /// The client may still be sending what nobody reads.
+    /// The client may still be sending a body that no handler reads.
     leaves_body: AtomicBool,
-    /// How much of that is thrown away.
+    /// How much of that body is drained.
     linger_bytes: AtomicUsize,
-    /// This side is closed.
+    /// The server has closed its side.
     closed_since: AtomicU64,
 }
 
@@ -210,7 +210,7 @@ impl Phase {
         since != 0 && u128::from(self.now().saturating_sub(since)) > limit.as_millis()
     }
 
-    /// Whether a phase with a time limit runs, or the connection has yet to be used.
+    /// Whether a phase with a time limit is running, or the connection is new and still unused.
     fn has_deadline(&self) -> bool {
         let phases = [&self.head_since, &self.unread_since, &self.closed_since];
         phases.iter().any(|since| since.load(Ordering::Relaxed) != 0)
@@ -246,7 +246,7 @@ impl Phase {
     }
 }
 
-/// What answers the requests of a connection, and notes its phases.
+/// Answers the requests of a connection, and tracks its phases.
 #[derive(Clone)]
 struct Requests {
     gate: StartupGate,
@@ -272,7 +272,7 @@ impl Requests {
         let has_body = !request.body().is_end_stream();
         phase.linger_bytes.store(linger_bytes(request.body()), Ordering::Relaxed);
         let is_over_limit = self.scope == Scope::OverLimit;
-        // HTTP/2 has other requests on the same connection.
+        // Only HTTP/1.1 closes the connection after a stream: HTTP/2 shares it with other requests.
         let wants_stream =
             request.version() < Version::HTTP_2 && request.uri().path().ends_with("/events");
         let mut response = match (refused, self.gate.routes()) {
@@ -281,7 +281,7 @@ impl Requests {
             (None, None) => self.gate.starting(&request),
         };
         if self.gate.is_encrypted {
-            // A year: browsers do not ask this host without TLS again.
+            // HSTS: for a year, browsers use only TLS for this host.
             let always = HeaderValue::from_static("max-age=31536000");
             response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, always);
         }
@@ -304,7 +304,7 @@ impl Requests {
         Ok(response)
     }
 
-    /// The response to a request that no route sees.
+    /// The response to a request that is refused before routing.
     fn refuse<B>(&self, request: &Request<B>) -> Option<Response<Body>> {
         let path = request.uri().path();
         if let Some(detail) = ambiguity(request) {
@@ -324,25 +324,26 @@ impl Requests {
     }
 }
 
-/// What servers in front of this one may read differently (RFC 9112, 3.2). hyper sees to lengths.
+/// Finds what a proxy in front of this node might parse differently (RFC 9112, 3.2). hyper checks
+/// the body length.
 fn ambiguity<B>(request: &Request<B>) -> Option<&'static str> {
     let hosts = request.headers().get_all(HOST).iter().count();
     let is_clear = hosts == 1 || (hosts == 0 && request.version() < Version::HTTP_11);
     (!is_clear).then_some("Send exactly one Host header.")
 }
 
-/// A stream that notes what arrives, and whether the client takes what is sent.
+/// A stream that tracks when bytes arrive, and whether the client reads what is sent.
 struct MonitoredStream<S> {
     stream: S,
     phase: Arc<Phase>,
-    /// What is sent instead of hyper's own response, and how much of it is out.
+    /// The response that replaces hyper's own, and how many of its bytes are sent.
     refusal: Option<(Vec<u8>, usize)>,
     /// Bytes that came after this side was closed.
     thrown_away: usize,
 }
 
-/// hyper responds by itself to a head that it cannot read, and has nothing to say there. Returns the
-/// code for it, if these bytes are such a response. All others with an error have a body.
+/// hyper answers a head that it cannot parse by itself, with an empty body. Returns the error code
+/// if these bytes are such a response. Every other error response has a body.
 fn own_refusal(bytes: &[u8]) -> Option<Code> {
     let code = match bytes.get(..13)? {
         b"HTTP/1.1 400 " => Code::MalformedRequest,
@@ -427,12 +428,12 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for MonitoredStream<S> {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        // TLS takes bytes before the client does.
+        // TLS buffers writes, so only the flush shows whether the client reads.
         let flushed = Pin::new(&mut self.stream).poll_flush(cx);
         self.phase.wrote(&flushed);
         ready!(flushed)?;
-        // hyper does not read during a response. A watcher who has left would keep the slot until
-        // the second heartbeat fails.
+        // hyper does not read during a response. Without this check, a watcher that has
+        // disconnected would keep its slot until the second heartbeat fails.
         let phase = &self.phase;
         if phase.is_stream.load(Ordering::Relaxed)
             && phase.closed_since.load(Ordering::Relaxed) == 0
@@ -520,7 +521,8 @@ mod tests {
         stop
     }
 
-    /// What a client gets that sends this and then only reads, and after how many seconds it ends.
+    /// Sends a request and then only reads. Returns the response, and the seconds until the
+    /// connection ends.
     async fn sent(request: &[u8]) -> (String, u64) {
         let (mut client, _stop) = connect(1 << 20);
         let began = Instant::now();
@@ -600,7 +602,7 @@ mod tests {
         assert!(documented.contains(&table), "traffic.md has another table than\n{table}");
     }
 
-    /// A proxy that goes by the other length would take the second request for a part of the first.
+    /// A proxy that uses the other length would treat the second request as part of the first.
     #[tokio::test(start_paused = true)]
     async fn nothing_is_read_behind_a_body_with_two_lengths() {
         let ask = "GET /livez HTTP/1.1\r\nhost: x\r\n";
@@ -634,12 +636,12 @@ mod tests {
         assert_eq!(began.elapsed().as_secs(), 620);
     }
 
-    /// Story: fifty clients that asked and never read held fifty connections for good.
+    /// Story: fifty clients that sent requests and never read held fifty connections forever.
     #[tokio::test(start_paused = true)]
     async fn a_client_that_reads_nothing_is_disconnected() {
         let (client, _stop) = connect(256);
         reads_nothing(client).await;
-        // TLS takes much before the client has to read any of it.
+        // TLS buffers a lot before the client has to read anything.
         let (client, server) = tokio::io::duplex(256);
         let _stop = serve_on(BufStream::with_capacity(1024, 1 << 16, server));
         reads_nothing(client).await;
@@ -655,7 +657,7 @@ mod tests {
         assert!((30..40).contains(&after), "{after} s");
     }
 
-    /// Story: the order was placed, and the client that had closed its side was told nothing.
+    /// Story: the order was placed, but the client, which had half-closed, got no response.
     #[tokio::test(start_paused = true)]
     async fn a_client_that_closed_its_side_still_gets_the_response() {
         let (mut client, _stop) = connect(1 << 20);

@@ -1,6 +1,6 @@
 //! Prometheus metrics of requests, of the process, and of open sales.
 //!
-//! A scrape builds a registry, and each part of the node adds what it has. Requests write to atomics
+//! A scrape builds a registry, and each part of the node adds its metrics. Requests update atomics
 //! that they find without a lock.
 
 pub(crate) mod process;
@@ -25,7 +25,7 @@ const CLASSES: [&str; 5] = ["1xx", "2xx", "3xx", "4xx", "5xx"];
 
 type Labels = [(&'static str, String); 3];
 
-/// The series of one route. Each exists from its first request on: all together would be thousands.
+/// The series of one route. Each is created on first use, because there would otherwise be thousands.
 struct Route {
     path: &'static str,
     method: &'static str,
@@ -91,7 +91,7 @@ impl Metrics {
         }
     }
 
-    /// Adds what was counted.
+    /// Registers the request metrics.
     pub(crate) fn register(&self, registry: &mut Registry) {
         let help = "Responses by route, method and status";
         registry.register("http_requests", help, self.requests.clone());

@@ -2,7 +2,7 @@
 
 use prometheus_client::registry::Registry;
 
-/// Adds memory, CPU time, open files and the start time, as far as `/proc` says them.
+/// Registers memory, CPU time, open files and the start time, as far as `/proc` provides them.
 #[cfg(target_os = "linux")]
 pub(crate) fn register(registry: &mut Registry) {
     if let Err(error) = read(registry) {

@@ -10,11 +10,11 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 
-/// Each has four series, and new sales have new ones.
+/// Maximum number of sales to export. Each has four series, and every new sale adds more.
 const SALES_MAX: usize = 20;
 
-/// Adds the stock of the newest open sales. Some sales hide their stock from the public, so this is
-/// not for everybody.
+/// Registers the stock of the newest open sales. Some sales hide their stock, so these metrics must
+/// not be public.
 pub(crate) fn register_stock(rows: &ReadView, now: Millis, registry: &mut Registry) {
     let units = Family::<[(&str, String); 3], Gauge>::default();
     let lines = Family::<[(&str, String); 2], Gauge>::default();
@@ -40,8 +40,8 @@ pub(crate) fn register_stock(rows: &ReadView, now: Millis, registry: &mut Regist
     registry.register("sale_waitlist_entries", "Customers in line for a sale", lines);
 }
 
-/// Adds how late the oldest deadline is that nobody has handled yet: an unpaid order that should have
-/// expired, or a sale that should have opened.
+/// Registers how overdue the oldest unhandled deadline is, such as an unpaid order that should have
+/// expired or a sale that should have opened.
 pub(crate) fn register_lateness(rows: &ReadView, now: Millis, registry: &mut Registry) {
     let late = rows.next_due().map_or(0, |due| now.get().saturating_sub(due.get()).max(0));
     let late = Duration::from_millis(late.unsigned_abs()).as_secs_f64();

@@ -1,4 +1,5 @@
-//! Sign-in by code: an address, then the code that it was mailed. The first sign-in makes the account.
+//! Sign-in by code: an e-mail address, then the code mailed to it. The first sign-in creates the
+//! account.
 
 use firstcome_api_types::auth::{CodeLoginRequest, EmailRequest};
 use firstcome_api_types::code::Code;
@@ -26,7 +27,8 @@ pub(super) fn address_form(v: &Visit) -> Markup {
     }
 }
 
-/// Has a code mailed, and returns what to say of it. One that was sent within the minute still works.
+/// Requests a code by mail, and returns the message to show. A code sent within the last minute
+/// still works.
 pub(crate) async fn mail(v: &Visit, email: &str) -> Result<String, PageError> {
     let body = EmailRequest { email: email.to_owned() };
     match v.send_public(op::request_sign_in_code(&body)).await {
@@ -38,7 +40,8 @@ pub(crate) async fn mail(v: &Visit, email: &str) -> Result<String, PageError> {
     }
 }
 
-/// Leads to the second step, also if the mailbox gets no more codes for now: its last may still work.
+/// Shows the second step, even if the mailbox has reached its limit of codes: the last one may
+/// still work.
 pub(crate) async fn request(v: &Visit) -> Result<Page, PageError> {
     match mail(v, v.form_value("email")).await {
         Ok(sent) => Ok(code_page(v, Some(&sent), None)),

@@ -46,7 +46,8 @@ pub(super) fn form_page(v: &Visit, title: &str, problem: Option<&Problem>, form:
     Page::Html(HtmlPage { status, ..HtmlPage::new(title, body) })
 }
 
-/// Asks for the address that gets a code, unless the shop has no such sign-in or a password is wanted.
+/// The login page. It offers sign-in by code, unless the shop has that off or the visitor wants a
+/// password.
 pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let next = v.next();
     let form = html! {
@@ -95,7 +96,7 @@ pub(super) async fn log_in(v: &Visit) -> Result<Page, PageError> {
         Err(PageError::Refused(problem)) if problem.code == Code::SecondFactorRequired => {
             second_factor::ask(v, &body)
         }
-        // After a sign-up, only the login is left to repeat.
+        // Retry at `/login`: after a sign-up, only the login is left to do.
         Err(error) => match retry_form::page(v, &error, "/login", &[]) {
             Some(page) => Ok(page),
             None => redisplay(v, error, |problem| login_page(v, Some(problem))),
@@ -108,7 +109,7 @@ pub(super) fn password(v: &Visit, field: &str) -> Password {
     v.form().get(field).cloned().unwrap_or_default().into()
 }
 
-/// Renews the session before it ends, so that nobody has to when a sale opens.
+/// Renews the session early, so that nobody has to renew just when a sale opens.
 pub(super) async fn renew(v: &Visit) -> Result<Page, PageError> {
     v.refresh_session().await?;
     Ok(Page::Redirect(v.next()))
@@ -132,7 +133,7 @@ pub(super) fn email_page(v: &Visit, problem: Option<&Problem>) -> Page {
     form_page(v, &text!(v, "auth-sign-up"), problem, &intent::around(v, &form))
 }
 
-/// The second step. `proof` is there once the code was right.
+/// The second step. `proof` is set once the code has been confirmed.
 fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Page {
     let form = html! {
         form method="post" action="/sign-up" {
@@ -215,7 +216,7 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
         return Ok(page);
     }
     match error {
-        // The proof was too old: it takes another code.
+        // The proof has expired, so a new code is needed.
         PageError::Refused(problem) if problem.code == Code::EmailUnverified => {
             Ok(email_page(v, Some(&problem)))
         }

@@ -19,7 +19,8 @@ use crate::{form, intent, retry_form, url};
 
 /// The hidden field with the first step. By its name, [`retry_form`] treats it as a password.
 const FIELD: &str = "sealed_password";
-/// What the first step is sealed for. No request has this path, so it opens as no other form.
+/// The purpose that the first step is sealed for. It is not a request path, so the field cannot be
+/// opened as any other form.
 const PURPOSE: &str = "second factor";
 
 /// Whether this request is the second step.

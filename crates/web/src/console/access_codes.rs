@@ -1,7 +1,7 @@
 //! New access codes, on a page or as a CSV file.
 //!
-//! Only their hashes are stored. The download sends the form again under the same key, for which the
-//! API repeats the same codes.
+//! Only their hashes are stored. The download resubmits the form with the same idempotency key, so
+//! the API returns the same codes.
 
 use firstcome_api_types::access_code::AccessCodesBody;
 use firstcome_i18n::text;

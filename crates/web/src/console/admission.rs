@@ -1,4 +1,4 @@
-//! The fields that say how a sale admits buyers, for the forms that create and edit one.
+//! The fields that control how a sale admits buyers, for the forms that create and edit one.
 //!
 //! A form has one list for the mode and the randomness, and one for the identities of `limit_by`.
 //! [`to_form`] and [`to_request`] convert between those and the members of the API.
@@ -24,9 +24,9 @@ const LIMIT_BY: Field =
     Field("limit_by", Pick(&["default", "account", "mailbox", "claim", "mailbox-claim"]));
 const ACCESS: Field = Field("access", Pick(&["open", "code"]));
 
-/// What is fixed once the sale is open, or somebody has entered its draw.
+/// The fields that are fixed once the sale is open, or somebody has entered its draw.
 pub(super) const OPENING: &[Field] = &[MODE, ENTRIES_OPEN_AT];
-/// What can always be changed.
+/// The fields that can always be changed.
 pub(super) const TERMS: &[Field] = &[PACE, LIMIT_BY, ACCESS];
 /// The shop's own `limit_by`.
 pub(super) const SETTING: Field =
@@ -50,7 +50,7 @@ pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Map<String, Value> {
         }
     }
     let opens_at = local_time::entered(v, "opens_at").ok();
-    // "Now" is when the form was made, so that sending it again gets the same response.
+    // "Now" is when the form was rendered, so that resubmitting it gets the same response.
     let opens_now = v.form_value("opens_at").is_empty()
         || opens_at.is_some_and(|at| Some(at) <= rfc3339::parse(v.form_value("now")));
     if values.contains_key(MODE.0) && opens_now {
@@ -77,8 +77,8 @@ pub(super) fn to_form(mut object: Value) -> Value {
     object
 }
 
-/// Rewrites the values of these fields into members of a request. `opening` is sent whole, so what
-/// `values` lacks of it comes from `current`, an object from [`to_form`].
+/// Converts the values of these fields into members of a request. `opening` is sent whole, so any
+/// part missing from `values` comes from `current`, an object from [`to_form`].
 pub(super) fn to_request(
     v: &Visit,
     values: &mut Map<String, Value>,

@@ -1,4 +1,4 @@
-//! How many people are in line, and so would get a notice.
+//! Counts the people on waitlists, who would get a notice.
 
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
@@ -13,20 +13,21 @@ use super::stock;
 use crate::error::PageError;
 use crate::visit::Visit;
 
-/// Of each list, newest first. Staff may make 20 requests a second by default.
+/// Maximum number of pages to read of each list, newest first. Staff may make 20 requests a second
+/// by default.
 const PAGES_MAX: usize = 5;
 
 pub(super) fn waiting(stock: &StockBody) -> u64 {
     stock.numbers.unwrap_or_default().waiting.into()
 }
 
-/// Those who wait for the general stock of a product, or in one of its sales.
+/// How many wait for a product's general stock, or in one of its sales.
 pub(super) fn of_product(product: &ProductBody) -> u64 {
     let in_sales = product.sales.iter().flatten().map(|sale| waiting(&sale.stock));
     u64::from(stock::total(product).waiting) + in_sales.sum::<u64>()
 }
 
-/// Those who would pay a new price of a product. Variants at another price have their own.
+/// How many waiting buyers would pay a product's new price. Variants at another price keep theirs.
 pub(super) fn of_price(product: &ProductBody) -> u64 {
     let variants = product.variants.iter().filter(|it| it.price == product.price);
     let general = variants.map(|it| &it.stock).chain([&product.stock]);
@@ -38,7 +39,8 @@ pub(super) fn of_price(product: &ProductBody) -> u64 {
     general.chain(in_sales).map(waiting).sum()
 }
 
-/// Those who wait for any general stock, or in a sale that `counts`. 0 without notices.
+/// How many wait for any general stock, or in a sale that `counts`. 0 if the feature level has no
+/// notices.
 pub(super) async fn of_shop(v: &Visit, counts: fn(&SaleBody) -> bool) -> Result<u64, PageError> {
     if !v.shop.level.has(Feature::Mailings) {
         return Ok(0);

@@ -1,4 +1,4 @@
-//! The audit log. Each page recomputes its hashes, and hands the next page the hash to begin with.
+//! The audit log. Each page recomputes its hashes, and passes the expected hash on to the next page.
 
 use firstcome_api_types::audit::read_audit_entry;
 use firstcome_api_types::op;
@@ -50,7 +50,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "audit"), &body))
 }
 
-/// What was done, above the name that the entry has in the API and in its hash.
+/// An action's label, above the name that it has in the API and in the entry's hash.
 fn action(v: &Visit, name: &str) -> Markup {
     html! { @if let Some(done) = lookup(v, &format!("done.{name}")) { (done) br; } small { code { (name) } } }
 }
@@ -66,7 +66,7 @@ fn targets(v: &Visit, target: &str) -> Markup {
     } }
 }
 
-/// The newest entry that was changed, or that is not the one its successor names.
+/// The newest entry that was altered, or whose hash differs from the one that its successor records.
 fn first_break(
     newest_first: &[AuditEntry],
     mut named: Option<String>,

@@ -1,4 +1,4 @@
-//! Calling a sale off: what that will do, and what is left of it.
+//! Calling off a sale: a preview of its effects, and its progress.
 
 use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;

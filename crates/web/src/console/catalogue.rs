@@ -26,7 +26,7 @@ pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "sales"), &body))
 }
 
-/// Sales, one a line. Those of a draft among `products` are marked.
+/// A table of sales. A sale whose product is a draft in `products` is marked.
 pub(super) fn sale_rows(v: &Visit, sales: &[SaleBody], products: &[ProductBody]) -> Markup {
     let rows = sales.iter().map(|sale| {
         let is_draft = products.iter().any(|it| it.draft && it.id == sale.product_id);

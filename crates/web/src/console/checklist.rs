@@ -33,7 +33,7 @@ pub(super) async fn send_test_mail(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// What is still to do, for the start page. Nothing if all is done, or the visitor may not know.
+/// The open items, for the start page. Empty if all are done, or the visitor may not see them.
 pub(super) async fn summary(v: &Visit) -> Markup {
     let checklist = v.send(op::get_checklist().local()).await.ok();
     let Some(ChecklistBody { items, .. }) = checklist.filter(|it| !it.done) else {
@@ -53,7 +53,7 @@ pub(super) async fn summary(v: &Visit) -> Markup {
     }
 }
 
-/// The items, below the result of a test mail if one was sent. `to` is who the next would go to.
+/// The items, below the result of a test mail if one was sent. `to` is the next test's recipient.
 async fn list(v: &Visit, to: &str, test: Option<&MailTestBody>) -> Result<Markup, PageError> {
     let mut checklist = v.send(op::get_checklist()).await?;
     // The API judges mail by its settings and its queue, and does not remember a test.
@@ -161,7 +161,7 @@ fn finding(v: &Visit, finding: &ChecklistFinding) -> String {
     }
 }
 
-/// What became of a test mail, with the relay's own words.
+/// The result of a test mail, with the relay's reply.
 pub(super) fn report(v: &Visit, test: &MailTestBody) -> Markup {
     let (class, verdict) = match (test.transport.as_str(), test.accepted) {
         ("smtp", true) => ("won", text!(v, "checklist-test-accepted")),

@@ -53,7 +53,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "cluster"), &body))
 }
 
-/// Asks all members. Without a leader, when it matters most, it settles for this node's view.
+/// Asks all members. Without a leader, when the page matters most, it falls back to this node's view.
 pub(super) async fn read(v: &Visit) -> Result<ClusterBody, PageError> {
     match tokio::time::timeout(TIMEOUT, v.send(op::get_cluster().linearizable())).await {
         Ok(Ok(cluster)) => Ok(cluster),

@@ -1,4 +1,4 @@
-//! Asks before money goes back: a page says how much, and sends the same form again, confirmed.
+//! Confirms a refund: a page shows the amount, and resubmits the same form as confirmed.
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::order::OrderBody;
@@ -21,12 +21,12 @@ const CONFIRMED: &str = "confirmed";
 /// The field with the amount that staff were shown, in minor units.
 pub(super) const SHOWN_AMOUNT: &str = "shown_amount";
 
-/// What a step would do to an order. The rules decide; this is what they say of the order as it is now.
+/// What a step would do to an order in its current state. Only a preview: the rules decide.
 pub(super) struct Preview<'o> {
     pub(super) order: &'o OrderBody,
-    /// Minor units that go back.
+    /// The amount to refund, in minor units.
     pub(super) amount: i64,
-    /// The units of each line that go back.
+    /// The units to refund of each line.
     pub(super) units: Vec<u32>,
     pub(super) restocks: bool,
 }
@@ -48,7 +48,7 @@ pub(super) fn units_left(order: &OrderBody) -> Vec<u32> {
     order.lines.iter().map(|line| if is_sold { order_lines::units_left(line) } else { 0 }).collect()
 }
 
-/// What goes back for these units: their price, or all that is left if they are the last.
+/// The refund for these units: their price, or the whole refundable amount if they are the last.
 pub(super) fn amount_for(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
     if units == units_left(order) {
         return order.payment.refundable.amount;
@@ -70,7 +70,7 @@ fn needless_fee(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
     if is_emptied && applies { order.shipping.amount } else { 0 }
 }
 
-/// Cancels an order or receives its return; after a confirmation, if money goes back.
+/// Cancels an order or receives its return. Asks for confirmation first if money is refunded.
 pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Page, PageError> {
     let (order, is_return) = (load(v, id).await?, step == "return-receipts");
     let applies =
@@ -79,7 +79,7 @@ pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Pag
     let units: Vec<_> =
         lines.map(|(line, left)| if is_return { line.returning_quantity } else { left }).collect();
     let amount = amount_for(v, &order, &units).min(order.payment.refundable.amount);
-    // What cannot be read is refused there, with its form.
+    // An invalid `restock` is left to `action::submit`, which shows the form again.
     let is_unreadable = form::flag(v, "restock").is_err();
     if is_confirmed(v) || !applies || amount == 0 || is_unreadable {
         return action::submit(v, &format!("orders/{id}/{step}")).await;
@@ -89,7 +89,7 @@ pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Pag
 }
 
 impl Preview<'_> {
-    /// The page that asks.
+    /// The confirmation page.
     pub(super) fn page(&self, v: &Visit) -> Page {
         let Self { order, amount, units, restocks } = self;
         let money = |amount| money(v, &MoneyBody { amount, ..order.total.clone() });

@@ -1,4 +1,5 @@
-//! What a change means for people, where that is not obvious. Staff read it before the click.
+//! Notes on how a change affects buyers, where that is not obvious. Staff see them before they
+//! confirm.
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
@@ -47,30 +48,30 @@ pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
     })
 }
 
-/// Whether a notice goes to anybody, if it is for this many.
+/// Whether a notice for this many people would be mailed at all.
 pub(super) fn is_mailed(v: &Visit, count: u64) -> bool {
     count > 0 && v.shop.level.has(Feature::Mailings)
 }
 
-/// That people in line get a notice.
+/// The note that people on a waitlist get a notice.
 pub(super) fn line_mail(v: &Visit, count: u64) -> Option<String> {
     is_mailed(v, count)
         .then(|| text!(v, "console-notice-line", count = count, number = number(v, count)))
 }
 
-/// That orders get a new first day of shipping.
+/// The note that orders get a new first day of shipping.
 pub(super) fn new_date(v: &Visit, count: u64) -> Option<String> {
     is_mailed(v, count)
         .then(|| text!(v, "console-notice-buyers", count = count, number = number(v, count)))
 }
 
-/// That the line of a sale ends with it.
+/// The note that a sale's waitlist ends with the sale.
 pub(super) fn line_end(v: &Visit, count: u64) -> Option<String> {
     is_mailed(v, count)
         .then(|| text!(v, "console-close-line", count = count, number = number(v, count)))
 }
 
-/// That anybody can buy what a sale leaves.
+/// The note that anybody can buy the units that a sale leaves unsold.
 pub(super) fn leftovers(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Option<String> {
     let left = sale.stock.numbers.unwrap_or_default().available;
     let is_for_sale =
@@ -78,7 +79,7 @@ pub(super) fn leftovers(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Op
     (is_for_sale && left > 0).then(|| text!(v, "console-close-units", number = number(v, left)))
 }
 
-/// Whether a sale takes the new price of its product. Variants at another price are named.
+/// Notes on whether a sale takes its product's new price, naming the variants that keep their own.
 pub(super) fn of_price(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Vec<String> {
     let keeps = |title: &str, price| {
         text!(v, "console-price-sale-keeps", title = title.to_owned(), price = money(v, price))
@@ -91,7 +92,7 @@ pub(super) fn of_price(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Vec
     [text!(v, "console-price-sale-takes", title = &sale.title)].into_iter().chain(others).collect()
 }
 
-/// Whether its opening has passed. Of a paused sale, the state does not tell; but the opening writes it.
+/// Whether a sale has opened. A paused sale's state does not show that, but opening sets `updated_at`.
 pub(super) fn has_opened(sale: &SaleBody) -> bool {
     matches!(sale.state, SaleState::Open | SaleState::SoldOut) || sale.opens_at <= sale.updated_at
 }

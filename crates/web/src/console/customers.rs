@@ -1,6 +1,6 @@
 //! The customers of the orders on a page, if the shop has `show_customers`.
 //!
-//! Each call is an entry in the audit log, so pages that reload by themselves make none.
+//! Each call adds an entry to the audit log, so pages that reload automatically make no such call.
 
 use std::time::Duration;
 

@@ -10,7 +10,7 @@ use firstcome_input::price::{self, PriceError};
 
 use crate::visit::Visit;
 
-/// Reads a price in the currency that it names, or else in `currency`. The error is for people.
+/// Reads a price in the currency that it names, or else in `currency`. The error is shown to the user.
 pub(super) fn price(v: &Visit, typed: &str, currency: Option<&str>) -> Result<MoneyBody, String> {
     price::read(typed, currency.and_then(Currency::new))
         .map(|price| MoneyBody::of(price.amount, price.currency))

@@ -1,4 +1,4 @@
-//! Everybody in the line of a sale: a list to search, to export, and to remove entries from.
+//! A sale's waitlist: a list to search, to export, and to remove entries from.
 
 use firstcome_api_types::op;
 use firstcome_api_types::variant::options_text;
@@ -15,7 +15,7 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::{badge, word};
 
-/// In the order of entering. `?q=` is a customer's id or e-mail address.
+/// Entries in the order in which they joined. `?q=` is a customer's id or e-mail address.
 pub(super) async fn list(v: &Visit, id: &str) -> Result<Page, PageError> {
     let mut customer = v.query_param("q");
     if let Some(email) = customer.as_ref().filter(|it| it.contains('@')) {

@@ -39,7 +39,7 @@ pub(super) fn parcels_button(v: &Visit) -> Markup {
     html! { @if v.shop.level.has(Feature::OrderListReveals) { (unfolding(&text!(v, "console-export-parcels"), &addresses_form(v, "parcels"))) } }
 }
 
-/// It posts, because an export of addresses is written to the audit log.
+/// The form uses POST, because an export of addresses is written to the audit log.
 pub(super) fn export_form(what: &str, fields: &Markup, label: &str) -> Markup {
     html! {
         form method="post" action={ "/console/exports/" (what) } data-download {
@@ -88,7 +88,7 @@ fn sale_input(v: &Visit) -> Markup {
     }
 }
 
-/// Passes a file of the API on to the browser as it comes.
+/// Streams a file from the API to the browser.
 pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
     let (name, export) = match what {
         "orders" => ("orders.csv", op::export_orders()),

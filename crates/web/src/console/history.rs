@@ -1,7 +1,7 @@
 //! An order's history, from its events.
 //!
-//! Events have no index by order. They are searched from the entry that placed the order to the
-//! one that last changed it, a bounded stretch at a time.
+//! Events have no index by order. They are searched from the log entry that placed the order to the
+//! one that last changed it, a bounded range at a time.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::event::EventBody;

@@ -1,7 +1,8 @@
 //! Warns staff before they intervene in a draw.
 //!
-//! No form knows what an intervention is. Each write of the console asks the API to refuse one, and
-//! that refusal becomes this page. Its button sends the same form, with the same key, without asking.
+//! Forms do not know what counts as an intervention. Each write of the console asks the API to
+//! refuse one, and that refusal becomes this page. Its button resubmits the form with the same key,
+//! skipping the check.
 
 use firstcome_i18n::text;
 use maud::html;
@@ -28,7 +29,7 @@ pub(crate) fn warning(v: &Visit, problem: &Problem) -> Page {
         @if let Some(id) = &problem.sale_id {
             p { a href={ (url::page_of(id)) "/draw" } { (text!(v, "console-line-check")) } }
         }
-        // The shop's profile can be longer than a form without files may be.
+        // Multipart, because the shop's profile can exceed the size limit of a form without files.
         form.steps method="post" action={ (v.path()) "?" (INTERVENE) "=true" } enctype=(pictures::ENCODING) {
             @for (name, value) in entered { (form::hidden(name, value)) }
             button { (text!(v, "console-intervention-go-ahead")) }

@@ -1,5 +1,5 @@
-//! Times typed in the shop's zone. One that daylight saving skips or repeats names two instants, and
-//! the form asks which is meant.
+//! Times typed in the shop's zone. A time that daylight saving skips or repeats is ambiguous, so
+//! the form asks which instant is meant.
 
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
@@ -10,7 +10,7 @@ use maud::{Markup, html};
 
 use crate::visit::Visit;
 
-/// Reads a field: a local time, or RFC 3339 with its offset. The error is for people.
+/// Reads a field: a local time, or RFC 3339 with its offset. The error is shown to the user.
 pub(super) fn entered(v: &Visit, name: &str) -> Result<Millis, String> {
     let typed = &blank::fold(v.form_value(name));
     if let Some(at) = rfc3339::parse(typed) {

@@ -1,4 +1,5 @@
-//! A message to the people of a sale or a product: the form, a preview with a test mail, and progress.
+//! A message to the customers of a sale or a product: the form, a preview with a test mail, and
+//! progress.
 
 use firstcome_api_types::message::{
     AudienceBody, MessageAudience, MessageBody, MessageTest, NewMessage,

@@ -152,7 +152,8 @@ async fn files(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "files"), &html! { (export::forms(v)) (import::forms(v)) }))
 }
 
-/// For pages that are made of public reads, which would not turn a customer away.
+/// Fails unless the visitor is staff. For pages that use only public reads, which customers may
+/// make too.
 async fn require_staff(v: &Visit) -> Result<(), PageError> {
     v.send(op::list_all_orders().query("limit", 1).local()).await.map(drop)
 }
@@ -196,8 +197,8 @@ fn test_mark(v: &Visit, is_test: bool) -> Markup {
     html! { @if is_test { " " (badge(v, "test")) } }
 }
 
-/// A table with these words as its heads. A column without one is left out. On a phone, each row
-/// becomes a card.
+/// A table with these words as its headings. A column with an empty heading is left out. On a
+/// phone, each row becomes a card.
 fn table<const N: usize>(
     v: &Visit,
     heads: [&str; N],
@@ -225,7 +226,7 @@ fn cell(value: impl maud::Render) -> Markup {
     value.render()
 }
 
-/// The same for a value that may be missing.
+/// An optional value as the content of a cell: a dash for `None`.
 fn or_dash(value: Option<impl maud::Render>) -> Markup {
     value.map_or_else(|| cell("–"), cell)
 }

@@ -38,7 +38,7 @@ pub(super) fn fields() -> Vec<Field> {
     [&plain_fields()[..], admission::OPENING, admission::TERMS].concat()
 }
 
-/// Those that are sent as they are entered.
+/// The fields that are sent exactly as entered.
 fn plain_fields() -> Vec<Field> {
     [&[Field("product_id", Given), TITLE, UNITS][..], &OPTIONAL].concat()
 }
@@ -86,7 +86,7 @@ async fn load(v: &Visit, id: &str) -> Result<ProductBody, PageError> {
     v.send(op::get_product(id)).await
 }
 
-/// `products` is one with variants, or any number without.
+/// `products` is either one product with variants, or any number of products without.
 fn sale_form(v: &Visit, products: &[&ProductBody], now: &str) -> Markup {
     let currency = products.first().map(|first| first.price.currency.as_str());
     let is_shared = products.iter().all(|it| Some(it.price.currency.as_str()) == currency);
@@ -133,7 +133,7 @@ fn units_field(position: usize) -> String {
 async fn create(v: &Visit, product: &ProductBody) -> Result<SaleBody, PageError> {
     let mut body =
         field::entered(v, plain_fields(), &[TITLE, UNITS], Some(&product.price.currency))?;
-    // Without a price, the sale follows the product's. With one, all its variants have that.
+    // Without a price, the sale follows the product's. With one, all its variants get that price.
     let has_one_price = product.variants.iter().all(|it| it.price == product.price);
     let implied = json!(has_one_price.then_some(&product.price));
     body.retain(|name, value| !value.is_null() && (name != "price" || *value != implied));
@@ -144,7 +144,7 @@ async fn create(v: &Visit, product: &ProductBody) -> Result<SaleBody, PageError>
         body.insert("variants".to_owned(), entered_variants(v, product)?.into());
     }
     if !body.contains_key("opens_at") {
-        // "Now" is when the form was made, so that sending it again asks for the same sale.
+        // "Now" is when the form was rendered, so that resubmitting it requests the same sale.
         body.insert("opens_at".to_owned(), v.form_value("now").into());
         body.insert("allow_past".to_owned(), true.into());
     }

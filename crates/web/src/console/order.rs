@@ -20,7 +20,7 @@ use crate::url;
 use crate::visit::Visit;
 use crate::words::{badge, word};
 
-/// One order, its history, and the steps that are open to it.
+/// One order, its history, and the actions that are available for it.
 pub(super) async fn show(
     v: &Visit,
     name: &str,
@@ -29,7 +29,7 @@ pub(super) async fn show(
     let order = load(v, name).await?;
     let history = history::of(v, &order).await?;
     let money_facts = payments::of(v, &order).await?;
-    // Staff who gave a reason have their entry in the audit log already.
+    // Skip the second reveal if staff gave a reason: the audit log already has their entry.
     let unrevealed = if revealed.is_some() { &[] } else { std::slice::from_ref(&order) };
     let (customers, notice) = customers::of(v, unrevealed).await?;
     let customer = customers.first();
@@ -163,7 +163,7 @@ fn lines(v: &Visit, order: &OrderBody) -> Markup {
     table(v, ["items", "units", "refunded_quantity", "price"], rows)
 }
 
-/// How the total comes about, and the tax that it includes.
+/// The breakdown of the total, and the tax that it includes.
 fn sums(v: &Visit, order: &OrderBody) -> Markup {
     html! {
         dl.pairs.sums {

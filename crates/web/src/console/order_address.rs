@@ -1,4 +1,4 @@
-//! The form with which staff give an order its address, or another one.
+//! The form with which staff set or change an order's address.
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::op;

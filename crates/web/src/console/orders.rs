@@ -48,7 +48,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     };
     let mut orders = find(v, kind, if kind.ends_with("_id") { &id } else { &search }).await?;
     if kind == "email" && orders.data.is_empty() && orders.next_cursor.is_none() {
-        // A shop's own login may call its customers by their e-mail address.
+        // A shop's own login may use e-mail addresses as its customers' names.
         orders = find(v, "external_subject", &search).await.unwrap_or(orders);
     }
     let (customers, notice) = customers::of(v, &orders.data).await?;
@@ -83,7 +83,7 @@ async fn find(v: &Visit, name: &'static str, value: &str) -> Result<List<OrderBo
     or_nothing(v.send(page.filter(name, Some(value).filter(|it| !it.is_empty()))).await)
 }
 
-/// Orders, one a line, with a column for their customers if there are any.
+/// A table of orders, with a column for their customers if any are given.
 pub(super) fn rows(v: &Visit, orders: &[OrderBody], customers: &[OrderCustomerBody]) -> Markup {
     let rows = orders.iter().map(|order| {
         let customer = customers.iter().find(|it| it.order_id == order.id);

@@ -15,7 +15,7 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::{badge, word};
 
-/// The reasons of refunds that are names. Any other is what staff wrote, and is shown as it is.
+/// The refund reasons that are codes. Any other was written by staff, and is shown as it is.
 const REASONS: [&str; 5] = [
     "order_canceled",
     "order_returned",
@@ -24,7 +24,7 @@ const REASONS: [&str; 5] = [
     "refunded_at_provider",
 ];
 
-/// The payments that staff have to decide about, or those of which money is owed.
+/// The payments that need a decision by staff, or those with a refund owed.
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let is_owed = v.query_param("attention").is_some_and(|it| it == "owed");
     let attention = if is_owed { "owed" } else { "review" };
@@ -40,7 +40,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "payments"), &body))
 }
 
-/// Payments, one a line.
+/// A table of payments.
 pub(super) fn rows<'p>(v: &Visit, all: impl IntoIterator<Item = &'p PaymentDetailsBody>) -> Markup {
     let rows = all.into_iter().map(|details| {
         let payment = &details.payment;
@@ -60,7 +60,7 @@ pub(super) fn rows<'p>(v: &Visit, all: impl IntoIterator<Item = &'p PaymentDetai
     table(v, ["order", "status", "provider", "review", "owed"], rows)
 }
 
-/// What is open about the money of an order, with the steps that settle it.
+/// An order's unsettled money, with the actions that settle it.
 pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let Some(details) = if_allowed(v, op::get_any_payment(&order.payment.id)).await? else {
         return Ok(html! {});

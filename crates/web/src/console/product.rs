@@ -55,7 +55,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(titled(&full_name(&product.name, &product.options), &body))
 }
 
-/// Its status. That general stock is empty says nothing about a product that is sold only in sales.
+/// The product's status. Empty general stock is irrelevant for a product that is sold only in sales.
 pub(super) fn status(v: &Visit, product: &ProductBody) -> Markup {
     let is_sale_only = product.sale_only && product.status != Availability::Discontinued;
     html! {
@@ -64,7 +64,7 @@ pub(super) fn status(v: &Visit, product: &ProductBody) -> Markup {
     }
 }
 
-/// Says that buyers do not see a draft, and has the button that ends it.
+/// A notice that buyers do not see a draft, with the button that publishes it.
 pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Markup {
     html! {
         @if product.draft && product.parent_id.is_none() {

@@ -1,4 +1,4 @@
-//! The refund form: an amount, units of each line, both, or neither for all that is left.
+//! The refund form: an amount, units of each line, or both. With neither, it refunds all that is left.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
@@ -36,7 +36,8 @@ pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// What becomes of the units unless staff choose. A parcel that nobody reported as delivered may be lost.
+/// Whether refunded units are restocked by default. A parcel that nobody reported as delivered may
+/// be lost.
 fn restocks_by_default(v: &Visit, order: &OrderBody) -> bool {
     match order.status {
         OrderStatus::Shipping | OrderStatus::Confirmed => false,
@@ -117,7 +118,8 @@ async fn refund(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
         return Ok(preview(v, order, amount, units, restock)?.page(v));
     }
     let lines = Some(order_lines::named(order, &units)).filter(|lines| !lines.is_empty());
-    // What units give back depends on other refunds, and one may have been made since the preview.
+    // Send the previewed amount: the refund for units depends on other refunds, and one may have
+    // been made since.
     let shown = form::hidden_number::<i64>(v, SHOWN_AMOUNT)?;
     let shown = shown.filter(|shown| lines.is_some() && *shown > 0);
     let amount = amount.or(shown);
@@ -147,7 +149,7 @@ fn preview<'o>(
     }
     let keeps_units = v.shop.level.has(Feature::ExactRefunds) && units.iter().any(|it| *it > 0);
     if order.status == OrderStatus::Paid && amount > 0 && amount == left.amount && !keeps_units {
-        // Nobody ships what is no longer paid for.
+        // A full refund covers all units, so that nothing unpaid is shipped.
         units = all;
     }
     Ok(Preview {
@@ -177,7 +179,7 @@ fn entered_amount(v: &Visit, order: &OrderBody) -> Result<Option<i64>, PageError
     Ok(Some(price.amount))
 }
 
-/// The units of each line. A field that cannot be read must not count as empty: that refunds all.
+/// The units of each line. An invalid field must not count as empty, which would refund everything.
 fn entered_units(v: &Visit, order: &OrderBody) -> Result<Vec<u32>, PageError> {
     let typed: Vec<_> = (0..order.lines.len()).map(|at| v.form_value(&units_field(at))).collect();
     let read = |(line, text): (usize, &&str)| match *text {
@@ -185,7 +187,7 @@ fn entered_units(v: &Visit, order: &OrderBody) -> Result<Vec<u32>, PageError> {
         text => number::count_as::<u32>(text).map_err(|_| invalid_units(v, order, line)),
     };
     let units = typed.iter().enumerate().map(read).collect::<Result<Vec<_>, _>>()?;
-    // Nor may "0 units" alone.
+    // For the same reason, refuse "0 units" without an amount.
     let names_nothing = v.form_value("amount").is_empty() && units.iter().all(|units| *units == 0);
     match typed.iter().position(|text| !text.is_empty()) {
         Some(line) if names_nothing => Err(invalid_units(v, order, line)),

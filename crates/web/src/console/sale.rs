@@ -1,6 +1,6 @@
 //! The live view of a sale, and its actions.
 //!
-//! The page has the figures of this second. The script keeps them, and draws the charts.
+//! The page has only the current figures. The script collects them, and draws the charts.
 
 use std::time::Duration;
 
@@ -30,7 +30,7 @@ use crate::{form, url};
 
 const DRAFT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// One sale as it happens, with all its variants. Reads are local, so it goes on during an election.
+/// The live view of a sale and its variants. Reads are local, so it keeps working during an election.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let orders = op::list_all_orders().query("sale_id", id).query("limit", 8).local();
     let orders = v.send(orders).await?;
@@ -108,12 +108,13 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(titled(&sale.title, &body))
 }
 
-/// Its state, which for a closed one says whether it was called off.
+/// The sale's state, which distinguishes a called-off sale from a closed one.
 pub(super) fn state(v: &Visit, sale: &SaleBody) -> Markup {
     badge(v, if sale.called_off_at.is_some() { "called_off" } else { sale.state.as_str() })
 }
 
-/// The buttons. The script replaces them only when others are offered, so that none closes in use.
+/// The buttons. The script replaces them only when the set changes, so that no form closes while in
+/// use.
 async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Markup {
     let is_over = matches!(sale.state, SaleState::Closed | SaleState::Discontinued);
     let can_call_off = call_off::is_offered(v, sale).await;
@@ -128,7 +129,7 @@ async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Mar
         consequence::line_end(v, audience::waiting(&sale.stock)),
         product.and_then(|product| consequence::leftovers(v, sale, product)),
     ];
-    // The script pairs live parts by their position, so this one is there in any case.
+    // The script pairs live parts by their position, so this one is always present.
     let closing = html! { div.consequences data-live { @for text in closing.iter().flatten().filter(|_| !is_over) { p { (text) } } } };
     let offered = (is_over, sale.paused, can_call_off, sale.variants.len(), add_variant.is_some());
     html! {

@@ -31,7 +31,7 @@ const QUIET_ZONE: i32 = 4;
 pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Page, PageError> {
     let done = match (is_form, parts) {
         (false, []) => return overview(v, None).await,
-        // Where a login that came in between leads.
+        // A login that interrupted one of these forms redirects here.
         (false, _) => return Ok(Page::Redirect(PAGE.to_owned())),
         (true, ["reset"]) => return reset(v).await,
         (true, []) => begin(v).await,
@@ -98,7 +98,7 @@ async fn reset(v: &Visit) -> Result<Page, PageError> {
 
 async fn overview(v: &Visit, problem: Option<&Problem>) -> Result<Page, PageError> {
     let factor = v.send(op::get_second_factor().linearizable()).await?;
-    // Somebody who is no longer staff can still remove theirs.
+    // Former staff can still remove their second factor.
     if !factor.enabled && !factor.required {
         require_staff(v).await?;
     }
@@ -116,7 +116,7 @@ async fn overview(v: &Visit, problem: Option<&Problem>) -> Result<Page, PageErro
                 button { (label) }
             }
         };
-        // A refused form comes back open, and alone.
+        // A refused form is shown unfolded, and the other form is hidden.
         match v.path().strip_prefix(PAGE).map(|rest| rest.trim_matches('/')) {
             Some(sent) if sent == action => form,
             Some("recovery-codes" | "removal") => html! {},

@@ -1,4 +1,4 @@
-//! The start page: orders to ship, money to look at, drops, and revenue by day.
+//! The start page: orders to ship, payments that need attention, drops, and revenue by day.
 //!
 //! Every part is one page of an index or a sum that the cluster keeps, so the cost does not grow with
 //! the number of orders. It names no customers, so it writes nothing and works without a leader.
@@ -20,7 +20,7 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill, word};
 
-/// How far each list is counted.
+/// Each list is counted up to this number.
 const COUNTED_MAX: u32 = 50;
 /// The rows shown of each list.
 const ROWS_MAX: usize = 5;
@@ -33,7 +33,8 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let to_ship = || with("paid").query("parcel", true);
     let mut parcels = v.send(to_ship().query("order", "asc")).await?;
     if parcels.data.is_empty() && parcels.next_cursor.is_some() {
-        // A page scans a limited number of orders. Old ticket orders stay paid and can fill that limit.
+        // A page scans a limited number of orders. Old orders without a parcel, such as event
+        // tickets, stay paid and can use up that limit.
         parcels = v.send(to_ship()).await?;
     }
     let returns = v.send(with("return_requested")).await?;

@@ -13,11 +13,11 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// The sale page is loaded every second, and the sums read every order. A sale with more units than
-/// this has them on a page of their own.
+/// The sale page reloads every second, and the sums read every order. A sale with more units than
+/// this shows them on a separate page.
 const LIVE_UNITS_MAX: u64 = 1000;
 
-/// The sums for the sale page, or a link to them. An error here must not take the live view away.
+/// The sums for the sale page, or a link to them. An error here must not break the live view.
 pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
     let is_small = sale.stock.numbers.is_some_and(|it| it.stocked <= LIVE_UNITS_MAX);
 

@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use crate::visit::Visit;
 
-/// The view moves once a second, also while a node hangs.
+/// Short enough that the view updates every second, even while a node hangs.
 const TIMEOUT: Duration = Duration::from_millis(700);
 
 /// What a node has counted since it started.
@@ -20,7 +20,7 @@ pub(super) struct Counters {
     requests: u64,
     /// Purchases that it answered with anything but an order.
     refusals: u64,
-    /// Those of the whole cluster, as this node applied them.
+    /// The orders of the whole cluster, as this node applied them.
     orders: u64,
     expiries: u64,
 }

@@ -58,7 +58,7 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// The order follows from the form alone, so sending it twice changes nothing more.
+/// The new order depends on the form alone, so submitting it twice is harmless.
 async fn sort(v: &Visit, product: &ProductBody, version: String) -> Result<ProductBody, PageError> {
     let (mut rows, mut errors) = (Vec::new(), Errors::default());
     for row in 0..VARIANTS_MAX {
@@ -66,14 +66,14 @@ async fn sort(v: &Visit, product: &ProductBody, version: String) -> Result<Produ
         if !variant.is_empty() {
             let position = form::count(v, position, 0..=10 * VARIANTS_MAX);
             let position = errors.check(&format!("position/{row}"), position).unwrap_or_default();
-            // Of two with the same position, the one that was moved there gets it.
+            // If two have the same position, the one that was moved there takes it.
             rows.push((position, position.cmp(&(row + 1)), row, variant));
         }
     }
     errors.finish(v)?;
     rows.sort_unstable();
     let mut ids: Vec<_> = product.variants.iter().map(|it| it.id.clone()).collect();
-    // One that was added since the form was made goes last.
+    // A variant that was added since the form was rendered goes last.
     ids.sort_by_cached_key(|id| rows.iter().position(|row| row.3 == id).unwrap_or(usize::MAX));
     let change = ProductChange { variants: Some(ids), ..ProductChange::default() };
     v.send(op::update_product(&product.id, &change).if_match(version)).await

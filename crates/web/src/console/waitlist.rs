@@ -1,7 +1,8 @@
-//! The draw and the line of a sale, as part of its live view.
+//! The draw and the waitlist of a sale, as part of its live view.
 //!
-//! The page is loaded every second, and each variant has a draw of its own. So one request reads all
-//! lines, and two more the draw and the outcome of the variant that `?variant=` names, or of the first.
+//! The page reloads every second, and each variant has its own draw. So one request reads all
+//! waitlists, and two more read the draw and the outcome of one variant: the one that `?variant=`
+//! names, or the first.
 
 use firstcome_api_types::draw::{DrawBody, WaitlistBody};
 use firstcome_api_types::op;
@@ -18,7 +19,7 @@ use crate::url;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// What a sale has set beyond first come for anybody.
+/// A sale's admission settings, where they differ from first come, first served for everybody.
 pub(super) fn terms(v: &Visit, sale: &SaleBody) -> Markup {
     let opening = &sale.opening;
     html! {
@@ -29,7 +30,7 @@ pub(super) fn terms(v: &Visit, sale: &SaleBody) -> Markup {
     }
 }
 
-/// Nothing without a draw: the stock says how many wait. An error must not take the live view away.
+/// Empty without a draw, since the stock shows how many wait. An error must not break the live view.
 pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
     let is_never_drawn = sale.called_off_at.as_ref().is_some_and(|at| *at < sale.opens_at);
     if !sale.opening.is_draw() || is_never_drawn {
@@ -83,7 +84,7 @@ fn rows(v: &Visit, sale: &SaleBody, lines: &[WaitlistBody]) -> Markup {
     table(v, ["variant", "line.draw", "line.entries", "line.cursor", "waiting", "details"], rows)
 }
 
-/// How a draw stands. Its hashes are on the page that checks it.
+/// The status of a draw. Its hashes are on the page that checks it.
 fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody, outcome: Option<Outcome>) -> Markup {
     html! {
         @if let Some(name) = variant_name(sale, &draw.sale_id) { h3 { (text!(v, "console-line-of-variant", variant = name)) } }

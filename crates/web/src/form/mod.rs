@@ -1,7 +1,7 @@
 //! Form controls, and what is wrong with them.
 //!
-//! A refused form is shown again as it was typed. [`Visit::mark`] takes the refusal first, so that each
-//! input can show its own error; [`problem_alert`] lists them all above the form.
+//! A refused form is shown again as it was typed. [`Visit::mark`] records the refusal first, so
+//! that each input can show its own error; [`problem_alert`] lists them all above the form.
 //!
 //! Inputs are plain text with a hint for the keyboard. `type=number`, `type=email`, `pattern` and
 //! `maxlength` would refuse or cut values that the readers accept.
@@ -18,7 +18,7 @@ use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::words::lookup;
 
-/// A new idempotency key for a form, so that it counts once however often it is sent.
+/// A new idempotency key for a form, so that it takes effect once however often it is sent.
 pub(super) fn key() -> Markup {
     hidden("key", &new_key())
 }

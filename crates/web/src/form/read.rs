@@ -1,4 +1,4 @@
-//! Reads the values of a form with the shared readers. Errors are sentences for the visitor.
+//! Reads the values of a form with the shared readers. Errors are messages for the visitor.
 //!
 //! An empty field is `None`. One that cannot be read is an error, never a default.
 

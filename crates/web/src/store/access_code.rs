@@ -19,8 +19,8 @@ pub(super) fn kept(v: &Visit) -> Markup {
     html! { @if let Some(code) = v.access_code() { (hidden(ACCESS_CODE, &code)) } }
 }
 
-/// Asks for the code, and then sends the refused form again. A refusal is remembered under its key,
-/// so the key is new.
+/// Asks for the code, and then resubmits the refused form. A refusal is stored under its
+/// idempotency key, so the form gets a new key.
 pub(crate) fn ask_again(v: &Visit, problem: &Problem) -> Page {
     let was_typed = v.access_code().is_some();
     let title =

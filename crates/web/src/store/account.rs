@@ -97,12 +97,12 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
     }))
 }
 
-/// Everything that the shop keeps of the user, as a file.
+/// The user's personal data, as a file.
 pub(super) async fn export(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::Download { name: "my-data.json", body: v.get_stream(op::export_me()).await? })
 }
 
-/// Buyers see no sale or product of a draft.
+/// The row of a waitlist entry. `sale` and `product` are `None` for a draft, which buyers cannot see.
 fn waitlist_row(
     v: &Visit,
     place: &WaitlistEntryBody,
@@ -187,7 +187,7 @@ pub(super) async fn add_address(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// An address that the shop delivers to takes the place of a default that it does not deliver to.
+/// Saves an address. It becomes the default if the shop delivers there but not to the current default.
 async fn save_address(v: &Visit) -> Result<(), PageError> {
     let address = address_form::complete(v)?;
     let saved = v.submit(op::add_address(&address)).await?;

@@ -1,4 +1,5 @@
-//! The fields of an address, for the account page and for an order. The console reads them alike.
+//! The fields of an address, for the account page and for an order. The console reads them the same
+//! way.
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::country::Country;
@@ -13,8 +14,8 @@ use crate::form::{Errors, error, field, is_invalid};
 use crate::format::countries;
 use crate::visit::Visit;
 
-/// The address in the form of this request, as it was typed. A new one starts with what the account
-/// of `user` has.
+/// The address in this request's form, as it was typed. The recipient and phone number default to
+/// those of `user`.
 pub(super) fn entered(v: &Visit, user: Option<&UserBody>) -> DeliveryAddress {
     let optional = |name| v.optional_form_value(name);
     DeliveryAddress {
@@ -30,8 +31,8 @@ pub(super) fn entered(v: &Visit, user: Option<&UserBody>) -> DeliveryAddress {
     }
 }
 
-/// The same, if it has what its country requires. A form without a country, such as that of release
-/// 0.1.0, is held only to the rules of the API.
+/// The entered address, if it has the fields that its country requires. A form without a country,
+/// such as that of release 0.1.0, is checked only by the API.
 pub(crate) fn complete(v: &Visit) -> Result<DeliveryAddress, PageError> {
     let mut errors = Errors::default();
     if let Ok(country) = v.form_value("country").parse::<Country>() {
@@ -43,8 +44,8 @@ pub(crate) fn complete(v: &Visit) -> Result<DeliveryAddress, PageError> {
     errors.finish(v).map(|()| entered(v, None))
 }
 
-/// Gives an account without a name or a phone number those of an address. Nothing depends on it, so
-/// an error does not stop the buyer.
+/// Fills an account's missing name and phone number from an address. Nothing depends on this, so an
+/// error does not stop the buyer.
 pub(super) async fn fill_account(v: &Visit, address: &DeliveryAddress) {
     let Ok(user) = v.send(op::get_me().local()).await else { return };
     let change = ProfileChange {
@@ -75,13 +76,15 @@ fn label(v: &Visit, name: &str) -> String {
     }
 }
 
-/// The fields, filled in with an address. The countries are those that the shop serves, and its own.
+/// The fields, filled in with an address. They offer the countries that the shop serves, and the
+/// address's own.
 pub(super) fn fields(v: &Visit, address: &DeliveryAddress) -> Markup {
     let named = address.country.as_ref().and_then(|code| code.parse().ok());
     let chosen = named.unwrap_or_else(|| v.shop.home_country());
     let mut offered = countries(v);
     offered.retain(|(country, _)| *country == chosen || v.shop.serves(country.code()));
-    // The script follows the choice. Without it, the browser must not insist for another country.
+    // The script adapts the required fields to the chosen country. Without it, the browser may
+    // require only the fields that every country needs.
     let by_country = |name: &'static str, value: Option<&str>, complete: &str| {
         let is_always = offered.iter().all(|(it, _)| required_fields(*it).contains(&name));
         html! {

@@ -57,13 +57,15 @@ pub(super) fn target(v: &Visit) -> Result<&str, PageError> {
         .ok_or_else(|| form::invalid(v, "", text!(v, "error-variant-required")))
 }
 
-/// The idempotency key of a form. Another size is another request, also from the same page.
+/// The idempotency key of a form. It includes the size, so another size from the same page is a new
+/// request.
 pub(super) fn key(v: &Visit) -> String {
     let key = v.form_value("key");
     v.chosen_variant().map_or_else(|| key.to_owned(), |variant| format!("{key}-{variant}"))
 }
 
-/// Another quantity is another order, also from a page that went back.
+/// The key of an order. It includes the quantity, so another quantity is a new order even after the
+/// back button.
 pub(super) fn order_key(v: &Visit, quantity: u32) -> String {
     format!("{}-{quantity}", key(v))
 }
@@ -104,16 +106,18 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// What became of an order.
+/// The result of placing an order.
 pub(super) enum Ordered {
     /// With its id.
     Placed(String),
-    /// The goods cost something else than the page showed: this much, if they still make one order.
+    /// The price differs from what the page showed. Holds the new subtotal, if the goods still fit
+    /// one order.
     PriceChanged(Option<MoneyBody>),
 }
 
-/// Posts an order for goods that the page showed at `shown`. Its `request` is made from `address_id`,
-/// `address_later` and `expected_total`. `current` reads what the goods cost now, if that is needed.
+/// Posts an order for goods that the page priced at `shown`. `request` builds the request from
+/// `address_id`, `address_later` and `expected_total`. `current` reads the current price, if that
+/// is needed.
 pub(super) async fn order(
     v: &Visit,
     key: &str,
@@ -137,7 +141,8 @@ pub(super) async fn order(
     if subtotal.as_ref() != shown {
         return Ok(Ordered::PriceChanged(subtotal));
     }
-    // Only the fee is not what this node expected. That is no reason to lose the units.
+    // Only the shipping fee differs from what this node expected. Retry, so that the buyer does not
+    // lose the units.
     let (key, second) = (format!("{key}-fee"), |id, later| request(id, later, Some(total.clone())));
     let order = post_with_address(v, &key, address, second).await?;
     Ok(Ordered::Placed(order.id.clone()))
@@ -191,7 +196,7 @@ pub(super) async fn default_address(v: &Visit) -> Result<Option<Destination>, Pa
     Ok(found.filter(|it| v.shop.serves(&it.country)))
 }
 
-/// The buyer's default address, wherever it is.
+/// The buyer's default address, whether or not the shop delivers there.
 pub(super) async fn saved_default(v: &Visit) -> Result<Option<AddressBody>, PageError> {
     let saved = v.send(op::list_addresses().local()).await?;
     Ok(saved.data.into_iter().find(|it| it.is_default))
@@ -201,8 +206,8 @@ pub(super) fn country_of<'a>(v: &Visit, address: &'a AddressBody) -> &'a str {
     address.country.as_deref().unwrap_or_else(|| v.shop.country.code())
 }
 
-/// Posts an order or a waitlist entry, whose `request` is made from `address_id` and `address_later`.
-/// Without an `address`, one follows.
+/// Posts an order or a waitlist entry. `request` builds the request from `address_id` and
+/// `address_later`. Without an `address`, the buyer gives one later.
 pub(super) async fn post_with_address<T: Object>(
     v: &Visit,
     key: &str,

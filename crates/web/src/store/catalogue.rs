@@ -18,7 +18,7 @@ use crate::words::SLOT;
 use crate::{picture, url};
 
 const SALES_MAX: usize = 48;
-/// A sale's product that is not among those listed is read for its picture, for this many sales.
+/// Maximum number of unlisted products to read for the pictures of their sales.
 const LOOKUPS_MAX: usize = 8;
 
 pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
@@ -30,7 +30,7 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
     let unlisted = unlisted_products(v, featured, &products.data).await;
     let product_of =
         |sale: &SaleBody| products.data.iter().chain(&unlisted).find(|it| it.id == sale.product_id);
-    // What is sold only in a sale above would be the same card twice.
+    // Skip a sale-only product whose sale is shown above: it would be the same card twice.
     let is_repeated =
         |it: &ProductBody| it.sale_only && featured.iter().any(|sale| sale.product_id == it.id);
     let listed: Vec<_> = products.data.iter().filter(|it| !is_repeated(it)).collect();
@@ -76,7 +76,7 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::Html(HtmlPage { is_public: true, preview, ..HtmlPage::new(title, body) }))
 }
 
-/// A card does without its picture, so errors are ignored.
+/// Errors are ignored, because a card works without its picture.
 async fn unlisted_products(
     v: &Visit,
     sales: &[SaleBody],

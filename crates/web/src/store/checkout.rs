@@ -24,7 +24,7 @@ use crate::words::{SLOT, lookup, word};
 use crate::{assets, form, url};
 
 const TOSS_SCRIPT: &str = "https://js.tosspayments.com/v2/standard";
-/// The window of Toss goes on to the pages of card issuers, which nobody can list.
+/// The Toss window navigates to card issuers' pages, which cannot all be listed.
 const TOSS_POLICY: &str = "default-src 'none'; script-src 'self' https://*.tosspayments.com; \
     connect-src 'self' https://*.tosspayments.com; frame-src https:; form-action 'self' https:; \
     style-src 'self' 'unsafe-inline'; img-src 'self' data: https:; base-uri 'none'; \
@@ -38,7 +38,7 @@ const STRIPE_POLICY: &str = "default-src 'none'; \
     form-action 'self'; style-src 'self' 'unsafe-inline'; \
     img-src 'self' data: https:; base-uri 'none'; frame-ancestors 'none'";
 
-/// The field with the address that the provider returned to, with its query.
+/// The field with the URL that the provider returned to, including its query.
 const RETURNED_TO: &str = "returned_to";
 
 /// A button for each way to pay.
@@ -100,7 +100,7 @@ pub(super) fn time_to_pay(v: &Visit, order: &OrderBody) -> Markup {
     deadline(v, pay_by, &counting, &text!(v, "order-held-until", time = SLOT))
 }
 
-/// Why the last attempt did not pay: what the provider sent the buyer back with, or its decline.
+/// Why the last attempt failed: the error that the provider redirected back with, or its decline code.
 pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
     let is_payable = order.status == OrderStatus::PaymentPending;
     if is_payable && v.query_param("changed").is_some() {
@@ -110,7 +110,7 @@ pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
     let declined = order.payment.decline_code.as_ref();
     let declined = declined.filter(|_| is_payable || order.status == OrderStatus::PaymentFailed);
     let Some(code) = sent_back.as_ref().or(declined) else { return html! {} };
-    // Anybody can write a link, so its words are quoted, and cut short.
+    // Anybody can craft a link, so its text is shown as a quotation and truncated.
     let clipped = |text: &str, most| text.chars().take(most).collect::<String>();
     let message = v.query_param("message").filter(|_| sent_back.is_some());
     html! {
@@ -128,7 +128,8 @@ pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// Says how the buyer pays. The sandbox has no form of its own, and is asked at once.
+/// Selects how the buyer pays. The sandbox has no form of its own, so its payment is confirmed at
+/// once.
 pub(super) async fn choose(v: &Visit, id: &str) -> Result<Page, PageError> {
     let key = format!("{}-chosen", v.form_value("key"));
     let body = NewPayment {
@@ -149,7 +150,7 @@ pub(super) async fn choose(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::Redirect(format!("/orders/{id}/checkout")))
 }
 
-/// Whether the button was on an old page: the order is paid, being paid, or over.
+/// Whether the button was on a stale page: the order is paid, being paid, over, or lacks an address.
 fn has_moved_on(error: &PageError) -> bool {
     matches!(
         error.code(),
@@ -200,10 +201,11 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::Html(HtmlPage { policy: Some(policy), ..HtmlPage::new(word(v, "payment"), body) }))
 }
 
-/// Where the provider sends the buyer. The key is in the address, so a reload is the same attempt.
+/// The page that the provider returns the buyer to. The key is in the URL, so a reload is the same
+/// attempt.
 pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Result<Page, PageError> {
     if v.query_param("redirect_status").is_some_and(|status| status == "failed") {
-        // Stripe sends every buyer here. A confirmation would only use up an attempt.
+        // Stripe returns failed payments here too. Confirming one would only use up an attempt.
         return Ok(Page::Redirect(format!("/orders/{id}?code=authentication_required")));
     }
     // The app of a bank may return to another browser.
@@ -224,7 +226,8 @@ pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Result<Page, PageError
     Ok(Page::private(title, body))
 }
 
-/// Has the provider take the total of the order, unless the page with the button showed another.
+/// Confirms the payment of the order's total, unless the page with the button showed a different
+/// total.
 pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = match v.send(op::get_order(id)).await {
         Err(PageError::Unauthenticated) if v.form().contains_key(RETURNED_TO) => {
@@ -242,7 +245,7 @@ pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
         provider_order_id: v.optional_form_value("provider_order_id"),
     };
     match v.submit(op::confirm_payment(&order.payment.id, &body)).await {
-        // The page of the order says what became of it.
+        // The order's page shows the result.
         Err(error)
             if matches!(error.code(), Some(Code::PaymentDeclined | Code::OutcomeUnknown)) => {}
         Err(error) if has_moved_on(&error) => {}

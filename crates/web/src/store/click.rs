@@ -1,4 +1,4 @@
-//! What follows when the form of an offer does not go through: the login, or the same form again.
+//! Handles an offer's form that did not succeed: redirects to the login, or shows the form again.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::variant::full_name;
@@ -12,7 +12,7 @@ use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::{form, intent, url};
 
-/// Takes the result of a purchase, an entry or a wish.
+/// Handles the result of a purchase, a waitlist entry or an addition to the cart.
 pub(super) async fn follow(v: &Visit, result: Result<Page, PageError>) -> Result<Page, PageError> {
     match result {
         Err(PageError::Unauthenticated) if can_wait(v) => {
@@ -27,7 +27,7 @@ pub(super) async fn follow(v: &Visit, result: Result<Page, PageError>) -> Result
     }
 }
 
-/// Nothing is bought later at a price that no page has shown.
+/// Whether a click can wait for a login. Nothing is bought later at a price that no page has shown.
 fn can_wait(v: &Visit) -> bool {
     match v.path() {
         "/orders" => v.optional_form_value("price").is_some(),
@@ -46,8 +46,8 @@ async fn name_of(v: &Visit, target: &str) -> Result<String, PageError> {
     Ok(size.map_or_else(|| sale.title.clone(), |it| full_name(&sale.title, &it.options)))
 }
 
-/// Most clicks of a rush find no unit at all. If they have nothing to choose, or the node is busy,
-/// they get a short page.
+/// Whether to show the offer's form again. Most clicks of a rush are sold out; they get a short
+/// page instead if there is nothing else to choose or the node is busy.
 fn can_choose_again(v: &Visit, problem: &Problem) -> bool {
     let has_choice = v.chosen_variant().is_some() || buy::quantity(v).is_ok_and(|it| it > 1);
     problem.is_about_input()
@@ -55,7 +55,7 @@ fn can_choose_again(v: &Visit, problem: &Problem) -> bool {
         && (problem.code != Code::SoldOut || (has_choice && !v.host.is_busy()))
 }
 
-/// The page of the offer as it is now, with the refusal on top and the choices as they were made.
+/// The offer's current page, with the refusal on top and the buyer's choices kept.
 async fn form_again(v: &Visit, problem: &Problem) -> Option<Page> {
     let page = match v.form_value("next").split('/').collect::<Vec<_>>()[..] {
         ["", "sales", id] => product::sale(v, id).await,

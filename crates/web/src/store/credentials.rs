@@ -1,5 +1,5 @@
-//! Changes that a stolen session must not be enough for. The owner confirms them with the password, or
-//! without one with a sign-in code.
+//! Changes that need more than a session, which may be stolen. The owner confirms them with the
+//! password, or with a sign-in code if the account has none.
 
 use firstcome_api_types::me::PasswordRequest;
 use firstcome_api_types::op;
@@ -17,8 +17,8 @@ use crate::page::Page;
 use crate::problem::Problem;
 use crate::visit::Visit;
 
-/// Shows or sends the form of a change: `None` once it is made. Its `request` is made from
-/// `current_password` and `sign_in_code`.
+/// Shows or submits the form of a change; `None` once the change is made. `request` builds the
+/// request from `current_password` and `sign_in_code`.
 pub(super) async fn change<T: DeserializeOwned>(
     v: &Visit,
     (title, button): (&str, &str),
@@ -51,7 +51,7 @@ pub(super) async fn change<T: DeserializeOwned>(
         form_page(v, title, problem, &form)
     };
     let outcome = if !user.has_password && !v.shop.details.code_login {
-        // Only a reset link is left to show who they are.
+        // Only a reset link can still prove the user's identity.
         Ok(Some(Page::Redirect("/password".to_owned())))
     } else if !is_form {
         let note = (!user.has_password).then(|| text!(v, "auth-code-first", email = email));

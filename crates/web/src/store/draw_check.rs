@@ -1,6 +1,6 @@
-//! The page on which anybody checks a draw. It has the words, and the outcome reads without script.
-//! `draw-check.js` fetches the draw, does the arithmetic and marks each step. `docs/sell/fairness.md`
-//! has the formats.
+//! The page on which anybody can check a draw. It has all the texts, and shows the outcome without
+//! script. `draw-check.js` fetches the draw, does the arithmetic and marks each step.
+//! `docs/sell/fairness.md` has the formats.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,11 +30,11 @@ const QUICKNET_ROUNDS: &str =
 /// A sale has up to 100 variants, and an address may make 50 public reads a second by default.
 const UNPACED_READS: usize = 25;
 const PACE: Duration = Duration::from_millis(25);
-/// The fates of a place, and `unreached` for one that has none.
+/// The statuses of a place (the API's "fates"), and `unreached` for a place that has none.
 const FATES: [&str; 8] =
     ["holding", "paid", "unpaid", "left", "over_limit", "waiting", "removed_by_shop", "unreached"];
 
-/// The check of one line, for everyone. A sale over variants lists its lines.
+/// The public check of one draw. A sale with variants lists their draws.
 pub(super) async fn public(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = visible_sale(v, id).await?;
     if sale.as_ref().is_some_and(|sale| !sale.opening.is_draw()) {
@@ -50,7 +50,7 @@ pub(super) async fn public(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::public(text!(v, "room-check"), frame(v, sale.as_deref(), &line, &content)))
 }
 
-/// The same with the buyer's own entry.
+/// The check of a draw, including the buyer's own entry.
 pub(super) async fn own(v: &Visit, id: &str) -> Result<Page, PageError> {
     let entry = v.send(op::get_waitlist_entry(id)).await?;
     let line = entry.sale_id.as_deref().ok_or(PageError::NotFound)?;
@@ -85,7 +85,7 @@ fn frame(v: &Visit, sale: Option<&SaleBody>, line: &str, content: &Markup) -> Ma
     }
 }
 
-/// The interventions in all lines, and then each line with the link to its check.
+/// The interventions in all of a sale's draws, then each variant with the link to its check.
 async fn variants(v: &Visit, sale: &SaleBody) -> Result<Markup, PageError> {
     let (lines, mut outcomes) = (load::lines(v, sale).await?, Vec::new());
     for it in &sale.variants {
@@ -164,7 +164,8 @@ async fn checks(
     })
 }
 
-/// A shop that brings its own chain could know every round in advance.
+/// Whether the draw uses the public chain. A shop with its own chain could know every round in
+/// advance.
 fn is_quicknet(v: &Visit, draw: &DrawBody) -> bool {
     draw.beacon == Some(BeaconBody::of(&v.host.quicknet()))
 }
@@ -242,7 +243,7 @@ fn step(v: &Visit, name: &str, claim: &str, how: &impl maud::Render) -> Markup {
     }
 }
 
-/// What no browser checks, and the command that checks more.
+/// What the browser cannot check, and the command that checks more.
 fn limits(v: &Visit, draw: &DrawBody, has_receipt: bool) -> Markup {
     let origin = v.shop.absolute("").unwrap_or_else(|| "https://SHOP".to_owned());
     html! {

@@ -1,4 +1,4 @@
-//! Erasing one's own account: what goes, what the shop keeps, and why it may have to wait.
+//! Erasing one's own account: what is deleted, what the shop keeps, and why it may have to wait.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;

@@ -1,5 +1,5 @@
-//! Most clicks of a rush find no units. Those that send the same form get the same page, which is kept
-//! for a second. The node still judges each of them.
+//! Caches the "sold out" page, which most clicks of a rush get. Identical forms share one page for
+//! a second. The node still checks each click.
 
 use firstcome_api_types::code::Code;
 use firstcome_domain::command::RequestedLine;
@@ -10,7 +10,7 @@ use crate::error::PageError;
 use crate::page_cache::Key;
 use crate::visit::Visit;
 
-/// Under which the page of this form is kept, if it is a buy form: all of it but its idempotency key.
+/// The cache key of a buy form's page: all of its fields except the idempotency key.
 pub(crate) fn cache_key(v: &Visit) -> Option<Key> {
     if v.uri() != "/orders" || v.access_code().is_some() {
         return None;

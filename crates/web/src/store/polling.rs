@@ -1,4 +1,4 @@
-//! How often a waiting page asks again. The node names that; `polling.js` adds the jitter.
+//! How often a waiting page polls. The node sets the interval; `polling.js` adds the jitter.
 
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::SaleBody;
@@ -14,8 +14,8 @@ pub(super) fn seconds(v: &Visit, sale: &SaleBody) -> u32 {
     v.host.poll_seconds(rfc3339::parse(&sale.opens_at))
 }
 
-/// The same for a whole page that changes at `until`. A page without script has no countdown, so this
-/// does not go far past that time, however busy the node is.
+/// The seconds between reloads of a page that changes at `until`. A page without script has no
+/// countdown, so the reload comes soon after that time however busy the node is.
 pub(super) fn page_seconds(v: &Visit, until: Option<&str>) -> u32 {
     let until = until.and_then(rfc3339::parse);
     let left = until.and_then(|at| u32::try_from(at.get() / 1000 - sealed_form::now()).ok());

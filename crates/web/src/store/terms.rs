@@ -23,7 +23,7 @@ pub(super) fn of_product(v: &Visit, product: &ProductBody) -> Markup {
     }
 }
 
-/// What is unusual about a line. Its date matters only until the order is shipped.
+/// The unusual terms of an order line. Its shipping date matters only until the order is shipped.
 pub(super) fn of_line(v: &Visit, line: &LineBody, is_unshipped: bool) -> Markup {
     html! {
         @if let Some(date) = line.ships_from.as_ref().filter(|_| is_unshipped) {
@@ -47,7 +47,7 @@ fn pre_order(v: &Visit, date: &str, no_shipping: bool) -> Markup {
     }
 }
 
-/// When a paid order can be canceled, if not until it is shipped.
+/// Limits on canceling a paid order. By default it can be canceled until it is shipped.
 fn cancellation(v: &Visit, is_never: bool, until: Option<&str>) -> Markup {
     html! {
         @if is_never && v.shop.level.has(Feature::CancellationTerms) { strong.term { (text!(v, "terms-not-cancelable")) } }
@@ -55,7 +55,8 @@ fn cancellation(v: &Visit, is_never: bool, until: Option<&str>) -> Markup {
     }
 }
 
-/// What has changed for an entry since it got in line. Buyers see no sale or product of a draft.
+/// What has changed for an entry since it joined. `sale` and `product` are `None` for a draft,
+/// which buyers cannot see.
 pub(super) fn of_entry(
     v: &Visit,
     entry: &WaitlistEntryBody,

@@ -1,4 +1,4 @@
-//! Joining a waitlist, which before its opening is a draw; asking for less; and leaving it.
+//! Joining a waitlist (which is a draw before the opening), lowering the quantity, and leaving.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ use crate::{form, url};
 /// The field of a form that leads to a waiting room: `draw` before the opening, and `line` after it.
 pub(super) const ROOM_FIELD: &str = "room";
 
-/// Whether the line of a sale may wait beside free units, and so has a waiting room.
+/// Whether a sale has a waiting room: its waitlist can have entries while units are free.
 pub(super) fn has_room(sale: &SaleBody) -> bool {
     sale.opening.is_draw() || (sale.waitlist && sale.admit_per_second.is_some())
 }
@@ -30,8 +30,9 @@ pub(super) fn has_room(sale: &SaleBody) -> bool {
 /// Joins a waitlist.
 pub(super) async fn join(v: &Visit) -> Result<Page, PageError> {
     let (target, room) = (target(v)?, v.form_value(ROOM_FIELD));
-    // A draw takes one entry per buyer anyway. With the key of a cached page, entering again after
-    // leaving would only repeat the first response. A click that has waited has a key of its own.
+    // A draw takes one entry per buyer anyway, so use a new key: with a cached page's key, entering
+    // again after leaving would replay the first response. A click resumed after a login has its
+    // own key.
     let key = if room == "draw" && !v.is_resumed { form::new_key() } else { key(v) };
     let error = match enter(v, target, quantity(v)?, &key).await {
         Ok(entry) if entry.draw.is_some() || !room.is_empty() => {
@@ -49,7 +50,7 @@ pub(super) async fn join(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// Makes an entry, for the buyer's default address or one that follows.
+/// Creates an entry, with the buyer's default address or one to be given later.
 pub(super) async fn enter(
     v: &Visit,
     target: &str,
@@ -69,7 +70,8 @@ pub(super) async fn enter(
     post_with_address(v, key, address.as_ref(), |id, later| join(target, &body(id, later))).await
 }
 
-/// The line has ended since the page was shown. The same form can order, but only if the buyer says so.
+/// Units have become available since the page was shown. Offers to order with the same form, but
+/// does not order unasked.
 fn buy_instead(v: &Visit) -> Page {
     let title = text!(v, "draw-units-free");
     let body = html! {
@@ -104,7 +106,7 @@ pub(super) fn lower_form(v: &Visit, entry: &WaitlistEntryBody, next: &str) -> Ma
     } }
 }
 
-/// Lowers the quantity. If the entry no longer waits, the next page says what has become of it.
+/// Lowers the quantity. If the entry has ended, the next page shows its status.
 pub(super) async fn lower(v: &Visit, id: &str) -> Result<Page, PageError> {
     let quantity = form::count(v, v.form_value("quantity"), 1..=LINE_QUANTITY_MAX);
     let quantity = quantity.map_err(|why| form::invalid(v, "quantity", why))?;
@@ -119,8 +121,8 @@ pub(super) async fn give_up(v: &Visit, id: &str) -> Result<(), PageError> {
     v.send(op::leave_waitlist(id)).await
 }
 
-/// The form that joins the waitlist of a sale or product. Unless it `asks_for_code`, it keeps that of
-/// this request.
+/// The form that joins the waitlist of a sale or product. Unless it `asks_for_code`, it keeps this
+/// request's access code.
 pub(crate) fn waitlist_form(v: &Visit, target: &str, asks_for_code: bool) -> Markup {
     html! {
         form method="post" action="/places" {

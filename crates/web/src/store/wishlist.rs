@@ -31,8 +31,8 @@ async fn load(v: &Visit) -> Result<List<WishBody>, PageError> {
     v.send(op::list_wishlist().query("limit", 100)).await
 }
 
-/// `old_total` is what the page showed before an order was refused for its price. `refusal` is of
-/// the quantity in this request.
+/// `old_total` is what the page showed before an order was refused for its price. `refusal` is why
+/// this request's quantity was refused.
 async fn page(
     v: &Visit,
     old_total: Option<&MoneyBody>,
@@ -40,7 +40,7 @@ async fn page(
 ) -> Result<Page, PageError> {
     let items = load(v).await?;
     let total = total(&items.data);
-    // Items beyond those of one order do without picture and terms, which bounds these requests.
+    // Items beyond what one order can hold get no picture or terms, which bounds these requests.
     let mut products = Vec::new();
     for wish in items.data.iter().take(LINES_MAX) {
         products.push(match v.send(op::get_product(&wish.product_id).local()).await {

@@ -21,7 +21,7 @@ use crate::error::PageError;
 use crate::problem::Problem;
 use crate::visit::{INTERVENE, Visit, refusal};
 
-/// What a response can carry without JSON.
+/// A type that a response can carry without JSON.
 pub(crate) trait Object: DeserializeOwned + Send + Sync + 'static {}
 
 impl<T: DeserializeOwned + Send + Sync + 'static> Object for T {}
@@ -29,7 +29,7 @@ impl<T: DeserializeOwned + Send + Sync + 'static> Object for T {}
 /// The API as one visitor calls it.
 struct Api<'v> {
     visit: &'v Visit,
-    /// Whether calls carry the token of their session.
+    /// Whether calls carry the visitor's access token.
     is_logged_in: bool,
     accept: Option<AcceptTyped>,
 }
@@ -45,7 +45,7 @@ impl Api<'_> {
         }
     }
 
-    /// Sends a request, and takes its response without JSON if the route has that.
+    /// Sends a request, and takes a typed response if the route has one.
     async fn send_typed<T: Object>(self, request: Request<T>) -> Result<Arc<T>, PageError> {
         let call = request.call;
         let mut response = Self { accept: Some(AcceptTyped), ..self }.open(&call).await?;
@@ -85,7 +85,7 @@ impl Visit {
         self.api(true).send(request).await
     }
 
-    /// The same with the idempotency key of this request's form.
+    /// Like `send`, with the idempotency key of this request's form.
     pub(crate) async fn submit<T: DeserializeOwned>(
         &self,
         request: Request<T>,
@@ -114,7 +114,8 @@ impl Visit {
         self.api(false).send(request).await
     }
 
-    /// Reads something public without asking the leader, unless it is too new to have reached this node.
+    /// Reads something public from this node. On 404 it reads again, not locally: the object may be
+    /// too new to have reached this node.
     pub(crate) async fn get_local<T: Object>(
         &self,
         request: Request<T>,
@@ -152,7 +153,7 @@ impl Visit {
         self.host.is_sold_out(click).await
     }
 
-    /// What the last login left in this browser.
+    /// The device token from this browser's last login.
     pub(crate) fn device_token(&self) -> Option<String> {
         self.cookies.lock().device.clone()
     }
@@ -165,12 +166,12 @@ impl Visit {
         cookies.is_new_login = true;
     }
 
-    /// Whether this request has done that.
+    /// Whether this request has logged the browser in.
     pub(crate) fn has_logged_in(&self) -> bool {
         self.cookies.lock().is_new_login
     }
 
-    /// The browser's session, as it claims.
+    /// The browser's session tokens, not yet verified.
     pub(crate) fn tokens(&self) -> BrowserTokens {
         let cookies = self.cookies.lock();
         BrowserTokens { access: cookies.access.clone(), refresh: cookies.refresh.clone() }
@@ -252,7 +253,8 @@ impl Visit {
         let mut request = encode(call, "", token).map_err(|_| PageError::NotFound)?.map(Body::from);
         let headers = request.headers_mut();
         headers.extend(self.locale.tag().parse().map(|tag| (header::ACCEPT_LANGUAGE, tag)));
-        // Whom the limits count is decided as if the browser had asked.
+        // Forward the client's address, so that rate limits apply as if the browser had called the
+        // API.
         for value in self.headers.get_all("x-forwarded-for") {
             headers.append("x-forwarded-for", value.clone());
         }

@@ -28,7 +28,7 @@ use crate::{Pages, multipart, page_cache, sealed_form, url};
 const FORM_BYTES_MAX: usize = 16 * 1024;
 /// The longest form of the console: 5000 characters of description, at up to 12 bytes each.
 const LONG_FORM_BYTES_MAX: usize = 96 * 1024;
-/// Forms are read before anybody knows who sends them, so only a few at a time may be long.
+/// Forms are read before their sender is authenticated, so only a few long ones are read at a time.
 static LONG_FORMS: Semaphore = Semaphore::const_new(64);
 
 /// The field of a form that has an access code.
@@ -39,7 +39,7 @@ pub(super) const INTERVENE: &str = "intervene";
 /// A request for a page.
 pub(super) struct Visit {
     pub(super) host: Arc<dyn Host>,
-    /// What its calls of the API carry. With `None` it is shed, and may make none.
+    /// The priority of its API calls. With `None` the visit is shed, and may make no calls.
     pub(super) priority: Option<Priority>,
     /// Whether its form is a click that has waited for the login.
     pub(super) is_resumed: bool,
@@ -51,7 +51,7 @@ pub(super) struct Visit {
     headers: HeaderMap,
     /// What was entered.
     form: Form,
-    /// What is wrong with that: the names of inputs, each with a sentence.
+    /// The form's errors: the names of inputs, each with a message.
     errors: OnceLock<Vec<(String, String)>>,
     /// The body of a form with a file. It may be large, so it is read only for staff.
     upload: Mutex<Option<Body>>,
@@ -116,12 +116,12 @@ impl Visit {
         })
     }
 
-    /// Goes on as if the browser had sent this form.
+    /// Continues as if the browser had sent this form.
     pub(super) fn resume(&mut self, action: Uri, form: Form) {
         (self.uri, self.form, self.is_resumed) = (action, form, true);
     }
 
-    /// Whether a script sent it that cannot see where a redirect leads, and goes there by itself.
+    /// Whether the sender is a script that cannot see a redirect's target, and so follows it manually.
     pub(super) fn redirects_by_script(&self) -> bool {
         self.headers.contains_key("x-manual-redirect")
     }
@@ -149,8 +149,8 @@ impl Visit {
         if self.path().starts_with("/console") { "/console" } else { "/" }
     }
 
-    /// Under which the page is kept, if it is the same for everyone. Links from elsewhere have
-    /// parameters that mean nothing here.
+    /// The page's cache key, in case it is public. Ignores unknown parameters, which links from
+    /// other sites add.
     pub(super) fn cache_key(&self) -> Option<page_cache::Key> {
         let takes_query = !self.path().starts_with("/legal/");
         let known = ["q", "cursor", "variant"];
@@ -170,7 +170,7 @@ impl Visit {
         Some(self.form_value(field)).filter(|text| !text.is_empty()).map(str::to_owned)
     }
 
-    /// Takes the refusal of this request's form. Call it before the form is rendered again.
+    /// Records why this request's form was refused. Call it before the form is rendered again.
     pub(super) fn mark(&self, problem: &Problem) {
         self.errors.get_or_init(|| problem.inputs());
     }
@@ -186,7 +186,7 @@ impl Visit {
         &self.form
     }
 
-    /// The same to complete it, if it came with files.
+    /// The form, to fill in the fields of a multipart body.
     pub(super) const fn form_mut(&mut self) -> &mut Form {
         &mut self.form
     }
@@ -221,7 +221,8 @@ impl Visit {
         pairs.find_map(|(_, value)| blank::filled(&value).map(str::to_owned))
     }
 
-    /// Asks for the page of a list that the address names, with those of these `filters` that it has.
+    /// Requests the page of a list that the URL's cursor names, with whichever of these `filters`
+    /// the URL has.
     pub(super) fn page<T>(
         &self,
         list: operation::Request<List<T>>,
@@ -232,7 +233,7 @@ impl Visit {
         filters.iter().fold(page, |page, name| page.filter(name, self.query_param(name)))
     }
 
-    /// Those of these parameters that the address has, each after an `&`.
+    /// Whichever of these parameters the URL has, each after an `&`.
     pub(super) fn query_string(&self, names: &[&str]) -> String {
         let pair = |name: &&str| {
             let value = self.query_param(name)?;
@@ -242,12 +243,12 @@ impl Visit {
         names.iter().filter_map(pair).collect()
     }
 
-    /// Where to go on after a step in between, such as a login: a page of this site.
+    /// The page of this site to go to after an intermediate step, such as a login.
     pub(super) fn next(&self) -> String {
         url::with_code(self.next_without_code(), self.access_code().as_deref())
     }
 
-    /// The same without the access code. A form leads back to the size that was chosen.
+    /// Like `next`, without the access code. After a form, it keeps the chosen size.
     pub(super) fn next_without_code(&self) -> String {
         let next = self.form.get("next").cloned().or_else(|| self.query_param("next"));
         let next = next.filter(|next| is_local_path(next));
@@ -266,8 +267,9 @@ pub(super) fn price_field_of(variant: &str) -> String {
     format!("price-{variant}")
 }
 
-/// Whether the browser says that a form was on a page of this site. Only a browser has cookies that
-/// somebody else could use, and every browser sends one of these headers with a form.
+/// The CSRF check: whether the browser says that a form was on a page of this site. Only browsers
+/// have cookies that another site could abuse, and every browser sends one of these headers with a
+/// form.
 fn is_same_origin(headers: &HeaderMap) -> bool {
     let text = |name| headers.get(name).and_then(|value: &HeaderValue| value.to_str().ok());
     if let Some(site) = text("sec-fetch-site") {

@@ -1,4 +1,4 @@
-//! Puts the API's refusals into the words of the person who sent a form.
+//! Rewords the API's refusals for the person who sent a form.
 //!
 //! The API writes for programmers: it names JSON members, headers and commands, and describes invalid
 //! fields in English only. Every refusal passes through here, so no page shows such a text.
@@ -46,7 +46,7 @@ fn title(v: &Visit, code: Code) -> Option<String> {
     })
 }
 
-/// Whether a hidden field or a link was wrong, which nobody has typed.
+/// Whether the error is in a hidden field or a link, and not in anything that the visitor typed.
 fn is_stale_page(code: Code) -> bool {
     matches!(
         code,

@@ -1,8 +1,7 @@
 //! Staff: products and shipments from CSV files and workbooks.
 //!
-//! Every line is checked first, and nothing is done while one is wrong. Then each line is a command of
-//! its own that has no effect twice: a file that was interrupted is sent again, and goes on where it
-//! stopped.
+//! Every line is checked first, and nothing is imported if any is invalid. Then each line becomes
+//! its own idempotent command, so sending an interrupted file again resumes the import.
 
 pub(super) mod options;
 mod products;
@@ -43,7 +42,7 @@ routes! {
     with {
         tag: "staff: files",
         budget: Import,
-        // What a line says is its key.
+        // Each line's content is its idempotency key.
         key: KeyRule::Unused,
         status: 200,
         body_bytes_max: sheet::FILE_BYTES_MAX,

@@ -11,7 +11,7 @@ fn is_special(c: char) -> bool {
     c == '\\' || BETWEEN.contains(&c) || WITHIN.contains(&c)
 }
 
-/// The cell that [`read`] reads back.
+/// Writes options as a cell that [`read`] can parse.
 pub(crate) fn write(options: &Options) -> String {
     let escaped = |text: &str| -> String {
         text.chars().flat_map(|c| is_special(c).then_some('\\').into_iter().chain([c])).collect()
@@ -20,7 +20,7 @@ pub(crate) fn write(options: &Options) -> String {
     options.collect::<Vec<_>>().join(", ")
 }
 
-/// Names and values, not trimmed; `None` if it is not clear which is which.
+/// Parses names and values, without trimming them; `None` if the cell is ambiguous.
 pub(super) fn read(cell: &str) -> Option<Vec<(String, String)>> {
     let mut options: Vec<(String, String)> = Vec::new();
     let (mut name, mut text, mut separator) = (None, String::new(), ',');

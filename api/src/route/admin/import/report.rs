@@ -1,4 +1,4 @@
-//! What became of each line of a file.
+//! The result of each line of a file.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,7 +10,7 @@ use firstcome_i18n::Locale;
 
 use crate::problem::Code;
 
-/// A remark on a line that is not wrong. Its text is `word-import-note-CODE` in the catalogue.
+/// A note on a valid line. Its text is `word-import-note-CODE` in the catalogue.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Note {
     NotForSale,

@@ -22,7 +22,7 @@ use crate::request::fields::Fields;
 use crate::request::sheet::{self, Column, Layout, Line, Several, THEN};
 use crate::response::success::ApiResponse;
 
-/// A courier has order numbers of its own, so the titles that can only mean ours come first.
+/// A courier has its own order numbers, so titles that can only mean our order number come first.
 #[rustfmt::skip]
 const ORDER: Column = Column::new("order_id", &[
     "고객주문번호", "쇼핑몰주문번호", "customer order number", "주문 ID", "order number",
@@ -102,8 +102,8 @@ impl Check<'_> {
         let order_at = format!("{at}/order_id");
         let order = self.order_named(line.cell("order_id"));
         let order = order.inspect_err(|(code, why)| self.fields.wrong(&order_at, code, why)).ok();
-        // An export has the number as it is stored, whatever that looks like. A spreadsheet that saved
-        // it again has dropped leading zeros.
+        // Our export has the stored number, which is accepted in any format. A spreadsheet that
+        // saved the export again has dropped its leading zeros.
         let stored = order.as_ref().and_then(|order| order.tracking_no.clone());
         let tracking_no = stored
             .filter(|it| it == written || it.trim_start_matches('0') == written)
@@ -126,7 +126,7 @@ impl Check<'_> {
             self.fields.optional_text(format!("{at}/carrier"), carrier, CARRIER_CHARS_MAX, false);
         let (order, tracking_no) = (order?, tracking_no?);
         let ship = OrderShip { id: order.id, tracking_no: Some(tracking_no), carrier };
-        // An export has a line for each line of an order.
+        // An export has one row per order line, so an order may repeat.
         if let Some((first, sent)) = self.seen.get(&order.id) {
             let what =
                 if sent.tracking_no == ship.tracking_no { "carrier" } else { "tracking number" };
@@ -161,7 +161,7 @@ impl Check<'_> {
     }
 }
 
-/// The step that gives an order this shipment, unless it has it.
+/// The step that gives an order this shipment, unless it already has it.
 fn shipment(line: usize, order: &Order, ship: OrderShip) -> Option<Shipment> {
     let is_new_number = ship.tracking_no != order.tracking_no;
     let is_new_carrier = ship.carrier.is_some() && ship.carrier != order.extra.carrier;
@@ -175,7 +175,7 @@ fn shipment(line: usize, order: &Order, ship: OrderShip) -> Option<Shipment> {
     let changed: Vec<_> = replaced.into_iter().flatten().map(Into::into).collect();
     let action = if changed.is_empty() { SHIP } else { CORRECT }.into();
     let name = ship.tracking_no.clone().unwrap_or_default();
-    // With the version, a correction back to an earlier number is not taken for a repeat.
+    // The key includes the version, so that changing back to an earlier number is not seen as a retry.
     let key = key_of(&[
         "shipment".to_owned(),
         order.id.to_string(),

@@ -24,15 +24,15 @@ const PAUSE: Duration = Duration::from_millis(100);
 pub(super) trait Step: Sync {
     fn summary(&self) -> &ImportedLine;
 
-    /// Has the command decided. An error stops the import.
+    /// Proposes the command. An error stops the import.
     fn take(&self, call: &Call) -> impl Future<Output = Result<Effect, Problem>> + Send;
 }
 
-/// What became of a step.
+/// The result of a step.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Effect {
     Done,
-    /// Somebody who sends the same file was first.
+    /// Already done, for example by another import of the same file.
     Needless,
     Refused(Code),
 }
@@ -40,7 +40,8 @@ pub(super) enum Effect {
 /// Steps that are taken one after the other, such as a product and its variants.
 pub(super) type Sequence<S> = Vec<S>;
 
-/// Checks a file against the current rows. That takes too long for a thread that serves buyers.
+/// Checks a file against the current rows, on a blocking thread: it takes too long for a thread
+/// that serves buyers.
 pub(super) async fn check<T: Send + 'static>(
     call: &Call,
     check: impl FnOnce(&ReadView) -> Result<T, Problem> + Send + 'static,
@@ -105,7 +106,7 @@ async fn take_all<'s, S: Step>(
     taken
 }
 
-/// Has a command decided once under its key, by the next leader if one is lost meanwhile.
+/// Proposes a command at most once per key, retrying through a change of leader.
 pub(super) async fn decide(call: &Call, key: [u8; 32], action: &Action) -> Result<Effect, Problem> {
     let reply = patiently(|| call.propose_part(key, action.clone())).await;
     match reply {
@@ -119,7 +120,7 @@ pub(super) async fn decide(call: &Call, key: [u8; 32], action: &Action) -> Resul
     }
 }
 
-/// Tries again while the cluster has no leader or no room.
+/// Retries while the cluster has no leader or is overloaded.
 pub(super) async fn patiently<T, F>(attempt: impl Fn() -> F) -> Result<T, Problem>
 where
     F: Future<Output = Result<T, Problem>>,

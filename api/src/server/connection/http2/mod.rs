@@ -1,8 +1,8 @@
-//! One connection of HTTP/2, which clients choose in the TLS handshake.
+//! One HTTP/2 connection. Clients choose the protocol in the TLS handshake.
 //!
-//! It must give a client no more than HTTP/1.1 does. So each request beside the first counts as a
-//! connection, and time limits go by requests and responses, not by the socket: a client can keep
-//! that busy with pings while it withholds the window for a response.
+//! HTTP/2 must not give a client more resources than HTTP/1.1 does. So each concurrent request
+//! after the first counts as a connection. Timeouts apply to requests and responses, not to the
+//! socket, which a client can keep busy with pings while it withholds the window for a response.
 
 #[cfg(test)]
 mod tests;
@@ -40,20 +40,20 @@ const STREAMS_MAX: u32 = 100;
 /// Requests that a client may cancel within one [`LOOK_PERIOD`] (CVE-2023-44487).
 const CANCELED_MAX: u32 = 2 * STREAMS_MAX;
 const LOOK_PERIOD: Duration = Duration::from_secs(2);
-/// The same for a connection that only waits, as those of a crowd do.
+/// The check period for a connection that is only waiting, as a crowd's connections are.
 const REST_PERIOD: Duration = Duration::from_secs(15);
-/// How long an evicted connection stays for its client to take note of GOAWAY.
+/// How long an evicted connection stays open so that its client can receive GOAWAY.
 const EVICTED_TIME: Duration = Duration::from_secs(1);
 const HEAD_BYTES_MAX: u32 = 32 * 1024;
 /// What hyper allows in HTTP/1.1.
 const HEADERS_MAX: usize = 100;
-/// What a client may send of a body before a route reads it; twice that for all bodies.
+/// How much of a body a client may send before a route reads it; twice that per connection.
 const WINDOW_BYTES: u32 = 64 * 1024;
 /// A response goes out in parts of this size, each within [`WRITE_TIME`].
 const PART_BYTES: usize = 16 * 1024;
 
-/// Serves a connection until it ends, or until the node stops and the last response is out.
-/// `another` takes the place of one more connection of this client.
+/// Serves a connection until it ends, or until the node stops and the last response is sent.
+/// `another` takes an additional connection slot for this client.
 pub(crate) async fn serve<P: Send + Sync + 'static>(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     peer: IpAddr,
@@ -119,7 +119,7 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
         let period = if rests { rest.max(LOOK_PERIOD) } else { LOOK_PERIOD };
         look.as_mut().reset(Instant::now() + period);
         if let Some(told_at) = told_at {
-            // GOAWAY is only a request: a client may stay, or even go on asking.
+            // GOAWAY is advisory: a client may stay connected, or even send more requests.
             let stays = idle.is_some_and(|idle| idle.min(told_at.elapsed()) > LINGER_TIME);
             if stays || begun_at > Some(told_at + WRITE_TIME) {
                 return;
@@ -158,7 +158,7 @@ async fn answer(
     if is_head {
         body = Body::empty();
     } else if head.headers.get(CONTENT_TYPE).is_some_and(|media| media == MEDIA) {
-        // It would never end by itself. The client comes back to another node.
+        // An event stream never ends by itself. The client reconnects to another node.
         let stopped = async move { drop(stopping.wait_for(|stop| *stop).await) };
         body = Body::from_stream(body.into_data_stream().take_until(stopped));
     }
@@ -177,7 +177,7 @@ fn as_http1<B>(request: &mut Request<B>) {
     }
 }
 
-/// What the requests of a connection tell it.
+/// The state that a connection shares with its requests.
 struct Shared {
     state: Mutex<State>,
     changed: Notify,
@@ -185,7 +185,7 @@ struct Shared {
 
 #[derive(Default)]
 struct State {
-    /// That of the connection itself.
+    /// The slot of the connection itself.
     slot: Option<Slot>,
     requests: u64,
     /// Exchanges that have not ended.
@@ -193,13 +193,13 @@ struct State {
     is_own_place_taken: bool,
     begun_at: Option<Instant>,
     ended_at: Option<Instant>,
-    /// Requests canceled since the last look.
+    /// Requests canceled since the last check.
     canceled: u32,
-    /// Since when each part waits for the client, the oldest first.
+    /// When each unsent part began to wait for the client, oldest first.
     unsent: BTreeMap<u64, Instant>,
-    /// The next look is a [`REST_PERIOD`] away.
+    /// The next check is a [`REST_PERIOD`] away.
     rests: bool,
-    /// The client is to be sent away.
+    /// The connection is to be closed.
     closes: bool,
 }
 
@@ -211,7 +211,7 @@ impl State {
     }
 }
 
-/// What a request counts as, among the connections of the node.
+/// Which connection slot a request uses.
 enum SlotUse {
     Own,
     Another { _held: Box<dyn Send + Sync> },
@@ -261,8 +261,8 @@ impl Drop for Exchange {
     }
 }
 
-/// A request body whose unwanted rest is read for a while. Otherwise its stream is reset, and some
-/// clients, such as curl 7, then throw the refusal away.
+/// A request body whose unread rest is drained for a while. Otherwise its stream is reset, and some
+/// clients, such as curl 7, then discard the error response.
 struct Lingering(Option<Incoming>);
 
 impl HttpBody for Lingering {
@@ -288,7 +288,7 @@ impl HttpBody for Lingering {
 impl Drop for Lingering {
     fn drop(&mut self) {
         let Some(rest) = self.0.take().filter(|body| !body.is_end_stream()) else { return };
-        // There is none while the process ends.
+        // There is no runtime while the process exits.
         let Ok(runtime) = tokio::runtime::Handle::try_current() else { return };
         runtime.spawn(async move {
             let bytes_max = linger_bytes(&rest);

@@ -21,12 +21,12 @@ const LONG_BYTES: usize = 200_000;
 struct Server {
     serving: JoinHandle<()>,
     stop: watch::Sender<bool>,
-    /// There is one, and the connection has it.
+    /// A single slot, which the connection holds.
     slots: Slots,
 }
 
 impl Server {
-    /// A connection to a node that has one more place.
+    /// A connection to a node that has one more free slot.
     fn start() -> (Self, DuplexStream) {
         let silence =
             || Body::from_stream(futures_util::stream::pending::<std::io::Result<Bytes>>());

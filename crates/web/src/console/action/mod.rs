@@ -29,23 +29,24 @@ pub(super) fn fields(path: &str) -> Option<(&'static Operation, Vec<Field>)> {
     action(Locale::ENGLISH, path).map(|it| (it.operation, [it.required, it.optional].concat()))
 }
 
-/// The button for a path, if the cluster's feature level has its operation. If there is something to
-/// enter or to know first, it unfolds.
+/// The button for a path, if the cluster's feature level has its operation. If it has inputs or a
+/// note, it unfolds into a form.
 pub(super) fn button(v: &Visit, path: &str) -> Markup {
     button_with(v, path, v.path(), &html! {})
 }
 
-/// The same with the page that comes next, and inputs that the caller has made.
+/// Like `button`, with the page to go to next, and inputs that the caller provides.
 pub(super) fn button_with(v: &Visit, path: &str, next: &str, given: &Markup) -> Markup {
     render(v, path, next, given, &Value::Null)
 }
 
-/// The same with its fields filled in, by name.
+/// Like `button`, with the page to go to next, and initial values by field name.
 pub(super) fn button_filled(v: &Visit, path: &str, next: &str, values: &Value) -> Markup {
     render(v, path, next, &html! {}, values)
 }
 
-/// The same with both. Prices are in the `currency` of `values`, or else in the shop's.
+/// A button with both given inputs and initial values. Prices are in the `currency` of `values`, or
+/// else in the shop's.
 pub(super) fn render(v: &Visit, path: &str, next: &str, given: &Markup, values: &Value) -> Markup {
     let action = action(v.locale, path).expect("pages offer listed actions");
     if !action.is_offered(v) {
@@ -140,7 +141,7 @@ pub(super) async fn send<T: DeserializeOwned>(v: &Visit, path: &str) -> Result<T
     .await
 }
 
-/// Sends a form and goes on, unless the response has something that no other page shows.
+/// Sends a form and redirects, unless the response has something that no other page shows.
 pub(super) async fn submit(v: &Visit, path: &str) -> Result<Page, PageError> {
     let done: Value = match send(v, path).await {
         Ok(done) => done,

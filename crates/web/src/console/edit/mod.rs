@@ -1,7 +1,7 @@
-//! Edits, in three steps: the form, a preview of what would change, and the change.
+//! Editing, in three steps: the form, a preview of what would change, and the change.
 //!
-//! The version that the form was made from goes along, so that nobody overwrites what they have
-//! not seen. Only the fields of the preview are sent.
+//! The form carries the version that it was rendered from, so that nobody overwrites changes they
+//! have not seen. Only the fields in the preview are sent.
 
 mod list;
 mod reach;
@@ -31,8 +31,8 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// The field with the price that the form was made with. A sale's price may follow its product's
-/// meanwhile, and one that staff have not touched is no change.
+/// The hidden field with the price that the form was rendered with. A sale's price may follow its
+/// product's in the meantime, so a price that staff did not touch must not count as a change.
 const SHOWN_PRICE: &str = "shown_price";
 
 /// Something that is being edited.
@@ -46,7 +46,7 @@ struct Edit {
     current: Value,
     version: String,
     fields: Vec<Field>,
-    /// Those in the form: an open sale and a variant have fewer.
+    /// The fields that the form shows: an open sale and a variant have fewer.
     offered: Vec<Field>,
     /// What to know before filling in the form.
     note: Option<String>,
@@ -176,7 +176,8 @@ impl Edit {
         self.current["price"]["currency"].as_str()
     }
 
-    /// An empty field is sent as `null`, which not every field can be.
+    /// Whether a field must be filled in. An empty one is sent as `null`, which not every field
+    /// allows.
     fn is_required(&self, field: Field) -> bool {
         matches!(
             field.0,
@@ -257,7 +258,7 @@ impl Edit {
             form.steps method="post" action=(v.path()) {
                 (form::key()) (form::hidden("version", v.form_value("version"))) (form::hidden("next", v.path()))
                 @for (field, new) in &changes {
-                    // A local time may name two instants, so the chosen one goes along.
+                    // A local time may be ambiguous, so the form carries the chosen instant.
                     @let instant = new.as_str().filter(|_| matches!(field.1, Time));
                     (form::hidden(field.name(), instant.unwrap_or_else(|| v.form_value(field.name()))))
                 }

@@ -1,6 +1,6 @@
-//! Whom and what an edit reaches besides its own object.
+//! Who and what an edit affects besides the edited object.
 //!
-//! `crates/domain/src/mailing/notices.rs` decides which changes start a notice; this follows it.
+//! `crates/domain/src/mailing/notices.rs` decides which changes send a notice; this file mirrors it.
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
@@ -75,7 +75,7 @@ async fn of_product(
     let has = |name: &str| new.contains_key(name);
     let (is_draft, is_gone) = (product.draft, product.status == Availability::Discontinued);
     let was_offered = !is_draft && !is_gone;
-    // Each has two values, so a change is a change to the other.
+    // `draft` and `status` each have two values, so any change flips them.
     let is_offered = is_draft == has("draft") && is_gone == has("status");
     let (mut notes, mut line) = (Vec::new(), 0);
     if has("price") {

@@ -16,7 +16,7 @@ impl Field {
         self.input_in(v, text, is_required, v.shop.details.currency.as_deref())
     }
 
-    /// The same in a form whose prices are in this currency.
+    /// Like `input`, for a form whose prices are in this currency.
     pub(in crate::console) fn input_in(
         self,
         v: &Visit,
@@ -105,14 +105,14 @@ impl Field {
     }
 }
 
-/// What the pace is, and which one the providers can keep up with.
+/// The hint for the admission rate, with the rate that the providers can keep up with.
 fn pace_hint(v: &Visit) -> String {
     let proposal = v.shop.provider_limit.map(|limit| limit.proposal(v.locale));
     let proposal = proposal.unwrap_or_else(|| text!(v, "console-pace-no-limit"));
     format!("{} {proposal}", word(v, "hint.admit_per_second"))
 }
 
-/// A list that can be left empty, and keeps a current value that it does not offer.
+/// Adds a blank choice to a list, and the current value if the list lacks it.
 fn with_blank(list: Vec<(String, String)>, current: &str) -> Vec<(String, String)> {
     let mut all = vec![(String::new(), "–".to_owned())];
     all.extend(list);

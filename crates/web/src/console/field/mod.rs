@@ -22,19 +22,19 @@ use crate::visit::Visit;
 use crate::words::word;
 use crate::{form, format};
 
-/// A member of a body, by its name in the API. A dot leads into an object: `seller.email`.
+/// A member of a body, by its name in the API. A dot names a nested member: `seller.email`.
 #[derive(Clone, Copy)]
 pub(super) struct Field(pub(super) &'static str, pub(super) Kind);
 
 #[derive(Clone, Copy)]
 pub(super) enum Kind {
     Text,
-    /// A text, or else nothing, which means this default.
+    /// A text. Empty means this default.
     TextOr(fn(&Visit) -> &str),
     Paragraphs,
     Password,
     Number,
-    /// A number, or else nothing, which means this word.
+    /// A number. Empty is shown as this word.
     NumberOr(&'static str),
     /// In the currency of the form, unless it names one.
     Price,
@@ -78,8 +78,8 @@ pub(super) static PRODUCT_DETAILS: LazyLock<Vec<Field>> = LazyLock::new(|| {
 });
 pub(super) const ROLES: &[&str] = &["customer", "support", "operator", "admin"];
 
-/// What was entered in these fields, by their names in the API; or all that is wrong with them. A
-/// browser takes blanks for a value, so those that are `required` are checked here too.
+/// The values entered in these fields, by their names in the API, or all of their errors. Browsers
+/// accept white space as a value, so the `required` fields are checked here too.
 pub(super) fn entered(
     v: &Visit,
     fields: impl IntoIterator<Item = Field>,
@@ -114,7 +114,7 @@ impl Field {
         self.0.split('.').fold(object, |outer, name| &outer[name])
     }
 
-    /// What its input starts with: what was sent, or else its value in an object of the API.
+    /// The initial text of its input: what was sent, or else its value in an object of the API.
     pub(super) fn typed_or(self, v: &Visit, object: &Value) -> String {
         if self.is_sent(v) {
             v.form_value(self.name()).to_owned()
@@ -132,7 +132,7 @@ impl Field {
         }
     }
 
-    /// A value of the API as it is entered.
+    /// A value of the API, as text for an input.
     pub(super) fn text(self, value: &Value) -> String {
         match (self.1, value) {
             (Kind::Pictures(kind), _) => kind.text(value),
@@ -151,7 +151,7 @@ impl Field {
         }
     }
 
-    /// A value of the API as it is read.
+    /// A value of the API, formatted for display.
     pub(super) fn shown(self, v: &Visit, value: &Value) -> Markup {
         let text = self.text(value);
         match (self.1, MoneyBody::deserialize(value)) {
@@ -167,8 +167,8 @@ impl Field {
         }
     }
 
-    /// What was entered, for the API; `null` if nothing was. The error is for people. What the API
-    /// can judge is left to it.
+    /// The entered value, for the API; `null` if the input is empty. The error is shown to the
+    /// user. Checks that the API can make are left to it.
     pub(super) fn entered(self, v: &Visit, currency: Option<&str>) -> Result<Value, String> {
         let name = self.name();
         let text = v.form_value(name);
@@ -207,7 +207,7 @@ impl Field {
     }
 }
 
-/// Why a picture was not taken.
+/// Why a picture was refused.
 fn why(v: &Visit, error: &PageError) -> String {
     let PageError::Refused(problem) = error else { return text!(v, "error-retry-later") };
     let details: Vec<_> = problem.errors.iter().map(|error| error.detail.as_str()).collect();

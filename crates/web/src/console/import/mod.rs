@@ -177,11 +177,11 @@ fn report(v: &Visit, done: &ImportBody) -> Markup {
     }
 }
 
-/// The file as a hidden field. Only text that a browser sends back with the same meaning goes as it is.
+/// The file as a hidden field: as text if it survives a browser's round trip, and otherwise as Base64.
 fn carried(file: &[u8]) -> Markup {
     let is_kept = |text: &&str| {
         let is_plain = !text.contains(|c: char| c.is_control() && !matches!(c, '\t' | '\r' | '\n'));
-        // A browser ends each line with CR LF.
+        // A browser sends each line end as CR LF, which can double the size.
         is_plain && text.len() <= FILE_BYTES_MAX / 2
     };
     match str::from_utf8(file).ok().filter(is_kept) {

@@ -1,8 +1,8 @@
 //! "New drop": one form that creates a product, its sizes and their sale.
 //!
-//! That takes several requests, and any of them may be the last. So the whole form is checked first,
-//! the product is a draft until the sale exists, and each request has a key that follows from the
-//! form's. Sending the form again goes on where it stopped, and creates nothing twice.
+//! That takes several requests, and it may be interrupted after any of them. So the whole form is
+//! checked first, the product is a draft until the sale exists, and each request's idempotency key
+//! is derived from the form's. Resubmitting the form resumes the work, and creates nothing twice.
 
 mod form;
 mod plan;
@@ -55,7 +55,7 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     };
     match sale {
         Ok(sale) => Ok(Page::Redirect(format!("/console/sales/{}", sale.id))),
-        // A refusal is remembered under its key, so this form needs a new one.
+        // A refusal is stored under its idempotency key, so this form needs a new key.
         Err(PageError::Refused(mut problem)) if problem.is_about_input() => {
             if problem.code == Code::IdempotencyKeyReused {
                 problem.body.title = text!(v, "console-drop-sent-before");
@@ -79,7 +79,8 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
     let (before, _) = v.get_with_etag(op::get_product(product_id)).await?;
     let is_finished = !before.draft || before.sales.is_some_and(|sales| !sales.is_empty());
     if is_finished && before.variants.len() < plan.sizes.len() {
-        // A further size has an unused key, and its units would be in no sale.
+        // The form has gained a size since it was completed. That size has an unused key, so it
+        // would be created with units that are in no sale.
         let mut problem = Problem::field("", "", String::new());
         problem.body.errors.clear();
         problem.body.code = Code::IdempotencyKeyReused;
@@ -105,8 +106,8 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
     Ok(sale)
 }
 
-/// Ends the draft, unless the product was changed after the sale was created: by an earlier try, or
-/// by somebody whose choice a repeated form must not undo.
+/// Publishes the draft, unless the product was changed after the sale was created: by an earlier
+/// attempt, or by somebody whose change a resubmitted form must not undo.
 async fn publish(v: &Visit, product_id: &str, sale: &SaleBody) -> Result<(), PageError> {
     let (product, version) = v.get_with_etag(op::get_product(product_id)).await?;
     if product.revision > sale.revision {

@@ -1,4 +1,4 @@
-//! The form of a drop, read and checked. What passes here is not refused halfway for what it says.
+//! The form of a drop, parsed and validated, so that invalid input cannot fail it halfway through.
 
 use firstcome_api_types::product::NewProduct;
 use firstcome_api_types::rfc3339;
@@ -20,11 +20,11 @@ use crate::form::{Errors, clean, count, flag};
 use crate::visit::Visit;
 use crate::words::word;
 
-/// The current minute is not yet the past.
+/// An opening within the last minute does not count as past.
 const OPENED_AGO_MAX_MS: i64 = 60_000;
 /// Further ahead than five years is a typo.
 const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * 86_400_000;
-/// The winners of a draw are not at their screens: half a day lets them sleep, and read their mail.
+/// A draw's winners may be offline: half a day gives them time to sleep and read their mail.
 const DRAW_PAY_WITHIN_SECONDS: i64 = 12 * 3600;
 
 pub(super) const PAY_WITHIN: Field = Field("pay_within", Kind::Number);
@@ -111,7 +111,7 @@ impl Plan {
             admit_per_second: None,
             limit_by: None,
             access: None,
-            // The times are checked here, and "now" is as old as the form.
+            // The times are already checked here, and "now" is when the form was rendered.
             allow_past: true,
         });
         for (name, value) in &self.admission {
@@ -165,7 +165,7 @@ fn window(v: &Visit, now: Millis, errors: &mut Errors) -> (Millis, Option<Millis
     } else if opens_at.is_some_and(|at| at > now.plus(OPENS_AHEAD_MAX_MS)) {
         errors.add("opens_at", text!(v, "console-drop-opening-far"));
     }
-    // "Now" is when the form was made, so that sending it again asks for the same sale.
+    // "Now" is when the form was rendered, so that resubmitting it requests the same sale.
     let opens_at = opens_at.or_else(|| rfc3339::parse(v.form_value("now"))).unwrap_or(now);
     if closes_at.is_some_and(|at| at <= opens_at.max(now)) {
         errors.add("closes_at", text!(v, "console-drop-closing-early"));

@@ -1,4 +1,4 @@
-//! The page of all pictures, and the address to which the script uploads.
+//! The page of all pictures, and the URL that the script uploads to.
 
 use firstcome_api_types::image::ListedImageBody;
 use firstcome_api_types::op;
@@ -55,7 +55,8 @@ async fn list(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&text!(v, "pictures-title"), &body))
 }
 
-/// A field with only the file that was sent, or with why it was refused. The script takes that out.
+/// A page whose picture field has only the uploaded file, or the reason for refusing it. The script
+/// extracts that from the page.
 async fn uploaded(v: &Visit, kind: &str) -> Result<Page, PageError> {
     let kind = Kind::named(kind).ok_or(PageError::NotFound)?;
     require_staff(v).await?;
@@ -66,7 +67,7 @@ async fn uploaded(v: &Visit, kind: &str) -> Result<Page, PageError> {
 async fn remove(v: &Visit, id: &str) -> Result<Page, PageError> {
     let id: ImageId = id.parse().map_err(|_| PageError::NotFound)?;
     match v.send(op::remove_image(&id.to_string())).await {
-        // A second click.
+        // Already removed, by an earlier click.
         Err(PageError::Refused(problem)) if problem.status == 404 => {}
         Err(error) => return Err(error),
         Ok(()) => {}

@@ -1,8 +1,9 @@
 //! The form field for pictures.
 //!
-//! To a page it is one text field. In the browser it is a row of inputs for each picture, and a file
-//! input. [`receive`] uploads the files and turns the rows back into that text before the page runs.
-//! With scripts, `assets/pictures.js` scales each file down and uploads it as soon as it is chosen.
+//! To a page handler it is one text field. In the browser it is a row of inputs for each picture,
+//! and a file input. [`receive`] uploads the files and turns the rows back into that text before
+//! the page runs. With scripts, `assets/pictures.js` scales each file down and uploads it as soon
+//! as it is chosen.
 //!
 //! ```text
 //! NAME.kind                             list or single
@@ -149,7 +150,7 @@ impl Kind {
         })
     }
 
-    /// The pictures of a text, small.
+    /// The pictures in a field's text, as thumbnails.
     pub(super) fn shown(self, text: &str) -> Markup {
         let pictures = self.parse(text);
         html! {

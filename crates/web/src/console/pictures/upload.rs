@@ -1,4 +1,4 @@
-//! Receives a form with pictures: uploads its files, and gives each field of pictures its text.
+//! Receives a form with pictures: uploads its files, and sets the text of each picture field.
 
 use std::time::Duration;
 
@@ -21,13 +21,13 @@ use crate::visit::Visit;
 
 /// As many pictures as a product can have, and room for the rest of the form.
 const FILES_BYTES_MAX: usize = (IMAGES_MAX + 1) * IMAGE_BYTES_MAX;
-/// For the whole form to arrive, over a slow line.
+/// How long the whole form may take to arrive over a slow connection.
 const READ_TIME: Duration = Duration::from_mins(3);
 /// Each form is in memory until its files are stored.
 static FORMS: Semaphore = Semaphore::const_new(4);
 
-/// Prepares a form of the console for its page. A file that cannot be added loses nothing else: the
-/// field says why.
+/// Prepares a console form for its page. If a file cannot be added, the rest of the form is kept
+/// and the field says why.
 pub(crate) async fn receive(v: &mut Visit) -> Result<(), PageError> {
     // An import reads its file itself.
     let is_import = v.path().starts_with("/console/imports/");
@@ -101,7 +101,7 @@ fn kept(v: &Visit, name: &str, refusals: &mut Vec<String>) -> Vec<Picture> {
             ));
         }
         let position = position.unwrap_or(place);
-        // Of two with the same position, the one that was moved there gets it.
+        // If two have the same position, the one that was moved there takes it.
         rows.push(((position, position.cmp(&place)), Picture { id, alt: entered("alt") }));
     }
     rows.sort_by_key(|(order, _)| *order);
@@ -140,7 +140,7 @@ async fn add(
         .and_then(|it| it.content.clone())
         .filter(|_| v.shop.offers_field(op::upload_image::OPERATION, "small_of"))
     {
-        // Without it, pages get the full picture.
+        // Errors are ignored: without the small size, pages use the full picture.
         drop(v.send(op::upload_image(&ImageFile(small)).query("small_of", &id)).await);
     }
     if pictures.iter().all(|picture| picture.id != id) {

@@ -1,6 +1,7 @@
 //! The shop's profile, in one form.
 //!
-//! Only what differs from the stored profile is sent, with the version that the form was made from.
+//! Only what differs from the stored profile is sent, with the version that the form was rendered
+//! from.
 
 mod shipping;
 
@@ -75,7 +76,7 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     let (shop, newest) = v.get_with_etag(op::get_shop()).await?;
     let version = v.form_value("version");
     let (changed, saved) = match changes(v, &shop) {
-        // The same form, sent twice, ends here.
+        // Nothing to change, as when the form was submitted twice.
         Ok((changed, _)) if changed.is_empty() => (changed, Ok(())),
         Ok((changed, body)) => {
             let change = op::update_shop::OPERATION.with_fields::<ShopBody>(&[], body);
@@ -84,10 +85,10 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
         Err(error) => (Vec::new(), Err(error)),
     };
     let Err(error) = saved else { return Ok(Page::Redirect("/console/shop?saved=1".to_owned())) };
-    // What was typed matters more than this number.
+    // Ignore errors: keeping what was typed matters more than this count.
     let line = audience::of_shop(v, |_| true).await.unwrap_or_default();
     match error {
-        // Pages of typed text are not thrown away: the form says what it would overwrite.
+        // Keep the typed text, which may be long, and list the fields that it would overwrite.
         PageError::Refused(mut problem) if problem.code == Code::VersionMismatch => {
             problem.body.detail =
                 Some(text!(v, "console-shop-conflict", fields = changed.join(", ")));
@@ -120,7 +121,7 @@ fn changes(v: &Visit, shop: &ShopBody) -> Result<(Vec<String>, Value), PageError
     errors.finish(v).map(|()| (changed, body))
 }
 
-/// The form with the profile, or with what was typed. `line` is how many people wait in the shop.
+/// The form with the profile, or with what was typed. `line` is the number of people on all waitlists.
 fn shop_form(v: &Visit, shop: &ShopBody, version: &str, line: u64) -> Markup {
     let current = json!(shop);
     let section = |id: &str, title: String, hint: String, content: Markup| {

@@ -17,7 +17,7 @@ use crate::words::word;
 const COLUMNS: [&str; 4] = ["countries", "fee", "free_from", "tax_rate"];
 /// Rules that can be added at a time. The style sheet shows them one by one.
 const EMPTY_ROWS: usize = 10;
-/// Stands for those of [`EU_MEMBERS`] that no rule names.
+/// Stands for the [`EU_MEMBERS`] that no other rule names.
 const EU: &str = "EU";
 const EU_MEMBERS: [&str; 27] = [
     "AT", "BE", "BG", "CY", "CZ", "DE", "DK", "EE", "ES", "FI", "FR", "GR", "HR", "HU", "IE", "IT",
@@ -104,7 +104,8 @@ fn typed(v: &Visit) -> Option<Vec<[&str; 4]>> {
     v.form().contains_key("countries0").then(|| rows.filter(|row| *row != [""; 4]).collect())
 }
 
-/// Reads codes, and names in the visitor's language or in English. The error is for people.
+/// Reads country codes, or names in the visitor's language or in English. The error is shown to the
+/// user.
 fn codes(v: &Visit, typed: &str) -> Result<Vec<&'static str>, String> {
     let by_code = |text: &str| {
         let group = [EU, REST_OF_WORLD].into_iter().find(|code| code.eq_ignore_ascii_case(text));

@@ -1,4 +1,4 @@
-//! The address of an order: given while the hold runs, and corrected until it is shipped.
+//! The address of an order: entered while the units are held, and correctable until it is shipped.
 
 use firstcome_api_types::address::{AddressBody, DeliveryAddress};
 use firstcome_api_types::code::Code;
@@ -19,7 +19,8 @@ use crate::store::{address_form, buy, shipping};
 use crate::visit::Visit;
 use crate::{form, url};
 
-/// Where the order goes, and the forms that change it. `refusal` is of the form of this request.
+/// The order's address, and the forms that change it. `refusal` is why this request's form was
+/// refused.
 pub(super) async fn section(
     v: &Visit,
     order: &OrderBody,

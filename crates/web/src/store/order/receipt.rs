@@ -1,4 +1,4 @@
-//! The receipt of an order that was paid, made to be printed.
+//! The printable receipt of a paid order.
 
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::OrderStatus;
@@ -28,7 +28,7 @@ pub(in crate::store) async fn show(v: &Visit, id: &str) -> Result<Page, PageErro
     if !exists(&order) {
         return Ok(Page::Redirect(url::order(id)));
     }
-    // It shows the terms that held when it was issued, whatever has become of the order.
+    // A receipt shows the order as it was when it was paid, whatever happened later.
     order.status = OrderStatus::Paid;
     if !order.paid_lines.is_empty() {
         order.lines = std::mem::take(&mut order.paid_lines);

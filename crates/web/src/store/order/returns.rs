@@ -1,4 +1,4 @@
-//! Which units of an order go back, as its buyer chooses them.
+//! The buyer's choice of which units of an order to return.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::{LineBody, NewReturn, OrderBody};
@@ -21,7 +21,7 @@ const fn returnable(line: &LineBody) -> u32 {
     if line.returnable { units_left(line) } else { 0 }
 }
 
-/// A list for each line. At first, everything goes back.
+/// A quantity selector for each line. By default, everything is returned.
 pub(super) fn inputs(v: &Visit, order: &OrderBody) -> Markup {
     html! {
         @for (position, line) in order.lines.iter().enumerate().filter(|(_, it)| returnable(it) > 0) {
@@ -37,7 +37,7 @@ pub(super) fn inputs(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// The request for what was chosen. A form without the lists returns everything.
+/// The request for the chosen units. A form without the selectors returns everything.
 pub(super) fn entered(v: &Visit, order: &OrderBody) -> Result<NewReturn, PageError> {
     let all: Vec<_> = order.lines.iter().map(returnable).collect();
     let (mut units, mut errors) = (all.clone(), Errors::default());

@@ -1,4 +1,4 @@
-//! What has become of an order, in words. What a timer assumed is never stated as a fact.
+//! An order's status in words. A status that a timer assumed is never stated as a fact.
 
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::{OrderEnd, OrderStatus};
@@ -44,7 +44,7 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
     }
 }
 
-/// What else there is to know: how it came about, where the parcel is, and what happens next.
+/// Further details: how the status came about, where the parcel is, and what happens next.
 pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
     let has_parcel = has_parcel(order);
     html! {

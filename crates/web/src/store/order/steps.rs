@@ -22,7 +22,7 @@ use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 use crate::{form, url};
 
-/// The refusals of a step that the order no longer offers.
+/// The refusals of a step that the order's current status does not allow.
 const OUT_OF_DATE: [Code; 3] = [Code::NotCancelable, Code::NotReturnable, Code::WrongStatus];
 
 /// A step that a buyer takes.
@@ -107,7 +107,7 @@ impl Step {
     }
 }
 
-/// Why the terms of a paid order do not let its buyer cancel it, if they do not.
+/// The reason why a paid order's terms forbid its buyer to cancel it, if they do.
 async fn why_bound(v: &Visit, order: &OrderBody) -> Result<Option<Markup>, PageError> {
     if order.status != OrderStatus::Paid || !v.shop.level.has(Feature::CancellationTerms) {
         return Ok(None);
@@ -142,7 +142,7 @@ pub(super) async fn buttons(v: &Visit, order: &OrderBody) -> Result<Markup, Page
     })
 }
 
-/// Takes a step, or asks first. The order as it is now decides: it may have been paid in another tab.
+/// Takes a step, or asks first. The order is read again, because it may have been paid in another tab.
 pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Page, PageError> {
     if v.form_value("confirmed").is_empty() && step.needs_confirmation(&load(v, id).await?) {
         return Ok(Page::Redirect(step.path(id)));
@@ -165,7 +165,7 @@ pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Pa
     };
     let is_done = match v.submit(request).await {
         Ok(_) => true,
-        // The button was on an old page.
+        // The button was on a stale page.
         Err(error) if error.code().is_some_and(|code| OUT_OF_DATE.contains(&code)) => {
             step.is_done(&load(v, id).await?)
         }

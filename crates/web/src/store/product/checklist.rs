@@ -13,14 +13,14 @@ const CHOICE: &str = "CHOICE";
 
 /// Somebody who is logged in.
 pub(super) struct Buyer {
-    /// Of the default address, if the shop delivers there.
+    /// The country of the default address, if the shop delivers there.
     pub(super) country: Option<String>,
-    /// The same, if it does not.
+    /// The country of the default address, if the shop does not deliver there.
     pub(super) unserved: Option<String>,
 }
 
-/// The steps, and the calendar file. The cached page knows no `buyer`: its first link leads to the
-/// page that does, through the login if needed, and the script takes the steps from there.
+/// The steps, and the calendar file. The cached page has no `buyer`: its first link leads to the
+/// personal page (through the login if needed), and the script copies the steps from there.
 pub(super) fn section(
     v: &Visit,
     product: &ProductBody,

@@ -14,7 +14,8 @@ use crate::visit::Visit;
 /// More countries than this are only counted. The table of fees names them all.
 const COUNTRIES_MAX: usize = 8;
 
-/// The cached page knows no `buyer`. Before an opening, the script takes this from the page that does.
+/// The cached page has no `buyer`. Before an opening, the script copies this section from the
+/// personal page.
 pub(super) fn section(
     v: &Visit,
     product: &ProductBody,

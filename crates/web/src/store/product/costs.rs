@@ -28,7 +28,7 @@ fn has_rates(v: &Visit) -> bool {
     v.shop.details.shipping.iter().any(|rule| rule.tax_basis_points.is_some())
 }
 
-/// The rate of a rule comes before the product's, and that before the shop's.
+/// A shipping rule's tax rate overrides the product's, which overrides the shop's.
 fn tax_text(v: &Visit, product: &ProductBody, rule: Option<&ShippingRuleBody>) -> Option<String> {
     let own = rule.and_then(|rule| rule.tax_basis_points).or(product.tax_basis_points);
     let rate = own.or(v.shop.details.tax_basis_points).filter(|it| *it > 0)?;
@@ -83,7 +83,7 @@ pub(super) fn section(
     }
 }
 
-/// The texts of `data-price`, `data-fee` and `data-total` for another price, one a line.
+/// The texts of `data-price`, `data-fee` and `data-total` for another price, separated by line feeds.
 pub(super) fn for_script(
     v: &Visit,
     product: &ProductBody,

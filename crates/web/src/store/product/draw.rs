@@ -9,7 +9,7 @@ use crate::url;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 
-/// When the draw is. The script adds the countdown, and the time where the buyer is if that differs.
+/// When the draw is. The script adds the countdown, and the buyer's local time if that differs.
 pub(in crate::store) fn timing(v: &Visit, sale: &SaleBody) -> Markup {
     html! {
         div.timing {

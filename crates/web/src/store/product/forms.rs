@@ -1,5 +1,5 @@
-//! The forms of a product page: buy, enter a draw, wait in line, or add to the cart. With variants they share one
-//! size picker.
+//! The forms of a product page: buy, enter a draw, join the waitlist, or add to the cart. With
+//! variants they share one size picker.
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_i18n::text;
@@ -85,7 +85,7 @@ fn order_fields(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
     }
 }
 
-/// Before a sale opens it cannot be pressed; the script frees it by the cluster's clock.
+/// Disabled before a sale opens; the script enables it by the cluster's clock.
 fn buy_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     html! {
         button.big data-buy disabled[offer.is_early()] data-opens[offer.is_early()] {
@@ -94,8 +94,8 @@ fn buy_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     }
 }
 
-/// The stylesheet shows `.if-gone` in place of the buy button while a size is chosen that is sold out
-/// or kept for its line.
+/// The stylesheet shows `.if-gone` instead of the buy button while the chosen size is sold out or
+/// reserved for its waitlist.
 fn with_picker(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
     let can_buy = !offer.must_wait();
     html! {

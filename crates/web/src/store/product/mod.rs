@@ -32,7 +32,7 @@ use crate::{markdown, url};
 /// The states of a sale that still has units for buyers, the most pressing first.
 const CURRENT: [SaleState; 3] = [SaleState::Open, SaleState::Paused, SaleState::Scheduled];
 
-/// The sales that are open, paused or ahead.
+/// The sales that are open, paused or scheduled.
 pub(super) async fn current_sales(v: &Visit) -> Result<Vec<SaleBody>, PageError> {
     let mut sales = Vec::new();
     for state in CURRENT {
@@ -46,7 +46,7 @@ pub(super) async fn current_sales(v: &Visit) -> Result<Vec<SaleBody>, PageError>
     Ok(sales)
 }
 
-/// A sale. That of one variant leads to the whole sale.
+/// The page of a sale. A variant's sale redirects to the whole sale.
 pub(super) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = load::sale(v, id).await?;
     if let Some(parent) = &sale.parent_id {
@@ -55,7 +55,7 @@ pub(super) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
     sale_page(v, &sale, &*load::product(v, &sale.product_id).await?, None).await
 }
 
-/// A sale before its opening, for a buyer who is logged in: with what they still lack.
+/// The personal page of a sale before its opening, with what a logged-in buyer still has to do.
 pub(super) async fn ready(v: &Visit, id: &str) -> Result<Page, PageError> {
     let address = buy::saved_default(v).await?;
     let sale = load::sale(v, id).await?;
@@ -83,14 +83,14 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
     let rank = |sale: &SaleBody| CURRENT.iter().position(|state| sale.state == *state);
     sales.sort_by_key(|sale| (rank(sale).unwrap_or(CURRENT.len()), sale.opens_at.clone()));
     let is_for_sale = product.status == Availability::Available && !product.sale_only;
-    // Where the sale is sold out too, the product's own waitlist is what is left to offer.
+    // If the sale is sold out too, offer the product's own waitlist instead.
     let has_waitlist = product.waitlist && !product.sale_only;
     let first = sales.first().filter(|sale| rank(sale).is_some() || !has_waitlist);
     if let Some(sale) = first.filter(|_| !is_for_sale) {
         return sale_page(v, sale, &product, None).await;
     }
     if !product.variants.is_empty() {
-        // A sale of one variant alone is not among those of its parent.
+        // The parent's sales do not include a sale of a single variant.
         let others = current_sales(v).await?.into_iter();
         sales.extend(others.filter(|it| it.product_id != product.id && is_sale_of(it, &product)));
     }
@@ -112,7 +112,7 @@ async fn sale_page(
     let refresh = polling::page_seconds(v, offer.entries_open_at.or(Some(&sale.opens_at)));
     let prices = [&sale.price].into_iter().chain(sale.variants.iter().map(|it| &it.price));
     let prices: Vec<_> = prices.map(|price| price.amount.to_string()).collect();
-    // No instant matters in a draw, so its page needs no event stream: it follows its cached self.
+    // Timing does not matter in a draw, so its page polls the cached page instead of an event stream.
     let panel = html! {
         div.offer data-sale=[(!is_draw).then_some(&sale.id)] data-live=[is_draw.then(|| offer.version())]
             data-state=(sale.state) data-opens-at=(sale.opens_at) data-prices=(prices.join(",")) data-poll=(polling::seconds(v, sale))
@@ -155,12 +155,12 @@ async fn sale_page(
     }))
 }
 
-/// The size that the address names, or the form that was refused.
+/// The size chosen in the refused form, or else in the URL.
 fn chosen(v: &Visit) -> Option<String> {
     v.chosen_variant().map(str::to_owned).or_else(|| v.query_param("variant"))
 }
 
-/// When it opens. The script adds the countdown, and the time where the buyer is if that differs.
+/// When the sale opens. The script adds the countdown, and the buyer's local time if that differs.
 fn opening(v: &Visit, sale: &SaleBody) -> Markup {
     html! {
         div.opening {
@@ -185,7 +185,7 @@ fn state(v: &Visit, state: &SaleState) -> Markup {
     html! { span.state.{ "is-" (state) } { (text) } }
 }
 
-/// The general stock. `sales` are those that have units of it.
+/// The page of the general stock. `sales` are the sales that have units of the product.
 fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
     let offer = Offer::of_product(product, sales).choosing(chosen(v).as_deref());
     let is_offered = product.status != Availability::Discontinued && !product.sale_only;

@@ -24,9 +24,9 @@ pub(in crate::store) struct Offer<'a> {
     pub(super) variants: Vec<Variant<'a>>,
     pub(super) is_sold_out: bool,
     pub(super) has_waitlist: bool,
-    /// Of a draw that takes no entries yet: from when it does.
+    /// When the draw starts taking entries, if it has not started yet.
     pub(super) entries_open_at: Option<&'a str>,
-    /// The sales whose free units are kept for their line.
+    /// The sales whose free units are reserved for their waitlist.
     queued: Vec<String>,
     own_price: &'a MoneyBody,
     chosen: Option<usize>,
@@ -34,7 +34,7 @@ pub(in crate::store) struct Offer<'a> {
 
 /// One size, or whatever else the options name.
 pub(super) struct Variant<'a> {
-    /// What an order names.
+    /// The id that an order names.
     pub(super) id: &'a str,
     product_id: &'a str,
     options: &'a Options,
@@ -110,7 +110,7 @@ impl<'a> Offer<'a> {
         self
     }
 
-    /// The address that shows this page again, with a variant chosen.
+    /// The URL that shows this page again, with a variant chosen.
     pub(super) fn url(&self, v: &Visit, variant: Option<&str>) -> String {
         let page = if v.method() == Method::POST { &url::page_of(self.id) } else { v.path() };
         v.offer_url(page, variant)
@@ -120,7 +120,7 @@ impl<'a> Offer<'a> {
         self.variants.get(self.chosen?)
     }
 
-    /// Reads what a draw or a pace means for somebody who comes now.
+    /// Reads how the sale's draw or admission rate affects a buyer who arrives at this moment.
     pub(super) async fn with_admission(mut self, v: &Visit) -> Result<Self, PageError> {
         let Some(sale) = self.sale.filter(|sale| waitlist::has_room(sale)) else { return Ok(self) };
         if matches!(sale.state, SaleState::Open | SaleState::SoldOut) {
@@ -151,7 +151,7 @@ impl<'a> Offer<'a> {
         self.sale.is_some_and(|sale| sale.access == SaleAccess::Code)
     }
 
-    /// Whether the free units of this sale, or of this variant of it, are kept for its line.
+    /// Whether the free units of this sale, or of this variant of it, are reserved for its waitlist.
     pub(super) fn is_queued(&self, id: &str) -> bool {
         self.queued.iter().any(|it| it == id)
     }
@@ -194,7 +194,7 @@ impl<'a> Offer<'a> {
         self.amount_text(v, self.price())
     }
 
-    /// An amount that follows from the price: "from" that much, while it depends on the choice.
+    /// An amount derived from the price, prefixed with "from" while it depends on the buyer's choice.
     pub(super) fn amount_text(&self, v: &Visit, amount: &MoneyBody) -> String {
         if self.chosen.is_some() || self.has_one_price() {
             money(v, amount)

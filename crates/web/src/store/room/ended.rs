@@ -1,4 +1,4 @@
-//! An entry that no longer waits: its turn, or why it had none.
+//! An entry that has ended: its order, or why it got none.
 
 use firstcome_api_types::op;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
@@ -27,7 +27,7 @@ pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), P
     Ok((title, content))
 }
 
-/// That the shop ended an entry, and why. `None` if it did not.
+/// The notice that the shop ended an entry, and why. `None` if it did not.
 pub(in crate::store) fn removal(v: &Visit, entry: &WaitlistEntryBody) -> Option<Markup> {
     let text = match entry.reason.as_ref()? {
         WaitlistEntryEnd::RemovedByShop => text!(v, "room-removed"),

@@ -16,10 +16,10 @@ use crate::store::load;
 use crate::url;
 use crate::visit::Visit;
 
-/// An entry in the line of a sale.
+/// An entry in a sale's waitlist.
 pub(super) struct Entry {
     pub(super) body: Arc<WaitlistEntryBody>,
-    /// The sale of its line, which may be that of a variant.
+    /// The id of the sale whose waitlist it is in, which may be a variant's sale.
     pub(super) line: String,
     /// The whole sale.
     pub(super) sale: Arc<SaleBody>,
@@ -33,7 +33,8 @@ impl Entry {
         Ok(Self { body, line, sale })
     }
 
-    /// The same, or the entry that has taken its place: a change of size gives one up and makes another.
+    /// Loads an entry, or the one that replaced it: a change of size ends one entry and creates
+    /// another.
     pub(super) async fn current(v: &Visit, id: &str) -> Result<Self, PageError> {
         let named = Self::load(v, id).await?;
         if named.body.status != WaitlistEntryStatus::Left {
@@ -50,7 +51,7 @@ impl Entry {
         }
     }
 
-    /// A sale that has closed ends its entries a few at a time.
+    /// Also checks the sale, because a closed sale ends its entries only a few at a time.
     pub(super) fn is_waiting(&self) -> bool {
         self.body.status == WaitlistEntryStatus::Waiting && self.sale.state != SaleState::Closed
     }
@@ -93,7 +94,7 @@ pub(super) async fn own_in(
     for status in ["waiting", "ended"] {
         let entries = op::list_waitlist_entries().query("limit", 100).query("status", status);
         let entries = v.send(entries).await?;
-        // One that was given up for another size matters least.
+        // Prefer an entry that was not given up for another size.
         let own = entries
             .data
             .into_iter()

@@ -1,7 +1,7 @@
-//! The waiting room: the page of one entry in a sale with a draw or a pace.
+//! The waiting room: the page of one entry in a sale with a draw or an admission rate.
 //!
-//! It reads the entry once. `room.js` then follows the response that the whole sale shares, and asks
-//! for this page again only when the draw has happened or the buyer's turn may have come.
+//! It reads the entry once. `room.js` then polls the response that the whole sale shares, and
+//! reloads this page only when the draw has happened or the buyer's turn may have come.
 
 mod ended;
 mod entry;
@@ -28,7 +28,8 @@ use crate::{assets, form, url};
 
 /// Without script, the page of an entry that waits is loaded again, at most this often.
 const REFRESH_SECONDS: u32 = 30;
-/// A change of size leaves one list and enters another, which must not straddle the opening.
+/// How long before the opening size changes stop. A change leaves one draw and enters another, and
+/// must not straddle the opening.
 const CHANGE_UNTIL_MS: i64 = 10_000;
 
 /// Shows an entry.
@@ -85,7 +86,7 @@ fn notice(v: &Visit) -> Markup {
     html! { p.waiting role="alert" { (text) } }
 }
 
-/// Leads from a sale to the buyer's entry in it, or with `/check` as `rest` to the check of that.
+/// Redirects from a sale to the buyer's entry in it, or to that entry's check if `rest` is `/check`.
 pub(super) async fn find(v: &Visit, id: &str, rest: &str) -> Result<Page, PageError> {
     let sale = load::whole_sale(v, id).await?;
     if let Some(entry) = entry::own_in(v, &sale).await? {
@@ -103,11 +104,11 @@ pub(super) async fn find(v: &Visit, id: &str, rest: &str) -> Result<Page, PageEr
     Ok(Page::Html(HtmlPage { status: StatusCode::NOT_FOUND, ..HtmlPage::new(title, body) }))
 }
 
-/// Gives up an entry, or the one that has taken its place.
+/// Gives up an entry, or the one that replaced it.
 pub(super) async fn leave(v: &Visit, id: &str) -> Result<Page, PageError> {
     match Entry::current(v, id).await {
         Ok(entry) => waitlist::give_up(v, &entry.body.id).await?,
-        // It waits for general stock, which has no room.
+        // The entry is for general stock, which has no waiting room.
         Err(PageError::NotFound) => waitlist::give_up(v, id).await?,
         // Its sale is withdrawn.
         Err(error) if error.is_missing() => waitlist::give_up(v, id).await?,
@@ -117,8 +118,8 @@ pub(super) async fn leave(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::Redirect(if has_next { v.next() } else { "/account#places".to_owned() }))
 }
 
-/// Moves an entry to the draw of another size. If that refuses it, it goes back to its own, where it
-/// has the same leaf as before. Sent again, the form finishes what is left to do.
+/// Moves an entry to the draw of another size. If that draw refuses it, the entry returns to its
+/// original draw, with the same leaf as before. Resubmitting the form finishes an interrupted move.
 pub(super) async fn change(v: &Visit, id: &str) -> Result<Page, PageError> {
     let (entry, target) = (Entry::current(v, id).await?, buy::target(v)?);
     let id = &entry.body.id;

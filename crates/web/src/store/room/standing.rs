@@ -22,7 +22,7 @@ pub(super) fn before_draw(v: &Visit, line: &WaitlistBody) -> Markup {
     }
 }
 
-/// Who is ahead, what is left, how fast it goes, and what that means.
+/// How many are ahead, how many units are left, how fast the waitlist moves, and the buyer's chances.
 pub(super) fn in_line(
     v: &Visit,
     entry: &Entry,

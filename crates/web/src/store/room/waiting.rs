@@ -1,5 +1,5 @@
-//! An entry that waits: for the draw, or in line. The script shows the parts that are hidden here when
-//! their time comes.
+//! An entry that waits for the draw, or on the waitlist. The script reveals the hidden parts when
+//! they apply.
 
 use firstcome_api_types::op;
 use firstcome_api_types::variant::options_text;

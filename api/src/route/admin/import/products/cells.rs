@@ -17,15 +17,16 @@ use super::entry::Entry;
 use crate::request::fields::Fields;
 use crate::request::sheet::{self, Line, Table};
 
-/// Characters of a cell that an error repeats.
+/// Maximum number of characters of a cell that an error quotes.
 const SHOWN_CHARS_MAX: usize = 40;
 
-/// Whom a file was made for. Only in our own is every odd cell an error; see [`super::foreign`].
+/// Which shop a file was made for. Only in our own format is every odd cell an error; see
+/// [`super::foreign`].
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Origin {
     Own,
     Foreign,
-    /// Foreign, and staff have said what its columns are.
+    /// Foreign, with columns that staff have mapped.
     Mapped,
 }
 
@@ -34,11 +35,11 @@ pub(super) struct Reader<'a> {
     pub(super) fields: &'a mut Fields,
     pub(super) report: &'a mut Report,
     pub(super) origin: Origin,
-    /// The options that were too long, by what is left of them.
+    /// Options that were too long, grouped by their shortened text.
     pub(super) long_options: BTreeMap<String, BTreeMap<String, usize>>,
-    /// Of a price without one: that in the title of its column, or else the shop's.
+    /// The currency of a price that names none: from its column's title, or else the shop's.
     currency: Option<Currency>,
-    /// The file has O for yes, so X is no.
+    /// The file uses O for yes, so X means no.
     has_circles: bool,
 }
 
@@ -55,7 +56,7 @@ impl<'a> Reader<'a> {
         let titled = words.skip(1).last().map(|word| price::read_currency(word, shop));
         let currency = match titled {
             Some(Ok(currency)) => Some(currency),
-            // `Price ($)` is not in won.
+            // An ambiguous title such as `Price ($)` must not fall back to the shop's currency.
             Some(Err(error)) if error.needs_currency() => None,
             _ => shop,
         };
@@ -139,7 +140,7 @@ impl<'a> Reader<'a> {
         Some(units)
     }
 
-    /// A price. `is_plain` says that a program wrote it, so a point is a decimal point.
+    /// A price. `is_plain` means that a program wrote it, so a point is a decimal point.
     pub(super) fn price(&mut self, line: &Line, column: &str, is_plain: bool) -> Option<Money> {
         let default = self.currency;
         let named =
@@ -192,7 +193,7 @@ impl<'a> Reader<'a> {
         self.fields.options(&pointer(line, "options"), pairs.iter().map(|(name, it)| (name, it)))
     }
 
-    /// The address of a picture, with what a browser would percent-encode.
+    /// The URL of a picture, percent-encoded as a browser would.
     pub(super) fn image_url(&mut self, line: &Line) -> Option<String> {
         let url = encoded(line.filled("image_url")?);
         self.fields.optional_url(&pointer(line, "image_url"), Some(url), IMAGE_URL_CHARS_MAX)
@@ -209,9 +210,9 @@ pub(super) fn is_url(text: &str) -> bool {
     fields.count() == 0
 }
 
-/// An address with its spaces and its letters outside ASCII percent-encoded, if it needs that.
+/// Percent-encodes the spaces and non-ASCII characters of a URL, if it needs that.
 pub(super) fn encoded(url: &str) -> String {
-    // A list of addresses must not pass for one.
+    // A list of URLs must not pass as a single URL.
     if is_url(url) || url.matches("://").count() > 1 {
         return url.to_owned();
     }

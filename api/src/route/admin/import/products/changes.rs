@@ -1,4 +1,4 @@
-//! How an entry differs from the product that it names, and what that will be afterwards.
+//! How an entry differs from the product that it names, and the product after the import.
 
 use firstcome_api_types::product_flag::{PRODUCT_FLAGS, ProductFlag};
 use firstcome_domain::command::ProductUpdate;
@@ -9,15 +9,15 @@ use firstcome_input::blank;
 
 use super::entry::Entry;
 
-/// The fields that a variant has of its own.
+/// The fields that a variant does not inherit.
 const OWN_FIELDS: [&str; 3] = ["price", "sku", "options"];
 
-/// The update that makes a product what an entry says, its stock and its status aside.
+/// The update that makes a product match an entry, apart from stock and status.
 pub(super) struct Changes {
     pub(super) update: ProductUpdate,
     /// The columns that it changes.
     pub(super) columns: Vec<&'static str>,
-    /// The entry of a variant differs in what that inherits. The update leaves this out.
+    /// Whether a variant's entry differs in an inherited field. The update leaves such fields out.
     pub(super) differs_from_parent: bool,
 }
 
@@ -38,7 +38,7 @@ impl Diff {
         Some(new)
     }
 
-    /// Invisible characters at the ends of a text are no change, nor is a no-break space.
+    /// Ignores invisible characters at the ends of a text, and treats a no-break space as a space.
     fn text(
         &mut self,
         column: &'static str,
@@ -80,7 +80,8 @@ pub(super) fn of(entry: &Entry, product: &Product) -> Changes {
     Changes { update, columns: diff.columns, differs_from_parent: diff.differs_from_parent }
 }
 
-/// The SKU of an entry, unless it is the product's without the leading zeros that spreadsheets drop.
+/// The entry's SKU, unless it is only the product's SKU without the leading zeros that spreadsheets
+/// drop.
 fn new_sku<'a>(entry: &'a Entry, product: &Product) -> Option<&'a str> {
     let old = product.extra.sku.as_deref().map(|old| old.trim_start_matches('0'));
     entry.sku.as_deref().filter(|new| old != Some(new))
@@ -100,7 +101,7 @@ pub(super) fn leaves_a_value_out(entry: &Entry, product: &Product) -> bool {
     })
 }
 
-/// A product with all that an entry says, its status aside.
+/// The product with the entry applied, apart from its status.
 pub(super) fn applied(entry: &Entry, product: &Product) -> Product {
     let sku = new_sku(entry, product).map(str::to_owned);
     let mut flags = ProductUpdate::none(product);

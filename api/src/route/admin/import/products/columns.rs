@@ -93,7 +93,7 @@ pub(super) fn check(table: &Table, creates_by_name: bool) -> Result<(), Problem>
     let at = sheet::pointer(header.number);
     for title in &table.unknown {
         let columns = BY_NAME.required.iter().chain(BY_NAME.optional).map(|column| column.name);
-        // "Publisher" is a word of its own.
+        // Skip `published`: "Publisher" is a real word, not a typo.
         let mut absent = columns.filter(|name| !header.has(name) && *name != PUBLISHED.name);
         if let Some(meant) = absent.find(|name| is_misspelled(title, name)) {
             let detail =
@@ -117,7 +117,7 @@ fn is_misspelled(title: &str, name: &str) -> bool {
     };
     let (title, name) = (letters(title), letters(name));
     let same = title.iter().zip(&name).take_while(|(a, b)| a == b).count();
-    // In shorter names, one letter makes another word.
+    // In a short name, one changed letter makes a different word.
     name.len() >= 5
         && match (&title[same..], &name[same..]) {
             ([a, b, title @ ..], [c, d, name @ ..]) if (a, b, title) == (d, c, name) => true,

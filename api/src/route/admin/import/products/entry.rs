@@ -13,7 +13,7 @@ use uuid::Builder;
 use super::super::step::key_of;
 use crate::request::sheet;
 
-/// A product or a variant. `None` is a default for a new one, and no change for one that exists.
+/// A product or a variant. `None` means the default for a new one, and no change for an existing one.
 #[derive(Clone, Default)]
 pub(super) struct Entry {
     pub(super) line: usize,
@@ -26,7 +26,7 @@ pub(super) struct Entry {
     pub(super) image_url: Option<String>,
     pub(super) price: Option<Money>,
     pub(super) stock: Option<u64>,
-    /// Another shop's export has no number for it, so a new product gets no units.
+    /// Another shop's export has no stock count for it, so a new product gets no units.
     pub(super) is_stock_unknown: bool,
     /// By the names of [`PRODUCT_FLAGS`].
     pub(super) flags: BTreeMap<&'static str, bool>,
@@ -41,7 +41,7 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    /// Where an error of one of its cells points to.
+    /// The JSON pointer for an error in one of its cells.
     pub(super) fn pointer(&self, column: &str) -> String {
         format!("{}/{column}", sheet::pointer(self.line))
     }
@@ -68,8 +68,8 @@ impl Entry {
         }
     }
 
-    /// What the entry says. Release 0.1.0 hashed the first nine texts, so the others are there only
-    /// where they are set: a file that it imported still names the same products.
+    /// The entry's content, for hashing. Release 0.1.0 hashed the first nine texts, so later ones
+    /// are included only when set: a file that it imported still names the same products.
     fn content(&self) -> Vec<String> {
         let is_on = |name: &str| self.flags.get(name) == Some(&true);
         let mut parts = vec![
@@ -114,9 +114,10 @@ impl Entry {
 pub(super) struct Family {
     pub(super) head: Entry,
     pub(super) variants: Vec<Entry>,
-    /// What another shop calls it; tells apart products that are alike.
+    /// Another shop's handle for the product; distinguishes products that are otherwise identical.
     pub(super) handle: Option<String>,
-    /// The head has no line: it is the id or the SKU that variants name as their parent.
+    /// Whether the head has no line of its own, and is only the id or SKU that variants name as
+    /// their parent.
     pub(super) is_reference: bool,
 }
 
@@ -129,13 +130,13 @@ impl Family {
         std::iter::once(&self.head).chain(&self.variants)
     }
 
-    /// The lowest price of a variant: that of a parent which has none.
+    /// The lowest price among the variants, used for a parent without a price.
     pub(super) fn lowest_price(&self) -> Option<Money> {
         self.variants.iter().filter_map(|variant| variant.price).min_by_key(|price| price.amount)
     }
 
-    /// The id that it gets as a new product. Unless the file has one, it follows from what the lines
-    /// say, so the same lines make one product, even if two people send them.
+    /// The id that it gets as a new product. Unless the file has one, it is derived from the lines'
+    /// content, so the same lines create one product even if two people send them.
     pub(super) fn new_id(&self) -> ProductId {
         self.head.id.unwrap_or_else(|| {
             let handle = self.handle.iter().map(|handle| format!("handle {handle}"));

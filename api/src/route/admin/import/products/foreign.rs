@@ -1,7 +1,7 @@
 //! What the exports of other shops have in common.
 //!
-//! Another shop allows things that this one does not, and nobody can mend its export line by line. So
-//! what does not fit, and is no matter of money, is cut or left out with a note.
+//! Other shops allow things that this one does not, and nobody can fix an export line by line. So a
+//! value that does not fit is shortened or dropped with a note, unless money is involved.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ impl Reader<'_> {
         self.text(line, "description", &html::as_markdown(text))
     }
 
-    /// A text without the characters that no text may have, and cut to `max`.
+    /// For a foreign file, removes the forbidden characters from a text and cuts it to `max`.
     pub(super) fn fitted(
         &mut self,
         line: &Line,
@@ -50,7 +50,8 @@ impl Reader<'_> {
         text
     }
 
-    /// The same for an option. It loses its middle, and gets a number if that made it different.
+    /// Like `fitted`, for an option. A long option loses its middle, and gets a number if it would
+    /// then equal another.
     pub(super) fn fitted_option(&mut self, line: &Line, text: &str) -> String {
         let text = self.fitted(line, text, usize::MAX, false);
         let chars: Vec<char> = text.chars().collect();
@@ -67,7 +68,7 @@ impl Reader<'_> {
         }
     }
 
-    /// What `read` finds. In another shop's file, its errors become a note.
+    /// The result of `read`. In another shop's file, its errors become a note.
     pub(super) fn or_left_out<T>(
         &mut self,
         line: &Line,
@@ -85,7 +86,7 @@ impl Reader<'_> {
         None
     }
 
-    /// Makes a picture that of a product, unless it has one.
+    /// Sets a product's picture, unless it has one.
     pub(super) fn foreign_picture(&mut self, line: &Line, url: &str, product: &mut Entry) {
         let url = encoded(url.trim());
         if url.is_empty() || product.image_url.as_ref() == Some(&url) {
@@ -110,13 +111,13 @@ impl Reader<'_> {
         } else {
             self.or_left_out(line, |reader| reader.stock(line))
         };
-        // Shopify writes 0 for what it sells without counting.
+        // Shopify writes 0 for items whose stock it does not track.
         let is_untracked = line.has("tracker") && line.filled("tracker").is_none();
         let stock = stock.filter(|units| *units > 0 || !is_untracked);
         Entry { stock, is_stock_unknown: stock.is_none(), ..Entry::default() }
     }
 
-    /// Gives a parent what its variants say about shipping.
+    /// Moves the variants' shipping flags to their parent.
     pub(super) fn foreign_shipping(&mut self, family: &mut Family) {
         let said: Vec<_> =
             family.variants.iter_mut().filter_map(|it| it.flags.remove("no_shipping")).collect();

@@ -1,14 +1,14 @@
-//! The text of a description that another shop has as HTML. Paragraphs, lines and list items stay;
-//! other markup goes. The result is plain text, which [`as_markdown`] keeps from being read as markup.
+//! Converts another shop's HTML description to text. Paragraphs, line breaks and list items are
+//! kept, and other markup is dropped. The result is plain text, which [`as_markdown`] escapes.
 
 use pulldown_cmark::{Event, Options, Parser};
 
-/// The longest name of a character, with `&` and `;`.
+/// The length of the longest character reference, with `&` and `;`.
 const REFERENCE_BYTES_MAX: usize = 33;
 
-/// `keeps_lines` says that the end of a line in the source is one in the text, as in `WordPress`.
+/// With `keeps_lines`, a line break in the source is also one in the text, as in `WordPress`.
 pub(super) fn text(html: &str, keeps_lines: bool) -> String {
-    // For finding the end of a script in any case, at the same offsets.
+    // A lower-case copy with the same offsets, for finding the end of a script.
     let lower = html.to_ascii_lowercase();
     let mut text = Text { keeps_lines, ..Text::default() };
     let mut at = 0;
@@ -87,7 +87,7 @@ fn tag_length(html: &str) -> Option<usize> {
     None
 }
 
-/// Text with the white space that is owed before its next character.
+/// The text so far, and the white space that is pending before its next character.
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
 struct Text {
@@ -138,7 +138,7 @@ pub(super) fn unescape(source: &str) -> String {
                 && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'#')
         };
         if let Some((name, rest)) = part.split_once(';').filter(|(name, _)| is_name(name)) {
-            // Markdown has the references of HTML, and its parser has their table.
+            // Markdown has the same character references as HTML, so its parser can decode them.
             for event in Parser::new(&format!("&{name};")) {
                 if let Event::Text(decoded) = event {
                     text.push_str(&decoded);

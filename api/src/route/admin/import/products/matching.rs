@@ -1,7 +1,8 @@
-//! Finds the product that each family of a file means.
+//! Matches each family of a file to a product.
 //!
-//! In this order: by its id, by its SKU, by those of a variant, by the id that the same lines gave it
-//! before, and by its name. A name proves nothing, so a changed line needs to say what it wants.
+//! In this order: by its id, by its SKU, by a variant's id or SKU, by the id that an earlier import
+//! derived from the same lines, and by its name. A name alone is ambiguous, so a changed line that
+//! matches only by name needs `same_name`.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -33,13 +34,13 @@ pub(super) enum SameName {
     Create,
 }
 
-/// What a family means.
+/// The product that a family refers to.
 pub(super) enum Target {
     /// A product to create, with this id.
     New(ProductId),
-    /// A product that is to become what the file says.
+    /// A product to update from the file.
     Named(Arc<Product>),
-    /// A product that these very lines created. What was edited since stays.
+    /// A product that an earlier import of the same lines created. Later edits are kept.
     Repeated(Arc<Product>),
     /// An error was reported.
     Unclear,
@@ -71,7 +72,7 @@ pub(super) fn targets(
     let mut namesakes: Namesakes =
         open.iter().map(|(name, ..)| (name.clone(), VecDeque::new())).collect();
     let mut used_names = find_namesakes(rows, &taken, &mut namesakes);
-    // Identical lines choose first, so that a changed one cannot take their product.
+    // Match identical lines first, so that a changed line cannot take their product.
     open.retain_mut(|(name, family, target)| {
         let Some(products) = namesakes.get_mut(name) else { return true };
         let is_same = |product: &Arc<Product>| {
@@ -84,7 +85,7 @@ pub(super) fn targets(
         false
     });
     for products in namesakes.values_mut() {
-        // Its name is free for a product that replaces it.
+        // A discontinued product's name is free for its replacement.
         products.retain(|product| !product.discontinued);
     }
     for (name, family, target) in open {
@@ -124,7 +125,7 @@ fn by_key(rows: &ReadView, family: &Family, same_name: SameName) -> Target {
     }
 }
 
-/// A name as people compare it: in any case, and with any blanks.
+/// A name normalised for comparison: case and spacing are ignored.
 fn fold(name: &str) -> String {
     blank::fold(name).to_lowercase().split_whitespace().collect::<Vec<_>>().join(" ")
 }

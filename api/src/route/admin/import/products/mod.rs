@@ -1,8 +1,7 @@
 //! A file of products.
 //!
-//! One reader for each format turns lines into families (`own`, `shopify`, `woocommerce`).
-//! `matching` finds the product that each family means, `plan` decides what has to be done about
-//! it, and `work` does it.
+//! One reader per format turns lines into families (`own`, `shopify`, `woocommerce`). `matching`
+//! finds each family's product, `plan` decides on the commands, and `work` runs them.
 
 mod cells;
 mod changes;
@@ -36,7 +35,7 @@ use crate::response::success::ApiResponse;
 
 const LAYOUTS: &[Layout] =
     &[columns::BY_NAME, columns::BY_ID, columns::BY_SKU, shopify::LAYOUT, woocommerce::LAYOUT];
-/// Places in [`LAYOUTS`].
+/// Indexes into [`LAYOUTS`].
 const SHOPIFY: usize = 3;
 const WOOCOMMERCE: usize = 4;
 /// A file with this many unknown columns was not written for this shop.

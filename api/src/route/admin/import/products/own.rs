@@ -1,7 +1,7 @@
 //! Reads a file that was written by hand, by our export, or by a shop that we do not know.
 //!
-//! A line with options is a variant: of the product that `parent_id` names by its id or SKU, or else of
-//! the one with its name, which needs no line of its own.
+//! A line with options is a variant. Its parent is the product that `parent_id` names by id or SKU,
+//! or else the one with the same name, which needs no line of its own.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ use super::entry::{Entry, Family};
 use super::{html, sums};
 use crate::request::sheet::{Line, Table};
 
-/// The columns whose value a product can be without.
+/// The columns of a product's optional values.
 const REMOVABLE: [&str; 6] =
     ["cancel_until", "description", "image_url", "ships_from", "sku", "tax_basis_points"];
 
@@ -56,7 +56,8 @@ pub(super) fn read(table: &Table, reader: &mut Reader<'_>) -> Vec<Family> {
             families.len() - 1
         });
         let family = &mut families[place];
-        // A variant cannot be a draft by itself. In our export, it only repeats its parent's flag.
+        // A variant cannot be a draft by itself, so it is discontinued instead. In our own export,
+        // the flag only repeats the parent's.
         let is_draft = |entry: &Entry| entry.flags.get("draft") == Some(&true);
         if is_draft(&variant)
             && !is_draft(&family.head)
@@ -184,7 +185,7 @@ fn tax(line: &Line, reader: &mut Reader<'_>) -> Option<u16> {
         points.ok_or("must be 0 to 10000; 1900 is 19 %")
     });
     let rate = reader.value(line, "tax_rate", "invalid", |cell| match number::percent(cell) {
-        // A spreadsheet keeps 19 % as 0.19.
+        // A spreadsheet stores 19% as 0.19.
         Ok(1..=100) if !cell.contains('%') => Err("add a percent sign, for example 19%".to_owned()),
         read => read.map_err(|error| error.to_string()),
     });
@@ -199,7 +200,7 @@ fn options_of(table: &Table, line: &Line, reader: &mut Reader<'_>) -> Options {
     let mut pairs = pairs.unwrap_or_default();
     for (name, value) in OPTION_COLUMNS {
         check_one_value(line, value, reader);
-        // A column "Size" that is mapped to a value names its option itself.
+        // If a column such as "Size" is mapped to an option's value, its title is the option's name.
         let title = table
             .header
             .title(value)

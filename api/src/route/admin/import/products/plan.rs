@@ -11,7 +11,8 @@ use super::variants;
 use super::work::Work;
 use crate::request::fields::Fields;
 
-/// The commands of a file. Variants that it names by themselves are a second round, after their parents.
+/// The commands of a file. Variants that the file lists without their parent go in a second round,
+/// after all parents.
 pub(super) fn rounds(
     rows: &ReadView,
     families: Vec<Family>,
@@ -53,7 +54,7 @@ fn plan(planner: &mut Planner<'_>, mut family: Family, target: Target) {
         }
         Target::Named(product) if family.is_reference => Some(planner.as_planned(&product)),
         Target::Named(product) | Target::Repeated(product) => {
-            // Some of the variants say nothing about the price of all.
+            // Derive the parent's price only from a full set of variants.
             if family.variants.len() >= product.extra.variants.len() {
                 head.price = head.price.or(lowest_price);
             }

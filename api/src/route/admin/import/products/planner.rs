@@ -27,12 +27,12 @@ pub(super) struct Planner<'a> {
     pub(super) rows: &'a ReadView,
     pub(super) fields: &'a mut Fields,
     pub(super) report: &'a mut Report,
-    /// The line that has each product, and each SKU.
+    /// The line that claimed each product, and each SKU.
     ids: BTreeMap<ProductId, usize>,
     skus: BTreeMap<String, usize>,
     /// The parents that the file changes, as they will be.
     planned: BTreeMap<ProductId, Arc<Product>>,
-    /// Of the current family.
+    /// The commands of the current family.
     steps: Vec<Work>,
 }
 
@@ -133,7 +133,8 @@ impl<'a> Planner<'a> {
         let status = entry.discontinued.filter(|it| *it != product.discontinued && !is_withdrawn);
         let changes = changes::of(entry, &product);
         let is_changed = !changes.columns.is_empty() || status.is_some();
-        // A product that nobody has edited may still lack the status of an interrupted import.
+        // Keep later edits. An unedited product is updated: an interrupted import may not have set
+        // its status.
         if keeps_edits && product.row.version > 1 {
             if is_changed {
                 self.report.note(entry.line, Note::EditedSince);
@@ -187,7 +188,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// A product with what the file changes in its parent, or in the parent that it is.
+    /// A product with the file's planned changes to it, or to its parent if it is a variant.
     pub(super) fn as_planned(&self, product: &Arc<Product>) -> Arc<Product> {
         let parent = product.extra.parent.and_then(|id| self.planned.get(&id));
         match parent {
@@ -196,7 +197,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Gives a product and its SKU to a line; `None` if another has the product.
+    /// Claims a product and its SKU for a line; `None` if another line has claimed the product.
     pub(super) fn claim(&mut self, id: ProductId, entry: &Entry) -> Option<()> {
         if let Some(first) = self.ids.get(&id) {
             let detail = format!("is the same product as in line {first}");
@@ -215,7 +216,7 @@ impl<'a> Planner<'a> {
         Some(())
     }
 
-    /// An update that leaves a product like this.
+    /// The report line for an update that results in this product.
     fn summary(&self, entry: &Entry, product: &Product, changed: &[&'static str]) -> ImportedLine {
         let visibility = match &product.extra {
             _ if product.discontinued || entry.discontinued == Some(true) => "discontinued",

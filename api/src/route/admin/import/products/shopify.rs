@@ -99,7 +99,7 @@ fn product(line: &Line, reader: &mut Reader<'_>) -> Entry {
 fn variant(line: &Line, first: &Line, reader: &mut Reader<'_>) -> Entry {
     let mut pairs = Vec::new();
     for (name, value) in OPTION_COLUMNS {
-        // What a product without options has.
+        // Shopify writes "Default Title" for a product without options.
         let value = line.filled(value).filter(|it| !it.eq_ignore_ascii_case("Default Title"));
         let name = line.filled(name).or_else(|| first.filled(name)).unwrap_or("Title");
         pairs.extend(value.map(|value| (name.to_owned(), value.to_owned())));

@@ -1,7 +1,7 @@
-//! Finds the rows of sums in a list of products.
+//! Finds the total and subtotal rows in a list of products.
 //!
-//! A row is skipped if both its label and its numbers show that it is one. If only one of them does,
-//! it may be a product after all, so the file is refused.
+//! A row is skipped if both its label and its numbers show that it is a total. If only one of them
+//! does, it may be a product after all, so the file is refused.
 
 use super::super::report::Note;
 use super::cells::Reader;
@@ -26,7 +26,8 @@ impl Sum {
         }
     }
 
-    /// In how many of its two numbers an entry is this sum, if that has enough lines.
+    /// How many of an entry's price and stock equal this sum; 0 if it has fewer than `lines_min`
+    /// lines.
     fn matches(self, entry: &Entry, lines_min: usize) -> usize {
         let own = Self::default().plus(entry);
         let same =
@@ -35,7 +36,7 @@ impl Sum {
     }
 }
 
-/// Removes the rows of sums from the entries of a file, which are in the order of its lines.
+/// Removes the total rows from a file's entries, which are in line order.
 pub(super) fn remove<T>(entries: &mut Vec<(T, Entry)>, reader: &mut Reader<'_>) {
     let last = entries.last().map(|(_, entry)| entry.line);
     let name = |entry: &Entry| entry.name.clone().unwrap_or_default();

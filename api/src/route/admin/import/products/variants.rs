@@ -1,4 +1,4 @@
-//! Plans the variants of a product. One is known by its id, its SKU or its options.
+//! Plans the variants of a product. A variant is identified by its id, its SKU or its options.
 
 use std::collections::BTreeMap;
 

@@ -49,9 +49,9 @@ pub(super) const LAYOUT: Layout = Layout {
     ignored: &["Is featured?", "Tax status", "In stock?", "Categories"],
     ignores_others: true,
 };
-/// One more than a variant may have, so that it is refused and not cut.
+/// One more than a variant may have, so that too many are refused instead of cut off.
 const ATTRIBUTES: usize = 4;
-/// Types that are not one thing at one price.
+/// Product types that are not a single item with a single price.
 const NOT_FOR_SALE: [&str; 5] = ["grouped", "external", "bundle", "composite", "subscription"];
 
 /// Whether the column "Type" has the types of `WooCommerce`, and not a seller's own categories.
@@ -123,7 +123,7 @@ pub(super) fn read(table: &Table, today: Date, reader: &mut Reader<'_>) -> Vec<F
     kept
 }
 
-/// A line has several, such as `simple, downloadable, virtual`.
+/// A line may have several types, such as `simple, downloadable, virtual`.
 fn is_of_type(line: &Line, kind: &str) -> bool {
     line.cell("type").to_lowercase().contains(kind)
 }
@@ -184,7 +184,7 @@ fn offer(line: &Line, today: Date, reader: &mut Reader<'_>) -> Entry {
     }
 }
 
-/// Commas separate the addresses, and one in an address has a backslash.
+/// Commas separate the URLs, and a comma inside a URL is escaped with a backslash.
 fn pictures(line: &Line, product: &mut Entry, reader: &mut Reader<'_>) {
     for url in line.cell("images").replace("\\,", "%2C").split(',') {
         reader.foreign_picture(line, url, product);

@@ -1,7 +1,7 @@
 //! The commands of a product import.
 //!
-//! A new product has a fixed id, and a change is made against the product as it is at that moment. So
-//! neither has an effect twice, even if several people send the file.
+//! A new product has a fixed id, and a change is computed from the product's current state. So both
+//! are idempotent, even if several people send the file.
 
 use firstcome_api_types::import::ImportedLine;
 use firstcome_domain::command::{ProductCreate, ProductSetStatus, VariantCreate};
@@ -16,7 +16,7 @@ use super::entry::Entry;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 
-/// How often a change is made anew because somebody else's came first.
+/// Maximum number of attempts for a change that conflicts with concurrent ones.
 const ATTEMPTS_MAX: usize = 5;
 
 /// One command for a product.
@@ -65,7 +65,7 @@ impl Step for Work {
     }
 }
 
-/// Has the change decided that `make` finds necessary.
+/// Proposes the change that `make` finds necessary, and retries on a version conflict.
 async fn change(
     call: &Call,
     id: ProductId,
@@ -85,7 +85,8 @@ async fn change(
     Ok(outdated)
 }
 
-/// A refusal is remembered under its key. With the revision in it, the next import gets a new answer.
+/// Refusals are stored under their key too. The key includes the revision, so that the next import
+/// gets a new outcome.
 async fn decide(call: &Call, action: &Action, revision: Revision) -> Result<Effect, Problem> {
     let key = key_of(&[revision.to_string(), format!("{action:?}")]);
     step::decide(call, key, action).await
@@ -108,7 +109,8 @@ pub(super) fn create(product: Product, stock: u64) -> Action {
     })
 }
 
-/// The command that creates the variant of an entry. At its parent's price, it follows that.
+/// The command that creates an entry's variant. If its price equals its parent's, it inherits the
+/// price.
 pub(super) fn create_variant(id: ProductId, entry: &Entry, parent: &Product) -> Action {
     Action::VariantCreate(VariantCreate {
         id,
