@@ -5,7 +5,7 @@
 //! commands say themselves which versions there are ([`Versioned`]); what belongs to storage and
 //! Raft alone has version 1. bincode is no longer maintained, so nothing else may know about it:
 //! the way out is a further version of each type. Field order and enum variant order are the
-//! format; golden bytes in the tests hold them still.
+//! format; golden bytes in the tests pin them.
 
 use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 use bytes::Bytes;
@@ -56,14 +56,14 @@ fn malformed(text: impl Into<String>) -> DecodeError {
     DecodeError::malformed(text)
 }
 
-/// Encodes a value behind its format byte.
+/// Encodes a value, prefixed with its format byte.
 pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(ENCODE_BYTES_GUESS);
     encode_into(value, &mut bytes);
     bytes
 }
 
-/// Appends a value behind its format byte. Writing to memory fails only for types that serde
+/// Appends a value prefixed with its format byte. Writing to memory fails only for types that serde
 /// cannot measure, and no row, command or frame contains one.
 pub fn encode_into<T: Serialize>(value: &T, bytes: &mut Vec<u8>) {
     bytes.push(FORMAT);
@@ -187,7 +187,7 @@ pub fn decode_command(bytes: &[u8]) -> Result<Command, DecodeError> {
     Ok(Command { actor, receipt, newcomer, action })
 }
 
-/// Whether the bytes begin like a command that this release knows; looks at nothing behind that.
+/// Whether the bytes begin like a command that this release knows; the rest is not checked.
 pub fn is_known_command(bytes: &[u8]) -> bool {
     command_head(bytes).is_ok_and(|(tag, version, _)| Action::knows(tag, version))
 }

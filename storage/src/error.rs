@@ -49,7 +49,7 @@ pub enum Error {
         /// The directory.
         path: PathBuf,
     },
-    /// A file is encrypted, and its key is missing or another (78).
+    /// A file is encrypted, and its key is missing or wrong (78).
     #[error("{path} needs version {version} of the master key")]
     Key {
         /// Which file.
@@ -63,7 +63,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// A file that must be there: its absence is damage, not novelty.
+    /// The error for a required file: if it is absent, the directory is damaged, not new.
     pub(crate) fn missing(path: &Path, error: io::Error) -> Self {
         if error.kind() == io::ErrorKind::NotFound {
             Self::corrupt(path, "it is missing; a node never starts without it")
@@ -90,7 +90,7 @@ impl Error {
         Self::Corrupt { path: path.to_owned(), detail: detail.into() }
     }
 
-    /// The same error once more: a poisoned store answers every later call with it.
+    /// A copy of the error, which a poisoned store returns from every later call.
     pub(crate) fn duplicate(&self) -> Self {
         match self {
             Self::Io { path, source } => {

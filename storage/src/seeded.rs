@@ -12,10 +12,10 @@ use redb::{Database, WriteTransaction};
 use crate::db::stored::begin_durable;
 use crate::error::Error;
 
-/// Entries that [`Bug::PurgeTooFar`] takes away besides.
+/// The extra entries that [`Bug::PurgeTooFar`] removes.
 const PURGED_TOO_FAR: u64 = 20;
 
-/// Takes a step that a bug leaves out.
+/// Runs `step` unless `bug` is armed.
 pub(crate) fn unless<E>(bug: Bug, step: impl FnOnce() -> Result<(), E>) -> Result<(), E> {
     if armed(bug) { Ok(()) } else { step() }
 }

@@ -1,11 +1,11 @@
-//! Blanks that come along when text is typed, pasted or saved.
+//! Trims and normalises the blanks in typed, pasted or saved text.
 
 /// The text without the blanks at its ends.
 pub fn trim(text: &str) -> &str {
     text.trim_matches(is_blank)
 }
 
-/// The trimmed text, unless nothing is left: an empty optional field is no field.
+/// The trimmed text, or `None` if nothing is left: an empty optional field counts as absent.
 pub fn filled(text: &str) -> Option<&str> {
     Some(trim(text)).filter(|text| !text.is_empty())
 }
@@ -52,7 +52,7 @@ pub fn fold(text: &str) -> String {
         '\u{ffe1}' => '£',
         '\u{ffe5}' => '¥',
         '\u{ffe6}' => '₩',
-        // A tab or a line break parts two values, so it stays.
+        // A tab or a line break separates two values, so it stays.
         _ if is_blank(c) && !c.is_control() => ' ',
         _ => c,
     };

@@ -9,7 +9,7 @@ const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 const MONTHS: &str =
     "january february march april may june july august september october november december";
 const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday";
-/// Words that add nothing to the numbers.
+/// Words in a date that carry no information and are skipped.
 const FILLERS: &str = "st nd rd th of 년 월 일 年 月 日 화 수 목 금 토 월요일 화요일 수요일 목요일 금요일 토요일 일요일";
 
 /// Why a text is not a date.
@@ -63,7 +63,7 @@ pub fn read(text: &str) -> Result<Date, DateError> {
             let (first, second, year) = (value(first)?, value(second)?, value(year)?);
             if second > 12 {
                 (year, first, second)
-            // No country writes the month first with points.
+            // No country that separates with dots writes the month first.
             } else if first > 12 || first == second || text.matches('.').count() >= 2 {
                 (year, second, first)
             } else if first.min(second) == 0 {
@@ -118,7 +118,7 @@ fn parts(text: &str) -> Result<(Vec<&str>, Option<u16>), DateError> {
         }
     }
     let numbers = text.split(|c: char| !c.is_ascii_digit()).filter(|it| !it.is_empty());
-    // A fourth is enough to refuse the text.
+    // Four numbers are enough to refuse the text, so the rest is not collected.
     Ok((numbers.take(4).collect(), month))
 }
 

@@ -1,6 +1,6 @@
 //! Lengths of time: `90s`, `1h30m`, `1h 30m`, `90 min`, `1.5h`.
 //!
-//! Months and years are no units, because their length varies.
+//! Months and years are not units, because their length varies.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ const UNITS: [(u64, &[&str]); 6] = [
     (1, &["ms", "msec", "millisecond", "milliseconds"]),
 ];
 
-/// Why a text is no duration.
+/// Why a text is not a duration.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum DurationError {
     /// It is not made of numbers and units.
@@ -34,7 +34,7 @@ pub enum DurationError {
     /// A comma may mark thousands or decimals, as in `1,500s`.
     #[error("the comma has two meanings: write 1500s or 1.5s")]
     Comma,
-    /// It has a part of a millisecond.
+    /// It includes a fraction of a millisecond.
     #[error("use whole milliseconds")]
     TooFine,
     /// Its milliseconds do not fit 64 bits.
@@ -71,7 +71,7 @@ pub fn read(text: &str) -> Result<Duration, DurationError> {
     }
 }
 
-/// The longest start of a text whose characters fit, and the rest.
+/// Splits a text after the longest prefix whose characters all satisfy `fits`.
 pub(crate) fn split(text: &str, fits: impl Fn(char) -> bool) -> (&str, &str) {
     text.split_at(text.find(|c| !fits(c)).unwrap_or(text.len()))
 }

@@ -2,8 +2,8 @@
 
 use crate::{blank, number};
 
-/// Words and marks in lower case. Excel shows `TRUE` and `FALSE` in its own language, and saves them
-/// so.
+/// Words and marks in lower case. Excel shows `TRUE` and `FALSE` in its own language, and saves
+/// them that way.
 const YES: &str = "true t yes y on 예 네 참 있음 사용 가능 はい 是 ja oui si sí sì sim tak да wahr vrai \
                    verdadero verdadeiro vero waar sant sand sann tosi prawda pravda igaz doğru \
                    истина ✓ ✔ ☑ ✅";
@@ -20,7 +20,7 @@ pub enum FlagError {
     /// has seen a circle ([`is_circle`]) may take it for no.
     #[error("X can be read in two ways, as a tick or as no; write true or false")]
     Cross,
-    /// Anything else, also an empty text.
+    /// Anything else, including an empty text.
     #[error("must be true or false; yes and no, Y and N, or 1 and 0 also work")]
     Invalid,
 }
@@ -37,20 +37,20 @@ pub fn read(text: &str) -> Result<bool, FlagError> {
     if is_among(&word, CROSSES) {
         return Err(FlagError::Cross);
     }
-    // A spreadsheet may have made `1.0` of `1`.
+    // A spreadsheet may have turned `1` into `1.0`.
     match number::count(&word) {
         Ok(count @ (0 | 1)) if word.ends_with(['0', '1']) => Ok(count == 1),
         _ => Err(FlagError::Invalid),
     }
 }
 
-/// Whether a text is the `O` of `O` and `X`.
+/// Whether a text is a circle, which means yes where `X` means no.
 pub fn is_circle(text: &str) -> bool {
     is_among(&word_of(text), CIRCLES)
 }
 
 fn word_of(text: &str) -> String {
-    // The selector asks for a mark's emoji form.
+    // Drops the variation selector that requests a mark's emoji form.
     blank::fold(text).trim_end_matches('\u{fe0f}').to_lowercase()
 }
 

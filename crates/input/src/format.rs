@@ -22,7 +22,7 @@ pub fn unsupported(file: &[u8]) -> Option<&'static str> {
     })
 }
 
-/// Why a file is no picture, if its format can be named.
+/// Why a file is not a picture, if its format can be named.
 pub fn not_a_picture(file: &[u8]) -> Option<String> {
     let name = unsupported(file)?;
     Some(format!(
@@ -30,7 +30,7 @@ pub fn not_a_picture(file: &[u8]) -> Option<String> {
     ))
 }
 
-/// The same for a text.
+/// Why a file is not text, if its format can be named.
 pub fn not_a_text(file: &[u8]) -> Option<String> {
     Some(format!("is in {} format; save it as plain text or Markdown", unsupported(file)?))
 }

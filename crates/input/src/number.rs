@@ -13,18 +13,18 @@ const PIECES: [&str; 12] =
 /// Why a text is not a count.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum CountError {
-    /// It is no number of any kind.
+    /// It is not a number of any kind.
     #[error("{0}; write a whole number with all its digits, for example 100")]
     Number(NumberError),
     /// Such as `1.5`.
     #[error("the number has decimals; write a whole number, for example 100")]
     Fraction,
-    /// Such as `1.000`: a thousand in Germany, and one in the export of many a stock system.
+    /// Such as `1.000`: a thousand in Germany, and one in the export of many stock systems.
     #[error("this can be read in two ways, as {grouped} or as {decimal}; write it without a point")]
     Ambiguous {
         /// The number if the point groups thousands.
         grouped: String,
-        /// The number if it starts the decimals.
+        /// The number if the point is a decimal point.
         decimal: String,
     },
 }
@@ -84,7 +84,7 @@ pub fn signed(text: &str) -> Result<i64, CountError> {
 pub fn percent(text: &str) -> Result<u16, PercentError> {
     let text = blank::fold(text);
     let (before, numeral, after) = numeral::split(&text).map_err(|_| PercentError)?;
-    // No percentage has thousands, so every separator starts the decimals.
+    // A percentage has no thousands, so any separator is a decimal separator.
     let points = numeral.scaled(2).ok().flatten().and_then(|it| u16::try_from(it).ok());
     let is_percent = matches!((before.trim(), after.trim()), ("", "" | "%") | ("%", ""));
     points.filter(|it| is_percent && *it <= TAX_BASIS_POINTS_MAX).ok_or(PercentError)

@@ -38,11 +38,11 @@ pub enum NumberError {
 pub(crate) struct Numeral {
     whole: String,
     decimals: String,
-    /// The only separator, if it follows what could be a first group of thousands.
+    /// The separator, if there is only one and the digits before it could be a thousands group.
     lone_mark: Option<char>,
 }
 
-/// Finds the number in a folded text, with what stands before and after it.
+/// Splits a folded text into what precedes the number, the number, and what follows it.
 pub(crate) fn split(text: &str) -> Result<(&str, Numeral, &str), NumberError> {
     // In a spreadsheet, an apostrophe in front marks a cell as text.
     let text = text.strip_prefix('\'').unwrap_or(text);
@@ -88,8 +88,8 @@ fn refuse_other_numbers(before: &str, body: &str, after: &str) -> Result<(), Num
 }
 
 impl Numeral {
-    /// The separator, if it may as well group thousands as start the decimals. Until
-    /// [`Self::grouped`] says otherwise, it starts the decimals.
+    /// The separator, if it could either group thousands or start the decimals. It is read as a
+    /// decimal separator unless [`Self::grouped`] is called.
     pub(crate) fn doubt(&self) -> Option<char> {
         self.lone_mark.filter(|_| self.decimals.len() == 3)
     }
@@ -104,7 +104,7 @@ impl Numeral {
         Self::whole(format!("{}{}", self.whole, self.decimals))
     }
 
-    /// Both readings of a number in doubt, such as `1299` and `1.299`.
+    /// Both readings of an ambiguous number, such as `1299` and `1.299`.
     pub(crate) fn readings(&self) -> (String, String) {
         let decimal = format!("{}.{}", self.whole, self.decimals);
         (self.grouped().whole, decimal.trim_end_matches('0').trim_end_matches('.').to_owned())
@@ -172,7 +172,7 @@ impl Numeral {
     }
 }
 
-/// Whether the digits stand in groups of three, or in India's groups of two before the last three.
+/// Whether the digits are in groups of three, or in India's groups of two before the last three.
 fn is_grouped(whole: &str, separator: char) -> bool {
     let Some((head, last)) = whole.rsplit_once(separator) else { return false };
     let in_groups_of = |size: usize| {

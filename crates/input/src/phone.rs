@@ -18,14 +18,14 @@ const EXTENSION_DIGITS_MAX: usize = 8;
 const DIGITS_BEFORE_SLASH_MAX: usize = 7;
 
 const LABELS: [&str; 4] = ["tel://", "tel:", "tel.", "tel"];
-/// What comes before an extension, longest first. The last but two is Korean.
+/// What comes before an extension, longest first. The escaped one is Korean.
 const EXTENSION_MARKS: [&str; 8] =
     ["extension", ";ext=", "ext.", "ext", "x", "\u{b0b4}\u{c120}", "#", ","];
 
 /// Why a text is not a phone number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum PhoneError {
-    /// Empty, or not a whole number.
+    /// Empty, or incomplete.
     #[error("has too few digits: write the whole number with its area or country code")]
     TooShort,
     /// Longer than any number.

@@ -12,9 +12,9 @@ use zeroize::Zeroizing;
 use crate::blank;
 use crate::text::{self, END_OF_FILE, TextError};
 
-/// More than any file of keys has.
+/// Larger than any real key file.
 pub const BYTES_MAX: usize = 1 << 20;
-/// Many times the certificates that an operating system trusts.
+/// Many times the size of an operating system's bundle of trusted certificates.
 const PEM_BYTES_MAX: usize = 16 << 20;
 const QUOTES: &str = "\"'`\u{2018}\u{2019}\u{201c}\u{201d}\u{201e}\u{ab}\u{bb}";
 
@@ -36,7 +36,7 @@ pub enum SecretError {
     /// It is a line of an environment file.
     #[error("a name and = stand before the key: keep only the key")]
     Assignment,
-    /// Words stand beside the key, or it was broken in two.
+    /// There are other words next to the key, or a space splits it.
     #[error("there is a space inside the key: keep only the key, in one piece")]
     Space,
     /// It has a control or zero-width character.
@@ -74,8 +74,8 @@ pub fn read_pem(path: &Path) -> io::Result<Zeroizing<String>> {
     Ok(pem(&text))
 }
 
-/// PEM as parsers want it: no empty lines, and no blanks or byte order marks around a line. A parser
-/// would skip a certificate that has one of them before its first line.
+/// PEM as parsers want it: no empty lines, and no blanks or byte order marks around a line. A
+/// parser would skip a certificate that has a blank or such a mark before its first line.
 pub fn pem(text: &str) -> Zeroizing<String> {
     let mut tidy = Zeroizing::new(String::with_capacity(text.len() + 1));
     for line in lines(text).filter(|line| !line.is_empty()) {
@@ -179,7 +179,7 @@ mod tests {
         assert_eq!(password("        \n"), Ok("        "));
         assert_eq!(password("a\nb"), Err(SecretError::SeveralLines));
         assert_eq!(password("\r\n"), Err(SecretError::Empty));
-        // As a file of another kind, these bytes would be a Korean word.
+        // Outside a secret file, these bytes would be decoded as a Korean word.
         assert_eq!(*text("\u{121}\u{172}".as_bytes()).unwrap(), "\u{121}\u{172}");
     }
 

@@ -1,7 +1,7 @@
 //! Points in time: `2026-12-04 10:00`, with or without seconds and offset; `now`; `+1h30m`.
 //!
 //! The year comes first, because `04/12/2026` has two meanings. No clock and no time zone is looked
-//! up here: the caller knows whose count.
+//! up here: the caller knows which ones apply.
 
 use std::str::FromStr;
 
@@ -25,22 +25,22 @@ pub enum Time {
     FromNow(i64),
 }
 
-/// Why a text is no time.
+/// Why a text is not a time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum TimeError {
-    /// It has none of the forms.
+    /// It matches none of the accepted forms.
     #[error("use for example 2026-12-04 10:00, 2026-12-04T10:00+09:00, now or +1h30m")]
     Invalid,
     /// The calendar has no such day, or the clock no such time.
     #[error("there is no such day or time of day")]
     NoSuchTime,
-    /// What follows the time of day is no offset.
+    /// What follows the time of day is not an offset.
     #[error("write the zone as an offset, for example +09:00, +0900 or Z")]
     Offset,
     /// It is too early or too late.
     #[error("use a time from 1970 to 9999")]
     Range,
-    /// What follows the sign is no duration.
+    /// What follows the sign is not a duration.
     #[error(transparent)]
     Duration(#[from] DurationError),
 }
@@ -74,7 +74,7 @@ pub fn instant(local: DateTime, offset: Offset) -> Result<Millis, TimeError> {
     Some(Millis::new(at.as_millisecond())).filter(|at| at.is_valid()).ok_or(TimeError::Range)
 }
 
-/// What is not read yet, in lower case. Each step also takes the blanks behind it.
+/// The unread input, in lower case. Each step also consumes the blanks that follow.
 struct Rest<'a>(&'a str);
 
 impl<'a> Rest<'a> {

@@ -133,7 +133,7 @@ fn formatted_number(text: &str) -> Option<String> {
     })
 }
 
-/// The digits of `682,100,042,841`, if `separator` parts its thousands.
+/// The digits of `682,100,042,841`, if `separator` groups its thousands.
 fn without_separators(text: &str, separator: char) -> Option<String> {
     let (first, rest) = text.split_once(separator)?;
     let is_grouped = is_digits(first)

@@ -1,7 +1,7 @@
 //! Access codes as people see them: 16 characters in groups of four, which makes 80 bits.
 //!
-//! The codes of a request follow from its batch and a key of the cluster. So a node can show them again
-//! to a repeat of that request, while the log and the rows have only keyed hashes.
+//! The codes of a request are derived from its batch and a cluster key. So a node can return them
+//! again when the request is repeated, while the log and the rows hold only keyed hashes.
 
 use firstcome_domain::kernel::identity::Digest;
 

@@ -14,17 +14,17 @@ use crate::external::ExternalName;
 use crate::keys::{ClusterKeys, Keys, feed};
 use crate::seal::{AccountField, DataKey, SealError};
 
-/// What others may know of a person: sealed as one value.
+/// A person's name and phone number, sealed as one value.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Profile {
-    /// The name that the user entered. Like the number, it is empty until they do.
+    /// The name that the user entered. Like the phone number, it is empty until then.
     pub name: String,
     /// Their phone number.
     pub phone: String,
 }
 
-/// The keyed hashes that an account may be found by, with the numbers of their keys. The first one is
-/// that of new accounts; there are others only while the key is being replaced.
+/// The keyed hashes that an account may be found by, with the numbers of their keys. New accounts
+/// use the first; the others exist only during a key rotation.
 pub fn email_indexes(
     own: &ClusterKeys,
     email: &EmailAddress,
@@ -43,8 +43,8 @@ pub fn mailbox(own: &ClusterKeys, email: &EmailAddress) -> Digest {
     own.fairness.digest("mailbox", &[email.mailbox().as_bytes()])
 }
 
-/// The user with an address. All hashes are looked at in one view, as the account may be moving from
-/// one to the other.
+/// The user with this e-mail address. All hashes are looked up in one view, because a key rotation
+/// may be moving the account from one hash to another.
 pub fn find(rows: &impl View, own: &ClusterKeys, email: &EmailAddress) -> Option<Arc<User>> {
     let mut indexes = email_indexes(own, email);
     let id = indexes.find_map(|(_, index)| by_email(rows, index))?;
@@ -90,13 +90,13 @@ pub fn seal_profile(key: &DataKey, profile: &Profile) -> Result<Sealed, SealErro
     key.seal(AccountField::Profile, &plain)
 }
 
-/// Seals how a shop's own user is called there.
+/// Seals the issuer and subject that identify a shop's own user.
 pub fn seal_name(key: &DataKey, name: &ExternalName) -> Result<Sealed, SealError> {
     let plain = serde_json::to_vec(name).map_err(|_| SealError::Failed)?;
     key.seal(AccountField::External, &plain)
 }
 
-/// How a user is called in the shop that they come from, if they do.
+/// The issuer and subject of a shop's own user; `None` for other users.
 pub fn external_name(keys: &Keys, user: &User) -> Result<Option<ExternalName>, SealError> {
     let Some(sealed) = &user.external else { return Ok(None) };
     let key = DataKey::of(keys, Some(user))?.ok_or(SealError::Failed)?;

@@ -49,7 +49,7 @@ impl EmailAddress {
         Self::bare(typed).or_else(|invalid| unwrapped(typed).map_or(Err(invalid), Self::bare))
     }
 
-    /// An address with nothing around it but white space.
+    /// Parses a bare address, which may be surrounded only by white space.
     fn bare(typed: &str) -> Result<Self, Invalid> {
         const INVALID: Invalid =
             Invalid::new("invalid", "must be an e-mail address, like ann@example.com");
@@ -60,7 +60,8 @@ impl EmailAddress {
         if typed.is_empty() {
             return Err(Invalid::new("required", "must not be empty"));
         }
-        // A character of four bytes can stand for one letter; whatever is longer stays too long.
+        // Normalising shrinks a character from at most four bytes to one, so a longer text cannot
+        // fit.
         if typed.len() > 4 * BYTES_MAX {
             return Err(TOO_LONG);
         }
@@ -138,13 +139,13 @@ fn unwrapped(typed: &str) -> Option<&str> {
     }
 }
 
-/// NFKC and lower case. Once more NFKC, because lower case can compose where upper case cannot:
-/// there is a letter for j with a caron, and none for J.
+/// Applies NFKC, lower case, and NFKC again, because lower case can compose where upper case
+/// cannot: there is a letter for j with a caron, and none for J.
 fn normalise(text: &str) -> Zeroizing<String> {
     Zeroizing::new(text.nfkc().flat_map(char::to_lowercase).nfkc().collect())
 }
 
-/// Whether a character may stand before the `@`: neither white space nor invisible, nor one that
+/// Whether a character may appear before the `@`: neither white space nor invisible, nor one that
 /// means something else in the header of a mail.
 fn is_allowed(c: char) -> bool {
     let is_invisible = matches!(

@@ -12,13 +12,13 @@ use crate::fairness::FairnessKeys;
 
 /// What the hash of a user id begins with.
 const USER_ID_LABEL: &[u8] = b"firstcome.external.v1";
-/// The same for an identity claim.
+/// What the hash of an identity claim begins with.
 const CLAIM_LABEL: &[u8] = b"firstcome.claim.v1";
 
 /// A user of a shop's own issuer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct External {
-    /// Follows from issuer and subject.
+    /// Derived from issuer and subject.
     pub id: UserId,
     /// When the token was made, in seconds since 1970.
     pub issued_at: u64,
@@ -37,7 +37,7 @@ impl fmt::Debug for IdentityClaim {
 }
 
 impl IdentityClaim {
-    /// Equal values of two issuers are two people.
+    /// Hashes issuer and value, so the same value from two issuers identifies two different people.
     pub fn new(issuer: &str, value: &str) -> Self {
         Self(hash(CLAIM_LABEL, issuer, value))
     }
@@ -48,7 +48,7 @@ impl IdentityClaim {
     }
 }
 
-/// How a shop's own user is called there. Stored sealed.
+/// The name of a shop's own user at its token issuer. Stored sealed.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExternalName {
     /// The `iss` of their tokens.

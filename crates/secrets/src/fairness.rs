@@ -1,7 +1,8 @@
 //! The secrets of a fair opening: those of draws, identities and access codes.
 //!
-//! All follow from the one key of the cluster that never rotates and only hashes, so every node has
-//! them and none is stored. Each use has its own label, which is the name of no route.
+//! All are derived from the one cluster key that never rotates and is used only for hashing, so
+//! every node has them and none is stored. Each use has its own label, distinct from all route
+//! names.
 
 use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
 use firstcome_domain::SaleId;
@@ -21,18 +22,18 @@ pub struct FairnessKeys {
 /// What a cluster signs about a draw.
 #[derive(Clone, Debug)]
 pub enum Statement {
-    /// This leaf has this index in the list of a line.
+    /// This leaf has this index in the draw list of a waitlist.
     Entry {
-        /// The sale of the line.
+        /// The sale of the waitlist.
         sale: SaleId,
         /// The index.
         index: u32,
         /// The leaf.
         leaf: Hash,
     },
-    /// The list of a line is fixed, and this is what will decide its order.
+    /// The draw list of a waitlist is frozen, and this randomness will decide its order.
     Root {
-        /// The sale of the line.
+        /// The sale of the waitlist.
         sale: SaleId,
         /// How many leaves it has.
         entries: u32,
@@ -43,11 +44,11 @@ pub enum Statement {
         /// The hash of the local secret; zeros with a beacon.
         commitment: Hash,
     },
-    /// This is what became of the draw with this list.
+    /// The report of the draw with this list.
     Outcome {
         /// The hash of the list.
         root: Hash,
-        /// The outcome without its signature, as canonical JSON.
+        /// The draw report without its signature, as canonical JSON.
         json: String,
     },
 }

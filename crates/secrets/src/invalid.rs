@@ -8,7 +8,7 @@ pub struct Invalid {
     pub code: &'static str,
     /// What the text must be like, for people.
     pub detail: &'static str,
-    /// The least and the greatest length, if the text broke one of them.
+    /// The minimum and maximum length, if the text violated one of them.
     pub limits: Option<(usize, usize)>,
 }
 

@@ -1,9 +1,10 @@
 //! Checks this node's master key against the keyring of its cluster, and loads the cluster's keys.
 //!
-//! The row says which version is active, and has a check value of each. A node that lacks the active
-//! version, or has another key under the same number, must not serve: its tokens and its sealed
-//! values would be of no use to the others. So the row is looked at on every request, and a node
-//! without a row (a first start, or a node that just joined) first learns what the cluster has.
+//! The keyring row says which version is active, and has a check value of each. A node that lacks
+//! the active version, or has another key under the same number, must not serve: its tokens and its
+//! sealed values would be of no use to the others. So the row is checked on every request, and a
+//! node without a row (a first start, or a node that just joined) first learns what the cluster
+//! has.
 
 use std::fmt;
 use std::sync::Arc;
@@ -25,7 +26,7 @@ const APPLY_MAX: Duration = Duration::from_secs(2);
 /// How often a node compares its file with the keyring.
 const COMPARE_PERIOD: Duration = Duration::from_millis(500);
 
-/// How often it looks before the keyring is known.
+/// How often it compares them while the keyring is still unknown.
 const COMPARE_PERIOD_FIRST: Duration = Duration::from_millis(50);
 
 /// The master key of this node is not the one that its cluster uses.
@@ -79,7 +80,7 @@ pub enum KeyringError {
     Node(#[from] Failure),
 }
 
-/// A node with its keys, and the keyring that both have to fit.
+/// Loads the keyring for a node, and checks the node's keys against it.
 pub struct KeyLoader {
     node: Node,
     keys: Arc<Keys>,
@@ -101,7 +102,7 @@ impl KeyLoader {
         Self { node, keys, creating: Mutex::new(()) }
     }
 
-    /// The keys, which follow the keyring.
+    /// The node's keys, which are kept up to date with the keyring.
     pub fn keys(&self) -> Arc<Keys> {
         Arc::clone(&self.keys)
     }
@@ -117,8 +118,8 @@ impl KeyLoader {
         failing
     }
 
-    /// Makes sure that the keyring is known here and fits. Where there is no row, the cluster is
-    /// asked for its first keyring: the answer shows the one it has.
+    /// Makes sure that this node knows the keyring and that its keys match. Without a keyring row,
+    /// it proposes a first keyring, and then waits for the one that the cluster has.
     pub async fn ensure(&self) -> Result<(), KeyringError> {
         if self.follow()? {
             return Ok(());
@@ -129,7 +130,7 @@ impl KeyLoader {
         }
         let Some(first) = self.first() else { return Err(KeyringError::Creation) };
         let reply = self.propose(Action::KeyringCreate(first)).await.map_err(|failure| {
-            // Whatever became of the keyring, the request itself was not executed.
+            // Even if the keyring's outcome is unknown, the caller's own request was not executed.
             match failure.reason {
                 FailureReason::OutcomeUnknown => KeyringError::Unknown,
                 _ => failure.into(),
@@ -142,18 +143,19 @@ impl KeyLoader {
         if self.follow()? { Ok(()) } else { Err(KeyringError::Unknown) }
     }
 
-    /// Reports the versions of this node to the cluster, and compares them for as long as it runs.
-    /// Returns when they do not fit.
+    /// Reports this node's master key versions to the cluster, and keeps comparing them with the
+    /// keyring. Returns when they do not match.
     pub async fn watch(&self) -> KeyMismatch {
         let mut told = None;
         loop {
             let period = match self.follow() {
-                // Rows of a node that was down may lag behind a rotation that its file has seen.
+                // After downtime, a node's rows may lag behind a rotation that its key file already
+                // has.
                 Err(KeyringError::Mismatch(mismatch)) => match self.node.linearize().await {
                     Ok(_) if matches!(self.follow(), Err(KeyringError::Mismatch(_))) => {
                         return mismatch;
                     }
-                    // Then nobody answers it.
+                    // Peers with another key never answer, so the read cannot succeed.
                     Err(_) if self.node.peers_have_other_key() => return mismatch,
                     Ok(_) | Err(_) => COMPARE_PERIOD_FIRST,
                 },
@@ -171,7 +173,7 @@ impl KeyLoader {
         }
     }
 
-    /// Follows the keyring as applied here, and returns whether there is one.
+    /// Loads the keyring that this node has applied, and returns whether there is one.
     pub fn follow(&self) -> Result<bool, KeyringError> {
         let row = self.node.read(|rows| rows.get::<keyring::Keyring>(()));
         let Some(row) = row.map_err(KeyringError::Node)? else { return Ok(false) };
@@ -183,7 +185,8 @@ impl KeyLoader {
         Ok(true)
     }
 
-    /// What a row says; `None` if it lacks a key, as it came from an earlier release.
+    /// Unwraps the keys of a keyring row; `None` if the row is from an earlier release and lacks
+    /// one.
     fn ring_of(&self, row: &keyring::Keyring) -> Result<Option<LoadedKeyring>, KeyMismatch> {
         let cluster = self.node.cluster_uuid();
         let mut mismatch = KeyMismatch::default();
@@ -233,8 +236,8 @@ impl KeyLoader {
         Some(KeyringCreate { node: self.node.id(), versions: self.versions(), keys })
     }
 
-    /// Tells the cluster which versions this node has, unless it knows. `told` is the keyring that
-    /// was told last: what it refused once, it is not told again before it changes.
+    /// Reports this node's versions, unless the keyring has them already. `told` stamps the keyring
+    /// at the last report, so that a refused report is not repeated until the keyring changes.
     async fn report(&self, told: &mut Option<RowStamp>) {
         let (node, versions) = (self.node.id(), self.versions());
         let Ok(Some(row)) = self.node.read(|rows| rows.get::<keyring::Keyring>(())) else { return };

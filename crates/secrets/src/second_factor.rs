@@ -27,7 +27,7 @@ const RECOVERY_CHARS: usize = 12;
 pub struct AppSecret(Totp);
 
 impl AppSecret {
-    /// Draws a new one.
+    /// Generates a new secret.
     pub fn draw() -> Result<Self, SealError> {
         Ok(Self::of(Secret::from(&random()?[..SECRET_BYTES])))
     }
@@ -68,14 +68,14 @@ impl AppSecret {
 
 /// New recovery codes.
 pub struct RecoveryCodes {
-    /// For the user, once: `xxxx-xxxx-xxxx`.
+    /// Shown to the user once: `xxxx-xxxx-xxxx`.
     pub texts: Vec<String>,
-    /// For the state.
+    /// Their MACs, which are stored.
     pub macs: Vec<[u8; 32]>,
 }
 
 impl RecoveryCodes {
-    /// Draws a full set for the owner of a key.
+    /// Generates a full set for the owner of a key.
     pub fn draw(key: &DataKey) -> Result<Self, SealError> {
         let mut codes = Self { texts: Vec::new(), macs: Vec::new() };
         for _ in 0..RECOVERY_CODES {
@@ -150,7 +150,7 @@ mod tests {
         }
     }
 
-    /// Appendix B has eight digits; a code of six is their end.
+    /// Appendix B has eight-digit codes; a six-digit code is their last six digits.
     #[test]
     fn codes_are_those_of_rfc_6238() {
         for (seconds, digits) in [

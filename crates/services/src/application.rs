@@ -31,7 +31,8 @@ pub fn has_admin(rows: &ReadView) -> bool {
 }
 
 impl Application for Shop {
-    /// What keeps early and late buyers, and orders of what does not exist, out of the log.
+    /// Refuses orders that are too early, too late or for an unknown target before they reach the
+    /// log.
     fn answer_early(
         &self,
         command: &Command,
@@ -51,7 +52,7 @@ impl Application for Shop {
         adds_rows(rows, command)
     }
 
-    /// Logging in, and changing members.
+    /// The commands that repairing a cluster needs: logging in, and changing members.
     fn is_for_repair(&self, command: &Command) -> bool {
         matches!(
             command.action,
@@ -69,7 +70,7 @@ impl Application for Shop {
         Some(Command { actor: Actor::Node, receipt: None, newcomer: None, action })
     }
 
-    /// The keyring is the first thing that a cluster stores.
+    /// A cluster is new if it has no keyring, which is the first thing that it stores.
     ///
     /// The actor is an admin, because earlier releases refuse the command from a node, and would go
     /// on at the old level instead of stopping.
@@ -102,7 +103,7 @@ impl Application for Shop {
         rows.get::<Restored>(()).map(|restored| restored.to)
     }
 
-    /// Nobody can pay without a majority.
+    /// Extends payment deadlines, because nobody can pay while there is no quorum.
     fn after_outage(&self, rows: &ReadView, since: Millis, now: Millis) -> Option<Command> {
         let length_ms = now.get().saturating_sub(since.get());
         let matters = length_ms > rows.settings().outage_grace_min_ms && lazy::has_holds(rows);

@@ -21,12 +21,12 @@ use firstcome_storage::query::ReadView;
 
 /// How often the leader looks for such addresses.
 const PERIOD: Duration = Duration::from_secs(1);
-/// The pause between two batches, which leaves the log to buyers.
+/// The pause between two batches, which leaves room in the log for purchases.
 const PAUSE: Duration = Duration::from_millis(20);
-/// What an address gets that is damaged: a code that ISO 3166-1 gives to no country.
+/// The country of a damaged address: a code that ISO 3166-1 assigns to no country.
 const UNKNOWN: &str = "ZZ";
 
-/// Fills them in while the node leads. Never returns.
+/// Fills in the countries while the node leads. Never returns.
 pub async fn fill_countries(node: Node, keyring: KeyLoader) {
     loop {
         let is_ready = node.is_leader() && keyring.follow().is_ok();

@@ -1,4 +1,4 @@
-//! The leader brings each frozen draw its randomness: the cluster's secret, or a round of the beacon.
+//! The leader proposes the randomness of each frozen draw: the cluster's secret, or a beacon round.
 //!
 //! A sale is taken up only once its freeze is committed, so the secret never enters the log while the
 //! list can change. Each sale has its own task, and waits for no other. The randomness of a sale is
@@ -26,7 +26,7 @@ use crate::beacon::Beacon;
 
 /// How often the rows and the clock are read while a draw waits.
 const PERIOD: Duration = Duration::from_millis(20);
-/// The pause before a throw is proposed again doubles from the first to the second.
+/// The pause before the randomness is proposed again. It doubles from `RETRY_MIN` to `RETRY_MAX`.
 const RETRY_MIN: Duration = Duration::from_millis(100);
 const RETRY_MAX: Duration = Duration::from_secs(30);
 /// A draw that is this late raises an alarm: more than three rounds of quicknet.
@@ -48,7 +48,7 @@ impl std::fmt::Debug for DrawWorker {
 /// A whole sale that waits for its randomness.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Awaited {
-    /// When the randomness is there.
+    /// When the randomness becomes available.
     due: Millis,
     sale: SaleId,
     /// The key and the round of its beacon.
@@ -90,7 +90,7 @@ impl DrawWorker {
         }
     }
 
-    /// Proposes the randomness until the task is stopped, which it is once the rows have it.
+    /// Proposes the randomness repeatedly. The task is stopped once the rows have it.
     async fn throw(self: Arc<Self>, draw: Awaited) {
         while self.node.log_time() < draw.due {
             sleep(PERIOD).await;
@@ -123,8 +123,8 @@ impl DrawWorker {
     }
 }
 
-/// The sales that wait, the longest first. One that is closed no longer waits for a beacon: that is
-/// the way out if the beacon is gone for good.
+/// The sales that wait for randomness, longest wait first. A closed sale does not wait for a
+/// beacon, so closing it is the way out if the beacon is gone for good.
 fn awaited(rows: &ReadView, now: Millis) -> BTreeSet<Awaited> {
     let lines = rows.scan::<DrawsAwaited>(SaleId::new(0), SaleId::new(u128::MAX), usize::MAX);
     let of_line = |id: SaleId| {

@@ -1,4 +1,4 @@
-//! What talks to the outside or runs by itself.
+//! Background workers, and clients of external services.
 //!
 //! Each service is a module with its settings, its client, and the worker that drives it.
 //! [`Services::start`] lists the workers, and [`Workers`] stops them as one. Mail, payments and

@@ -1,11 +1,11 @@
 //! Load shedding: when the API's threads fall behind, winners and staff come first, then purchases,
 //! then watchers.
 //!
-//! Everything that is ready to run waits in one queue, so a flood of cheap requests delays purchases
-//! even though each of them is quick. The queue is measured by a timer: the later it fires, the longer
-//! everybody waits. As many watchers as it takes are then refused, and refusals are held back for a
-//! second, because a client that gets them at once only asks again. Watchers are not refused while
-//! there is nobody else to serve.
+//! Everything that is ready to run waits in one queue, so a flood of cheap requests delays
+//! purchases even though each of them is quick. The queue is measured by a timer: the later it
+//! fires, the longer everybody waits. Watchers are then refused to shorten the queue, and refusals
+//! are held back for a second, because a client that is refused at once just retries. Watchers are
+//! not refused while there is nobody else to serve.
 //!
 //! Purchases are never refused here. They wait in a [`Lane`], in the order in which they came, so that
 //! the run queue stays short for winners. So do the watchers who are served, in a narrower one.
@@ -22,27 +22,28 @@ use tokio::time::Instant;
 
 /// How often the queue is measured.
 const PERIOD: Duration = Duration::from_millis(10);
-/// The period of a node without requests.
+/// The measuring period while a node has no requests.
 const IDLE: Duration = Duration::from_secs(10);
 /// A thread that fires a timer this late is behind; the timer itself is exact to a millisecond.
 const LATE: Duration = Duration::from_millis(3);
-/// Fewer requests than this in a period are no flood: 2 000 a second. Something else is slow then.
+/// Fewer requests than this per period (2 000 a second) are not a flood: the delay then has another
+/// cause.
 const FLOOD: u32 = 20;
 /// A queue longer than this is a flood too. Expensive requests are too slow to reach [`FLOOD`].
 const QUEUE_LONG: u32 = 100;
-/// The refused part, in thousandths of all watchers: by how much it rises for each millisecond
-/// that the timer is late, and falls in a period in which it is not.
+/// How fast the share of refused watchers changes, in thousandths: it rises by `RISE` for each
+/// millisecond that the timer is late, and falls by `FALL` in each period without a flood.
 const RISE: u32 = 30;
 const FALL: u32 = 10;
 const REFUSED_MAX: u32 = 950;
 const HELD_BACK: Duration = Duration::from_secs(1);
-/// For how many periods others give way after a request that comes before them.
+/// For how many periods lower-priority requests yield after a higher-priority request.
 const GIVE_WAY_PERIODS: u32 = 100;
 /// Purchases that start in one round of the scheduler: about 5 ms of buy forms.
 const PURCHASES_PER_ROUND: usize = 16;
 const WATCHERS_PER_ROUND: usize = 2;
 
-/// A FIFO queue that lets `WIDTH` tasks go on in each round of the scheduler.
+/// A FIFO queue that admits `WIDTH` tasks in each round of the scheduler.
 #[derive(Debug)]
 struct Lane<const WIDTH: usize>(Arc<Semaphore>);
 
@@ -61,7 +62,7 @@ impl<const WIDTH: usize> Lane<WIDTH> {
     async fn pass(&self) {
         let permit = tokio::time::timeout(HELD_BACK, Arc::clone(&self.0).acquire_owned()).await;
         // A yield ends once the ready tasks have run and the sockets were polled. The caller cannot
-        // yield itself: tokio resumes those who did in reverse order.
+        // yield itself: tokio resumes yielded tasks in reverse order.
         tokio::spawn(async move {
             tokio::task::yield_now().await;
             drop(permit);
@@ -69,7 +70,7 @@ impl<const WIDTH: usize> Lane<WIDTH> {
     }
 }
 
-/// How many requests come, and how many of a thousand watchers are refused.
+/// Tracks the request rate, and how many of a thousand watchers are refused.
 #[derive(Debug, Default)]
 pub struct LoadShedder {
     requests: AtomicU32,
@@ -81,7 +82,7 @@ pub struct LoadShedder {
     watchers: Lane<WATCHERS_PER_ROUND>,
     /// The longest wait of a purchase in this period. The timer does not see their lane.
     waited_ms: AtomicU32,
-    /// Told of the first request of each period.
+    /// Notified by the first request of each period.
     asked: Notify,
 }
 
@@ -93,12 +94,12 @@ impl LoadShedder {
         }
     }
 
-    /// Notes a request that comes before watchers: a write, or a call of the API with a token.
+    /// Notes a request that has priority over watchers: a write, or a call of the API with a token.
     pub fn give_way(&self) {
         self.gives_way.store(GIVE_WAY_PERIODS, Ordering::Relaxed);
     }
 
-    /// Notes a request that comes before purchases too: of a winner, or of staff.
+    /// Notes a request that has priority over purchases too: from a winner, or from staff.
     pub fn put_first(&self) {
         self.give_way();
         self.purchases_give_way.store(GIVE_WAY_PERIODS, Ordering::Relaxed);
@@ -143,7 +144,8 @@ impl LoadShedder {
         }
     }
 
-    /// Draws whether one watcher is refused. If so, [`Self::hold_back`] comes before the refusal.
+    /// Decides at random whether to refuse a watcher. If so, call [`Self::hold_back`] before
+    /// sending the refusal.
     pub fn refuses_watcher(&self) -> bool {
         let refused = self.refused();
         refused > 0 && rand::random_range(0..1000) < refused
@@ -162,7 +164,8 @@ impl LoadShedder {
         loop {
             let due = Instant::now() + PERIOD;
             tokio::time::sleep_until(due).await;
-            // Purchases that came through other nodes need this one too.
+            // Purchases that came through other nodes count too, because this node must replicate
+            // them.
             let revision = node.applied().revision;
             if applied.replace(revision).is_some_and(|before| before != revision) {
                 self.give_way();
@@ -193,7 +196,7 @@ impl LoadShedder {
         }
         let requests = self.requests.swap(0, Ordering::Relaxed);
         let refused = self.refused.load(Ordering::Relaxed);
-        // In the time that has really passed.
+        // The rate uses the time that really passed, including the timer's delay.
         let is_flood = requests > QUEUE_LONG || PERIOD * requests > (PERIOD + late) * FLOOD;
         let refused = if late > LATE && is_flood {
             let late_ms = u32::try_from(late.as_millis()).unwrap_or(u32::MAX);

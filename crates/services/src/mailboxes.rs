@@ -1,7 +1,7 @@
 //! The leader fills in the mailbox hash of accounts that were made at feature level 1.
 //! Rules need it for `limit_by`, and cannot open an e-mail address.
 //!
-//! An account that does not open is passed over and tried again in the next round, because its key may
+//! An account that does not open is skipped and tried again in the next round, because its key may
 //! be missing on this node alone.
 
 use std::time::Duration;
@@ -18,12 +18,12 @@ use firstcome_storage::query::ReadView;
 
 /// The pause between two rounds over all such accounts.
 const PERIOD: Duration = Duration::from_secs(1);
-/// The pause between two batches, which leaves the log to buyers.
+/// The pause between two batches, which leaves room in the log for purchases.
 const PAUSE: Duration = Duration::from_millis(20);
 const FIRST: UserId = UserId::new(0);
 const LAST: UserId = UserId::new(u128::MAX);
 
-/// Fills them in while the node leads. Never returns.
+/// Fills in the mailbox hashes while the node leads. Never returns.
 pub async fn fill_mailboxes(node: Node, keyring: KeyLoader) {
     let mut next = None;
     loop {

@@ -14,8 +14,8 @@ use crate::after_restore::runs_effects;
 
 /// How often the leader looks for a step to take.
 const PERIOD: Duration = Duration::from_millis(100);
-/// The pause after a step that queued no mail, and after each mail. A mail costs more than a purchase,
-/// so a fast relay must not let a message take the node from buyers.
+/// The pause after a step that queued no mail, and after each mail. A mail costs more than a
+/// purchase, so a fast relay must not let a mailing starve purchases.
 const PAUSE: Duration = Duration::from_millis(10);
 const PAUSE_PER_MAIL: Duration = Duration::from_millis(4);
 /// How long a step may take from its proposal until this node has applied it.
@@ -51,7 +51,8 @@ fn under_way(rows: &ReadView, limit: usize) -> Vec<MessageId> {
 /// The mailings that a step would move.
 fn ready(rows: &ReadView, now: Millis, per_day: Option<u32>) -> Vec<MessageId> {
     let mut ids = under_way(rows, usize::MAX);
-    // One step for each mail that leaves would double the entries in the log.
+    // Waits until there is room for a full step: one step per sent mail would double the log
+    // entries.
     let is_full =
         || walk::room(rows, now, None) < walk::STEP_MAX || walk::room(rows, now, per_day) == 0;
     if !ids.is_empty() && is_full() {

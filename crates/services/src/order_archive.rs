@@ -19,11 +19,11 @@ use crate::after_restore::runs_effects;
 
 /// How often the leader looks for something to archive.
 const PERIOD: Duration = Duration::from_secs(1);
-/// Between two files, to leave most of the time to purchases.
+/// The pause between two files, which leaves most of the time to purchases.
 const PAUSE: Duration = Duration::from_millis(200);
-/// After a step has failed.
+/// The pause after a failed step.
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
-/// Rows that one read takes up, so that requests are served in between.
+/// Rows per read, so that requests are served between reads.
 const SCAN_STEP: usize = 100;
 
 /// Why a step removed nothing.

@@ -16,8 +16,8 @@ use tokio::sync::watch;
 /// How often watched sales are read. Changes in between are sent as one.
 const PERIOD: Duration = Duration::from_millis(250);
 
-/// A crowd gets new stock figures less often, so that it leaves the CPU to those who buy: a
-/// thousand events a second, but each watcher at least every five seconds.
+/// With many watchers, stock updates are sent less often, to leave the CPU to buyers: a thousand
+/// events a second in total, but one for each watcher at least every five seconds.
 fn stock_period(watchers: usize) -> Duration {
     Duration::from_millis(watchers.min(5000) as u64)
 }
@@ -98,7 +98,8 @@ fn read(node: &Node, id: SaleId) -> Option<SaleState> {
     let now = node.log_time();
     let state = node.read(|view| {
         let sale = view.get::<Sale>(id)?;
-        // Staff may watch a draft, and the route keeps others from it. All get the public's figures.
+        // Staff may watch a draft, which the route hides from others. All watchers get the public
+        // figures.
         SaleContext::read(view, &sale, now, true, |context| {
             let context = SaleContext { staff: false, ..*context };
             let phase = phase(&context);

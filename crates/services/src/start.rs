@@ -34,7 +34,7 @@ pub struct Services {
     pub beacon: Arc<Beacon>,
     /// The certificates of the API and of the peer protocol.
     pub certificates: Arc<Certificates>,
-    /// Whose tokens make their bearers customers.
+    /// The token issuers whose users are accepted as customers.
     pub issuers: Arc<Issuers>,
     /// Sends mail.
     pub mailer: Arc<Mailer>,

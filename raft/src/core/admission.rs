@@ -4,17 +4,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
-/// How often a node that stops looks whether it has answered everything.
+/// How often a stopping node checks whether it has answered everything.
 const IDLE_POLL: Duration = Duration::from_millis(5);
 
-/// Counts commands in and out.
+/// Counts the commands in flight.
 pub(crate) struct Admission {
     limit: usize,
     in_flight: AtomicUsize,
     draining: AtomicBool,
 }
 
-/// A command in flight; counted out when dropped.
+/// A command in flight. Dropping it releases its slot.
 pub(crate) struct Permit(Arc<Admission>);
 
 impl Admission {
@@ -23,19 +23,19 @@ impl Admission {
         Self { limit, in_flight: AtomicUsize::new(0), draining: AtomicBool::new(false) }
     }
 
-    /// Counts a command in; `None`: too many are in flight.
+    /// Admits a command; `None` if too many are in flight.
     pub(crate) fn enter(self: &Arc<Self>) -> Option<Permit> {
         let before = self.in_flight.fetch_add(1, Ordering::Relaxed);
         let permit = Permit(Arc::clone(self));
         (before < self.limit).then_some(permit)
     }
 
-    /// Commands taken here and not answered yet.
+    /// Commands admitted here and not answered yet.
     pub(crate) fn in_flight(&self) -> usize {
         self.in_flight.load(Ordering::Relaxed)
     }
 
-    /// From now on nothing is taken.
+    /// Stops admitting commands.
     pub(crate) fn drain(&self) {
         self.draining.store(true, Ordering::Relaxed);
     }
@@ -45,7 +45,7 @@ impl Admission {
         self.draining.load(Ordering::Relaxed)
     }
 
-    /// Waits until everything that was taken is answered.
+    /// Waits until every admitted command is answered.
     pub(crate) async fn wait_idle(&self) {
         while self.in_flight() > 0 {
             tokio::time::sleep(IDLE_POLL).await;

@@ -33,7 +33,7 @@ pub(crate) const QUEUE_MAX: usize = 4096;
 /// A proposal, and what to call with its result.
 pub(crate) type Queued = (Proposal, Box<dyn FnOnce(WriteResult) + Send>);
 
-/// Counts the idle ones of the threads that take requests. Their runtime calls it.
+/// Counts the idle request threads. Their runtime calls `park` and `unpark`.
 #[derive(Debug, Default)]
 pub struct IdleThreads {
     count: AtomicUsize,
@@ -47,7 +47,7 @@ impl IdleThreads {
         self.parked.notify_waiters();
     }
 
-    /// It has work again.
+    /// A thread has work again.
     pub fn unpark(&self) {
         self.count.fetch_sub(1, Ordering::SeqCst);
     }
@@ -83,7 +83,7 @@ pub(crate) async fn run(
         let waiting = std::iter::from_fn(|| queue.try_recv().ok());
         batch.extend(std::iter::once(first).chain(waiting).take(QUEUE_MAX));
         for (proposal, answer) in batch.drain(..) {
-            // The first one holds the turn until it is decided or dropped.
+            // The first proposal of a batch holds the turn until it is decided or dropped.
             let turn = turn.take();
             let responder = Callback::new(move |result| {
                 drop(turn);

@@ -1,4 +1,5 @@
-//! The keys for the files that leave a node. They come from the program around it, once it has started.
+//! The keys for the files that leave a node. The embedding program supplies them once it has
+//! started.
 
 use std::sync::{Arc, OnceLock};
 
@@ -15,13 +16,14 @@ pub(crate) struct CipherSlot(OnceLock<Arc<dyn Cipher>>);
 pub(crate) struct NoKeysYet;
 
 impl CipherSlot {
-    /// The first keys stay.
+    /// Sets the keys. Only the first call has an effect.
     pub(crate) fn set(&self, cipher: Arc<dyn Cipher>) {
         self.0.get_or_init(|| cipher);
     }
 
-    /// How files with these rows are encrypted. Not at level 1, where the previous release has to read
-    /// them, and not before there is a keyring, which is the first thing that a shop stores.
+    /// How files with these rows are encrypted. They are not encrypted at level 1, where the
+    /// previous release has to read them, or before there is a keyring, which is the first thing a
+    /// shop stores.
     pub(crate) fn encryption(
         &self,
         rows: &impl View,

@@ -1,8 +1,8 @@
 //! The wall clock, read in this one file.
 //!
 //! Log time is the leader's, so a leader must not follow a clock that jumps. Between two checks
-//! against the other voters the clock is carried by this machine's monotonic one: a step of more
-//! than `max_ms` against it is not used until the voters' median confirms it. See
+//! against the other voters the time advances by this machine's monotonic clock: a wall clock step
+//! of more than `max_ms` is not used until the voters' median confirms it. See
 //! docs/internals/adr/0006-a-clock-that-is-off-does-not-lead.md.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
@@ -15,17 +15,17 @@ use parking_lot::Mutex;
 
 /// A clock that refuses to jump.
 pub(crate) struct Clock {
-    /// Added to the wall clock; tests set it to play a machine whose clock is wrong.
+    /// Added to the wall clock; tests set it to simulate a machine whose clock is wrong.
     offset_ms: i64,
     max_ms: i64,
     anchor: Mutex<Anchor>,
-    /// Whether the voters agree with it well enough to lead by it.
+    /// Whether it is close enough to the voters' clocks for this node to lead.
     is_fit: AtomicBool,
     /// Its offset from the voters' median, as last measured.
     offset_from_median_ms: AtomicI64,
-    /// How far log time is to be ahead of the clocks: a test moved it.
+    /// How far a test has moved log time ahead of the clocks.
     ahead_ms: AtomicI64,
-    /// How far it is ahead although nobody wants that.
+    /// How far log time is ahead of the clocks because a leader's clock was wrong.
     log_time_ahead_ms: AtomicI64,
 }
 
@@ -53,7 +53,7 @@ impl Clock {
         self.ahead_ms.store(ms, Ordering::Relaxed);
     }
 
-    /// Takes how far log time is ahead of the clocks; 0 if it is not.
+    /// Records how far log time is ahead of the clocks; 0 if it is not.
     pub(crate) fn set_log_time_ahead(&self, ms: i64) {
         self.log_time_ahead_ms.store(ms, Ordering::Relaxed);
     }
@@ -63,14 +63,14 @@ impl Clock {
         self.log_time_ahead_ms.load(Ordering::Relaxed)
     }
 
-    /// What the machine's clock says, believed or not.
+    /// The machine's clock, whether or not it is trusted.
     pub(crate) fn wall(&self) -> i64 {
         wall_ms() + self.offset_ms + firstcome_fault::clock_offset_ms()
     }
 
-    /// What another voter is told that compares clocks. The machine's clock and not the carried
-    /// time: the asker compares with its machine's clock, and when all clocks are set at once, all
-    /// must be seen to agree.
+    /// The time reported to a voter that compares clocks. It is the machine's clock, without the
+    /// guard against jumps: the caller compares it with its own machine's clock, and clocks that
+    /// are all set at once must be seen to agree.
     pub(crate) fn time_for_peers(&self) -> i64 {
         self.wall()
     }
@@ -92,8 +92,8 @@ impl Clock {
         wall
     }
 
-    /// Takes a verdict of the voters: whether this clock is fit to lead by, and how far it is from
-    /// their median. A fit one is believed from now on.
+    /// Records a comparison with the voters: whether this clock is fit for leading, and how far it
+    /// is from their median. A fit clock is trusted from then on.
     pub(crate) fn record_skew(&self, is_fit: bool, offset_ms: i64) {
         if is_fit {
             self.confirm();
@@ -102,7 +102,7 @@ impl Clock {
         self.offset_from_median_ms.store(offset_ms, Ordering::Relaxed);
     }
 
-    /// Whether the voters agree with it well enough to lead by it; not before they were asked.
+    /// Whether it is close enough to the voters' clocks to lead; false until they were compared.
     pub(crate) fn is_fit(&self) -> bool {
         self.is_fit.load(Ordering::Relaxed)
     }
@@ -152,8 +152,8 @@ mod tests {
 
     use super::*;
 
-    /// Story: voters told each other the carried time. When the clocks of all machines were set at
-    /// once, every node saw the others off by the whole step and none was fit to lead.
+    /// Story: voters told each other the monotonic time. When the clocks of all machines were set
+    /// at once, every node saw the others off by the whole step and none was fit to lead.
     #[test]
     fn clocks_set_together_agree_and_are_followed() {
         let clocks = [0; 3].map(|_| {

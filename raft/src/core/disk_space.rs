@@ -41,19 +41,19 @@ impl DiskSpace {
         self.is_low.load(Ordering::Relaxed)
     }
 
-    /// Whether the disks of a majority are, as far as known here.
+    /// Whether the disks of a majority are almost full, as far as known here.
     pub(crate) fn is_low_for_majority(&self) -> bool {
         self.is_low_for_majority.load(Ordering::Relaxed)
     }
 
-    /// Takes how many of the other voters have a disk that is almost full.
+    /// Records how many of the other voters have a disk that is almost full.
     pub(crate) fn record_peers(&self, others: usize, voters: usize) {
         let all = others + usize::from(self.is_low());
         self.is_low_for_majority.store(all * 2 > voters, Ordering::Relaxed);
     }
 
-    /// Takes a measurement; answers whether the verdict is another one. It ends with some more room
-    /// than it begins with, so that it does not flicker.
+    /// Records a measurement, and returns whether the verdict changed. Leaving the low state takes
+    /// more free space than entering it, so that the verdict does not flap.
     pub(crate) fn measure(&self, free_bytes: u64) -> bool {
         self.free_bytes.store(free_bytes, Ordering::Relaxed);
         let was_low = self.is_low();

@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 use firstcome_domain::receipt::ReceiptScope;
 use parking_lot::Mutex;
 
-/// Ended copies that one new copy lets go of: more than one, so that the queues get shorter, and
-/// few, because all keyed commands wait for this lock.
+/// How many expired copies each new copy evicts: more than one, so that the queues shrink, but few,
+/// because all keyed commands wait for this lock.
 const EVICT_MAX: usize = 8;
 
 /// The copies of keyed commands that are under way.
@@ -21,14 +21,14 @@ pub(crate) struct InFlightKeys {
 
 #[derive(Default)]
 struct Scopes {
-    /// Copies under way, or not long gone.
+    /// Copies that are in flight or ended recently.
     copies: HashMap<ReceiptScope, usize>,
-    /// Copies that have ended, and until when they count nevertheless.
+    /// Copies that have ended, and until when they still count as in flight.
     decided: VecDeque<(Instant, ReceiptScope)>,
     abandoned: VecDeque<(Instant, ReceiptScope)>,
 }
 
-/// A copy of a keyed command on its way; it ends when dropped, also if its caller has gone.
+/// A copy of a keyed command on its way; it ends when dropped, even if its caller has gone.
 pub(crate) struct InFlightGuard<'f> {
     in_flight: &'f InFlightKeys,
     scope: ReceiptScope,
@@ -60,7 +60,7 @@ impl InFlightKeys {
 impl Scopes {
     fn evict(&mut self, now: Instant) {
         for _ in 0..EVICT_MAX {
-            // All copies in one queue count for the same time.
+            // All copies in one queue linger equally long, so the front expires first.
             let queues = [&mut self.decided, &mut self.abandoned];
             let over = |queue: &&mut VecDeque<(Instant, ReceiptScope)>| {
                 queue.front().is_some_and(|(until, _)| *until <= now)
@@ -89,12 +89,12 @@ impl InFlightGuard<'_> {
         self.is_repeat
     }
 
-    /// It is proposed now. If it ends without a decision, it counts for this long.
+    /// Marks the copy as proposed. If it ends without a decision, it still counts for `linger`.
     pub(crate) const fn proposed(&mut self, linger: Duration) {
         self.completion = Completion::Abandoned(linger);
     }
 
-    /// It is decided. It counts for this long.
+    /// Marks the copy as decided. It still counts for `linger`.
     pub(crate) const fn decided(&mut self, linger: Duration) {
         self.completion = Completion::Decided(linger);
     }

@@ -16,7 +16,7 @@ use crate::format::types::Address;
 use crate::interface::vitals::LeaderChange;
 use crate::store::state_machine::Raft;
 
-/// How often a caller without a leader looks again.
+/// How often a caller without a leader checks again.
 const LEADER_POLL: Duration = Duration::from_millis(20);
 
 /// How many changes of leader a node remembers.
@@ -30,11 +30,11 @@ pub(crate) struct Leadership {
     metrics: WatchReceiverOf<TypeConfig, Metrics>,
     /// The part of the metrics that is about leaders and members.
     server: WatchReceiverOf<TypeConfig, ServerMetrics>,
-    /// Kept here, because openraft counts them anew each time.
+    /// The number of voters, cached because openraft recounts them each time.
     voters: AtomicUsize,
     /// When the last append or heartbeat arrived.
     heard_leader: Mutex<Option<Instant>>,
-    /// When this node last took its leader for dead.
+    /// When this node last presumed its leader dead.
     lease_ended: Mutex<Option<Instant>>,
     /// The latest leader. Unlike openraft's metrics, it does not wake its readers with each append.
     latest: watch::Sender<Option<u64>>,
@@ -89,8 +89,8 @@ impl Leadership {
         *self.lease_ended.lock() = Some(Instant::now());
     }
 
-    /// Whether a leader was heard since then, and lately. openraft does not renew a lease that was
-    /// ended, so this stands in for it.
+    /// Whether a leader was heard recently, and after the lease was ended. openraft does not renew
+    /// an ended lease, so this substitutes for it.
     pub(crate) fn has_leader_returned(&self) -> bool {
         let (lease_ended, heard) = (*self.lease_ended.lock(), *self.heard_leader.lock());
         lease_ended.zip(heard).is_some_and(|(lease_ended, heard)| {
@@ -103,7 +103,7 @@ impl Leadership {
         *self.transferred_term.lock() = Some(term);
     }
 
-    /// Notes a new leader. The first one that a node sees is no change.
+    /// Notes a new leader. The first one that a node sees does not count as a change.
     pub(crate) fn record_leader(&self, id: u64, term: u64, name: String, at: Millis) {
         if self.latest.send_replace(Some(id)).is_some() {
             let is_transfer = self.transferred_term.lock().is_some_and(|from| from + 1 == term);
@@ -120,10 +120,10 @@ impl Leadership {
         self.history.lock().iter().cloned().collect()
     }
 
-    /// Resolves once another node than `leader` leads.
+    /// Resolves once a node other than `leader` leads.
     pub(crate) async fn replaced(&self, leader: u64) {
         let mut latest = self.latest.subscribe();
-        // It may not have heard of `leader` yet, so openraft's word decides.
+        // `latest` may not show `leader` yet, so openraft's metrics decide.
         while self.server.borrow_watched().current_leader.is_none_or(|id| id == leader) {
             latest.changed().await.expect("the sender is a field of self");
         }
@@ -177,7 +177,7 @@ impl Leadership {
         heard.then_some(leader)
     }
 
-    /// Whether openraft takes this node for the leader, with or without a majority.
+    /// Whether openraft considers this node the leader, with or without a majority.
     pub(crate) fn is_leader(&self) -> bool {
         self.metrics.borrow_watched().current_leader == Some(self.id)
     }
@@ -187,8 +187,8 @@ impl Leadership {
         self.was_acked(&self.metrics.borrow_watched(), self.silence_max)
     }
 
-    /// How long ago this node knew of a majority: as the leader from the voters, otherwise from the
-    /// leader, which needs one. `None`: not since it started.
+    /// How long ago this node last had evidence of a quorum: from the voters if it leads, otherwise
+    /// from the leader, which needs one. `None` if it has had none since it started.
     pub(crate) fn since_quorum_contact(&self) -> Option<Duration> {
         if !self.is_leader() {
             return self.heard_leader.lock().map(|at| at.elapsed());

@@ -12,7 +12,7 @@ use crate::interface::vitals::{Link, LinkState, Vitals};
 /// The round trip is the shortest of this many pings, because one may include a dial or a queue.
 const ROUND_TRIPS_KEPT: usize = 4;
 
-/// A standing connection, which is pinged by itself: one may work while the other does not.
+/// A persistent connection. Each is pinged separately, because one may work while the other fails.
 #[derive(Clone, Copy)]
 pub(crate) enum Line {
     Control,
@@ -26,7 +26,7 @@ struct Peer {
     /// What the last probe found.
     probed: LinkState,
     round_trips: VecDeque<Duration>,
-    /// The first and the last contact since it was silent.
+    /// The first and the last contact since the peer's last silence.
     heard: Option<(Instant, Instant)>,
     vitals: Option<Vitals>,
 }
@@ -49,7 +49,7 @@ impl Links {
         Self { silence_max: patience * 3 / 4, peers: Mutex::default() }
     }
 
-    /// Forgets all but these.
+    /// Forgets the links to nodes that are not members.
     pub(crate) fn retain(&self, is_member: impl Fn(u64) -> bool) {
         self.peers.lock().retain(|id, _| is_member(*id));
     }
@@ -72,7 +72,8 @@ impl Links {
         })
     }
 
-    /// Notes that pings have failed for too long. Returns the same.
+    /// Notes that pings have failed for too long. Returns the state of the link, if that has
+    /// changed.
     pub(crate) fn record_blocked(&self, id: u64, line: Line) -> Option<LinkState> {
         self.change(id, |peer| {
             peer.is_blocked[line as usize] = true;
@@ -80,7 +81,7 @@ impl Links {
         })
     }
 
-    /// Notes what a probe found. Returns the same.
+    /// Notes what a probe found. Returns the state of the link, if that has changed.
     pub(crate) fn record_probe(&self, id: u64, found: LinkState) -> Option<LinkState> {
         self.change(id, |peer| {
             if peer.state() != LinkState::Blocked {
@@ -158,7 +159,7 @@ impl Topology {
     }
 
     /// Whether a member has sound links, both ways, to a majority of the voters, leaving out
-    /// `without`. While members change, it needs one of both halves.
+    /// `without`. During a joint change, it needs a majority of both the old and the new voters.
     pub(crate) fn has_majority(
         &self,
         id: u64,

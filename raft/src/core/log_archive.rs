@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 /// A write that takes this long is stuck, as on a network disk that has gone away.
 const STUCK_AFTER: Duration = Duration::from_mins(1);
 
-/// How far the archive of this node is.
+/// The progress of this node's log archive.
 #[derive(Default)]
 pub(crate) struct LogArchive {
     progress: Mutex<Progress>,

@@ -1,4 +1,4 @@
-//! The state that the tasks of a running node share. Each part keeps its own behind its methods.
+//! The state that the tasks of a running node share. Each part hides its fields behind methods.
 
 pub(crate) mod admission;
 pub(crate) mod batcher;
@@ -59,7 +59,7 @@ use crate::store::state_machine::{Raft, meta_of};
 /// cluster decides while anybody waits.
 const REQUESTED_AHEAD_MAX: u64 = 100_000;
 
-/// How often a node without work looks for some: its clock may have been set.
+/// How often an idle node checks for work anyway, because its clock may have been set.
 pub(crate) const IDLE_PAUSE: Duration = Duration::from_secs(1);
 
 pub(crate) struct Core {
@@ -138,7 +138,7 @@ impl Core {
         self.or_fatal(meta_of(&self.state.applied()))
     }
 
-    /// A storage error ends the process, because nothing true can be answered.
+    /// A storage error ends the process, because no correct answer is possible.
     fn or_fatal<T>(&self, read: Result<T, firstcome_storage::Error>) -> Result<T, Failure> {
         read.map_err(|error| {
             self.fatal.set_storage(&error);
@@ -165,8 +165,8 @@ impl Core {
         reached.map_err(|_| not_executed(FailureReason::RevisionNotReached))
     }
 
-    /// The same for an index that somebody else names. One that is far beyond the log here is not
-    /// waited for: no peer can have got there meanwhile.
+    /// Like `wait_index`, for an index that a caller supplies. It fails at once for an index far
+    /// beyond this node's log, which no peer can have reached.
     pub(crate) async fn wait_requested_index(
         &self,
         index: u64,
@@ -187,10 +187,11 @@ impl Core {
         tokio::time::sleep_until(now + period - passed).await;
     }
 
-    /// Waits for `period`, and without work until the rows change, for [`IDLE_PAUSE`] at most.
+    /// Waits for `period`. If there is no work, waits until the rows change, for [`IDLE_PAUSE`] at
+    /// most.
     pub(crate) async fn pause(&self, period: Duration, has_work: impl FnOnce(&ReadView) -> bool) {
         let shortest = tokio::time::sleep(period);
-        // Before the rows are read, so that no change is missed.
+        // Subscribes before the rows are read, so that no change is missed.
         let changed = self.applied.advanced();
         if !self.read(has_work).unwrap_or(false) {
             tokio::select! {

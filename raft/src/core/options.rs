@@ -35,12 +35,12 @@ impl StartupProgress {
         *self.reason.lock() = what.into();
     }
 
-    /// In words; empty before it has begun.
+    /// The reason in words; empty before startup has begun.
     pub fn reason(&self) -> String {
         self.checking().unwrap_or_else(|| self.reason.lock().clone())
     }
 
-    /// How far the check of the files is, while there is one. It goes on beside the work of the node.
+    /// The progress of the file check, while one runs. It runs in the background.
     pub(crate) fn checking(&self) -> Option<String> {
         let (read, all) = self.pages.progress()?;
         Some(format!("it has checked {} of {} MiB of its files", read >> 20, all >> 20))
@@ -74,13 +74,13 @@ pub struct Options {
     pub name: String,
     /// Label of the cluster.
     pub cluster_name: String,
-    /// Where the two files are.
+    /// The directory of the log and the state.
     pub data_dir: PathBuf,
     /// What `data_dir` is on: this machine's files, unless a test has its own.
     pub disk: Arc<dyn Disk>,
-    /// What this node tells others about itself.
+    /// The REST API address that this node advertises.
     pub api: String,
-    /// What this node tells others about itself.
+    /// The peer address that this node advertises.
     pub peer: String,
     /// Where the peer protocol listens; `None`: a lone development node without a peer port.
     pub peer_listen: Option<SocketAddr>,
@@ -134,7 +134,7 @@ pub struct Options {
     pub snapshot_entries: u64,
     /// Time after which the snapshot mark moves if there are new entries.
     pub snapshot_interval: Duration,
-    /// Entries kept behind the mark when purging.
+    /// Entries kept before the snapshot mark when purging.
     pub retain_entries: u64,
     /// Where entries go before they are purged.
     pub archive: ArchiveOptions,
@@ -206,8 +206,8 @@ impl Options {
         }
     }
 
-    /// How long a link may be silent, or a leader stand still, before that counts as a fault: longer
-    /// than TCP needs to get over a lost packet between distant hosts.
+    /// How long a link may be silent, or a leader stalled, before that counts as a fault: longer
+    /// than TCP needs to recover from a lost packet between distant hosts.
     pub(crate) fn patience(&self) -> Duration {
         (self.election_max * 5 / 2).max(Duration::from_secs(2))
     }

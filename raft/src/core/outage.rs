@@ -6,13 +6,13 @@ use firstcome_domain::Millis;
 use firstcome_storage::quorum::QuorumFile;
 use parking_lot::Mutex;
 
-/// Shorter interruptions are none: an election takes about as long.
+/// A shorter interruption is not an outage: an election takes about as long.
 pub(crate) const OUTAGE_MIN: Duration = Duration::from_secs(2);
 
-/// How often a node writes down that there is a majority.
+/// How often a node saves to disk that there is a quorum.
 const SAVE_PERIOD: Duration = Duration::from_secs(2);
 
-/// How long a follower waits before it takes an outage for over: by then the leader has told the
+/// How long a follower waits before it considers an outage over: by then the leader has told the
 /// application, or another node will.
 const FOLLOWER_GRACE: Duration = Duration::from_secs(2);
 
@@ -25,16 +25,16 @@ pub(crate) struct Outage {
 struct LastQuorum {
     /// The last instant at which this node knew of a majority.
     at: Instant,
-    /// How much earlier than that it was, as a node knows that has just started.
+    /// How much earlier than `at` the quorum really was. A node that has just started sets this.
     before: Duration,
-    /// When it was last written down.
+    /// When it was last saved to disk.
     saved: Option<Instant>,
     /// When a follower first heard a leader again.
     back: Option<Instant>,
 }
 
 impl Outage {
-    /// As a node knows that starts: from its note, or from the last entry that it applied.
+    /// The state at startup, from the `quorum` file or the last applied entry, whichever is later.
     pub(crate) fn new(file: QuorumFile, applied: Millis, wall_ms: i64) -> Self {
         let known = file.read().into_iter().chain([applied]).map(Millis::get).max().unwrap_or(0);
         let ago_ms = if known > 0 { wall_ms.saturating_sub(known) } else { 0 };
@@ -65,7 +65,7 @@ impl Outage {
         known.back.get_or_insert_with(Instant::now).elapsed() >= FOLLOWER_GRACE
     }
 
-    /// Whether to write down again that there is a majority.
+    /// Whether it is time to save to disk again that there is a quorum.
     pub(crate) fn is_save_due(&self) -> bool {
         let mut known = self.known.lock();
         let is_due = known.saved.is_none_or(|at| at.elapsed() >= SAVE_PERIOD);

@@ -2,7 +2,7 @@
 //! or was cut off. [`crate::monitor::progress`] keeps this up to date.
 //!
 //! Lag alone is no reason to be unready: under load every node lags, and all would leave the load
-//! balancer together. Standing still is one.
+//! balancer together. A stall is a reason.
 
 use std::time::Duration;
 
@@ -18,20 +18,20 @@ const READY_LAG_MAX: u64 = 10_000;
 
 /// How long an index has stood still while there was more to do.
 ///
-/// It adds up the periods of those who look, so that a process that was paused or starved does not
-/// take that for a stall.
+/// It adds up the periods between checks and reads no clock, so that a paused or starved process
+/// does not mistake the gap for a stall.
 #[derive(Default)]
 pub(crate) struct Stall(Mutex<(u64, Duration)>);
 
 impl Stall {
-    /// Takes the index and its goal, one `period` after the last look.
+    /// Records the index and its goal, one `period` after the last check.
     pub(crate) fn observe(&self, index: u64, goal: u64, period: Duration) {
         let mut seen = self.0.lock();
         let stands_still = index < goal && index == seen.0;
         *seen = (index, if stands_still { seen.1 + period } else { Duration::ZERO });
     }
 
-    /// How long it has stood at `index`, which may be newer than the last look.
+    /// How long it has been stalled at `index`, which may be newer than the last check.
     pub(crate) fn duration(&self, index: u64) -> Duration {
         let (seen, duration) = *self.0.lock();
         if seen == index { duration } else { Duration::ZERO }
@@ -41,9 +41,9 @@ impl Stall {
 /// The progress of this node.
 #[derive(Default)]
 pub(crate) struct Progress {
-    /// Of the commit index, while this node leads.
+    /// The stall of the commit index, while this node leads.
     pub(crate) commit: Stall,
-    /// Of the applied index.
+    /// The stall of the applied index.
     pub(crate) apply: Stall,
     /// The last contact with a quorum, if it has caught up and has not lost contact since.
     pub(crate) in_sync_at: Mutex<Option<Instant>>,
@@ -77,7 +77,7 @@ impl Core {
             return Some("no leader is known".to_owned());
         };
         let why = if self.leadership.has_given_way() {
-            // Its fault may not show while it follows, until the next large message.
+            // Its fault may stay hidden while it is a follower, until the next large message.
             Some("it has just given up leadership")
         } else if self.is_leader_stalled() {
             Some("the leader cannot commit")

@@ -67,14 +67,14 @@ impl ReadQueue {
         confirmed.await.ok()
     }
 
-    /// Notes that what was confirmed at a request of `asked_at` is applied here.
+    /// Notes that the read index requested at `asked_at` is confirmed and applied here.
     pub(crate) fn note_applied(&self, asked_at: Instant) {
         let mut fresh = self.fresh_since.lock();
         *fresh = (*fresh).max(Some(asked_at));
     }
 
-    /// When the newest read index was asked for that is confirmed and applied here: rows read
-    /// from now on are at least as new.
+    /// When the newest confirmed and applied read index was requested. Rows read from now on are at
+    /// least that fresh.
     pub(crate) fn fresh_since(&self) -> Option<Instant> {
         *self.fresh_since.lock()
     }

@@ -16,7 +16,7 @@ use crate::network::protocol::{PeerError, Request, Response};
 /// How often clocks are compared.
 const CLOCK_PERIOD: Duration = Duration::from_secs(1);
 
-/// How often until the first verdict, before which no node stands for election.
+/// The period until the first verdict, before which no node stands for election.
 const CLOCK_PERIOD_FIRST: Duration = Duration::from_millis(50);
 
 /// Compares this clock with those of the other voters. A node whose clock is off does not stand
@@ -55,8 +55,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Compares log time with the clocks. It is ahead if a leader's clock was wrong once: it never goes
-/// back, so nothing but time mends that.
+/// Compares log time with the clocks. It is ahead if a leader's clock was wrong once: log time
+/// never goes back, so only waiting fixes that.
 fn note_log_time(core: &Core, max_ms: i64) {
     let log_time = core.state.applied().now.get();
     let ahead_ms = log_time - core.clock.now().get();

@@ -13,19 +13,19 @@ use crate::core::Core;
 use crate::core::files;
 use crate::membership::admin;
 
-/// How often a node looks at its disk.
+/// How often a node checks its free disk space.
 const PERIOD: Duration = Duration::from_secs(2);
 
-/// Looks at the disk for as long as the node runs.
+/// Monitors the disk for as long as the node runs.
 pub(crate) async fn run(core: Arc<Core>) {
-    // Making the reserve keeps the disk busy, which a start needs for itself.
+    // The first round does not create the reserve, because startup needs the disk's bandwidth.
     let mut has_started = false;
     loop {
         let (disk, dir) = (Arc::clone(&core.options.disk), core.options.data_dir.clone());
         let (enough, state) = (core.disk_space.low_bytes, core.state.clone());
         let measured = files::spawn_blocking(move || {
             let Some(free) = disk.free_bytes(&dir)? else { return Ok(None) };
-            // There is room for the reserve only beyond what is low.
+            // Creates the reserve only if that leaves the free space above the low mark.
             if has_started && free > enough.saturating_add(reserve::BYTES) {
                 reserve::keep(&*disk, &dir)?;
             }

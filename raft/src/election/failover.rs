@@ -2,7 +2,8 @@
 //!
 //! Followers normally wait out the leader's lease and an election timeout, because silence may be a
 //! pause or a slow network. A connection that ends and a redial that is refused say more: nothing
-//! listens there. A follower that sees both ends the lease, and the voters stand one after the other.
+//! listens there. A follower that sees both ends the lease, and the voters stand for election one
+//! after the other.
 //!
 //! Safety never depends on the lease. A follower that is misled, say by a firewall, only asks for
 //! pre-votes, which those who still hear the leader refuse.
@@ -32,7 +33,8 @@ async fn check(core: &Core) -> Option<()> {
     let leader = vote.committed.then_some(vote.leader_id.node_id)?;
     let seen = core.membership();
     let turn = seen.voter_ids().filter(|id| *id != leader).position(|id| id == core.id())?;
-    // A leader that lives is heard from again, and one that dies has closed its port by then.
+    // After one heartbeat period, a live leader has been heard again, and a dying one has closed
+    // its port.
     tokio::time::sleep(heartbeat).await;
     let is_silent = core.leadership.leader_within(heartbeat).is_none();
     if !is_silent || !core.pool.refuses(leader, seen.get_node(&leader)?).await {

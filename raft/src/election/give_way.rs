@@ -1,4 +1,4 @@
-//! A leader gives way when the others would do better without it.
+//! A leader steps down when the other voters would make more progress without it.
 //!
 //! Raft replaces a leader only when its heartbeats stop. They are small, and go out on connections that
 //! the leader opens, so they survive many faults that stop the sale. The test here is progress instead,
@@ -17,16 +17,18 @@ use crate::membership::admin;
 use crate::monitor::progress::PERIOD;
 use crate::network::protocol::{Request, TransferRequest};
 
-/// How long a leader that gave way does not stand. Its log may be the longest, so it would win.
+/// How long a leader that stepped down does not stand for election. Its log may be the longest, so
+/// it would win again.
 const HOLD_OFF: Duration = Duration::from_secs(10);
 
-/// Looks in a row that must find it cut off: longer than the news of a mended link takes.
+/// Consecutive checks that must find the leader cut off: longer than it takes to learn that a link
+/// has recovered.
 const CUT_OFF_LOOKS: u32 = 3;
 
 /// The most round trips that a new leader needs for its first commit: two dials and two appends.
 const FIRST_COMMIT_ROUND_TRIPS: u32 = 8;
 
-/// Why a leader gives way.
+/// Why a leader steps down.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Fault {
     /// It lacks sound links to a majority.
@@ -37,12 +39,12 @@ enum Fault {
     NotApplying,
 }
 
-/// What a leader knows at one look.
+/// What a leader knows at one check.
 struct Situation<'s> {
     id: u64,
     halves: &'s [BTreeSet<u64>],
     topology: Topology,
-    /// Of all voters, itself included.
+    /// The vitals of all voters, itself included.
     vitals: BTreeMap<u64, Vitals>,
     is_cut_off: bool,
     is_commit_stalled: bool,
@@ -50,7 +52,8 @@ struct Situation<'s> {
 }
 
 impl Situation<'_> {
-    /// The fault, and who takes over. Nobody does unless the others have a majority among themselves.
+    /// The fault, and the successor. `None` unless the other voters have a majority among
+    /// themselves.
     fn verdict(&self) -> Option<(Fault, u64)> {
         let own = self.vitals.get(&self.id)?;
         let candidates = self.vitals.iter().filter(|(id, it)| {
@@ -60,7 +63,8 @@ impl Situation<'_> {
                 && self.topology.has_majority(**id, self.halves, Some(self.id))
         });
         let (successor, next) = candidates.max_by_key(|(_, it)| it.last)?;
-        // If a majority has the next entry, it is their disks that are slow, under any leader.
+        // If a majority has received the next entry, their disks are slow, and another leader would
+        // not help.
         let has_next = |id: &&u64| self.vitals.get(id).is_some_and(|it| it.last > own.committed);
         let has_arrived =
             self.halves.iter().all(|half| half.iter().filter(has_next).count() * 2 > half.len());
@@ -101,7 +105,7 @@ pub(crate) async fn run(core: Arc<Core>) {
 fn look(core: &Core, is_cut_off: bool) -> Option<(Fault, u64)> {
     let (seen, patience) = (core.membership(), core.options.patience());
     let distance = core.links.longest_round_trip() * FIRST_COMMIT_ROUND_TRIPS;
-    // A release that tells no vitals is as far as it has acknowledged.
+    // For a release that sends no vitals, the last acknowledged index stands in for them.
     let assumed =
         |id| Some(Vitals { may_lead: true, last: admin::matched(core, id)?, ..Vitals::default() });
     let vitals = seen.voter_ids().filter_map(|id| {
@@ -128,8 +132,8 @@ async fn hand_over(core: &Core, fault: Fault, successor: u64) {
     if fault != Fault::NotReplicating {
         tokio::time::sleep(core.options.election_min).await;
     }
-    // It may never get the rest, and needs only what is committed; the voters see to that. If it has
-    // taken over already, it ignores this.
+    // The successor may never get the rest of the log, and needs only what is committed, which the
+    // voters enforce. If it has taken over already, it ignores this request.
     let request = TransferRequest { from: (&vote).into(), to: successor, last: None };
     core.call(successor, Request::Transfer(request), core.options.rpc_timeout).await;
 }
@@ -139,7 +143,8 @@ mod tests {
     use super::*;
     use crate::interface::vitals::LinkState;
 
-    /// Node 1 leads, and has committed and applied 10 of its 12 entries. The others have these many.
+    /// Node 1 leads, and has committed and applied 10 of its 12 entries. `lasts` are the last
+    /// indexes of the others.
     fn verdict(lasts: &[u64], change: impl FnOnce(&mut Situation)) -> Option<(Fault, u64)> {
         let vitals =
             |last| Vitals { may_lead: true, last, committed: 10, applied: 10, ..Vitals::default() };

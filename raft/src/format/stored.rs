@@ -39,7 +39,7 @@ pub(crate) fn log_id(id: Option<&types::LogId>) -> Option<LogId> {
     id.map(LogId::from)
 }
 
-/// The way back of [`log_id`].
+/// The inverse of [`log_id`].
 pub(crate) fn raft_log_id(id: Option<LogId>) -> Option<types::LogId> {
     id.map(LogId::into_raft)
 }

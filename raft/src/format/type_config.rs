@@ -1,11 +1,11 @@
-//! Our type configuration of openraft, and the names of its types that follow from it.
+//! Our type configuration of openraft, and aliases for the types derived from it.
 
 use firstcome_storage::state::Decided;
 
 use crate::format::entry::Entry;
 use crate::format::types::{Address, LeaderId, Membership, Payload, Proposal, Vote};
 
-/// Takes one result of openraft, once.
+/// A one-shot callback for a result of openraft.
 pub(crate) struct Callback<T>(Box<dyn FnOnce(T) + Send>);
 
 impl<T> Callback<T> {

@@ -1,6 +1,6 @@
 //! The seeded bugs of this crate. None of this code runs unless a test arms its bug.
 //!
-//! Each function stands where the right code calls it, and does nothing otherwise.
+//! Each function is called from the correct code, and does nothing unless its bug is armed.
 
 use std::collections::BTreeMap;
 

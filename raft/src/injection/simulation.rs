@@ -1,8 +1,8 @@
 //! The simulated machine under a node: sockets, wall clock, disk timing.
 //!
 //! Compiled only with `--cfg simulation`, which `jepsen/sim` sets. The machine is the thread's
-//! current one: a simulation has one thread, and says whose turn it is with [`enter`]. Whatever a
-//! node asks of its machine, it asks in its own turn.
+//! current one: a simulation has one thread, and says whose turn it is with [`enter`]. A node calls
+//! its machine only during its own turn.
 
 use std::cell::RefCell;
 use std::future::poll_fn;
@@ -28,7 +28,7 @@ pub trait Listener: Send + Sync {
     fn poll_accept(&self, cx: &mut Context<'_>) -> Poll<Box<dyn Duplex>>;
 }
 
-/// What the operating system is to a node.
+/// The operating system, as a node sees it.
 pub trait Machine: Send + Sync {
     /// The wall clock, in ms since 1970.
     fn wall_ms(&self) -> i64;
@@ -44,7 +44,7 @@ thread_local! {
     static CURRENT: RefCell<Option<Arc<dyn Machine>>> = const { RefCell::new(None) };
 }
 
-/// Makes `machine` the current one; answers the one before.
+/// Makes `machine` the current one; returns the previous one.
 pub fn enter(machine: Option<Arc<dyn Machine>>) -> Option<Arc<dyn Machine>> {
     CURRENT.replace(machine)
 }
@@ -83,7 +83,7 @@ pub(crate) fn work_files(log: &Log, state: &State, checkpoint_interval: Duration
     });
 }
 
-/// Stands for `tokio::net::TcpListener`.
+/// Replaces `tokio::net::TcpListener`.
 pub(crate) struct TcpListener(Box<dyn Listener>);
 
 impl TcpListener {
@@ -98,7 +98,7 @@ impl TcpListener {
     }
 }
 
-/// Stands for `tokio::net::TcpStream`.
+/// Replaces `tokio::net::TcpStream`.
 pub(crate) struct TcpStream(Box<dyn Duplex>);
 
 impl TcpStream {

@@ -11,21 +11,21 @@ use firstcome_storage::query::ReadView;
 /// An answer without a log entry, and how current the rows must be that it was read from.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum EarlyAnswer {
-    /// It may be told from rows up to 200 ms old, although they may have changed since.
+    /// It may be given from rows up to 200 ms old, although they may have changed since.
     FromRecent(Outcome),
-    /// It may be told only if the rows show everything that was decided before the command came:
-    /// a linearizable read.
+    /// It may be given only if the rows show everything that was decided before the command came: a
+    /// linearizable read.
     FromCurrent(Outcome),
 }
 
 /// The application of a node; called on any node, from any task, and must not block.
 pub trait Application: Send + Sync + 'static {
     /// Answers a command from rows alone. `None`: propose it. Asked for every command, so it must
-    /// be cheap for those that are never answered so.
+    /// be cheap for those that are never answered early.
     ///
     /// The answer must be what applying the command to these rows would give, and must change no
-    /// row. The caller sees to it that the rows are as current as the answer needs. `clock` is
-    /// this node's, unless it is off; log time is in the rows.
+    /// row. The caller ensures that the rows are as current as the answer needs. `clock` is this
+    /// node's time, or `None` if its clock is skewed; log time is in the rows.
     fn answer_early(
         &self,
         command: &Command,
@@ -33,7 +33,7 @@ pub trait Application: Send + Sync + 'static {
         clock: Option<Millis>,
     ) -> Option<EarlyAnswer>;
 
-    /// Whether a command adds something to keep. It is refused while disks are almost full.
+    /// Whether a command adds rows. Such a command is refused while disks are almost full.
     fn adds_rows(&self, _command: &Command, _rows: &ReadView) -> bool {
         false
     }
@@ -55,8 +55,8 @@ pub trait Application: Send + Sync + 'static {
         None
     }
 
-    /// Whether nobody has taken charge of the cluster yet. Such a one stops if it turns out to have been
-    /// formed in the place of another.
+    /// Whether nobody has claimed the cluster yet. An unclaimed cluster stops if it turns out to
+    /// have been formed in place of an existing one.
     fn is_unclaimed(&self, _rows: &ReadView) -> bool {
         false
     }

@@ -1,5 +1,5 @@
-//! Fatal errors: keeps the first one, with which the caller of [`crate::Node::failed`] ends the
-//! process.
+//! Fatal errors. The first one is kept, and the caller of [`crate::Node::failed`] ends the process
+//! with it.
 
 use std::sync::Arc;
 

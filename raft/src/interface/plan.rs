@@ -104,14 +104,16 @@ impl ClusterStatus {
         let (before, after) = (self.quorum(), self.count(Some(change)));
         let is_harmless = match change {
             MembershipChange::Undrain(_) => true,
-            // Even if it is drained already: success says that it may be stopped.
+            // Draining a voter is checked even if it is drained already, because success means that
+            // it may be stopped.
             MembershipChange::Drain(_) => member.role == MemberRole::Learner,
             _ => after == before,
         };
         if after.can_lose().is_none() && !is_harmless {
             return Err(format!("this would leave no majority: {after}"));
         }
-        // One that does not answer has no files to hand over.
+        // The order archive is checked only for a reachable member: an unreachable one cannot hand
+        // over files.
         let leaves = matches!(
             change,
             MembershipChange::Demote(_)

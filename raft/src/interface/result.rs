@@ -18,7 +18,7 @@ pub enum FailureReason {
     NoQuorum,
     /// Too much in flight here or on the leader.
     Overloaded,
-    /// The disks of a majority are almost full, and it would add something to keep.
+    /// The disks of a majority are almost full, and the command would add rows.
     DiskLow,
     /// The state hashes of the voters differ, and none has a majority.
     HashMismatch,

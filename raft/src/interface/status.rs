@@ -37,7 +37,7 @@ pub struct Member {
     pub last_contact: Option<Duration>,
     /// What it says about itself; `None` if it did not answer or was not asked.
     pub report: Option<NodeReport>,
-    /// Its progress and links; `None` if nothing was heard of it lately, or its release tells none.
+    /// Its progress and links; `None` if nothing was heard of it lately, or its release sends none.
     pub vitals: Option<Vitals>,
     /// Why this node and the member last refused each other, if they have not talked since.
     pub refusal: Option<String>,
@@ -101,7 +101,7 @@ pub struct NodeReport {
     pub differs_at: Option<u64>,
     /// Whether it refuses writes because no state hash has a majority.
     pub is_disputed: bool,
-    /// If it leads: the names of members whose snapshot begins again and again.
+    /// If it leads: the names of members whose snapshot transfer keeps restarting.
     pub stuck_snapshots: Vec<String>,
     /// The certificates that it uses.
     pub tls: TlsReport,
@@ -123,7 +123,7 @@ pub struct TlsReport {
 }
 
 impl TlsReport {
-    /// The certificates that are for this.
+    /// The certificates with this usage.
     pub fn of(&self, usage: CertificateUsage) -> impl Iterator<Item = &CertificateInfo> {
         self.certificates.iter().filter(move |it| it.usage == usage)
     }
@@ -136,27 +136,27 @@ pub struct CertificateInfo {
     pub usage: CertificateUsage,
     /// The start of its SHA-256, in hex.
     pub fingerprint: String,
-    /// For that of a node: the fingerprint of its authority.
+    /// For a node certificate: the fingerprint of its authority.
     pub issuer: Option<String>,
-    /// When it ends.
+    /// When it expires.
     pub expires_at: Millis,
 }
 
 /// What a certificate is for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum CertificateUsage {
-    /// Peers see it.
+    /// Presented to peers.
     Node,
-    /// It signs those of peers.
+    /// Signs the certificates of peers.
     Ca,
-    /// Clients see it.
+    /// Presented to clients.
     Api,
-    /// It signs those of clients.
+    /// Signs the certificates of clients.
     ClientCa,
 }
 
 impl CertificateUsage {
-    /// Its word in responses and metrics.
+    /// Its name in responses and metrics.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Node => "node",
@@ -177,7 +177,7 @@ impl CertificateUsage {
     }
 }
 
-/// The certificates of a node, kept by the program around it.
+/// The certificates of a node, kept by the embedding program.
 pub trait CertificateStore: std::fmt::Debug + Send + Sync {
     /// What is in use. Must not block.
     fn report(&self) -> TlsReport;
@@ -197,14 +197,14 @@ pub struct OrderArchiveStatus {
     pub missing: u64,
 }
 
-/// What the program around a node adds to its report.
+/// What the embedding program adds to a node's report.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ApplicationStatus {
     /// When it made its newest scheduled backup.
     pub backup_at: Option<Millis>,
     /// When it will have missed two backups; `None` if it has no schedule.
     pub backup_stale_at: Option<Millis>,
-    /// Its latest starts since it was last stopped in order.
+    /// Its latest starts since its last clean shutdown.
     pub starts: Vec<Millis>,
 }
 
@@ -235,14 +235,14 @@ pub struct ClusterStatus {
     pub restored_to: Option<Millis>,
     /// How far the test clock was advanced, if this node does not follow it; otherwise 0.
     pub ignored_ahead_ms: i64,
-    /// Voters that may fail now with a majority left; 0 when not even one. While members change,
-    /// a majority of those before and of those after.
+    /// How many voters may fail without losing the majority. During a joint change, that is the
+    /// majority of both the old and the new voters.
     pub can_lose: u64,
-    /// What an operator should see to, as this node sees it.
+    /// What needs an operator's attention, as this node sees it.
     pub warnings: Vec<String>,
     /// All members, by id.
     pub members: Vec<Member>,
-    /// The latest that this node has seen, the oldest first.
+    /// The latest leader changes that this node has seen, oldest first.
     pub leader_changes: Vec<LeaderChange>,
 }
 
@@ -257,7 +257,7 @@ impl ClusterStatus {
                 .any(|it| it.vitals.as_ref().map_or(it.is_reachable(), |it| it.is_ready))
     }
 
-    /// Every link that is known: the caller, the member that it calls, and how that goes.
+    /// Every link that is known: the caller, the member that it calls, and the state of the link.
     pub fn links(&self) -> impl Iterator<Item = (&Member, &Member, &Link)> + Clone {
         self.members.iter().flat_map(|from| {
             let link = |to: &Member| from.vitals.as_ref()?.links.get(&to.id);

@@ -53,7 +53,7 @@ pub enum LinkState {
 }
 
 impl LinkState {
-    /// Its word in responses.
+    /// Its name in responses.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Up => "up",
@@ -73,6 +73,6 @@ pub struct LeaderChange {
     pub leader: String,
     /// Its term.
     pub term: u64,
-    /// Whether the leader before handed over; otherwise it was lost.
+    /// Whether the previous leader transferred leadership; otherwise it was lost.
     pub is_transfer: bool,
 }

@@ -33,7 +33,7 @@ use crate::write::propose;
 /// How long a request is retried while leadership moves.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The one refusal that passes by itself.
+/// The only refusal that is temporary.
 pub(crate) const BUSY: &str = "another change of voters is under way; ask again";
 
 fn rejected(reason: impl Into<String>) -> PeerError {
@@ -81,7 +81,7 @@ async fn retry_until_done(core: &Arc<Core>, request: AdminRequest) -> Result<u64
 }
 
 async fn forward(core: &Core, leader: u64, request: AdminRequest) -> Result<u64, PeerError> {
-    // A new member hears its leader before it is told where that is.
+    // A new member hears from its leader before it learns the leader's address.
     let Some(address) = core.leadership.address(leader) else { return Err(PeerError::NotLeader) };
     let control = core.pool.control(leader, &address);
     match control.call(Request::Admin(request), REQUEST_TIMEOUT).await {
@@ -154,8 +154,8 @@ async fn change(
 ) -> Result<(), PeerError> {
     let unchanged: Precondition<TypeConfig> =
         Precondition::LastMembershipLogId { last_membership_log_id: *seen.log_id() };
-    // A change of voters has two steps, and openraft takes the second only while somebody waits
-    // for the first. So the change runs in a task of its own, which outlives the caller.
+    // A change of voters has two steps, and openraft takes the second only if the first is still
+    // being awaited. So the change runs in a task of its own, which outlives the caller.
     let raft = core.raft.clone();
     let changing = core
         .pool
@@ -166,8 +166,8 @@ async fn change(
     match changed {
         Ok(_) => Ok(()),
         Err(openraft::errors::RaftError::APIError(error)) => match error {
-            // If the membership is another one by now, the second step failed and may still happen.
-            // A new leader takes no change until it has committed an entry of its own.
+            // If the membership has changed by now, only the second step failed, and it may still
+            // happen. A new leader accepts no change until it has committed an entry of its own.
             ClientWriteError::ForwardToLeader(_)
             | ClientWriteError::ChangeMembershipError(UncommittedLeaderLog(_)) => {
                 let unchanged = core.membership().log_id() == seen.log_id();
@@ -263,7 +263,8 @@ async fn add(core: &Arc<Core>, address: Address, initiator: Initiator) -> Result
         change(core, &seen, ChangeMembers::RemoveNodes([id].into()), false).await?;
         seen = core.membership();
     }
-    // First the member, then its identity: an id that was handed out is never free again.
+    // Adds the member before giving it its identity, so that an id that was handed out is never
+    // reused.
     change(core, &seen, ChangeMembers::AddNodes(BTreeMap::from([(id, address)])), true).await?;
     let adopt = BootstrapRequest::Adopt {
         cluster_uuid: core.identity.cluster_uuid.clone(),
@@ -314,11 +315,11 @@ async fn move_member(
     change(core, &seen, ChangeMembers::SetNodes(moved), true).await.map(|()| id)
 }
 
-/// How often a node that has moved says so.
+/// How often a node that has moved announces its new address.
 const ANNOUNCE_PERIOD: Duration = Duration::from_secs(2);
 
-/// Tells the cluster where this node is, if its settings have another address than the cluster knows.
-/// The leader may not reach it there, so it asks every member.
+/// Announces this node's address if its settings differ from what the cluster has. The leader may
+/// be unable to reach it at the old address, so it asks every member.
 pub(crate) async fn announce(core: Arc<Core>) {
     let Options { api, peer, .. } = &core.options;
     let mut refused = None;
@@ -371,7 +372,7 @@ pub(crate) fn matched(core: &Core, id: u64) -> Option<u64> {
     replication.get(&id)?.as_ref().map(|log_id| log_id.index)
 }
 
-/// Changes the part of a member, if the cluster can afford it as it is now.
+/// Changes a member's role or drain state, if the cluster can currently afford it.
 async fn apply(core: &Arc<Core>, wanted: MembershipChange) -> Result<(), PeerError> {
     let _turn = core.membership_lock.try_lock().map_err(|_| rejected(BUSY))?;
     let seen = require_uniform_config(core.membership())?;
@@ -386,7 +387,7 @@ async fn apply(core: &Arc<Core>, wanted: MembershipChange) -> Result<(), PeerErr
     };
     if gone == Some(core.id()) {
         if let Some(new) = new.filter(|_| seen.voter_ids().count() == 1) {
-            // Its replacement has to vote before it can take over.
+            // The only voter's replacement must become a voter before it can take over.
             if let Some(why) = why_ineligible(core, new).await {
                 return Err(rejected(why));
             }
@@ -507,8 +508,9 @@ pub(crate) async fn begin_transfer(core: &Core, target: u64) -> Result<(), PeerE
 mod tests {
     use super::*;
 
-    /// Story: one of three voters was on its way out, and led; asked for another then, it made the
-    /// third the only voter and was itself no longer one (found by simulation, seed 1627).
+    /// Story: the leader was one of three voters and was being removed. Asked for another change
+    /// meanwhile, it made the third the only voter and ceased to be one itself (found by
+    /// simulation, seed 1627).
     #[test]
     fn while_voters_change_no_other_change_is_worked_out() {
         let members = |halves: &[&[u64]]| {

@@ -67,7 +67,8 @@ pub(crate) async fn lead(core: Arc<Core>) {
     }
 }
 
-/// Counts on this leader's monotonic clock, so a new leader begins again.
+/// Removes learners that have been silent for too long. It counts on this leader's monotonic clock,
+/// so a new leader starts over.
 async fn remove_dead_learners(core: &Arc<Core>, silent_since: &mut BTreeMap<u64, Instant>) {
     let learners: Vec<u64> = core.membership().membership().non_write_voter_ids().collect();
     silent_since.retain(|id, _| learners.contains(id));
@@ -78,7 +79,8 @@ async fn remove_dead_learners(core: &Arc<Core>, silent_since: &mut BTreeMap<u64,
             >= core.options.remove_dead_learner_after
             && admin::audit(core, AutomaticChange::RemoveDeadLearner(id)).await.is_ok()
         {
-            // A refused removal waits its time again, or it would fill the audit log.
+            // Restarts the wait, so that a refused removal does not fill the audit log with
+            // retries.
             silent_since.remove(&id);
             if admin::execute(core, AdminRequest::Change(MembershipChange::Remove(id)))
                 .await

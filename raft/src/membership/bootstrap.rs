@@ -5,8 +5,9 @@
 //! own last, and only then writes the first log entry. A crash anywhere in between leaves
 //! directories with an identity and an empty log; the next start continues from there.
 //!
-//! That cannot protect a node whose settings name none of the members that were added later: once it
-//! has lost its disk, `--bootstrap` forms a second cluster. [`stop_if_formed_twice`] ends that one.
+//! That cannot protect a node whose settings name none of the members that were added later: once
+//! it has lost its disk, `--bootstrap` forms a second cluster. [`stop_if_formed_twice`] stops the
+//! second cluster.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -66,8 +67,8 @@ pub(crate) fn is_initialized(log: &Log) -> bool {
     log.last_index().is_some() || log.vote().is_some()
 }
 
-/// Gives a node without data its identity and its directory. A node that starts alone makes its
-/// identity up; the others get theirs from the first node of the list, or from a running cluster.
+/// Gives a node without data its identity and its directory. A node that starts alone generates its
+/// identity; the others get theirs from the first node of the list, or from a running cluster.
 pub(crate) async fn first_start(
     options: &Options,
     listener: Option<&mut Listener>,
@@ -100,7 +101,7 @@ pub(crate) async fn first_start(
     }
 }
 
-/// Fails if this node has the certificate of another one, and refuses such renewals from now on.
+/// Fails if this node has another node's certificate, and refuses such renewals from then on.
 pub(crate) fn pin_certificate(options: &Options, id: u64) -> Result<(), StartError> {
     let checked = options.peer_keys.pin_id(id);
     checked.map_err(|why| StartError::Certificate(format!("tls.cert: {why}")))
@@ -210,7 +211,7 @@ pub(crate) async fn contact(
     contact_certified(options, peer, request).await.map(|(reply, _)| reply)
 }
 
-/// The same, with the node id in its certificate.
+/// Like `contact`, but also returns the node id in the peer's certificate.
 pub(crate) async fn contact_certified(
     options: &Options,
     peer: &Peer,
@@ -402,7 +403,7 @@ pub(crate) async fn stop_if_formed_twice(core: &Arc<Core>, hello: &Hello) {
         file.sync()?;
         disk.sync_dir(data_dir)
     };
-    // Several members call at once, and the process ends with the first.
+    // Several members may call at once. The lock lets only the first record it and end the process.
     let _directory = core.dir.lock();
     if core.fatal.first().is_none() {
         if let Err(error) = record() {
@@ -412,7 +413,8 @@ pub(crate) async fn stop_if_formed_twice(core: &Arc<Core>, hello: &Hello) {
     }
 }
 
-/// Fails if the node was stopped for that before, whether or not the old cluster calls now.
+/// Fails if the node was once stopped as part of a second cluster, whether or not the old cluster
+/// still calls.
 pub(crate) fn refuse_if_formed_twice(options: &Options) -> Result<(), StartError> {
     let Ok(why) = options.disk.read(&options.data_dir.join(FORMED_TWICE)) else { return Ok(()) };
     Err(StartError::Failed { code: exit::IDENTITY, reason: String::from_utf8_lossy(&why).into() })

@@ -51,7 +51,7 @@ async fn is_settled(core: &Arc<Core>, wanted: Level) -> bool {
         );
         return true;
     }
-    // One that does not answer may run an earlier release.
+    // A member that does not answer may run an earlier release.
     if reports.iter().all(Option::is_some) {
         propose::propose_first(core, &raise).await;
     }

@@ -76,7 +76,7 @@ pub(crate) async fn compare(core: &Core) {
         }
         Some(_) => core.health.set_disputed(false),
         None if differs => core.health.set_disputed(true),
-        // Silence neither begins a dispute nor ends one.
+        // Missing answers neither begin a dispute nor end one.
         None => {}
     }
     if differs || voters.iter().all(Option::is_some) {

@@ -11,7 +11,7 @@ use prometheus_client::registry::Registry;
 
 use crate::core::Core;
 
-/// Adds everything that this node knows now.
+/// Registers all current metrics of this node.
 pub(crate) fn register(core: &Core, registry: &mut Registry) {
     core.log.register_metrics(registry);
     core.state.register_metrics(registry);

@@ -24,7 +24,7 @@ const PROBE_PERIOD: Duration = Duration::from_secs(2);
 /// Fills at least one packet, even a jumbo frame.
 static PADDING: [u8; 9000] = [0; 9000];
 
-/// Watches the link to each member, for as long as that is one.
+/// Watches the link to each member for as long as it is a member.
 pub(crate) async fn run(core: Arc<Core>) {
     let (mut watched, mut tasks) = (BTreeSet::from([core.id()]), JoinSet::new());
     loop {
@@ -49,7 +49,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Pings a member on one standing connection. Ends when it is no member any more.
+/// Pings a member on one persistent connection. Ends when it leaves the cluster.
 async fn watch(core: &Core, id: u64, line: Line) -> Option<()> {
     let patience = core.options.patience();
     let mut failing_since = None;
@@ -64,14 +64,14 @@ async fn watch(core: &Core, id: u64, line: Line) -> Option<()> {
             failing_since = None;
             log(&address.name, core.links.record_pong(id, line, sent.elapsed()));
         } else if failing_since.get_or_insert(sent).elapsed() + PING_PERIOD >= patience {
-            // The silence began up to a period before the first ping that it swallowed.
+            // The silence began up to a period before the first lost ping.
             log(&address.name, core.links.record_blocked(id, line));
         }
         core.next_period(PING_PERIOD).await;
     }
 }
 
-/// Probes the link to a member. Ends when it is no member any more.
+/// Probes the link to a member. Ends when it leaves the cluster.
 async fn probe(core: &Core, id: u64) -> Option<()> {
     let (brief, patience) = (core.options.rpc_timeout, core.options.patience());
     loop {
@@ -114,7 +114,7 @@ pub(crate) async fn ping(
     let request = Request::Ping { vitals: core.vitals(), padding: Bytes::from_static(padding) };
     let vitals = match client.call(request, limit).await {
         Ok(Response::Pong(vitals)) => Some(vitals),
-        // A release without pings still tells the time.
+        // A release without pings still answers a clock request.
         Err(CallError::Unsupported) if client.call(Request::Clock, limit).await.is_ok() => None,
         Ok(_) | Err(_) => return false,
     };

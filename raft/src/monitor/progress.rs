@@ -9,10 +9,10 @@ use crate::core::Core;
 use crate::core::progress::Indexes;
 use crate::read_index;
 
-/// Time between two looks.
+/// Time between two checks.
 pub(crate) const PERIOD: Duration = Duration::from_millis(250);
 
-/// The same while the node has not caught up.
+/// Time between two checks while the node has not caught up.
 const CATCH_UP_PERIOD: Duration = Duration::from_millis(10);
 
 /// Follows the links and the stalls. A node stays in sync while it hears a quorum and applies what that commits.

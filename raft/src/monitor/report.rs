@@ -20,14 +20,14 @@ use crate::network::protocol::{Request, Response};
 /// Timeout of one status request to a member, on top of the round trip.
 pub(crate) const STATUS_MAX: Duration = Duration::from_millis(500);
 
-/// How long a plan waits for members that are about to be ready, and how often it looks.
+/// How long a plan waits for members that are about to be ready, and how often it checks.
 const SETTLE_MAX: Duration = Duration::from_secs(2);
 const SETTLE_PERIOD: Duration = Duration::from_millis(50);
 
 /// How long a member may take to read its certificates.
 const RELOAD_MAX: Duration = Duration::from_secs(3);
 
-/// How this node is. Does not wait for its disk.
+/// This node's report. Does not wait for its disk.
 pub(crate) fn local(core: &Core) -> NodeReport {
     let (term, last, heard) = {
         let metrics = core.leadership.metrics().borrow_watched();
@@ -64,7 +64,7 @@ pub(crate) fn local(core: &Core) -> NodeReport {
     }
 }
 
-/// How a member is; `None` if it does not answer in time.
+/// A member's report; `None` if it does not answer in time.
 pub(crate) async fn of_member(core: &Core, id: u64) -> Option<NodeReport> {
     if id == core.id() {
         return Some(local(core));
@@ -79,7 +79,7 @@ fn status_timeout(core: &Core) -> Duration {
     STATUS_MAX + core.links.longest_round_trip()
 }
 
-/// The vitals of a member: as it tells them now if it is asked, or else as it did lately.
+/// The vitals of a member: fetched now if `is_asked`, or else the latest that it sent.
 async fn vitals(core: &Core, id: u64, address: &Address, is_asked: bool) -> Option<Vitals> {
     if id == core.id() {
         return Some(core.vitals());
@@ -90,7 +90,7 @@ async fn vitals(core: &Core, id: u64, address: &Address, is_asked: bool) -> Opti
     core.links.vitals(id)
 }
 
-/// How this node is once it has read its certificates again.
+/// Reloads this node's certificates, and returns its report.
 pub(crate) async fn reloaded(core: &Core) -> NodeReport {
     if let Some(store) = core.options.certificates.clone() {
         drop(files::spawn_blocking(move || store.reload()).await);
@@ -192,7 +192,7 @@ fn ignored_ahead_ms(core: &Core) -> i64 {
     core.read(|rows| core.application.ahead_ms(rows)).unwrap_or(0)
 }
 
-/// What an operator should see to, although this node works; empty if there is nothing.
+/// What needs an operator's attention although this node works; empty if there is nothing.
 pub(crate) fn warnings(core: &Core) -> Vec<String> {
     let mut warnings: Vec<String> = core.options.starting.checking().into_iter().collect();
     let ahead_ms = core.clock.log_time_ahead_ms();
@@ -214,7 +214,8 @@ pub(crate) fn warnings(core: &Core) -> Vec<String> {
     warnings
 }
 
-/// How many voters may fail without losing the majority; of both halves while members change.
+/// How many voters may fail without losing the majority; during a joint change, that of both the
+/// old and the new voters.
 fn can_lose(halves: &[BTreeSet<u64>], reachable: &BTreeSet<u64>) -> u64 {
     let spare = |half: &BTreeSet<u64>| {
         half.intersection(reachable).count().saturating_sub(half.len() / 2 + 1) as u64
@@ -244,8 +245,8 @@ mod tests {
         check(&[], &[1], 0);
     }
 
-    /// Story: while a third voter joined, the two before it could not do without each other, and
-    /// the status said that one may be lost (found by simulation, seed 1425).
+    /// Story: while a third voter joined, a quorum needed both of the old two, and the status said
+    /// that one may be lost (found by simulation, seed 1425).
     #[test]
     fn while_members_change_both_halves_count() {
         check(&[&[1, 4], &[1, 4, 5]], &[1, 4, 5], 0);

@@ -45,13 +45,13 @@ impl Addresses {
         Self { known: Arc::default(), configured: Arc::new(named.collect()) }
     }
 
-    /// Where else a member may be: the settings can be newer than what the cluster could decide.
+    /// Another address to try for a member: this node's settings may be newer than the membership.
     pub(crate) fn other(&self, name: &str, tried: &str) -> Option<&str> {
         let configured = self.configured.get(name)?;
         (configured != tried).then_some(configured)
     }
 
-    /// Takes the addresses of all members.
+    /// Replaces the addresses of all members.
     pub(crate) fn update<'m>(&self, members: impl Iterator<Item = (&'m u64, &'m Address)>) {
         let mut known = self.known.lock();
         for (id, address) in members {

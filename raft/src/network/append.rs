@@ -17,11 +17,11 @@ use crate::format::type_config::{AppendRequest, AppendResult};
 /// Appends in flight on one connection.
 const PIPELINE_MAX: usize = 64;
 
-/// The same in full appends.
+/// How many full appends' worth of bytes may be in flight.
 const WINDOW_APPENDS: usize = 4;
 
-/// The bytes of entries in a full append. The smallest is also what the narrowest link that still
-/// works carries in the time of a call.
+/// Bounds on the bytes of entries in a full append. The minimum is also what the slowest supported
+/// link carries within one RPC timeout.
 const APPEND_BYTES_MIN: usize = 16 << 10;
 const APPEND_BYTES_MAX: usize = 1 << 20;
 
@@ -45,9 +45,10 @@ impl Pipeline {
         self.rpc_timeout.saturating_mul(u32::try_from(excess + 1).unwrap_or(u32::MAX))
     }
 
-    /// Takes note of how long an append took, after those before it.
+    /// Adapts the append size to how long an append took, not counting its wait behind earlier
+    /// ones.
     fn adapt(&mut self, bytes: usize, took: Duration) {
-        // A small one says nothing about the width of the link.
+        // A small append says nothing about the bandwidth of the link.
         if bytes < self.append_bytes / 2 {
             return;
         }
@@ -106,7 +107,8 @@ impl<'s, S: Stream<Item = AppendRequest> + Unpin> AppendStream<'s, S> {
             let has_room = self.sent.len() < PIPELINE_MAX
                 && in_flight < self.pipeline.append_bytes * WINDOW_APPENDS;
             let (sent_at, bytes) = self.sent.front().copied().unwrap_or((self.heard, 0));
-            // Until the one before it was answered, it only waited for its turn.
+            // An append's timeout starts when the previous one is answered; until then it was only
+            // queued.
             let since = sent_at.max(self.heard);
             tokio::select! {
                 biased;
@@ -155,8 +157,8 @@ where
     }
 }
 
-/// Cuts an append that has more than this many bytes of entries, and answers the rest of it. At least
-/// one entry stays.
+/// Splits an append that has more than `bytes_max` of entries, and returns the rest. At least one
+/// entry stays.
 fn split_append(append: &mut AppendRequest, bytes_max: usize) -> Option<AppendRequest> {
     let mut bytes = 0;
     let fits = append.entries.iter().position(|entry| {

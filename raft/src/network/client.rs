@@ -164,7 +164,7 @@ impl PeerNetwork {
         loop {
             let frame = tokio::time::timeout(self.chunk_timeout, reader.read_bytes()).await??;
             let frame = frame.ok_or(io::ErrorKind::UnexpectedEof)?;
-            // Empty frames say that the peer still checks what it got.
+            // Empty frames are keep-alives while the peer is still checking the snapshot.
             if !frame.is_empty() {
                 let reply = stored::Vote::take(frame).map_err(io::Error::other)?;
                 return Ok(reply.into_raft());
@@ -202,7 +202,8 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
         Box::pin(async move {
-            // Before the dial, because openraft's backoff waits in this stream.
+            // Waits for the first request before dialling, because openraft's backoff delays this
+            // stream.
             let Some(first) = input.next().await else { return Ok(stream::empty().boxed()) };
             if self.is_for_heartbeats
                 && let Some(result) = self.heartbeat(&first).await

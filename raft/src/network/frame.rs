@@ -70,7 +70,7 @@ fn error(what: &str) -> DecodeError {
     DecodeError::malformed(format!("frame: {what}"))
 }
 
-/// Appends what `fill` appends, behind its length.
+/// Appends what `fill` appends, with a length prefix.
 fn put_with_length(body: &mut Vec<u8>, fill: impl FnOnce(&mut Vec<u8>)) {
     let at = body.len();
     body.put_u32_le(0);
@@ -103,7 +103,8 @@ impl Frame for AppendRequest {
             body = Bytes::copy_from_slice(&body);
         }
         let mut entries = Vec::new();
-        // openraft checks that they follow only in debug builds (openraft#1795).
+        // Checks that the entries are consecutive: openraft does so only in debug builds
+        // (openraft#1795).
         let mut next = head.prev.map_or(0, |prev| prev.index() + 1);
         while !body.is_empty() {
             let entry = Entry::decode(take_with_length(&mut body)?)?;

@@ -28,8 +28,8 @@ pub const KINDS: [&str; 12] = [
     "meta",
 ];
 
-/// Decodes a body as a connection of this kind does, goes the way into openraft's types and back
-/// where there is one, and encodes the value again.
+/// Decodes a body as a connection of this kind does, converts it to openraft's types and back where
+/// that applies, and encodes the value again.
 pub fn reencode(kind: &str, body: &[u8]) -> Result<Vec<u8>, DecodeError> {
     let bytes = Bytes::copy_from_slice(body);
     match kind {
@@ -76,7 +76,7 @@ fn put<T: Frame>(value: &T) -> Vec<u8> {
     body
 }
 
-/// The frames at the front of a stream of bytes, what is left of it, and the room taken for it.
+/// The frames at the front of a stream of bytes, what is left of it, and the buffer capacity used.
 pub fn split(stream: &[u8]) -> io::Result<(Vec<Bytes>, usize, usize)> {
     let mut buffer = BytesMut::from(stream);
     let mut frames = Vec::new();

@@ -58,7 +58,7 @@ pub(crate) struct Handshake<T> {
 }
 
 impl<T> Handshake<T> {
-    /// In the name of this release.
+    /// A handshake from this release.
     pub(crate) fn own(value: T) -> Self {
         Self { version: PeerVersion::own(), value: Some(value) }
     }
@@ -68,7 +68,7 @@ impl<T> Handshake<T> {
         self.version.newest.min(PROTOCOL)
     }
 
-    /// What was said, if the two releases have a protocol in common; else why nothing was.
+    /// The payload if the two releases share a protocol; otherwise the incompatibility.
     pub(crate) fn into_payload(self) -> Result<T, Incompatibility> {
         let own = PeerVersion::own();
         let version = self.version;
@@ -77,13 +77,13 @@ impl<T> Handshake<T> {
         })
     }
 
-    /// As a release would say it that knows only the first protocol.
+    /// The handshake of a release that knows only the first protocol.
     #[cfg(test)]
     pub(crate) fn of_first_protocol(value: T) -> Self {
         Self { value: Some(value), ..Self::foreign("0.3.0", 1) }
     }
 
-    /// As another release would say it.
+    /// The handshake of another release.
     #[cfg(test)]
     pub(crate) fn foreign(release: &str, protocol: u16) -> Self {
         let release = release.to_owned();
@@ -154,7 +154,8 @@ mod tests {
         assert_eq!(why.to_string(), expected);
     }
 
-    /// Whatever a later release says after its name, this one must get as far as the name.
+    /// Whatever a later release sends after its name, this release must still be able to read the
+    /// name.
     #[test]
     fn what_another_protocol_says_is_not_read() {
         let mut body = Vec::new();

@@ -35,7 +35,7 @@ impl Incompatibility {
         error.get_ref()?.downcast_ref()
     }
 
-    /// Why a first start ends that met this peer.
+    /// The startup error of a first start that meets this peer.
     pub(crate) fn start_error(&self, peer: &str) -> StartError {
         let why = format!("{peer}: {self}");
         match self {
@@ -65,7 +65,7 @@ impl IncompatiblePeers {
         self.0.members.lock().get(&id).map(Incompatibility::to_string)
     }
 
-    /// It was understood after all: it was started again with another binary or key.
+    /// Marks a member as compatible again, as after a restart with another binary or key.
     pub(crate) fn remove(&self, id: u64) {
         self.0.members.lock().remove(&id);
     }
@@ -85,8 +85,8 @@ impl IncompatiblePeers {
         })
     }
 
-    /// Whether a majority has another master key, as they or somebody in between say: nobody has proved
-    /// who they are then.
+    /// Whether a majority seems to have another master key. This is unauthenticated, so a man in
+    /// the middle could fake it.
     pub(crate) fn have_other_key(&self) -> bool {
         self.0.has_other_key.load(Ordering::Relaxed)
     }

@@ -15,18 +15,18 @@ use super::socket::{TcpListener, TcpStream};
 use super::stream::{self, Connection};
 use super::tls::PeerKeys;
 
-/// How many callers from one network may be proving who they are. A cluster needs a few for each
-/// node; more are turned away, so that strangers take neither memory nor files from the node.
+/// How many callers from one network may be in their handshake. A cluster needs a few for each
+/// node; more are refused, so that strangers cannot use up memory or file descriptors.
 const HANDSHAKES_PER_NETWORK_MAX: usize = 64;
 
-/// The same for all networks together.
+/// The limit on handshakes for all networks together.
 const HANDSHAKES_MAX: usize = 1024;
 
 /// Connections that may wait to be accepted: as many as may be in their handshake.
 #[cfg(not(simulation))]
 const BACKLOG: u32 = 1024;
 
-/// A pause after the system refused a connection: it may be out of files.
+/// A pause after `accept` fails: the system may be out of file descriptors.
 const REFUSED_PAUSE: Duration = Duration::from_millis(100);
 
 /// An IPv4 address, or the /64 of an IPv6 one, which one host has to itself.
@@ -53,7 +53,7 @@ pub(crate) struct Listener {
     socket: TcpListener,
     keys: PeerKeys,
     handshakes: JoinSet<io::Result<Connection>>,
-    /// Each caller that is proving who it is holds a copy of its network's entry.
+    /// Each caller in its handshake holds a clone of its network's `Arc`, which counts them.
     callers: BTreeMap<IpAddr, Arc<()>>,
 }
 
@@ -72,7 +72,7 @@ impl Listener {
         self.socket.local_addr().expect("a bound port has an address").to_string()
     }
 
-    /// The next connection of a caller that has proved who it is. Safe to cancel.
+    /// The next authenticated connection. Safe to cancel.
     pub(crate) async fn accept(&mut self) -> Connection {
         loop {
             tokio::select! {

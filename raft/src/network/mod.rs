@@ -134,8 +134,8 @@ impl Dialer {
     }
 }
 
-/// Says who calls, and takes the answer. Fails with a [`Incompatibility`] if the two releases have no
-/// protocol in common.
+/// Sends the `Hello`, and reads the answer. Fails with an [`Incompatibility`] if the two releases
+/// have no protocol in common.
 pub(crate) async fn send_hello(
     hello: Hello,
     reader: &mut FrameReader,
@@ -149,7 +149,7 @@ pub(crate) async fn send_hello(
     Ok(handshake.into_payload()?)
 }
 
-/// Takes a caller's introduction; one of another protocol is told so, and is an error.
+/// Reads a caller's `Hello`. A caller without a common protocol is told so, and yields an error.
 pub(crate) async fn accept_hello(
     reader: &mut FrameReader,
     writer: &mut FrameWriter,

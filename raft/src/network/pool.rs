@@ -1,4 +1,4 @@
-//! The connection pool: the standing connections to each other member.
+//! The connection pool: the persistent connections to each other member.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -72,7 +72,7 @@ impl ConnectionPool {
         opened.is_err_and(|error| error.kind() == std::io::ErrorKind::ConnectionRefused)
     }
 
-    /// Takes where the members are now, for connections that are opened from now on.
+    /// Updates the members' addresses, for connections that are opened from now on.
     pub(crate) fn update_addresses<'m>(
         &self,
         members: impl Iterator<Item = (&'m u64, &'m Address)>,
@@ -80,7 +80,8 @@ impl ConnectionPool {
         self.dialer.addresses.update(members);
     }
 
-    /// Drops the connections to all but these; requests in flight still get their answers.
+    /// Drops the connections to nodes that are not members; requests in flight still get their
+    /// answers.
     pub(crate) fn retain(&self, is_member: impl Fn(u64) -> bool) {
         self.connections.lock().retain(|id, _| is_member(*id));
     }

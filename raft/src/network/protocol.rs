@@ -94,7 +94,7 @@ impl AppendHeader {
 pub(crate) enum AppendReply {
     /// Everything up to here matches and is durable.
     Matches(Option<LogId>),
-    /// The entry before is another one here.
+    /// The preceding entry does not match this node's log.
     Conflict(LogId),
     /// Somebody else may lead.
     HigherVote(Vote),
@@ -119,7 +119,7 @@ impl From<type_config::AppendResult> for AppendReply {
 }
 
 impl AppendReply {
-    /// As a peer of this protocol can read it.
+    /// Converts the reply for a peer that speaks this protocol.
     pub(crate) fn for_protocol(self, protocol: u16) -> Self {
         match self {
             Self::ConflictWithHint(id, _) if protocol < 2 => Self::Conflict(id),
@@ -194,14 +194,14 @@ pub(crate) enum Request {
     FetchFile(FileId),
     CheckFiles(Vec<FileId>),
     /// An append without entries. The control connection is always open, so a new leader is heard
-    /// one way after its election, however long a dial takes.
+    /// half a round trip after its election, however long a dial takes.
     Heartbeat(AppendHeader),
     /// Swaps vitals. The padding tests whether large packets pass.
     Ping {
         vitals: Vitals,
         padding: Bytes,
     },
-    /// A command, as encoded by the node that took the request. Goes as it is: see
+    /// A command, as encoded by the node that took the request. Sent as raw bytes: see
     /// [`crate::network::frame`].
     #[serde(skip)]
     Propose(Bytes),
@@ -254,7 +254,7 @@ pub(crate) enum Response {
     FilesIntact(Vec<bool>),
     Heartbeat(AppendReply),
     Pong(Vitals),
-    /// What became of a command. Goes field by field: see [`crate::network::frame`].
+    /// What became of a command. Encoded field by field: see [`crate::network::frame`].
     #[serde(skip)]
     Decided(Decided),
 }

@@ -120,7 +120,7 @@ impl ConnectionTask {
         }
     }
 
-    /// Reads and writes concurrently: two ends that only wrote would wait for each other.
+    /// Reads and writes concurrently: two ends that only wrote would deadlock.
     async fn exchange(
         &mut self,
         mut reader: FrameReader,

@@ -19,7 +19,7 @@ pub(crate) const FRAME_BYTES_MAX: usize = 16 << 20;
 
 const HEAD_BYTES: usize = 4;
 
-/// Both halves of a connection whose ends have proved who they are.
+/// Both halves of an authenticated connection.
 pub(crate) type Connection = (FrameReader, FrameWriter);
 
 /// Connects to a peer, each step within `limit`.
@@ -40,7 +40,7 @@ async fn dial(address: &str, limit: Duration) -> io::Result<TcpStream> {
     Ok(stream)
 }
 
-/// Takes an accepted connection, once its other end has proved who it is.
+/// Authenticates the other end of an accepted connection.
 pub(crate) async fn accept(
     socket: TcpStream,
     keys: &PeerKeys,

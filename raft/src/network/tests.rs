@@ -67,12 +67,12 @@ fn heartbeat() -> AppendEntriesRequest<TypeConfig> {
     AppendEntriesRequest { vote, prev_log_id: None, entries: Vec::new(), leader_commit: None }
 }
 
-/// Takes one connection, and reads nothing of it before it has sent all it has to say.
+/// Accepts one connection, and sends all its messages before it reads anything.
 async fn talk_first(mut listener: Listener) -> io::Result<()> {
     let (mut reader, mut writer) = listener.accept().await;
     stub::read_hello(&mut reader).await?;
     writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await?;
-    // To a question that nobody asked: the other end drops it.
+    // A response to no request, which the other end drops.
     let long = Response::Failed(PeerError::Rejected("x".repeat(MESSAGE_BYTES)));
     for _ in 0..MESSAGES {
         writer.write_within(&vec![(0_u64, long.clone())], DEADLINE).await?;
@@ -85,8 +85,8 @@ async fn talk_first(mut listener: Listener) -> io::Result<()> {
     Ok(())
 }
 
-/// Story: the asking end read no answers while a frame of questions waited for the socket, and
-/// the answering end no questions while answers did: a busy forward link stood still.
+/// Story: the client read no responses while a frame of requests waited for the socket, and the
+/// server read no requests while responses waited: a busy forward link deadlocked.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_asking_end_reads_answers_while_its_questions_wait_for_the_socket() {
     let listener = stub::listener().await;
@@ -145,7 +145,7 @@ async fn a_peer_is_not_dialled_before_there_is_a_request() {
     tokio::select! {
         biased;
         _ = &mut sending => panic!("nobody has answered yet"),
-        // Both were asked: the dial would stand in the backlog by the second look.
+        // Both futures were polled, so a dial would be in the listener's backlog by now.
         () = tokio::task::yield_now() => {}
     }
     assert!(futures_util::poll!(Box::pin(listener.accept())).is_pending(), "it was dialled");
@@ -228,7 +228,7 @@ async fn the_answering_end_reads_questions_while_its_answers_wait_for_the_socket
     let cluster = node.cluster(true).await.unwrap().cluster_uuid;
     let dialer = dialer(cluster);
     let (mut reader, mut writer) = dialer.open(1, "n1", &address, Channel::Forward).await.unwrap();
-    // No address: the refusal repeats it, so the answer is as long as the question.
+    // An invalid address: the refusal repeats it, so the response is as long as the request.
     let peer = "x".repeat(MESSAGE_BYTES);
     let question = Request::Admin(AdminRequest::Move { id: 1, api: String::new(), peer });
     for id in 1..=MESSAGES {
@@ -406,7 +406,7 @@ async fn too_many_callers_from_one_address_do_not_keep_out_others() {
             let socket = tokio::net::TcpSocket::new_v4().unwrap();
             socket.bind("127.0.0.9:0".parse().unwrap()).unwrap();
             let mut socket = socket.connect(address.parse().unwrap()).await.unwrap();
-            // One that is kept says nothing; one that is not is closed at once.
+            // An accepted connection stays silent; a refused one is closed at once.
             let read = tokio::time::timeout(Duration::from_millis(20), socket.read_u8()).await;
             if read.is_ok() {
                 break;
@@ -420,7 +420,8 @@ async fn too_many_callers_from_one_address_do_not_keep_out_others() {
     assert!(listening.await.is_ok());
 }
 
-/// Of the build that stands in for a later release, at a level that this one does not know.
+/// A snapshot from the build that stands in for a later release, at a level that this one does not
+/// know.
 const LATER_SNAPSHOT: &str = include_str!("../../../storage/tests/golden/next/level-4.hex");
 
 /// It can never follow this leader, so it must not ask for the same rows again and again.

@@ -33,7 +33,7 @@ use super::certificate::{self, NodeCertificate, explain};
 use super::incompatible::Incompatibility;
 use super::socket::TcpStream;
 
-/// What stands before the 32 secret bytes of an Ed25519 key in PKCS #8 (RFC 8410, section 7).
+/// What precedes the 32 secret bytes of an Ed25519 key in PKCS #8 (RFC 8410, section 7).
 const PKCS8_HEAD: [u8; 16] =
     [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
 
@@ -51,7 +51,7 @@ pub struct PeerKeys {
 }
 
 impl Default for PeerKeys {
-    /// Those of a node that stays alone.
+    /// Empty keys, for a node without peers.
     fn default() -> Self {
         Self::new(&BTreeMap::new())
     }
@@ -86,7 +86,7 @@ impl PeerKeys {
         Self { certificate, ..self }
     }
 
-    /// Takes `id` for this node's, for good. Fails if it has the certificate of another node.
+    /// Pins this node's id for good. Fails if it has the certificate of another node.
     pub(crate) fn pin_id(&self, id: u64) -> Result<(), String> {
         self.certificate.as_ref().map_or(Ok(()), |certificate| certificate.pin(id))
     }
@@ -101,8 +101,8 @@ impl PeerKeys {
         versions.join(", ")
     }
 
-    /// Opens a connection with `dial`, and proves who both ends are, each within `limit`. A peer
-    /// with another master key or a wrong certificate is a [`Incompatibility`].
+    /// Opens a connection with `dial`, and authenticates both ends, each step within `limit`. A
+    /// peer with another master key or a wrong certificate is an [`Incompatibility`].
     pub(super) async fn connect<D>(
         &self,
         dial: impl Fn() -> D,
@@ -144,7 +144,7 @@ impl PeerKeys {
         .into())
     }
 
-    /// Proves who both ends of an accepted connection are, within `limit`.
+    /// Authenticates both ends of an accepted connection within `limit`.
     pub(super) async fn accept(
         &self,
         socket: TcpStream,
@@ -223,7 +223,7 @@ fn server(provider: &Arc<CryptoProvider>, keys: &BTreeMap<u32, Arc<CertifiedKey>
         .expect("the provider has TLS 1.3")
         .with_client_cert_verifier(Arc::new(PinnedKeys::new(provider, keys.values())))
         .with_cert_resolver(Arc::new(KeyResolver(by_name.collect())));
-    // Connections stand for hours: none is resumed.
+    // Connections last for hours, so session resumption is off.
     config.send_tls13_tickets = 0;
     config
 }

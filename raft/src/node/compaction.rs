@@ -29,9 +29,9 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Asks Raft for a new mark, and to purge up to the last durable checkpoint, but not to the mark
-/// before that is made. Keeps the retained entries, those that are not archived yet, and those that
-/// receivers of snapshots read next.
+/// Asks Raft for a new snapshot mark, and to purge up to the last durable checkpoint once the mark
+/// is there. Keeps the retained entries, those that are not archived yet, and those that snapshot
+/// receivers still need.
 pub(crate) async fn mark_and_purge(core: &Core) -> Result<(), ()> {
     core.raft.trigger().snapshot().await.map_err(drop)?;
     let saved = core.state.checkpointed().revision.map_or(0, firstcome_domain::Revision::get);

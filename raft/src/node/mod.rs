@@ -252,8 +252,8 @@ impl Node {
         });
     }
 
-    /// Proposes a command through the leader; answers after a majority made it durable and
-    /// the leader applied it.
+    /// Proposes a command through the leader; returns after a majority made it durable and the
+    /// leader applied it.
     pub async fn propose(&self, command: impl Borrow<Command>) -> Result<Reply, Failure> {
         propose::propose(&self.core, command.borrow()).await
     }
@@ -267,7 +267,7 @@ impl Node {
         propose::only_early(&self.core, command, is_wanted).await
     }
 
-    /// Makes sure that reads from now on see everything decided before the call; answers the
+    /// Makes sure that reads from now on see everything decided before the call; returns the
     /// revision that is applied here.
     pub async fn linearize(&self) -> Result<Revision, Failure> {
         read_index::linearize(&self.core).await
@@ -284,8 +284,8 @@ impl Node {
         self.core.wait_requested_index(revision.get(), limit).await
     }
 
-    /// The pause of a loop that looks for work in the rows: `period`. If they have none, it goes on until
-    /// they change, for a second at most.
+    /// The pause of a loop that polls the rows for work. Waits for `period`; without work, it waits
+    /// until the rows change, for a second at most.
     pub async fn pause(&self, period: Duration, has_work: impl FnOnce(&ReadView) -> bool) {
         self.core.pause(period, has_work).await;
     }
@@ -307,7 +307,7 @@ impl Node {
     }
 
     /// Log time as a leader would stamp now: never behind the last stamp. For countdowns. A node
-    /// whose clock is off tells the voters' median, because it is their time that decides.
+    /// whose clock is off returns the voters' median, because it is their time that decides.
     pub fn log_time(&self) -> Millis {
         let core = &self.core;
         let now = if core.clock.is_fit() {
@@ -324,17 +324,18 @@ impl Node {
         report::status(&self.core, local).await
     }
 
-    /// The same, to plan a change on: a member that is about to be ready gets a moment to catch up.
+    /// The cluster status for planning a change: a member that is about to be ready gets a moment
+    /// to catch up.
     pub async fn settled_cluster(&self) -> Result<ClusterStatus, Failure> {
         report::settled(&self.core).await
     }
 
-    /// Asks every member how it is, also when there is no leader.
+    /// Asks every member for its report, even when there is no leader.
     pub async fn poll_members(&self) -> ClusterStatus {
         report::poll_members(&self.core, false).await
     }
 
-    /// The same, after each member has read its certificates again.
+    /// Makes every member reload its certificates, and collects the reports.
     pub async fn reload_certificates(&self) -> ClusterStatus {
         report::reload_all(&self.core).await
     }
@@ -419,13 +420,13 @@ impl Node {
         self.core.pool.incompatible_peers().have_other_key()
     }
 
-    /// What an operator should see to, although this node works; empty if there is nothing.
+    /// What needs an operator's attention although this node works; empty if there is nothing.
     pub fn warnings(&self) -> Vec<String> {
         report::warnings(&self.core)
     }
 
     /// Adds the node that listens at `peer` (started with an empty directory and without
-    /// `--bootstrap`, waiting to be added) as a learner; answers its new id.
+    /// `--bootstrap`, waiting to be added) as a learner; returns its new id.
     pub async fn add_member(
         &self,
         name: String,
@@ -456,7 +457,7 @@ impl Node {
         self.core.health.is_drained()
     }
 
-    /// Changes what this node reports on behalf of the program around it.
+    /// Changes what this node reports on behalf of the embedding program.
     pub fn update_status(&self, change: impl FnOnce(&mut ApplicationStatus)) {
         change(&mut self.core.health.notes.lock());
     }
@@ -466,8 +467,8 @@ impl Node {
         admin::send_to_leader(&self.core, AdminRequest::Transfer(to)).await
     }
 
-    /// Makes everything applied here durable, and answers up to where that is. Also asks Raft to
-    /// move the snapshot mark there, and to purge what retention allows; it does both soon after.
+    /// Makes everything applied here durable, and returns that revision. Also asks Raft to move the
+    /// snapshot mark there, and to purge what retention allows; it does both soon after.
     pub async fn snapshot(&self) -> Result<Revision, Failure> {
         let state = self.core.state.clone();
         let saved = files::spawn_blocking(move || state.checkpoint()).await;
@@ -512,7 +513,7 @@ impl Node {
         order_archive::check_all(&self.core, ids).await
     }
 
-    /// Adds what monitoring should know of this node, as it is now.
+    /// Registers the current metrics of this node.
     pub fn register_metrics(&self, registry: &mut Registry) {
         crate::monitor::metrics::register(&self.core, registry);
     }
@@ -614,7 +615,7 @@ fn raft_config(options: &Options) -> Result<Arc<openraft::Config>, StartError> {
         election_timeout_min: ms(options.election_min),
         election_timeout_max: ms(options.election_max),
         enable_pre_vote: Some(true),
-        // It would silence a distant leader after one lost packet; `give_way` does its job.
+        // Off: it would silence a distant leader after one lost packet. `give_way` does its job.
         quorum_loss_probe_interval: None,
         enable_leader_restore: Some(false),
         allow_log_reversion: Some(false),

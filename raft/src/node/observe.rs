@@ -8,8 +8,8 @@ use crate::format::stored;
 use crate::format::types::LogId;
 use crate::node::Node;
 
-/// Who wrote an entry: term and node. openraft orders leaders by both, so a term may have more
-/// than one, each after the other.
+/// Who wrote an entry: term and node. openraft orders leaders by both, so a term may have more than
+/// one, one after the other.
 pub type Leader = (u64, u64);
 
 /// Where an entry stands: who wrote it, and its index.
@@ -18,7 +18,8 @@ pub type Position = (Leader, u64);
 /// An entry of the log: index, who wrote it, hash of the stored bytes.
 pub type Written = (u64, Leader, u64);
 
-/// What Raft believes on one node, all of one instant; and how far its files are, which may be further.
+/// Raft's view on one node at one instant, and the progress of its files, which may be ahead of
+/// that.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Observed {
     /// Raft id.
@@ -29,7 +30,7 @@ pub struct Observed {
     pub vote: (u64, u64, bool),
     /// Whom a majority voted for in the current term, as far as known here.
     pub leader: Option<u64>,
-    /// Whether it takes itself for the leader.
+    /// Whether it considers itself the leader.
     pub leads: bool,
     /// The last entry of the log.
     pub last: Option<Position>,
@@ -56,8 +57,8 @@ impl Node {
         let metrics = core.leadership.metrics().borrow_watched().clone();
         let position =
             |id: Option<LogId>| id.map(|id| ((id.leader_id.term, id.leader_id.node_id), id.index));
-        // Of the log: openraft's metrics may say that the node leads under a vote before they say
-        // that it is saved. Without one, or with one that cannot be read: that of a new node.
+        // Reads the vote from the log, because openraft's metrics may show a node leading before
+        // they show its vote as saved. A missing or unreadable vote counts as that of a new node.
         let saved = core.log.vote().and_then(|vote| codec::decode::<stored::Vote>(&vote).ok());
         let vote = saved.map(stored::Vote::into_raft);
         let membership = metrics.membership_config.membership();

@@ -35,18 +35,19 @@ use crate::write::propose;
 
 /// Appends read from one connection ahead of the log.
 const APPENDS_MAX: usize = 64;
-/// The same in bytes, for a follower that catches up with pictures.
+/// The limit on those appends in bytes, for a follower that catches up on pictures.
 const APPENDS_BYTES_MAX: u32 = 1 << 20;
 
 /// The most responses in one frame. One that holds a product with the longest description takes 22
 /// KiB, and a frame of those stays below 16 MiB, which is the limit.
 const RESPONSES_MAX: usize = 512;
 
-/// How often a node says that it is at work on a snapshot, after each part of it: for 50 minutes by
-/// default. After that its disk hangs, and the leader may purge the log that it would need.
+/// How many keep-alives a node sends after each part of a snapshot: enough for 50 minutes by
+/// default. After that its disk is presumed hung, and the leader may purge the log that the node
+/// would need.
 const BUSY_MAX: u32 = 100;
 
-/// If writing a response takes longer, the caller is taken for gone.
+/// If writing a response takes longer, the caller is presumed gone.
 const WRITE_MAX: Duration = Duration::from_secs(5);
 
 /// How long a removed node has to learn of it, before its connections are closed.
@@ -96,7 +97,8 @@ async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
     }
 }
 
-/// Resolves a while after a node was removed: one that was stolen does not leave by itself.
+/// Resolves a while after a node was removed, so that its connections can be closed: a stolen node
+/// would not disconnect by itself.
 async fn revoked(core: &Core, id: u64) {
     while !is_removed(core, id) {
         tokio::time::sleep(REMOVED_GRACE).await;
@@ -125,7 +127,8 @@ async fn serve_channel(
 
 fn check_hello(core: &Core, hello: &Hello) -> Welcome {
     let own = &core.identity;
-    // Nodes that were given up must stop: together they could elect a leader and sell again.
+    // Nodes that a recovery left behind must stop: together they could elect a leader and sell
+    // again.
     let is_for_this_node = hello.cluster_uuid == own.cluster_uuid && hello.to == own.node_id;
     if is_for_this_node && hello.incarnation < own.incarnation {
         return Welcome::Superseded;
@@ -202,7 +205,7 @@ async fn serve_append(
 ) -> io::Result<()> {
     let (tx, rx) = mpsc::channel::<AppendRequest>(APPENDS_MAX);
     let room = &Semaphore::new(usize::try_from(APPENDS_BYTES_MAX).map_err(io::Error::other)?);
-    // The room that each append takes, in the same order.
+    // Queues the semaphore permits of the appends, in the same order.
     let (due, mut next_due) = mpsc::unbounded_channel();
     let protocol = reader.protocol;
     let reading = async move {
@@ -259,7 +262,7 @@ async fn serve_requests(
     mut writer: FrameWriter,
 ) -> io::Result<()> {
     let (responses, mut ready) = mpsc::unbounded_channel::<(u64, Response)>();
-    // Reads and writes concurrently: two ends that only wrote would wait for each other.
+    // Reads and writes concurrently: two ends that only wrote would deadlock.
     let writing = async move {
         while let Some(first) = ready.recv().await {
             let mut batch = vec![first];
@@ -453,8 +456,8 @@ async fn serve_snapshot(
     replying.await?
 }
 
-/// Sends the response when it is there. Until then, an empty frame now and then says that this node is
-/// still at work on the snapshot, so that the leader does not send it again.
+/// Sends the response when it is there. Until then, periodic empty frames say that this node is
+/// still processing the snapshot, so that the leader does not send it again.
 async fn reply_to_snapshot(
     mut writer: FrameWriter,
     pause: Duration,

@@ -31,7 +31,7 @@ use crate::network::tls::PeerKeys;
 /// Longest wait for anything in tests of this crate; a healthy run needs a fraction of it.
 pub(crate) const DEADLINE: Duration = Duration::from_secs(30);
 
-/// Where a node of this test alone listens: 127.pid.pid.n, which no outgoing connection takes.
+/// An address that only this test uses: 127.pid.pid.n, which no outgoing connection takes.
 pub(crate) fn own_address() -> String {
     static NEXT: AtomicU8 = AtomicU8::new(1);
     let (pid, n) = (std::process::id(), NEXT.fetch_add(1, Ordering::Relaxed));
@@ -75,7 +75,7 @@ pub(crate) async fn run(name: &'static str, listener: Listener) {
     run_and_notify(name, listener, Arc::default()).await;
 }
 
-/// Does the same, and notifies `transfer_requested` when it is asked to take over leadership.
+/// Like `run`, and notifies `transfer_requested` when it is asked to take over leadership.
 pub(crate) async fn run_and_notify(
     name: &'static str,
     mut listener: Listener,
@@ -84,7 +84,7 @@ pub(crate) async fn run_and_notify(
     loop {
         let connection = listener.accept().await;
         let transfer_requested = Arc::clone(&transfer_requested);
-        // A connection that ends is the other side's wish.
+        // Errors are ignored: they only mean that the other side closed the connection.
         tokio::spawn(async move { drop(serve(name, connection, &transfer_requested).await) });
     }
 }
@@ -106,7 +106,7 @@ pub(crate) async fn welcome(writer: &mut FrameWriter) -> io::Result<()> {
     writer.write_within(&Handshake::of_first_protocol(Welcome::Yes), DEADLINE).await
 }
 
-/// Agrees on one connection, whose [`Hello`] was read.
+/// Accepts every request on one connection, whose [`Hello`] was read.
 pub(crate) async fn serve_connection(
     name: &str,
     hello: &Hello,
@@ -160,7 +160,7 @@ pub(crate) async fn acknowledge(
     writer.write_within(&AppendReply::Matches(stored::log_id(last.as_ref())), DEADLINE).await
 }
 
-/// Only a peer whose name begins with `odd` tells a state hash, and a wrong one.
+/// Only a peer whose name begins with `odd` reports a state hash, and a wrong one.
 fn respond(name: &str, request: Request) -> Response {
     match request {
         Request::Vote(vote) => {

@@ -68,7 +68,8 @@ async fn raft_that_is_stopped_in_order_is_no_failure() {
     assert!(ended.is_err(), "{ended:?}");
 }
 
-/// Story: what a peer forwarded went into the log as it came, and every node ended that applied it.
+/// Story: a peer's forwarded bytes entered the log unchecked, and every node that applied them
+/// stopped.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_is_no_command_does_not_get_into_the_log() {
     let (_folder, node) = alone().await;
@@ -81,7 +82,7 @@ async fn what_is_no_command_does_not_get_into_the_log() {
     decides(&node).await;
 }
 
-/// Story: it was taken for an empty row, by which the id of no former member is taken.
+/// Story: an unreadable row was treated as empty, so the ids of former members looked unused.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_row_of_raft_that_cannot_be_read_ends_the_node() {
     let (_folder, node) = alone().await;
@@ -109,7 +110,7 @@ async fn a_disk_that_fails_while_a_node_starts_is_no_bug() {
     let node = Node::start(options(&disk), Idle).await.unwrap();
     decides(&node).await;
     node.snapshot().await.unwrap();
-    // What is decided and in no checkpoint is applied again while Raft starts.
+    // Entries that are decided but not checkpointed are applied again while Raft starts.
     for _ in 0..20 {
         decides(&node).await;
     }
@@ -212,7 +213,7 @@ async fn a_leader_whose_disk_is_almost_full_hands_over() {
     idle.abort();
 }
 
-/// Answers early, as soon as it is told to.
+/// Answers early with "sold out" once its flag is set.
 struct SoldOut(Arc<AtomicBool>);
 
 const SOLD_OUT: Outcome = Outcome::Refused(Refusal::SaleClosed { closes_at: None });
@@ -287,8 +288,8 @@ async fn a_transfer_that_nobody_takes_does_not_stop_the_leader() {
 }
 
 /// Story: a new member heard its leader before it was told where that is; asked for a change of
-/// membership then, it asked itself again without end, and its thread did nothing else (found by
-/// simulation, short seed 14).
+/// membership then, it retried in a busy loop that blocked its thread (found by simulation, short
+/// seed 14).
 #[tokio::test]
 async fn a_verb_that_waits_for_the_address_of_the_leader_lets_others_go_on() {
     let folder = tempfile::tempdir().unwrap();
@@ -317,16 +318,16 @@ async fn a_verb_that_waits_for_the_address_of_the_leader_lets_others_go_on() {
     assert_eq!((failure.reason, failure.executed), (FailureReason::NoQuorum, Executed::No));
 }
 
-/// Story: a change of voters whose leader went between its two steps stayed half done, and the
-/// voters before could not do without each other (found by simulation, short seed 43).
-/// Here who waits for the first step is gone, and so nobody asks for the second.
+/// Story: a change of voters stayed half done when its leader left between the two steps, and a
+/// quorum still needed the old voters (found by simulation, short seed 43). Here the caller of the
+/// first step is gone, so nobody requests the second.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_change_of_voters_that_stands_still_half_done_is_finished() {
     let folder = tempfile::tempdir().unwrap();
     let options = stub::options(&folder, &stub::own_address());
     let node = Node::start(options, Idle).await.unwrap();
     decides(&node).await;
-    // One more voter would take a single step.
+    // Two new voters, because adding only one would take a single step.
     for name in ["n2", "n3"] {
         let listener = stub::listener().await;
         let stub = listener.address();
@@ -424,8 +425,9 @@ impl Lagging {
     }
 }
 
-/// Story: openraft counted the answer to an append for the empty append behind it, which was sent after
-/// the read had arrived. The voter may have elected another leader since it answered.
+/// Story: openraft took the answer to an append as the answer to the following empty append, which
+/// was sent after the read had arrived. The voter may have elected another leader since it
+/// answered.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn answers_to_appends_from_before_a_read_do_not_confirm_it() {
     let mut listener = stub::listener().await;

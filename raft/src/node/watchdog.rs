@@ -55,8 +55,8 @@ pub(crate) async fn run(core: Arc<Core>) {
                     .set(exit::IDENTITY, format!("this node runs an incompatible release: {why}"));
                 return;
             }
-            // No reason to end: somebody between the nodes could pretend it. The application knows whose
-            // key is wrong.
+            // Not fatal, because a man in the middle could fake it. The application knows whose key
+            // is wrong.
             Some((Incompatibility::Key(_), why)) if !has_other_key => {
                 has_other_key = true;
                 tracing::error!(%why, "the master key of this node is not that of the others");
@@ -64,7 +64,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             Some(_) => {}
             None => has_other_key = false,
         }
-        // They also change with each append, which is of no interest here.
+        // The metrics also change with each append, which is of no interest here.
         let differs = |next: &ServerMetrics| {
             let key = |it: &ServerMetrics| {
                 let members =

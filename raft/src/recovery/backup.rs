@@ -16,7 +16,8 @@ use crate::store::state_machine::meta_of;
 
 /// Everything that is applied here, as the parts of a file.
 pub(crate) async fn open(core: &Arc<Core>) -> Result<BackupWriter, Failure> {
-    // The bulk of it first: an open snapshot keeps pages from being reused.
+    // Fetches missing archive files before the snapshot is opened, because an open snapshot keeps
+    // pages from being reused.
     order_archive::catch_up(core).await;
     let unavailable = || not_executed(FailureReason::Draining);
     let node = Arc::clone(core);
@@ -30,9 +31,9 @@ pub(crate) async fn open(core: &Arc<Core>) -> Result<BackupWriter, Failure> {
 /// `None` if the node has no keys yet.
 fn writer(core: &Core) -> Result<Option<BackupWriter>, Error> {
     let state = &core.state;
-    // The keys of both sides of the snapshot, because a rotation goes on meanwhile.
+    // Reads the key versions before and after the snapshot, because a rotation may be in progress.
     let keys_before = state.read(versions_in_use)?;
-    // Soon after a start, a snapshot alone is as old as the last checkpoint.
+    // Checkpoints first: soon after a start, a snapshot alone is as old as the last checkpoint.
     let rows = state.checkpoint().and_then(|_| state.snapshot())?;
     let (listed, keys_after, encryption) = state.read(|rows| {
         let listed = rows.rows::<ArchiveFile>(0, usize::MAX);

@@ -1,4 +1,5 @@
-//! What the archive knows beyond the point of a restore: also behind gaps, and in later incarnations.
+//! Finds the archived actions after a restore point, including those past gaps and in later
+//! incarnations.
 
 use std::collections::BTreeMap;
 
@@ -21,9 +22,9 @@ const SCRATCH: &str = "look-ahead";
 pub struct LaterActions {
     /// Those that took effect, oldest first.
     pub done: Vec<Action>,
-    /// Those that follow where replay ends. They may have been refused.
+    /// Those beyond the point that replay can reach. They may have been refused.
     pub asked: Vec<Action>,
-    /// Why there may be more.
+    /// Errors of unreadable files, which may hide more actions.
     pub unreadable: Vec<Error>,
 }
 
@@ -34,7 +35,7 @@ pub fn next_node_id(backup: &BackupHeader, archive: Option<&Archive>) -> u64 {
         entries(own, backup.revision + 1).chain(successors)
     });
     let highest = |entry: Entry| {
-        // A restored node is a member without an entry that says so.
+        // Counts leaders too, because a restored node is a member without a membership entry.
         let leader = entry.log_id.leader_id.node_id;
         let Payload::Membership(members) = entry.payload else { return leader };
         members.nodes().map(|(id, _)| *id).fold(leader, u64::max)
@@ -87,8 +88,9 @@ fn find(
     found
 }
 
-/// Takes out the actions that replay reaches, and returns those that took effect. The log has refused
-/// commands too, and only the rules tell which: so a copy of the rows goes on.
+/// Takes out the actions that replay reaches, and returns those that took effect. The log also
+/// holds refused commands, and only the rules tell which, so they are replayed on a copy of the
+/// rows.
 fn take_done(
     copy: &OfflineNode,
     archive: &Archive,

@@ -1,9 +1,10 @@
 //! Offline replay: changes the log and state of a stopped node without Raft, for restore and
 //! recover.
 //!
-//! Both end in a new incarnation of the cluster, with this node as its only member. Nodes of earlier
-//! ones are turned away. Incarnations and revisions follow the clock, so that no two restores have
-//! them in common, and what clients know of lost entries lies in the past.
+//! Both end in a new incarnation of the cluster, with this node as its only member. Nodes of
+//! earlier ones are turned away. Incarnations and revisions are derived from the clock, so that no
+//! two restores share them, and any revision that a client saw in a lost entry is lower than the
+//! new ones.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -28,7 +29,8 @@ use crate::store::command;
 use crate::store::counters::Counters;
 use crate::store::state_machine::meta_of;
 
-/// Revisions begin at this many for each second since 1970: no cluster decides as many.
+/// A new incarnation's revisions start at this many per second since 1970, which is more than any
+/// cluster decides.
 const REVISIONS_PER_SECOND: u64 = 1_000_000;
 /// They rise by at least this much, in case the clock is behind.
 const REVISION_JUMP_MIN: u64 = 1_000_000_000;
@@ -135,7 +137,7 @@ impl OfflineNode {
         let members = types::Membership::new(vec![[node_id].into()], members)
             .map_err(|error| Error::Invariant(error.to_string()))?;
         let members = types::StoredMembership::new(Some(last), members);
-        // First what Raft would have written itself: who the members are.
+        // First the membership entry, which Raft would normally write itself.
         let mut entries = vec![unstamped(index, None)];
         while let Some(end) = entries.last() {
             last.index = end.stamp.revision.get();
@@ -157,7 +159,7 @@ impl OfflineNode {
         let by_clock = u32::try_from(seconds).unwrap_or(u32::MAX);
         let incarnation = by_clock.max(identity.incarnation.saturating_add(1));
         let state = IdentityState::Active;
-        // It is no new cluster: the level stays that of the data.
+        // This is not a new cluster, so it keeps the feature level of its data.
         self.dir.set_identity(Identity { incarnation, state, first_level: None, ..identity })
     }
 }

@@ -69,7 +69,7 @@ async fn call(core: &Core, member: u64, request: Request) -> Option<Response> {
     core.pool.files(member, &address).call(request, REQUEST_TIMEOUT).await.ok()
 }
 
-/// While members change, of both the old and the new voters.
+/// Whether these members are a majority; during a joint change, of both the old and the new voters.
 fn is_majority(core: &Core, members: &BTreeSet<u64>) -> bool {
     let seen = core.membership();
     let halves = seen.membership().get_joint_config();

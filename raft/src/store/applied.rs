@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
 
-/// The last index that is applied here. A task that waits for an index is woken when that one comes
-/// and not before, so that waiting costs the others nothing.
+/// The last index that is applied here. A task that waits for an index is woken only when that
+/// index is reached, so that waiting costs the others nothing.
 #[derive(Default)]
 pub(crate) struct AppliedIndex {
     last: AtomicU64,
@@ -34,7 +34,7 @@ impl AppliedIndex {
         self.last.load(Ordering::Acquire)
     }
 
-    /// Wakes those who wait for an index up to this one.
+    /// Wakes the tasks that wait for an index up to this one.
     pub(crate) fn advance(&self, index: u64) {
         self.last.store(index, Ordering::Release);
         self.advanced.notify_waiters();
@@ -46,7 +46,7 @@ impl AppliedIndex {
         let reached = std::mem::replace(&mut *waiting, later);
         drop(waiting);
         for wake in reached.into_values() {
-            // Those that gave up are gone.
+            // A send fails only if the waiter has given up.
             wake.send(()).ok();
         }
     }
@@ -56,7 +56,8 @@ impl AppliedIndex {
         let (wake, woken) = oneshot::channel();
         let key = (index, self.next_waiter.fetch_add(1, Ordering::Relaxed));
         {
-            // `advance` stores first and then locks, so it either is seen here or finds this place.
+            // `advance` stores first and then locks, so either its index is seen here or it finds
+            // this waiter.
             let mut waiting = self.waiting.lock();
             if self.get() >= index {
                 return;

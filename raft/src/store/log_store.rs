@@ -82,7 +82,8 @@ impl LogStore {
             return Ok(Vec::new());
         }
         let read = || self.log.read(start..end, bytes_max);
-        // Always leaving the scheduler would slow down replication, which reads what is cached.
+        // Cached entries are read inline: calling `block_in_place` every time would slow down
+        // replication.
         let read = if self.log.is_cached(start) { read() } else { block_in_place(read) };
         let read = read.inspect_err(|error| self.fatal.set_storage(error));
         let read = read.map_err(io::Error::other)?;
@@ -218,7 +219,7 @@ mod tests {
         Log::open(&dir, LogOptions { cache_bytes: 1 << 20, ..LogOptions::default() }).unwrap()
     }
 
-    /// The code that a node ends with whose log holds this entry.
+    /// The exit code and message of a node whose log holds this entry.
     async fn ends_with(entry: &'static [u8]) -> (i32, String) {
         let folder = tempfile::tempdir().unwrap();
         let log = log(&folder);

@@ -65,7 +65,7 @@ impl Stages {
         }
     }
 
-    /// The log gets a batch that ends with this index. Answers what to call once it is durable.
+    /// The log gets a batch that ends with this index. Returns the callback for when it is durable.
     pub(crate) fn appended(&self, last: u64) -> impl FnOnce() + Send + 'static {
         let since = self.waiting_since.swap(0, Ordering::Relaxed);
         if since > 0 {
@@ -73,7 +73,7 @@ impl Stages {
         }
         let (at, logged) = (Instant::now(), self.logged.clone());
         let mut batches = self.batches.lock();
-        // Another leader has replaced these.
+        // Drops batches that another leader has overwritten.
         while batches.back().is_some_and(|(index, _)| *index >= last) {
             batches.pop_back();
         }

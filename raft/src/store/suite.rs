@@ -16,7 +16,7 @@ use crate::interface::fatal::FatalErrorSlot;
 use crate::store::log_store::LogStore;
 use crate::store::state_machine::StateMachine;
 
-/// A disk, a folder on it, and what removes it in the end.
+/// A disk, a folder on it, and the guard that removes the folder.
 type Location = (Arc<dyn Disk>, PathBuf, Option<TempDir>);
 
 /// Log and state in a folder of their own.

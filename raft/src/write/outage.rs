@@ -16,10 +16,10 @@ use crate::core::files;
 use crate::core::outage::OUTAGE_MIN;
 use crate::write::propose;
 
-/// How often a node looks whether there is a majority.
+/// How often a node checks whether there is a quorum.
 const PERIOD: Duration = Duration::from_millis(50);
 
-/// The same while there is one.
+/// The period while there is a quorum.
 const HEALTHY_PERIOD: Duration = Duration::from_millis(200);
 
 /// Follows whether there is a majority, for as long as the node runs.
@@ -65,7 +65,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Writes down that there is a majority, if the end of an outage would matter.
+/// Saves to disk that there is a quorum, if the end of an outage would matter.
 async fn save(core: &Arc<Core>) -> Result<(), ()> {
     let (ever, now) = (Millis::new(0), core.clock.now());
     let matters = core.read(|rows| core.application.after_outage(rows, ever, now).is_some());

@@ -38,7 +38,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(10);
 /// Longest pause before a retry: the most that a buyer waits on top of a failover.
 const RETRY_PAUSE_MAX: Duration = Duration::from_millis(100);
 
-/// Age of the applied rows from which a command may be answered early.
+/// The maximum age of the applied rows that an early answer may be read from.
 const EARLY_AGE_MAX: Duration = Duration::from_millis(200);
 
 /// Proposes a command that a client sent to this node.
@@ -64,7 +64,7 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
     {
         return Ok(reply);
     }
-    // Its caller may leave at any time, and come back with the key.
+    // The caller may disconnect at any time and retry with the same key.
     if let Some(guard) = &mut guard {
         guard.proposed(core.options.admission_deadline);
     }
@@ -171,7 +171,7 @@ async fn attempt(
             () = core.leadership.replaced(leader) => Err(PeerError::Unknown),
         };
     }
-    // It gets only one chance, which is not spent on a leader that has fallen silent.
+    // A command without a key gets only one attempt, which is not spent on a silent leader.
     if leader != core.id() && core.leadership.leader_within(core.options.election_min).is_none() {
         return Err(PeerError::NotLeader);
     }
@@ -232,8 +232,8 @@ pub(crate) async fn accept_forwarded(
     .await;
 }
 
-/// Proposes on the leader what comes before everything else, after an outage or in a new cluster;
-/// answers whether it was decided.
+/// Proposes, on the leader, a command that must precede all others after an outage or in a new
+/// cluster. Returns whether it was decided.
 pub(crate) async fn propose_first(core: &Arc<Core>, command: &Command) -> bool {
     let bytes = command::encode(command, core.state.level(), &core.counters);
     let (tx, rx) = oneshot::channel();
@@ -306,8 +306,8 @@ async fn unavailable(core: &Arc<Core>, command: &Command) -> Result<Option<Reply
     Ok(refusal().map(|refusal| early_reply(Outcome::Refused(refusal), &core.state.applied())))
 }
 
-/// Answers a command without a log entry, if the application can do so from rows that were
-/// current at most [`EARLY_AGE_MAX`] ago, or for some answers: that are current.
+/// Answers a command without a log entry, if the application can. The rows must be at most
+/// [`EARLY_AGE_MAX`] old; some answers need a linearizable read.
 async fn early(core: &Arc<Core>, command: &Command, is_wanted: Wanted) -> Option<Reply> {
     let answer = || {
         core.read(|rows| {
@@ -332,7 +332,7 @@ async fn early(core: &Arc<Core>, command: &Command, is_wanted: Wanted) -> Option
         found = answer()?;
     }
     let (outcome, applied) = match found {
-        // Read after it: a read index that was asked for when the command had come is applied.
+        // These rows were read after a read index that was requested after the command arrived.
         (EarlyAnswer::FromCurrent(outcome), applied) => (outcome, applied),
         (EarlyAnswer::FromRecent(outcome), applied) if is_fresh(known_at) => (outcome, applied),
         (EarlyAnswer::FromRecent(_), _) => return None,

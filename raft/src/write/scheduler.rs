@@ -9,7 +9,7 @@ use firstcome_storage::query::ReadView;
 use crate::core::{Core, IDLE_PAUSE};
 use crate::write::propose;
 
-/// How often the leader asks whether something is due, which is how late due work may be.
+/// How often the leader asks whether something is due, which bounds how late due work starts.
 const DUE_PERIOD: Duration = Duration::from_millis(20);
 
 /// How often the leader asks whether there is something to clean up.

@@ -11,8 +11,8 @@
 //! ```
 //!
 //! A name says what the bytes are, so the two files need no common transaction: a blob is durable
-//! before a state names it, and a sweep drops it after no durable state does. A crash in between leaves
-//! a blob too many, for the next sweep. Each read is compared with the hash in its name.
+//! before a state names it, and a sweep drops it after no durable state does. A crash in between
+//! leaves an unused blob for the next sweep. Each read is compared with the hash in its name.
 //!
 //! The file is made with the first blob. Snapshots and backups carry the rows themselves.
 
@@ -41,7 +41,7 @@ const NAMES: Definition = Definition::new("names");
 
 /// The kernel caches the file too.
 const CACHE_BYTES: usize = 4 << 20;
-/// Of one transaction. Well below half the cache, or redb would write its pages twice.
+/// Bytes per transaction. Well below half the cache, or redb would write its pages twice.
 const BATCH_BYTES: usize = 1 << 20;
 
 /// The name of a row's bytes.
@@ -73,7 +73,7 @@ impl BlobFile {
         })
     }
 
-    /// The same, to look at it without changing it.
+    /// Opens the file for inspection, without changing it.
     pub(crate) fn inspect(locked: &Arc<LockedDir>, meta: &StateMeta) -> Result<Arc<Self>, Error> {
         Self::open_with(locked, meta, |path| {
             let handle =
@@ -184,8 +184,8 @@ impl BlobFile {
         })
     }
 
-    /// Drops the blobs that a state file does not name, if there may be any. The caller sees to it that
-    /// this is the node's durable state, and that it does not change meanwhile.
+    /// Drops the blobs that a state file does not name, if there may be any. The caller ensures
+    /// that this is the node's durable state, and that it does not change meanwhile.
     pub(crate) fn sweep(&self, state: &Database, state_path: &Path) -> Result<(), Error> {
         if !self.wants_sweep.load(Ordering::SeqCst) {
             return Ok(());

@@ -1,7 +1,7 @@
 //! Opens and creates a redb file, and translates its errors.
 //!
-//! redb may panic on a file that was damaged from outside, so panics while it opens or writes a file
-//! are caught and called damage.
+//! redb may panic on a file that was damaged from outside, so panics while it opens or writes a
+//! file are caught and reported as damage.
 
 use std::io;
 use std::path::Path;

@@ -15,7 +15,7 @@ const BLOCK_BYTES: u64 = 4096;
 #[derive(Debug)]
 struct Layer {
     len: u64,
-    /// Up to here the file below still counts; cutting the file lowers it for good.
+    /// Bytes below this offset still come from the file; truncating lowers it for good.
     below: u64,
     blocks: BTreeMap<u64, Vec<u8>>,
 }
@@ -88,7 +88,7 @@ impl StorageBackend for Overlay {
     fn set_len(&self, len: u64) -> io::Result<()> {
         let mut layer = self.layer.lock();
         if len < layer.len {
-            // What lies behind the cut must read as zeros if the file grows again.
+            // Bytes past the new end must read as zeros if the file grows again.
             let cut = len / BLOCK_BYTES;
             let mut block = self.block(&layer, cut)?;
             let keep = usize::try_from(len % BLOCK_BYTES).map_err(io::Error::other)?;

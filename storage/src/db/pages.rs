@@ -60,7 +60,8 @@ pub(super) fn other_version(bytes: &[u8; HEADER_BYTES]) -> Option<u8> {
 
 /// The layout of a file, and the roots of its last commit.
 ///
-/// There are none unless that was a two-phase commit: redb then verifies the whole file as it opens it.
+/// There are no roots unless that was a two-phase commit. After any other commit, redb verifies the
+/// whole file itself when it opens it.
 pub(super) fn header(bytes: &[u8; HEADER_BYTES]) -> Option<(Layout, Vec<Page>)> {
     let layout = Layout {
         region_header_pages: u32_at(bytes, 16)?.into(),
@@ -77,7 +78,7 @@ pub(super) fn header(bytes: &[u8; HEADER_BYTES]) -> Option<(Layout, Vec<Page>)> 
 }
 
 impl Layout {
-    /// The bytes of a page. They may lie behind the end of a damaged file.
+    /// The bytes of a page. They may lie past the end of a damaged file.
     pub(super) fn place(self, page: &Page) -> Range<u64> {
         const TWENTY_BITS: u64 = (1 << 20) - 1;
         let (order, region) = (page.number >> 59, (page.number >> 20) & TWENTY_BITS);
@@ -131,7 +132,7 @@ impl Page {
         self.matches(bytes, value_end(rows)?)?;
         let mut roots = Vec::new();
         for at in (0..rows).filter(|_| is_catalogue) {
-            // Its kind and length, then its root and the two widths, each behind a flag.
+            // Its kind and length, then its root and the two widths, each after a flag.
             let table = bytes.get(value_end(at)?..value_end(at + 1)?)?;
             let width = |at: usize| u32_at(table, at + 1).filter(|_| table[at] != 0);
             let tree = Tree { key_bytes: width(42), value_bytes: width(47), is_catalogue: false };

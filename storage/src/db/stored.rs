@@ -24,7 +24,7 @@ use crate::error::Error;
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct StateHash(pub u128);
 
-/// How far the state is.
+/// The applied position of the state.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Applied {
     /// The last applied log entry; `None` before the first.
@@ -44,7 +44,7 @@ impl Applied {
     }
 }
 
-/// How far the state is; one row beside the tables, written with them.
+/// The applied position and other metadata of the state; one row, written together with the tables.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct StateMeta {
     /// The release that wrote it.
@@ -102,11 +102,11 @@ impl StateMeta {
     }
 }
 
-/// How far the rows of a file are; one row.
+/// The table whose one row holds the applied position of the file.
 const APPLIED: Definition = Definition::new("applied");
 const APPLIED_KEY: &[u8] = b"applied";
 
-/// How far a state file is; the beginning, if nothing was ever saved.
+/// The metadata of a state file; that of an empty state if nothing was ever saved.
 pub(crate) fn load_meta(db: &Database, path: &Path) -> Result<StateMeta, Error> {
     let txn = db.begin_read().map_err(|error| redb_error(path, error))?;
     let table = match txn.open_table(APPLIED) {
@@ -144,7 +144,7 @@ pub(crate) fn check_known(meta: &StateMeta, path: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// Writes how far the rows of this transaction are.
+/// Writes the metadata row for this transaction.
 pub(crate) fn put_meta(
     txn: &redb::WriteTransaction,
     path: &Path,
@@ -167,7 +167,7 @@ pub(crate) fn begin_durable(db: &Database, path: &Path) -> Result<redb::WriteTra
     Ok(txn)
 }
 
-/// Whether a table says something about the file: whose it is, or how far.
+/// Whether a table holds metadata of the file: its identity or its applied position.
 pub(crate) fn is_metadata_table(name: &str) -> bool {
     [file::IDENTITY, APPLIED].iter().any(|table| table.name() == name)
 }

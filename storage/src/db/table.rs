@@ -1,8 +1,8 @@
 //! The table catalogue of `state.redb`, derived from the registry of the domain.
 //!
-//! Rows of the first kind are *primary*: they alone make up the state hash and the row counts.
-//! Index rows follow from them and can be made again. In redb a table has its name; its number is in
-//! the state hash, in snapshots, and in the row that says how far the file is.
+//! The rows that commands write are *primary*: they alone make up the state hash and the row
+//! counts. Index rows are derived from them and can be rebuilt. In redb a table has its name; its
+//! number is in the state hash, in snapshots, and in the metadata row.
 
 use firstcome_domain::kernel::row::{IndexDef, IndexKind, TableId};
 use firstcome_domain::registry::{INDEXES, TABLES, TableDef};
@@ -24,7 +24,7 @@ pub(crate) struct Table {
 pub(crate) enum Kind {
     /// Rows.
     Rows,
-    /// Keys that follow from rows.
+    /// Keys derived from rows.
     Index(IndexKind),
 }
 
@@ -71,7 +71,7 @@ static ALL: [Table; COUNT] = {
     all
 };
 
-/// By the number of a table, its place in [`ALL`]. Every read and write of a row asks.
+/// Maps a table's number to its position in [`ALL`]. Every read and write of a row uses it.
 static POSITIONS: [Option<u8>; 2000] = {
     assert!(COUNT < u8::MAX as usize);
     let (mut positions, mut at) = ([None; 2000], 0_u8);

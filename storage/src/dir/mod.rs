@@ -14,9 +14,9 @@
 //! order-archive/   old orders and ledger rows; `crate::recovery::order_archive`
 //! ```
 //!
-//! `node.json` is written last, and `CREATING` goes after it: a crash while a directory is made
-//! leaves one that may be made again, and a directory that lost its `node.json` is damaged, never
-//! new. Other files are none of our business.
+//! `node.json` is written last, and `CREATING` is removed after it: a crash while a directory is
+//! made leaves one that may be made again, and a directory that lost its `node.json` is damaged,
+//! never new. Other files are none of our business.
 
 pub mod quorum;
 pub mod reserve;
@@ -45,7 +45,7 @@ const NODE_JSON: &str = "node.json";
 const NODE_JSON_NEW: &str = "node.json.new";
 const LOCK: &str = "LOCK";
 const CREATING: &str = "CREATING";
-/// In the root of a fresh ext4 volume; counts as nothing.
+/// In the root of a fresh ext4 volume. A directory with only this counts as empty.
 const LOST_FOUND: &str = "lost+found";
 pub(crate) const STATE_FILE: &str = "state.redb";
 /// A snapshot being received is `state.new.N.redb`: each receiver has a file of its own, so that
@@ -53,7 +53,7 @@ pub(crate) const STATE_FILE: &str = "state.redb";
 const STATE_NEW_PREFIX: &str = "state.new.";
 pub(crate) const INDEX_FILE: &str = "live-indexes";
 pub(crate) const INDEX_FILE_NEW: &str = "live-indexes.new";
-/// Release 0.1.0 marks a clean stop with it, and would trust one that was left here.
+/// Release 0.1.0 marks a clean stop with this file, and would trust a stale one.
 const CLOSED: &str = "CLOSED";
 pub(crate) const BLOBS_FILE: &str = "blobs.redb";
 pub(crate) const BLOBS_FILE_NEW: &str = "blobs.redb.new";
@@ -92,13 +92,14 @@ pub enum IdentityState {
     Removed,
     /// A backup is being restored here; if it still says so at a start, that was cut short.
     Restoring,
-    /// `recover apply` is at work here, or was interrupted and must be run again.
+    /// `recover apply` is running here, or was interrupted and must be run again.
     Recovering,
     /// Its state hash differed from the majority's; must stay out (65).
     Diverged,
 }
 
-/// What the log, the state and the directory handle share; the lock goes with the last of them.
+/// What the log, the state and the directory handle share; the lock is released with the last of
+/// them.
 #[derive(Debug)]
 pub(crate) struct LockedDir {
     pub(crate) disk: Arc<dyn Disk>,
@@ -227,8 +228,8 @@ impl DataDir {
         Self::open_lazy(disk, path, &PageCheck::default(), true)
     }
 
-    /// [`DataDir::open`] if `verify` is set. Otherwise the state uses its saved indexes, and checks its
-    /// pages beside its work. `check` shows how far that is.
+    /// [`DataDir::open`] if `verify` is set. Otherwise the state uses its saved indexes, and checks
+    /// its pages in the background. `check` shows the progress.
     pub fn open_lazy(
         disk: Arc<dyn Disk>,
         path: &Path,

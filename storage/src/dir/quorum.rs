@@ -1,7 +1,7 @@
 //! The file `quorum`: when this node last saw a quorum.
 //!
 //! It holds an instant in ms since 1970 and its complement, 8 bytes each, big endian. It is written
-//! in place; what a crash leaves of it either fits together or counts as nothing.
+//! in place; after a crash, the two halves either match or the file is ignored.
 
 use std::io;
 use std::sync::Arc;
@@ -32,8 +32,8 @@ impl QuorumFile {
         (check == !at).then_some(Millis::new(at))
     }
 
-    /// Writes an instant. A failure is logged only: it can cost a buyer some seconds to pay in, and
-    /// nothing else.
+    /// Writes an instant. A failure is logged only: at worst, a buyer loses a few seconds of the
+    /// payment deadline.
     pub fn write(&self, at: Millis) {
         let path = self.locked.file(FILE);
         let write = || -> io::Result<()> {

@@ -2,9 +2,9 @@
 //!
 //! Everything that touches a directory goes through [`Disk`]: both redb files, `node.json`,
 //! renames, directory syncs and the lock. [`RealDisk`] is the operating system. `SimDisk`, for
-//! tests alone, keeps files in memory and loses what was not synced, so that a test can crash
-//! at every call. `VolatileDisk` stands over the operating system in a fault build and loses what
-//! was not synced when the process is killed.
+//! tests alone, keeps files in memory and loses what was not synced, so that a test can crash at
+//! every call. `VolatileDisk` wraps the operating system in a fault build and loses what was not
+//! synced when the process is killed.
 //!
 //! Contract: what [`DiskFile::write_at`] and [`DiskFile::set_len`] did is durable after
 //! [`DiskFile::sync`]; that a name exists, is gone or was renamed is durable after
@@ -38,7 +38,7 @@ pub fn system() -> Arc<dyn Disk> {
     Arc::new(DISK.get_or_init(make).clone())
 }
 
-/// Held while a directory is in use; dropping it lets go.
+/// Held while a directory is in use; dropping it releases the lock.
 pub trait DiskLock: Send + Sync + Debug {}
 
 /// One open file.

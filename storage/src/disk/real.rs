@@ -24,8 +24,8 @@ pub struct RealDisk;
 #[derive(Debug)]
 struct RealFile(File);
 
-/// flock: the kernel lets go when the process ends, however it ends. Without a file on a disk that
-/// cannot be written, where no node can run.
+/// flock: the kernel releases it when the process ends, however it ends. The file may be absent on
+/// a read-only disk, where no node can run.
 #[derive(Debug)]
 struct RealLock {
     _file: Option<File>,
@@ -54,7 +54,8 @@ impl DiskFile for RealFile {
         self.0.sync_data()
     }
 
-    /// Without writing, where the file system can: syncs of the log would wait behind the zeros.
+    /// Allocates without writing, if the file system can: syncs of the log would wait behind the
+    /// zeros.
     fn allocate(&self, len: u64) -> io::Result<()> {
         match rustix::fs::fallocate(&self.0, FallocateFlags::empty(), 0, len) {
             Err(Errno::OPNOTSUPP) => write_zeros(self, len),
@@ -116,7 +117,7 @@ impl Disk for RealDisk {
         let mut options = OpenOptions::new();
         options.read(true).write(true).create(true).truncate(false).mode(FILE_MODE);
         let file = match options.open(path) {
-            // Evidence is mounted so that nobody changes it. The lock works all the same.
+            // A disk under investigation may be mounted read-only. The lock still works.
             Err(error) if error.kind() == io::ErrorKind::ReadOnlyFilesystem => {
                 match File::open(path) {
                     Err(error) if error.kind() == io::ErrorKind::NotFound => {

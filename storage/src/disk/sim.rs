@@ -1,9 +1,9 @@
 //! A simulated disk for crash tests: it is in memory, and loses what was not synced.
 //!
-//! Every call that changes something is written to a journal. [`SimDisk::crash_points`] replays
-//! the journal call by call; at each point, [`CrashPoint::crash`] gives the disk that a machine
-//! could find after losing power there, under a [`Policy`] that says which unsynced calls
-//! survived. One run of a script is so enough to crash it everywhere.
+//! Every call that changes something is written to a journal. [`SimDisk::crash_points`] replays the
+//! journal call by call; at each point, [`CrashPoint::crash`] gives the disk that a machine could
+//! find after losing power there, under a [`Policy`] that says which unsynced calls survived. So
+//! one run of a script is enough to crash it at every point.
 //!
 //! A long run needs no journal of everything: [`SimDisk::running`] forgets what became durable, and
 //! [`SimDisk::crash_now`] loses power here and now.
@@ -44,7 +44,7 @@ pub enum Policy {
     DropUnsynced,
     /// The first few, as many as the seed says.
     KeepPrefix(u64),
-    /// Each or not, as the seed says.
+    /// A random subset, chosen by the seed.
     KeepSome(u64),
     /// All, but of the last write only the sectors that the seed chooses.
     TearLast(u64),
@@ -182,7 +182,7 @@ impl SimDisk {
     }
 
     /// The same content on a disk for a long run: its journal holds only what is not durable, so
-    /// [`SimDisk::crash_points`] of it says nothing and [`SimDisk::crash_now`] does.
+    /// use [`SimDisk::crash_now`] on it, not [`SimDisk::crash_points`].
     #[must_use]
     pub fn running(&self) -> Self {
         let copy = self.copy();
@@ -225,14 +225,14 @@ impl SimDisk {
         Self { inner: Arc::new(Mutex::new(next)) }
     }
 
-    /// Takes away what is not durable for good, but not from who reads now: after a failed sync Linux
-    /// may take the written pages for clean, and then no later sync writes them. For a disk that is
-    /// [`SimDisk::running`].
+    /// Ensures that unsynced writes never become durable, although readers still see them: after a
+    /// failed sync, Linux may mark the written pages clean, and no later sync writes them. For a
+    /// disk that is [`SimDisk::running`].
     pub fn lose_unsynced(&self) {
         self.inner.lock().journal.retain(Call::is_of_name);
     }
 
-    /// Says how much room is left; nothing fails for want of it.
+    /// Sets the reported free space. No write fails for lack of space.
     pub fn set_free_bytes(&self, bytes: u64) {
         self.inner.lock().free_bytes = Some(bytes);
     }
@@ -265,7 +265,7 @@ impl SimDisk {
         Ok(inner.image.files.get(&inode).cloned().unwrap_or_default())
     }
 
-    /// Changes a file behind everybody's back.
+    /// Corrupts a file directly, bypassing the journal.
     pub fn damage(&self, path: &Path, change: impl FnOnce(&mut Vec<u8>)) -> io::Result<()> {
         let mut inner = self.inner.lock();
         let inode = inner.inode(path)?;
@@ -299,7 +299,7 @@ impl SimDisk {
     }
 }
 
-/// A place in a journal where the power may go.
+/// A position in a journal at which power may be lost.
 #[derive(Debug)]
 pub struct CrashPoint {
     durable: Image,

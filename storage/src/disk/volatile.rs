@@ -1,12 +1,12 @@
 //! A volatile disk for fault builds: killing the process loses what was not synced, like a power
 //! cut.
 //!
-//! It stands over the machine's disk. Writes and lengths stay in this process until
-//! [`DiskFile::sync`]; then they go through in small pieces, in an order drawn from a seed, so
-//! that a process killed in the middle leaves a torn sync behind. Names made, changed or removed
-//! wait for [`Disk::sync_dir`]: until then this process sees the new ones and the machine has the
-//! old ones. A file whose name is not durable keeps its content in memory, because without a name
-//! there is nothing to find after a crash.
+//! It wraps the machine's disk. Writes and lengths stay in this process until [`DiskFile::sync`];
+//! then they go through in small pieces, in an order drawn from a seed, so that a process killed in
+//! the middle leaves a torn sync behind. Names made, changed or removed wait for
+//! [`Disk::sync_dir`]: until then this process sees the new ones and the machine has the old ones.
+//! A file whose name is not durable keeps its content in memory, because without a name there is
+//! nothing to find after a crash.
 //!
 //! ```text
 //! write ---> pages in memory --sync--> the machine's file (named)  -+- found after SIGKILL
@@ -34,7 +34,7 @@ use super::{Disk, DiskFile, DiskLock};
 const PAGE_BYTES: usize = 4096;
 /// Disks write sectors whole: a page is torn at a multiple of this.
 const SECTOR_BYTES: usize = 512;
-/// Under this name a file is made whole before it gets its own; never shown to anybody.
+/// A temporary name under which a file is completed before it is renamed; never listed.
 const UNNAMED: &str = ".unnamed";
 
 type Page = Box<[u8; PAGE_BYTES]>;
@@ -44,7 +44,7 @@ type Page = Box<[u8; PAGE_BYTES]>;
 enum Base {
     /// In the machine's file.
     Machine(Arc<dyn DiskFile>),
-    /// Synced, but without a durable name: here.
+    /// In memory: synced, but without a durable name.
     Kept(Vec<u8>),
 }
 
@@ -103,7 +103,8 @@ struct Content {
     base: Base,
     /// Length of the base.
     base_len: u64,
-    /// Up to here the base's bytes still count: the shortest the file was since the last sync.
+    /// Bytes below this offset still come from the base: the file's shortest length since the last
+    /// sync.
     shown_len: u64,
     /// Length as seen here.
     len: u64,
@@ -189,7 +190,7 @@ impl Content {
         Ok(())
     }
 
-    /// Lets everything through, piece by piece; killed in between, some of it is there.
+    /// Writes everything through, piece by piece, so that a kill in between leaves only some of it.
     fn sync(&mut self, rng: &mut Rng) -> io::Result<()> {
         if self.shown_len < self.base_len {
             self.base.set_len(self.shown_len)?;
@@ -201,7 +202,7 @@ impl Content {
             let cut = (rng.below(PAGE_BYTES / SECTOR_BYTES) * SECTOR_BYTES).min(end);
             pieces.extend([(0, cut), (cut, end)].map(|(from, to)| Some((*number, from, to))));
         }
-        // Somewhere among the pieces, the length.
+        // The change of length goes at a random position among the pieces.
         pieces.push(None);
         rng.shuffle(&mut pieces);
         for piece in pieces {
@@ -311,7 +312,7 @@ struct Names {
 }
 
 impl Names {
-    /// Forgets files that the machine knows as well as we do.
+    /// Forgets files that have no changes pending for the machine's disk.
     fn prune(&mut self) {
         let waiting = &self.waiting;
         self.seen.retain(|path, seen| {
@@ -375,7 +376,7 @@ impl VolatileDisk {
             NameChange::Create(path, inode) => {
                 let mut content = inode.content.lock();
                 let Base::Kept(bytes) = &content.base else { return Ok(()) };
-                // Whole under its name, or not there: what was synced before is durable now.
+                // The file appears whole or not at all, with everything that was synced before.
                 let unnamed = path.with_file_name(UNNAMED);
                 let file = self.machine.create(&unnamed)?;
                 file.write_at(0, bytes)?;
@@ -456,7 +457,7 @@ impl Disk for VolatileDisk {
     fn sync_dir(&self, path: &Path) -> io::Result<()> {
         firstcome_fault::disk_call(File::Other)?;
         let mut names = self.names.lock();
-        // In order: a directory that was killed in between has the first few.
+        // In order, so that a kill in between leaves a prefix of the changes.
         while let Some(position) = names.waiting.iter().position(|change| change.is_in(path)) {
             if let Some(change) = names.waiting.get(position) {
                 self.settle(change)?;

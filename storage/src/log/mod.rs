@@ -2,10 +2,10 @@
 //! fsync.
 //!
 //! The thread drains the queue (append, vote, truncate, purge, strictly in order) into one frame,
-//! writes it behind the last one, syncs the file, then runs the callbacks in order.
-//! Entries are readable as soon as they are queued; nothing is reported durable before the
-//! sync. The files are segments ([`crate::segment`]); where which entry is, is kept in memory and
-//! read from all of them at every start, and purging bounds that.
+//! writes it after the last one, syncs the file, then runs the callbacks in order. Entries are
+//! readable as soon as they are queued; nothing is reported durable before the sync. The files are
+//! segments ([`crate::segment`]); an in-memory index locates each entry. Every start rebuilds it
+//! from all segments, and purging bounds that work.
 //!
 //! ```text
 //! append, vote, ... -> queue -> writer -> frame -> segment -> sync -> callbacks
@@ -73,12 +73,13 @@ struct Counters {
 struct Shared {
     /// Keeps the directory locked while the log lives.
     locked: Arc<LockedDir>,
-    /// Taken before `index` where both are.
+    /// Locked before `index` when both are needed.
     queue: Mutex<Queue>,
     /// What is durable.
     index: Mutex<Index>,
-    /// There is work, or it is time to end.
+    /// Called when the log is poisoned.
     hook: Mutex<Option<FailureHook>>,
+    /// There is work, or it is time to end.
     work: Condvar,
     /// Something became durable, or never will.
     settled: Condvar,
@@ -181,7 +182,8 @@ impl Log {
         Ok((shared, writer))
     }
 
-    /// Says whom to call when the log is poisoned; at once if it already is.
+    /// Sets the hook that is called when the log is poisoned; it is called at once if it already
+    /// is.
     pub fn on_failure(&self, hook: FailureHook) {
         let shared = self.shared();
         let mut slot = shared.hook.lock();
@@ -211,12 +213,13 @@ impl Log {
         self.shared().queue.lock().marks.vote.clone()
     }
 
-    /// The last saved committed mark (rides on commits, so it may be behind after a crash).
+    /// The last saved committed mark (written with the next commit, so it may be behind after a
+    /// crash).
     pub fn committed(&self) -> Option<Bytes> {
         self.shared().queue.lock().marks.committed.clone()
     }
 
-    /// Adds what the log has done so far, and how large it is.
+    /// Registers metrics of the log's activity and size.
     pub fn register_metrics(&self, registry: &mut Registry) {
         let Counters { entries, bytes, syncs } = &self.shared().counters;
         registry.register("log_entries", "Entries written to the log", entries.clone());
@@ -260,7 +263,7 @@ impl Log {
         self.submit(|_| Ok(Op::Vote(vote, done)));
     }
 
-    /// Remembers the committed mark; it rides on the next commit.
+    /// Remembers the committed mark; it is written with the next commit.
     pub fn save_committed(&self, mark: Bytes) {
         let mut queue = self.shared().queue.lock();
         queue.marks.committed = Some(mark);
@@ -273,9 +276,8 @@ impl Log {
         self.submit(|_| Ok(Op::Truncate(seeded::first_truncated(first), done)));
     }
 
-    /// Drops all entries up to and including the mark. Durable in its effect when `done` is
-    /// called; the space follows, a file at a time. A mark at or below the last one changes
-    /// nothing.
+    /// Drops all entries up to and including the mark. The purge is durable when `done` is called;
+    /// the space is freed later, a file at a time. A mark at or below the last one changes nothing.
     pub fn purge(&self, mark: Mark, done: OnDurable) {
         self.submit(|queue| {
             if queue.purged_index().is_some_and(|purged| mark.index <= purged) {

@@ -38,7 +38,7 @@ impl Op {
     }
 }
 
-/// An entry of this size is a chunk of a picture, or as rare.
+/// An entry of this size is a chunk of a picture, or something equally rare.
 const LARGE_ENTRY_BYTES: usize = 32 << 10;
 
 /// What an entry takes of the cache. Large ones count 16 times, so that uploads cannot fill it all.
@@ -64,7 +64,7 @@ pub(super) struct Queue {
     pub(super) marks: Marks,
     pub(super) committed_unsaved: bool,
     pub(super) last: Option<u64>,
-    /// Where a log that was never purged begins; an empty one begins wherever it is told to.
+    /// The first index of a log that was never purged. An empty log begins at its first append.
     began: u64,
     pub(super) closing: bool,
     pub(super) failure: Option<Error>,

@@ -23,7 +23,7 @@ const BATCH_BYTES_MAX: usize = 1024 * 1024;
 /// State of the writer between commits.
 pub(super) struct Writer {
     tail: Tail,
-    /// As the segments say.
+    /// The marks as stored in the segments.
     marks: Marks,
     segment_bytes: u64,
     frame: FrameBuilder,
@@ -198,7 +198,8 @@ impl Writer {
         }
     }
 
-    /// One segment at a time, so that a crash never leaves a hole in front of one that is left.
+    /// Removes one segment at a time, oldest first, so that a crash never leaves a gap between
+    /// segments.
     fn remove_obsolete(&mut self, shared: &Shared) -> Result<(), Error> {
         if !self.is_purging {
             return Ok(());
@@ -225,7 +226,7 @@ fn append(frame: &mut FrameBuilder, run: &mut Vec<Entry>, changes: &mut Vec<Inde
     }
 }
 
-/// Whatever is in a commit, it is synced before anybody hears of it.
+/// Whether to sync a commit: always, unless a seeded bug is armed.
 fn syncs(ops: &[Op]) -> bool {
     let has = |wanted: fn(&Op) -> bool| ops.iter().any(wanted);
     seeded::log_syncs(has(|op| matches!(op, Op::Append(..))), has(|op| matches!(op, Op::Vote(..))))

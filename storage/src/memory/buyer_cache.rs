@@ -1,8 +1,8 @@
 //! Signed-in buyers, decoded: the session, the user and the default address, which every click reads.
 //!
-//! A buyer buys once, so a first read would fill this too late. Apply fills it when a session is opened
-//! or renewed, which pages do just before an opening. It also follows every change of these rows before
-//! readers see its revision, so the cache is never older than the rows.
+//! A buyer buys once, so filling the cache on the first read would be too late. Apply fills it when
+//! a session is opened or renewed, which pages do just before an opening. It also follows every
+//! change of these rows before readers see its revision, so the cache is never older than the rows.
 
 use firstcome_domain::address::Address;
 use firstcome_domain::kernel::key::Key;

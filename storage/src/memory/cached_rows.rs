@@ -18,7 +18,7 @@ pub(crate) struct CachedRow {
     pub(crate) row: Option<AnyRow>,
     /// Hash of its bytes.
     pub(crate) hash: u128,
-    /// The revision from which on it stands.
+    /// The revision since which it has had this value.
     pub(crate) since: u64,
     /// How long it is when encoded.
     pub(crate) bytes: usize,
@@ -39,7 +39,8 @@ impl CachedRow {
 pub(super) struct Entries {
     /// Each with its place in `order`.
     rows: HashMap<RowKey, (CachedRow, u64), KeyHashBuilder>,
-    /// The order of the map differs between processes, and so would what is read from disk.
+    /// The eviction order. The hash map's own order differs between processes, which would make
+    /// disk reads nondeterministic.
     order: BTreeMap<u64, RowKey>,
     bytes: usize,
 }

@@ -94,7 +94,7 @@ impl LiveIndexes {
         self.0.iter().map(|(_, index)| index.undo_log.len()).sum()
     }
 
-    /// Forgets what was added or removed before the oldest reader began.
+    /// Drops the undo records from before the oldest reader began.
     pub(crate) fn prune(&mut self, horizon: ReadHorizon) {
         for (_, index) in &mut self.0 {
             let old = index.undo_log.partition_point(|record| record.revision <= horizon.oldest);
@@ -139,17 +139,18 @@ impl LiveIndex {
 /// A walk over the keys of an index between two bounds, as a reader at some revision sees them.
 ///
 /// Each step looks at a bounded number of undo records and keys under the lock. Undo records later
-/// than the reader are read first, and each only once: a key that is not in one of them was there
-/// then if it is there now.
+/// than the reader are read first, and each only once: a key that none of them mentions is
+/// unchanged since the reader began.
 pub(crate) struct IndexCursor {
     table: TableId,
     low: Bound<Key>,
     high: Bound<Key>,
     direction: Direction,
     revision: u64,
-    /// Keys that were added or removed since the reader began: whether they were there.
+    /// For each key added or removed since the reader began, whether it existed at that time.
     was_there: BTreeMap<Key, bool>,
-    /// How many undo records were read or are not later than the reader, of all there ever were.
+    /// The position in the undo log, counting pruned records, up to which records were read or are
+    /// not later than the reader.
     undo_read: Option<usize>,
     ended: bool,
 }
@@ -324,8 +325,8 @@ mod tests {
         assert_eq!(seen(&shared, Direction::Ascending, 4, 9), [key(2)]);
     }
 
-    /// Story: an old view looked, under the lock that apply waits for, through all that happened
-    /// since it began, and again for every few keys.
+    /// Story: for every few keys, an old view rescanned all changes since it began, under the lock
+    /// that apply waits for.
     #[test]
     fn an_old_view_passes_by_what_is_new_a_few_keys_at_a_time() {
         const NEW: u64 = 10 * EXAMINED_MAX as u64;

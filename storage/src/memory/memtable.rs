@@ -1,9 +1,8 @@
 //! The memtable: multi-version row writes that are not in `state.redb` yet.
 //!
 //! Each write keeps its revision, so that a reader goes on seeing the rows as they were when it
-//! began while apply writes the next ones. Of a row only those earlier versions are kept that
-//! somebody can still ask for. A removal is a version without a value: it hides the row of an older
-//! layer.
+//! began while apply writes the next ones. An earlier version of a row is kept only while a reader
+//! can still see it. A removal is a version without a value: it hides the row of an older layer.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;

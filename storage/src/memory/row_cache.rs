@@ -1,6 +1,6 @@
 //! The row cache: the decoded rows that nearly every decision reads.
 //!
-//! Apply keeps them, with each one's hash and the revision from which on it stands, so that neither
+//! Apply keeps them, with each one's hash and the revision at which it was written, so that neither
 //! it nor a reader decodes a product, a sale or a pool again and again. A reader at an earlier
 //! revision than a row's reads the layers instead.
 //!
@@ -31,7 +31,7 @@ impl RowCache {
         if R::HOT { self.hot.read().get(&(R::TABLE, *key)) } else { self.buyers.get::<R>(key) }
     }
 
-    /// Only apply calls this, so what it keeps is never older than what is there.
+    /// Only apply calls this, so a cached row is never older than the stored one.
     pub(crate) fn insert(&self, table: TableId, key: Key, row: CachedRow) {
         if row.row.is_none() && key != Key::EMPTY {
             self.hot.write().remove(&(table, key));

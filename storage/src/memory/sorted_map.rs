@@ -55,7 +55,7 @@ impl<K: Ord + Copy, V> SortedMap<K, V> {
         }
     }
 
-    /// Adds an entry where [`find`](Self::find) has just said.
+    /// Adds an entry at the position that [`find`](Self::find) has just returned.
     pub(crate) fn insert(&mut self, Position(mut leaf, mut at): Position, key: K, value: V) {
         const HALF: usize = LEAF_MAX / 2;
         if leaf == self.leaves.len() {

@@ -1,10 +1,10 @@
 //! Lookups and merging scans over three layers: active memtable, frozen memtable, last checkpoint
 //! in redb.
 //!
-//! A newer layer hides the same key of an older one. Ranges come in key order, either way. The
-//! locks of the memtables are held for one look-up or for a few rows at a time, so no reader
-//! holds apply up for longer than that. An index that lives in memory has a memtable of its own and
-//! no other layer.
+//! A newer layer hides the same key of an older one. Ranges come in key order, ascending or
+//! descending. The locks of the memtables are held for one look-up or for a few rows at a time, so
+//! no reader holds apply up for longer than that. An index that lives in memory has a memtable of
+//! its own and no other layer.
 
 use std::collections::VecDeque;
 use std::ops::Bound;
@@ -41,7 +41,7 @@ pub(crate) struct BaseLayer {
     /// By [`table::position`].
     tables: Vec<Option<(Rows, LastKey)>>,
     blobs: Arc<BlobReader>,
-    /// redb reads nothing more once its file is closed.
+    /// Keeps the file open: redb cannot read once it is closed.
     _file: Arc<OpenFile>,
 }
 
@@ -103,7 +103,7 @@ impl BaseLayer {
     }
 
     /// The key of the last row of the file at or before `low`: a packed row that begins there may
-    /// hold keys behind `low`.
+    /// hold keys after `low`.
     fn row_before(&self, table: TableId, low: &[u8]) -> Result<Option<Vec<u8>>, Error> {
         let Some(mut range) = self.range(table, Bound::Unbounded, Bound::Included(low))? else {
             return Ok(None);
@@ -127,7 +127,7 @@ pub(crate) enum RowBytes {
 }
 
 impl RowBytes {
-    /// The row that a value of the state file is, or names.
+    /// The row for a value of the state file, which holds either the row or the name of its blob.
     fn stored(blobs: &BlobReader, table: TableId, key: &Key, value: Guard) -> Result<Self, Error> {
         if table::has_blobs(table) {
             blobs.get(table, key.as_slice(), value.value()).map(Self::Memory)
@@ -434,8 +434,8 @@ mod tests {
 
     const TABLE: TableId = TableId(1);
 
-    /// Story: an old view looked for its next row, under the lock, through all that was written
-    /// since it began.
+    /// Story: to find its next row, an old view scanned everything written since it began, under
+    /// the lock.
     #[test]
     fn an_old_view_passes_by_new_rows_a_few_at_a_time() {
         const ROWS: u64 = 10 * EXAMINED_MAX as u64;

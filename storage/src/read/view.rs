@@ -45,7 +45,8 @@ impl RowReader<'_> {
         row.map(Arc::new).map_err(|error| Error::undecodable(self.path(), error))
     }
 
-    /// Reads a row from the layers, as the cache keeps one that stands from `since` on.
+    /// Reads a row from the layers, in the form that the cache keeps, as valid since revision
+    /// `since`.
     pub(crate) fn load<R: Declared>(
         &self,
         key: &Key,
@@ -131,11 +132,11 @@ impl RowReader<'_> {
     }
 }
 
-/// Hashes of the rows that were read for a decision: its changes need those of the rows before.
+/// Hashes of the rows that a decision read. Writing its changes needs the hashes of the old rows.
 #[derive(Default)]
 pub(crate) struct ReadSet(Vec<(TableId, Key, u128)>);
 
-/// So few rows are found faster one after the other than by sorting them first.
+/// Up to this many rows, a linear search is faster than sorting them first.
 const UNSORTED_MAX: usize = 32;
 
 impl ReadSet {
@@ -240,7 +241,7 @@ impl OpenViews {
         }
     }
 
-    /// Who may read, while `published` is what new views begin at.
+    /// The range of revisions that readers may ask for, given that new views begin at `published`.
     pub(crate) fn horizon(&self, published: u64) -> ReadHorizon {
         let oldest = self.0.lock().keys().next().copied();
         ReadHorizon { oldest: oldest.unwrap_or(published).min(published), newest: published }
@@ -257,7 +258,7 @@ pub struct ReadView {
 }
 
 impl ReadView {
-    /// The caller sees to it that `applied` is still the published position.
+    /// The caller ensures that `applied` is still the published position.
     pub(crate) fn new(
         layers: Layers,
         cache: Arc<RowCache>,
@@ -272,7 +273,7 @@ impl ReadView {
         RowReader { layers: &self.layers, cache: &self.cache, revision: self.applied.index() }
     }
 
-    /// How far the rows are.
+    /// The applied position of the rows.
     pub fn applied(&self) -> Applied {
         self.applied.clone()
     }
@@ -331,7 +332,7 @@ mod tests {
         let few = u16::try_from(UNSORTED_MAX).unwrap();
         for count in [0, 1, few, few + 1, 1000] {
             let row = |n: u16| (TableId(n % 3), Key::of(&u64::from(n)), u128::from(n));
-            // Neither in order nor without repeats.
+            // The rows are given out of order, and with repeats.
             let seen = ReadSet::of((0..count).rev().chain(0..count).map(row).collect());
             for (table, key, hash) in (0..count).map(row) {
                 assert_eq!(seen.hash(table, &key), Some(hash));

@@ -35,19 +35,19 @@ use crate::recovery::order_archive::OrderFiles;
 use crate::segment::chain::LoadedLog;
 use crate::segment::{Entry, Mark, Marks, index};
 
-/// Looking around needs no large page cache: 64 MiB.
+/// Inspection needs no large page cache: 64 MiB.
 const CACHE_BYTES: usize = 64 * 1024 * 1024;
-/// Of the log at a time: 4 MiB.
+/// Bytes of the log that are read at a time: 4 MiB.
 const READ_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// A stopped directory, looked at.
+/// The data directory of a stopped node, opened for inspection.
 pub struct Inspection {
     identity: Identity,
     layers: Layers,
     meta: Arc<StateMeta>,
     /// A damaged log must not hide the state.
     log: Result<LoadedLog, Error>,
-    /// Whether the indexes in memory are there.
+    /// Whether the in-memory indexes have been built.
     filled: Mutex<bool>,
     /// Holds the directory's lock. Declared last, so that it is released last.
     locked: Arc<LockedDir>,
@@ -79,14 +79,14 @@ pub struct TableSummary {
     pub is_primary: bool,
     /// How many rows it has.
     pub rows: u64,
-    /// How many rows that are in the file: fewer for an index whose keys are packed, none for one
+    /// How many rows it takes in the file: fewer for an index whose keys are packed, none for one
     /// that lives in memory.
     pub file_rows: u64,
     /// Bytes of keys and values.
     pub bytes: u64,
 }
 
-/// Something that does not hold.
+/// A failed check.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Finding {
     /// Which check: `hash`, `counts`, `index`, `log`, `order_archive`, or the name of an invariant.
@@ -137,8 +137,8 @@ impl Inspection {
         Ok(Self { identity, layers, meta, log, filled: Mutex::new(false), locked })
     }
 
-    /// The rows and indexes. Those in memory are made when they are first asked for: a look at the
-    /// log must not need rows that can be decoded.
+    /// The rows and indexes. Those in memory are made when they are first asked for: inspecting the
+    /// log must work even if rows cannot be decoded.
     fn layers(&self) -> Result<&Layers, Error> {
         let mut filled = self.filled.lock();
         if !*filled {

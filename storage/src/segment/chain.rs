@@ -1,11 +1,11 @@
 //! The chain of segments (`log.00000001`, `log.00000002`, ...): appending, rotation and crash
 //! recovery.
 //!
-//! A segment begins with a frame that says whose log it is and repeats the marks, so that older
-//! segments can be removed, and which entries are in those, so that it is noticed if one of them
-//! is gone too early. When it is full, the next one is made durable, and then a last frame
-//! says that the log goes on there: a segment that is missing is noticed, and one that was being
-//! made when the power went is known to hold nothing.
+//! A segment begins with a frame that names its owner and repeats the marks, so that older segments
+//! can be removed. The frame also says which entries the older segments hold, so that a premature
+//! removal is detected. When a segment is full, the next one is made durable, and then a final
+//! frame seals the old one. So a missing segment is detected, and one that was being created at a
+//! power loss is known to be empty.
 //!
 //! Frames are written one at a time, each synced before the next one, into space that holds zeros
 //! and was synced before. So after a crash only the last frame can be incomplete, with whole
@@ -29,7 +29,7 @@ use crate::error::Error;
 const PREFIX: &str = "log.";
 /// The number of the first segment of a directory.
 const FIRST: u64 = 1;
-/// A segment grows by as much as it has, within these bounds.
+/// A segment doubles in size, with each step within these bounds.
 const GROWTH_MIN: u64 = 64 * 1024;
 const GROWTH_MAX: u64 = 1024 * 1024;
 
@@ -63,12 +63,12 @@ pub(crate) struct Tail {
 }
 
 impl Tail {
-    /// Writes a frame, but does not sync it. Answers where it begins.
+    /// Writes a frame, but does not sync it. Returns where it begins.
     pub(crate) fn write(&mut self, frame: &mut FrameBuilder) -> Result<u64, Error> {
         let (segment, at) = (Arc::clone(&self.segment), self.at);
         let end = at + frame.size();
-        // Also if there is no room behind this frame: the file could be cut there unnoticed if only
-        // the next one named its new length.
+        // Also grows if the frame fills the file exactly. Otherwise only the next frame would
+        // record the new length, and a truncation at this point would go unnoticed.
         if end >= self.reserved {
             let growth = self.reserved.clamp(GROWTH_MIN, GROWTH_MAX);
             let reserved =
@@ -96,7 +96,8 @@ impl Tail {
         self.at + frame.size() > segment_bytes
     }
 
-    /// Goes on in a new segment. `earlier` are the entries so far.
+    /// Continues in a new segment. `earlier` is the first index and the count of the entries so
+    /// far.
     pub(crate) fn rotate(
         &mut self,
         disk: &dyn Disk,
@@ -176,7 +177,7 @@ pub(crate) struct LoadedLog {
     tail: Tail,
     /// How long the last segment is.
     len: u64,
-    /// Of each segment.
+    /// The last frame of each segment.
     last_frames: Vec<FramePosition>,
     /// A segment that was being made.
     abandoned: Option<PathBuf>,
@@ -200,9 +201,10 @@ impl LoadedLog {
             let dir = path.parent().unwrap_or(Path::new(""));
             disk.sync_dir(dir).map_err(|error| Error::io(path, error))?;
         }
-        // The process before this one may have been killed before it synced its last write, or may
-        // have ended because that failed: then what was read need not be on disk, and a sync alone
-        // need not bring it there. Its last write was a frame, the zeros behind it, or a seal.
+        // The previous process may have been killed before it synced its last write, or may have
+        // exited because the sync failed. Then what was read may not be on disk, and a sync alone
+        // may not put it there, so it is written again. The last write was a frame, the zeros after
+        // it, or a seal.
         self.tail.segment.zero(self.tail.at, self.len)?;
         for FramePosition { segment, at, len } in self.last_frames.iter().rev().take(2) {
             segment.write(*at, &segment.read(*at, *len)?)?;
@@ -365,8 +367,8 @@ impl Replay {
                     });
                 }
                 Record::Sealed => self.is_sealed = true,
-                // Until they are purged or cut off they are needed, and then so is the segment
-                // that they are in.
+                // Entries of earlier segments are needed until they are purged or truncated, so a
+                // missing segment must show up as a gap.
                 Record::Earlier { first, count } if self.index.segments.len() == 1 => {
                     let (segment, frame, payload_bytes) = (0, 0, 0);
                     self.index.append(Extent {

@@ -135,7 +135,7 @@ impl FrameBuilder {
         self.bytes.put_u32_le(count);
     }
 
-    /// Adds entries that follow each other; answers how many, and where the record is in the
+    /// Adds entries that follow each other; returns how many, and where the record is in the
     /// payload.
     pub(crate) fn entries(&mut self, entries: &[Entry]) -> (u32, u32) {
         let offset = to_u32(self.bytes.len().saturating_sub(HEADER_BYTES));
@@ -274,10 +274,10 @@ pub(crate) fn open(bytes: &[u8], segment: u64) -> Result<&[u8], &'static str> {
     is_whole.then_some(payload).ok_or("a frame does not match its checksum")
 }
 
-/// Whether the disk did not get to write a sector of these bytes, which are at `offset` of a file
-/// that held zeros.
+/// Whether a sector of these bytes was never written. They are at `offset` of a file that held
+/// zeros.
 fn is_torn(payload: &[u8], offset: usize) -> bool {
-    // What is in the sector of the header is there, because the header is.
+    // Skips the header's sector, which must have been written because the header was.
     let others = offset.next_multiple_of(SECTOR_BYTES) - offset;
     let others = payload.get(others..).unwrap_or_default();
     others.chunks(SECTOR_BYTES).any(|sector| sector.iter().all(|byte| *byte == 0))

@@ -26,7 +26,7 @@ impl Extent {
     }
 }
 
-/// The segments that are there, and the rows of all entries in them.
+/// The existing segments, and the extents of all entries in them.
 #[derive(Default, Debug)]
 pub(crate) struct Index {
     /// In order of their numbers, without gaps; the last one is being written.
@@ -84,8 +84,8 @@ impl Index {
         (oldest.number < needed).then(|| Arc::clone(oldest))
     }
 
-    /// The rows that hold `first..=last`, in order; stops behind `bytes_max`, but not before the
-    /// first row. A gap is damage.
+    /// The extents that hold `first..=last`, in order. Stops after `bytes_max`, but returns at
+    /// least one. A gap is damage.
     pub(crate) fn find(
         &self,
         first: u64,
@@ -116,8 +116,8 @@ impl Index {
     }
 }
 
-/// Reads the entries of a row. Their frame was whole when the file was opened, so anything else is
-/// damage.
+/// Reads the entries of an extent. Their frame was whole when the file was opened, so anything else
+/// is damage.
 pub(crate) fn read(
     segment: &Segment,
     extent: &Extent,

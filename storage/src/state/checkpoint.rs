@@ -95,7 +95,8 @@ impl Shared {
         }
         let has_blobs = rows.read().newest().any(|(id, _)| table::has_blobs(id));
         if has_blobs {
-            // Freed pictures would stay for ten seconds, and take as much as those in use.
+            // Returns freed pictures to the system at once. The allocator would keep them for ten
+            // seconds, and they would take as much memory as those in use.
             drop(rows);
             firstcome_allocator::purge();
         }

@@ -3,8 +3,8 @@
 //!
 //! The log is the write-ahead log, so apply touches no file. Each decision's changes go to the
 //! active memtable. A checkpoint freezes it, waits until the log is durable (the barrier: a state
-//! must never be ahead of its own log), writes the frozen rows and how far they are into redb in
-//! one durable transaction, and drops them. A restart begins at the last checkpoint and Raft
+//! must never be ahead of its own log), writes the frozen rows and their applied position into redb
+//! in one durable transaction, and drops them. A restart begins at the last checkpoint and Raft
 //! replays the log from there.
 //!
 //! An error is never an answer: the state is poisoned, every later call returns the error, and
@@ -132,10 +132,10 @@ pub(crate) struct Shared {
     published: RwLock<Published>,
     open: Arc<OpenViews>,
     pages: PageCheck,
-    /// The open file, and how far it is. Held during a checkpoint, a snapshot and an install:
-    /// one of them at a time.
+    /// The open file, and its applied position. Held during a checkpoint, a snapshot or an install,
+    /// so that only one runs at a time.
     pub(crate) saved: Mutex<StateFile>,
-    /// How far the last checkpoint is, for readers that must not wait for a running one.
+    /// The position of the last checkpoint, for readers that must not wait for a running one.
     checkpointed: Mutex<Applied>,
     checkpoints: DurationHistogram,
     failure: Mutex<Poison>,
@@ -201,7 +201,7 @@ impl State {
         let thread = std::thread::Builder::new().name("checkpoint".into()).spawn({
             let shared = Arc::clone(&shared);
             move || {
-                // An error has poisoned the state already.
+                // A returned error has already poisoned the state, so only a panic is handled here.
                 if catch_unwind(AssertUnwindSafe(|| shared.run_checkpoints())).is_err() {
                     shared.fail(Error::Invariant("the checkpoint thread panicked".into()));
                 }
@@ -260,7 +260,7 @@ impl State {
         &self.guard.shared
     }
 
-    /// How far it is, memory included.
+    /// The applied position, including what is only in memory.
     pub fn applied(&self) -> Applied {
         self.shared().published.read().applied.clone()
     }
@@ -270,12 +270,13 @@ impl State {
         self.shared().published.read().level
     }
 
-    /// How far the last durable checkpoint is.
+    /// The position of the last durable checkpoint.
     pub fn checkpointed(&self) -> Applied {
         self.shared().checkpointed.lock().clone()
     }
 
-    /// Says whom to call when the state is poisoned; at once if it already is.
+    /// Sets the hook that is called when the state is poisoned; it is called at once if it already
+    /// is.
     pub fn on_failure(&self, hook: FailureHook) {
         let mut failure = self.shared().failure.lock();
         if let Some(error) = &failure.error {
@@ -284,8 +285,8 @@ impl State {
         failure.hook = Some(hook);
     }
 
-    /// Applies committed entries in order; answers one item for each that has a command.
-    /// `meta` is what `applied().meta` gives from then on.
+    /// Applies committed entries in order; returns one item for each that has a command. `meta` is
+    /// what `applied().meta` gives from then on.
     ///
     /// Readers see all of it or nothing, and do not wait. An error means that nothing of this call
     /// may be answered.
@@ -300,7 +301,8 @@ impl State {
         if result.is_ok() {
             *shared.published.write() = Published::of(&applier);
         }
-        // Under the lock: a checkpoint that takes these rows sets it back after this, not before.
+        // Under the lock, so that a checkpoint that takes these rows resets the counter after this
+        // store.
         shared.unsaved_bytes.store(unsaved, Ordering::Relaxed);
         // Also under the lock: no checkpoint may take the rows of a call that failed halfway.
         let decided = result.map_err(|error| shared.fail(error))?;
@@ -360,7 +362,7 @@ impl State {
         size(STATE_FILE) + size(BLOBS_FILE)
     }
 
-    /// Adds what was decided so far, and how large the state is.
+    /// Registers metrics of the decisions so far and of the state's size.
     pub fn register_metrics(&self, registry: &mut Registry) {
         let (shared, saved) = (self.shared(), self.checkpointed().revision);
         let (events, rows) =
@@ -416,9 +418,9 @@ impl State {
         SnapshotWriter::create(&shared.locked, shared.blobs.receive(), shared.options.cache_bytes)
     }
 
-    /// Verifies what was received, swaps it in, and answers how far the state is now. One that is
-    /// behind the state is refused and changes nothing; [`SnapshotWriter::write_chunk`] refused one
-    /// with rows that cannot be read.
+    /// Verifies what was received, swaps it in, and returns the new applied position. A snapshot
+    /// that is behind the state is refused and changes nothing; [`SnapshotWriter::write_chunk`] has
+    /// already refused unreadable rows.
     pub fn install(&self, writer: SnapshotWriter) -> Result<Applied, Error> {
         let shared = self.shared();
         let mut saved = shared.saved.lock();
@@ -623,7 +625,8 @@ impl Shared {
                 wake.wanted = false;
             }
             self.checkpoint()?;
-            // Until their first file is complete, a crash would cost a rebuild of the live indexes.
+            // Checkpoints again at once until the first index file is complete, because until then
+            // a crash costs a rebuild of the live indexes.
             if !self.saved.lock().indexes.is_incomplete() {
                 last = Instant::now();
             }

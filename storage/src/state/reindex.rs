@@ -44,7 +44,7 @@ pub(crate) fn of_row(
     visit_kind(table, Visit(bytes))
 }
 
-/// Fills the indexes in memory, all but one, from the rows of a file.
+/// Fills the in-memory indexes, except `without`, from the rows of a file.
 pub(crate) fn fill_live(layers: &Layers, without: Option<TableId>) -> Result<(), Error> {
     let in_memory = table::all().filter(|table| !table.is_stored()).map(|table| table.id);
     let in_memory: Vec<TableId> = in_memory.filter(|id| Some(*id) != without).collect();
@@ -148,7 +148,7 @@ pub(crate) fn build_index(
     let nothing = Bytes::new();
     let mut last = None;
     loop {
-        // The first keys behind the last pass; the greatest of them is on top.
+        // The lowest keys after those of the last pass; the greatest of them is on top.
         let mut keys = BinaryHeap::new();
         let mut is_all = true;
         for rows in table::all().filter(|table| table.is_primary()) {
@@ -173,7 +173,7 @@ pub(crate) fn build_index(
     }
 }
 
-/// Hands every index row that follows from the rows that are in `index` to `visit`.
+/// Calls `visit` with every index row derived from the rows that `index` lists.
 fn each_listed(
     layers: &Layers,
     table: Table,
@@ -181,7 +181,7 @@ fn each_listed(
     mut visit: impl FnMut(IndexRow),
 ) -> Result<(), Error> {
     if !layers.base.has(index.id) {
-        // An earlier release wrote the file, and it is only looked at.
+        // The file lacks the index: an earlier release wrote it, and it is only being inspected.
         return each_index_row(layers, table, Bound::Unbounded, visit);
     }
     let mut scan =
@@ -201,7 +201,7 @@ fn each_listed(
     Ok(())
 }
 
-/// Hands every index row that follows from a table's rows, those from `low` on, to `visit`.
+/// Calls `visit` with every index row derived from a table's rows, from `low` on.
 pub(crate) fn each_index_row(
     layers: &Layers,
     table: Table,

@@ -60,7 +60,7 @@ struct Trailer {
     checksum: u128,
 }
 
-/// Where a snapshot goes on: the table, and the last key that was sent of it.
+/// Where a snapshot continues: the table, and the last key of it that was sent.
 type Position = (Table, Option<Vec<u8>>);
 
 /// A snapshot going out.
@@ -76,7 +76,7 @@ pub struct SnapshotReader {
     sequence: u64,
     checksum: Box<Xxh3>,
     rows: BTreeMap<u16, u64>,
-    /// The table being read, and the last key sent of it; `None` when all are through.
+    /// The table being read, and the last key sent of it; `None` when all are done.
     position: Option<Position>,
     ended: bool,
 }
@@ -137,7 +137,7 @@ impl SnapshotReader {
         Ok(Some(chunk.into()))
     }
 
-    /// Adds rows of a table after a key; answers where to go on.
+    /// Adds rows of a table after a key; returns where to continue.
     fn fill(
         &mut self,
         chunk: &mut Vec<u8>,
@@ -403,7 +403,7 @@ impl SnapshotWriter {
         Ok(found)
     }
 
-    /// Counts a row into the hash, if it is one that can be read.
+    /// Adds a row to the hash, after checking that it can be decoded.
     fn count(&mut self, table: Table, key: &[u8], value: &[u8]) -> Result<(), Error> {
         if table.is_primary() {
             match row_key(table.id, value) {

@@ -50,7 +50,7 @@ pub(crate) struct Applier {
     scratch: Vec<u8>,
     /// The unused rest of the block that new rows are cut from.
     arena: BytesMut,
-    /// Empty between entries; kept for its room.
+    /// Empty between entries; kept to reuse its capacity.
     writes: Writes,
 }
 
@@ -131,7 +131,8 @@ impl Applier {
 
     /// Writes the changes of one log entry. `read_set` are hashes of rows that were read for it.
     ///
-    /// Readers wait for the locks of the layers, so these are held only while what is ready is put in.
+    /// Readers wait for the locks of the layers, so the writes are prepared first and the locks are
+    /// held only to insert them.
     pub(crate) fn write(
         &mut self,
         changes: Vec<Change>,
@@ -206,7 +207,8 @@ impl Applier {
     fn encode(&mut self, row: &AnyRow, level: Level, is_new: bool) -> Bytes {
         self.scratch.clear();
         row.visit(Encode(level, &mut self.scratch));
-        // A row that changes may change again at once, and would leave a hole in its block each time.
+        // Only small new rows share a block. An updated row may change again at once, and would
+        // leave a hole each time.
         if !is_new || self.scratch.len() > ARENA_BYTES / 8 {
             return Bytes::copy_from_slice(&self.scratch);
         }
@@ -221,7 +223,7 @@ impl Applier {
         if let Some(hash) = read_set.hash(table, key) {
             return Ok(hash);
         }
-        // Rows of a list that retention went through were read without their hash.
+        // Retention reads rows through a list, which keeps no hashes, so the row is read again.
         let found = self.layers.get(table, key, NEWEST)?.ok_or_else(|| {
             Error::Invariant(format!("a change names row {key:?} of table {}", table.0))
         })?;

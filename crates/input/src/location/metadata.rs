@@ -16,7 +16,7 @@ pub(super) fn scrub(bytes: &mut [u8]) {
         match &mut bytes[at..] {
             tiff @ ([b'I', b'I', 42, 0, ..] | [b'M', b'M', 0, 42, ..]) => exif(tiff),
             [b':', ..] => xmp(bytes, at),
-            // An MP4 box with a text such as `+48.85+002.29/` becomes one of free space.
+            // Turns an MP4 location box, with a text such as `+48.85+002.29/`, into a `free` box.
             video @ [0, 0, 0, 12..=64, 0xa9, b'x', b'y', b'z', ..] => {
                 let size = usize::from(video[3]);
                 video[4..8].copy_from_slice(b"free");
@@ -60,7 +60,8 @@ fn exif(tiff: &mut [u8]) -> Option<()> {
     Some(())
 }
 
-/// Blanks the attribute or element whose name has its colon here, if it is a coordinate.
+/// Blanks the attribute or element whose name has its colon at offset `colon`, if it is a
+/// coordinate.
 fn xmp(xml: &mut [u8], colon: usize) -> Option<()> {
     let is_name = |byte: &&u8| byte.is_ascii_alphanumeric() || b"-_".contains(byte);
     let start = colon - xml[..colon].iter().rev().take_while(is_name).count();

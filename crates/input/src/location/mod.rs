@@ -32,7 +32,7 @@ fn jpeg(file: &mut [u8]) {
     let mut at = 2;
     while let Some(&[first, marker, high, low]) = file.get(at..at + 4) {
         match (first, marker) {
-            // After the end, phones keep further pictures and a video.
+            // Phones store more pictures and a video after the end-of-image marker.
             (0xff, 0xd9) => return scrub(&mut file[at + 2..]),
             (0xff, 0xc0..=0xcf | 0xda..=0xfe) => {
                 let end = at + 2 + usize::from(u16::from_be_bytes([high, low]));
@@ -41,7 +41,7 @@ fn jpeg(file: &mut [u8]) {
                 }
                 at = end;
             }
-            // The data of a scan.
+            // Skips the compressed pixel data of a scan.
             _ => at += 1,
         }
     }
@@ -105,7 +105,7 @@ fn has_location(kind: &[u8], data: &[u8], budget: &mut u64) -> bool {
     let mut text = rest.to_vec();
     if let Some(packed) = packed {
         text.clear();
-        // What precedes any damage can still be read by others.
+        // Errors are ignored: other programs can still read the text that precedes the damage.
         drop(ZlibDecoder::new(packed).take(*budget).read_to_end(&mut text));
         *budget -= text.len() as u64;
     }

@@ -8,16 +8,16 @@ use crate::numeral::NumberError;
 /// Why a text is not a price.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum PriceError {
-    /// Something other than a currency stands beside the amount.
+    /// Something other than a currency is next to the amount.
     #[error("this is not a price; write an amount and a currency, for example 12.50EUR")]
     Invalid,
-    /// The amount is no number of any kind.
+    /// The amount is not a number of any kind.
     #[error("{0}; write an amount and a currency, for example 12.50EUR")]
     Amount(NumberError),
     /// The text names no currency, and none was given.
     #[error("the currency is missing; write an amount and a currency, for example 12.50EUR")]
     NoCurrency,
-    /// The word beside the amount.
+    /// The word next to the amount is not a known currency.
     #[error("{0} is not a currency; use a code of ISO 4217, for example 12.50EUR")]
     UnknownCurrency(String),
     /// Such as `$12` in a shop that sells in euros.
@@ -46,9 +46,9 @@ pub enum PriceError {
     Ambiguous {
         /// The amount if the separator groups thousands.
         grouped: String,
-        /// The amount if it starts the decimals.
+        /// The amount if the separator starts the decimals.
         decimal: String,
-        /// The currency of both.
+        /// The currency of both readings.
         currency: Currency,
     },
 }

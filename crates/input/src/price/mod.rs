@@ -20,14 +20,15 @@ use crate::numeral::{self, NumberError, Numeral};
 
 pub use self::error::PriceError;
 
-/// Currencies with two decimals in ISO 4217 and none in any shop.
+/// Currencies that have two decimals in ISO 4217, but whose prices are whole in practice.
 const WHOLE_IN_PRACTICE: &str = "COP HUF IDR IRR LAK LBP MMK UZS";
 /// Currencies whose countries write `1,299.00`.
 const COMMA_GROUPS: &str = "AED AUD BDT CNY EGP GBP HKD ILS INR KES LKR MXN MYR NGN NPR NZD PHP PKR QAR SAR SGD THB TWD USD";
 /// Currencies whose countries write `1.299,00` or `1 299,00`.
 const POINT_GROUPS: &str = "ARS BRL CZK DKK NOK PLN RON SEK TRY UYU";
 
-/// Reads a price. `currency` is that of a price which names none, and settles a symbol such as `$`.
+/// Reads a price. `currency` is the default for a price that names none, and resolves a shared
+/// symbol such as `$`.
 pub fn read(text: &str, currency: Option<Currency>) -> Result<Money, PriceError> {
     text.parse::<Price>()?.settle(currency)
 }
@@ -35,17 +36,17 @@ pub fn read(text: &str, currency: Option<Currency>) -> Result<Money, PriceError>
 /// Reads a price that a program wrote, so that the point of `1.299` starts the decimals.
 pub fn read_plain(text: &str, currency: Option<Currency>) -> Result<Money, PriceError> {
     let price: Price = text.parse()?;
-    // Programs write no symbols, so a person has typed this one.
+    // Programs write no symbols, so a price with a symbol was typed by a person.
     let style = if price.style == Style::NoSymbol { Style::Plain } else { price.style };
     Price { style, ..price }.settle(currency)
 }
 
-/// Reads a currency alone, such as `krw` or `원`. An empty text is the given one.
+/// Reads a currency alone, such as `krw` or `원`. An empty text yields `given`.
 pub fn read_currency(text: &str, given: Option<Currency>) -> Result<Currency, PriceError> {
     currency_of(Sign::read(&blank::fold(text))?.as_ref(), given).map(|(currency, _)| currency)
 }
 
-/// A price that is well formed, while the currency that settles it may not be known yet.
+/// A well-formed price whose amount may depend on a currency that is not known yet.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Price {
     numeral: Numeral,
@@ -53,7 +54,7 @@ pub struct Price {
     style: Style,
 }
 
-/// What the way of writing says about the writer's separators.
+/// Where the price has its symbol, which hints at the writer's convention for separators.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Style {
     /// A program wrote it.
@@ -110,7 +111,7 @@ impl Price {
                 let (grouped, decimal) = numeral.readings();
                 return Err(PriceError::Ambiguous { grouped, decimal, currency });
             }
-            // `15,00원` is hardly 15 won.
+            // `15,00원` is more likely a typo than 15 won.
             None if places == 0 && numeral.may_be_mistyped_thousands() => Ok(None),
             None => numeral.scaled(places),
         };
@@ -121,7 +122,7 @@ impl Price {
     /// Whether a separator groups thousands in a currency that has decimals.
     fn groups_with(&self, mark: char, code: &str) -> bool {
         let among = |codes: &str| codes.split(' ').any(|it| it == code);
-        // The countries of the euro and of the Canadian dollar have both customs, and the place of
+        // Countries with the euro or the Canadian dollar use both conventions, and the position of
         // the symbol tells them apart.
         among(WHOLE_IN_PRACTICE)
             || match (mark, self.style) {

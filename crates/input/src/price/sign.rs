@@ -67,7 +67,7 @@ const SHARED_SYMBOLS: &[(&str, &str)] = &[
     ("r", "ZAR BRL"),
 ];
 
-/// A code or a symbol, or what several of them have in common.
+/// The currency marker of a price: a code, a symbol, or a combination of them.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Sign {
     /// The symbol, unless there is only a code.
@@ -78,7 +78,7 @@ pub(super) struct Sign {
 }
 
 impl Sign {
-    /// Reads what stands on one side of the amount: `usd`, `$`, `USD $` or nothing.
+    /// Reads what is on one side of the amount: `usd`, `$`, `USD $` or nothing.
     pub(super) fn read(text: &str) -> Result<Option<Self>, PriceError> {
         let is_padding = |c: char| c.is_whitespace() || matches!(c, '(' | ')');
         let text = text.trim_matches(is_padding);
@@ -104,7 +104,7 @@ impl Sign {
         })
     }
 
-    /// What two signs of one price say together.
+    /// Combines two signs of one price, keeping the currencies that both can stand for.
     pub(super) fn and(mut self, other: &Self) -> Result<Self, PriceError> {
         self.codes.retain(|code| other.codes.contains(code));
         if self.codes.is_empty() {
@@ -120,7 +120,7 @@ impl Sign {
         self.codes.len() == 1
     }
 
-    /// The currency that is meant where `given` is the usual one.
+    /// The currency that is meant, preferring `given` if the sign can stand for it.
     pub(super) fn code(&self, given: Option<&str>) -> Result<&'static str, PriceError> {
         let usual = self.codes.iter().find(|code| Some(**code) == given);
         let code = usual.or_else(|| self.codes.first().filter(|_| !self.is_shared));

@@ -14,12 +14,12 @@ use super::limits::{CELLS_MAX, PARTS_MAX, UNPACKED_BYTES_MAX};
 /// calamine copies a font's name and a number format into each style that uses them, and a path
 /// into each sheet. This bounds the copies; the 65,490 styles that Excel allows fit.
 const COPIED_BYTES_MAX: usize = 128 << 20;
-/// What a style takes without its texts, generously.
+/// A generous estimate of a style's size, not counting its strings.
 const STYLE_BYTES: usize = 512;
 
 type Archive<'a> = ZipArchive<Cursor<&'a [u8]>>;
 
-/// Refuses an archive that is no workbook, or that would take too much memory.
+/// Refuses an archive that is not a workbook, or that would take too much memory.
 pub(super) fn check(file: &[u8]) -> Result<(), Cause> {
     let mut archive = ZipArchive::new(Cursor::new(file)).map_err(|_| Cause::Damaged)?;
     if archive.len() > PARTS_MAX {
@@ -100,7 +100,7 @@ fn check_size(archive: &mut Archive<'_>) -> Result<(), Cause> {
     Ok(())
 }
 
-/// Shows each opening tag of these parts to `visit`, until that refuses one.
+/// Calls `visit` with each opening tag of these parts, and stops at the first error.
 fn each_tag(
     archive: &mut Archive<'_>,
     parts: &[usize],

@@ -24,7 +24,8 @@ pub(super) fn read(
     let declared = declared_separator(text).filter(|separator| !SEPARATORS.contains(separator));
     let rows = |separator| Rows { text, separator, at: 0, number: 1 };
     let mut best: Option<(Fit, u8)> = None;
-    // Without any of the others, one pass tells that the file has a single column, or none.
+    // Tries only separators that occur. The comma is always tried, so that a file with one column
+    // or none still gets one pass.
     let is_used = |separator: &u8| *separator == b',' || text.as_bytes().contains(separator);
     for separator in SEPARATORS.into_iter().chain(declared).filter(is_used) {
         if let Some(fit) = search.among(rows(separator))
@@ -51,11 +52,11 @@ fn declared_separator(text: &str) -> Option<u8> {
         .then_some(separator)
 }
 
-/// The rows that are not empty. It ends after an error, which is a limit.
+/// An iterator over the non-empty rows. It ends after an error, which means a limit was exceeded.
 struct Rows<'a> {
     text: &'a str,
     separator: u8,
-    /// The next byte, which follows an ASCII character or is one, and its line.
+    /// The offset of the next byte, which is ASCII or follows an ASCII byte. `number` is its line.
     at: usize,
     number: usize,
 }
@@ -97,7 +98,8 @@ impl<'a> Rows<'a> {
                 match self.cell() {
                     Ok((text, kind)) => row.push(text, kind)?,
                     Err(cause) => {
-                        // The next line is read as if this one were not there.
+                        // Skips the rest of the broken line, so that it does not affect the next
+                        // one.
                         row.broken = Some(Fault::of_line(self.number, cause));
                         while !matches!(self.byte(self.at), b'\r' | b'\n') {
                             self.at += 1;
@@ -167,7 +169,7 @@ impl<'a> Rows<'a> {
         byte == self.separator || byte == b'\n' || byte == b'\r'
     }
 
-    /// The end of the text is the end of a line.
+    /// The byte at an offset. The end of the text reads as a line end.
     fn byte(&self, at: usize) -> u8 {
         let bytes = self.text.as_bytes();
         if at < bytes.len() { bytes[at] } else { b'\n' }
@@ -186,7 +188,7 @@ fn has_literal_quotes(text: &str) -> bool {
     quotes.is_multiple_of(2) || (quotes - inches).is_multiple_of(2)
 }
 
-/// Ends of lines: `\n`, `\r\n`, or `\r` alone.
+/// Counts line ends: `\n`, `\r\n`, or `\r` alone.
 fn line_ends(text: &str) -> usize {
     let alone = text.split('\r').skip(1).filter(|rest| !rest.starts_with('\n')).count();
     text.matches('\n').count() + alone

@@ -1,4 +1,4 @@
-//! Files that go out, in which no cell is a formula, and the inverse for cells that come in.
+//! Escapes cells on export so that none is a formula, and unescapes them on import.
 //!
 //! Customers choose some of the texts that staff open in a spreadsheet
 //! (<https://owasp.org/www-community/attacks/CSV_Injection>), so an apostrophe goes before whatever
@@ -16,7 +16,7 @@ const FORMULA_STARTS: [char; 8] =
 /// A spreadsheet that splits lines at semicolons or tabs begins a new cell after each of these.
 const CELL_ENDS: [char; 4] = [';', '\t', '\r', '\n'];
 
-/// Lines of a CSV file that goes out.
+/// Writes the lines of an exported CSV file.
 pub struct Writer(csv::Writer<Vec<u8>>);
 
 impl Default for Writer {

@@ -6,10 +6,10 @@ use super::limits::{
 };
 use crate::text::TextError;
 
-/// Something wrong, and its place.
+/// An error and its position in the file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Fault {
-    /// The line, from 1 on; 1 also for the file as a whole.
+    /// The line, counted from 1. A fault of the whole file has line 1.
     pub line: usize,
     /// The name of the column, if it is about one.
     pub column: Option<&'static str>,
@@ -39,7 +39,7 @@ pub enum Cause {
     /// A file of another kind, such as "a PDF document".
     #[error("the file is {0}; open the table in a spreadsheet, and save it as .xlsx or CSV")]
     Format(&'static str),
-    /// Both are the same container.
+    /// An old .xls file or an encrypted workbook: both use the same container format.
     #[error(
         "the file is an old .xls workbook, or has a password; save it as .xlsx or CSV, without a \
          password"
@@ -51,11 +51,11 @@ pub enum Cause {
     /// A workbook that cannot be parsed.
     #[error("the workbook is damaged or incomplete; save it again, as .xlsx or CSV")]
     Damaged,
-    /// Why the bytes are no text.
+    /// Why the bytes are not text.
     #[error("{0}")]
     Encoding(TextError),
 
-    /// No line has a known title; these are expected.
+    /// No line has a known title. Holds the expected titles.
     #[error("must name the columns: {0}")]
     NoHeader(String),
     /// The header lacks a required column.
@@ -70,7 +70,7 @@ pub enum Cause {
     /// A mapped title that the file lacks, and those that it has.
     #[error("no column is called \"{0}\"; the file has {1}")]
     NoSuchTitle(String, String),
-    /// The chosen sheet does not exist; these do.
+    /// The chosen sheet does not exist. Holds the names of those that do.
     #[error("no sheet has this name; the file has {0}")]
     NoSuchSheet(String),
     /// Titles that the layout does not have.
@@ -110,12 +110,12 @@ pub enum Cause {
          {separator:?} in quotes"
     )]
     ExtraCell {
-        /// From 1 on.
+        /// Counted from 1.
         column: usize,
         /// What separates cells.
         separator: char,
     },
-    /// Content in this column of a workbook, from 1 on, which has no title.
+    /// Content in a workbook column that has no title. Columns count from 1.
     #[error("column {0} has no name in the line that names the columns; name it or empty it")]
     UnnamedColumn(usize),
     /// What a spreadsheet shows in place of a value.

@@ -1,4 +1,4 @@
-//! What kind of file this is, from its content: names and media types often lie.
+//! Detects a file's format from its content, because names and media types are often wrong.
 
 use super::fault::Cause;
 
@@ -7,7 +7,7 @@ pub(super) fn is_zip(file: &[u8]) -> bool {
     file.starts_with(b"PK\x03\x04") || file.starts_with(b"PK\x05\x06")
 }
 
-/// What the file is, if its first bytes show that it is no text.
+/// What the file is, if its first bytes show that it is not text.
 pub(super) fn unsupported(file: &[u8]) -> Option<Cause> {
     Some(match file {
         [0xd0, 0xcf, 0x11, 0xe0, ..] => Cause::OldOrEncrypted,
@@ -30,7 +30,7 @@ pub(super) fn unsupported_text(text: &str) -> Option<Cause> {
     Some(Cause::Format(kind))
 }
 
-/// What an archive is, if the name of this file in it shows that it is no .xlsx workbook.
+/// The format of an archive, if the name of this entry shows that it is not an .xlsx workbook.
 pub(super) fn unsupported_part(name: &str) -> Option<Cause> {
     Some(Cause::Format(match name {
         "content.xml" => "an OpenDocument file (.ods)",

@@ -7,15 +7,15 @@ use super::layout::{Column, Holds, key};
 /// The line that names the columns.
 #[derive(Default, Debug)]
 pub struct Header {
-    /// Its number in the file, from 1 on.
+    /// Its line number in the file, counted from 1.
     pub number: usize,
     /// How many cells it has, with the empty ones.
     pub(super) width: usize,
-    /// By place.
+    /// The titles, by column position.
     pub(super) titles: BTreeMap<usize, String>,
-    /// The first place of each title's key.
+    /// The first column position of each title's key.
     pub(super) places: BTreeMap<String, usize>,
-    /// The columns of the layout that it has, with their places, from left to right.
+    /// The columns of the layout that it has, with their positions, from left to right.
     pub(super) columns: Vec<(usize, &'static Column)>,
 }
 
@@ -47,7 +47,7 @@ impl Header {
         column.map_or(Holds::Anything, |(_, column)| column.holds)
     }
 
-    /// The places of the columns that hold this, from left to right.
+    /// The positions of the columns that hold this kind of value, from left to right.
     pub(super) fn places_of(&self, holds: Holds) -> impl Iterator<Item = usize> {
         self.columns.iter().filter(move |(_, column)| column.holds == holds).map(|(at, _)| *at)
     }

@@ -4,10 +4,11 @@ use unicode_normalization::UnicodeNormalization as _;
 
 /// What templates add to a title.
 const REMARKS: [&str; 4] = ["(required)", "(optional)", "(필수)", "(선택)"];
-/// Longer cells are no titles, and are not looked at.
+/// Longer cells cannot be titles, and are skipped.
 const TITLE_BYTES_MAX: usize = 200;
 
-/// Among a column's aliases, puts those after it into a lower tier. See [`Several::MustAgree`].
+/// A marker among a column's aliases: those after it are in a lower tier. See
+/// [`Several::MustAgree`].
 pub const THEN: &str = "";
 
 /// The columns of one kind of file, in any order.
@@ -47,13 +48,14 @@ pub struct Column {
 pub enum Several {
     /// The best title is read.
     Best,
-    /// The same, but the file is refused if another title of its tier has different numbers.
+    /// The best title is read, but the file is refused if the column of another title in the same
+    /// tier has different numbers.
     MustAgree,
     /// All are read.
     All,
 }
 
-/// What the cells of a column are like. It shows when they have moved.
+/// The kind of value in a column, used to detect cells that have shifted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Holds {
     Numbers,
@@ -77,13 +79,13 @@ impl Column {
         Self { holds: Holds::Words, ..Self::new(name, aliases) }
     }
 
-    /// The same, with another rule for several titles.
+    /// Sets what happens if a file has several titles for this column.
     #[must_use]
     pub const fn if_several(self, several: Several) -> Self {
         Self { several, ..self }
     }
 
-    /// The same, but a line is kept if a spreadsheet has destroyed this cell.
+    /// Marks the column as minor: a line is kept even if a spreadsheet has destroyed this cell.
     #[must_use]
     pub const fn minor(self) -> Self {
         Self { is_minor: true, ..self }
@@ -92,7 +94,7 @@ impl Column {
 
 /// What all spellings of a title have in common: its letters and digits, in lower case.
 ///
-/// Other words in brackets stay: "Price (USD)" is not any price.
+/// Other words in brackets stay: "Price (USD)" must not match a plain "Price".
 pub(super) fn key(title: &str) -> String {
     if title.len() > TITLE_BYTES_MAX {
         return String::new();

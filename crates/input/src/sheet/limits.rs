@@ -22,7 +22,7 @@ pub const UNPACKED_BYTES_MAX: usize = 32 << 20;
 pub const STYLED_CELLS_MAX: usize = 2_000_000;
 /// Sheets of a workbook, and files in its archive.
 pub const PARTS_MAX: usize = 10_000;
-/// The header is among this many first lines with content.
+/// How many non-empty lines are searched for the header.
 pub const HEADER_ROWS_MAX: usize = 50;
-/// The header is on one of this many first visible sheets.
+/// How many visible sheets are searched for the header.
 pub const HEADER_SHEETS_MAX: usize = 10;

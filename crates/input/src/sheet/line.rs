@@ -8,7 +8,7 @@ use super::row::{Cell, Kind};
 /// One line of a file. Its cells are trimmed and unwrapped, and their line ends are `\n`.
 #[derive(Debug)]
 pub struct Line {
-    /// Where it begins: the line in an editor, or the row of a workbook, from 1 on.
+    /// Where it begins: the line in an editor, or the row of a workbook, counted from 1.
     pub number: usize,
     header: Arc<Header>,
     /// The cells, one after the other: a string for each would take several times the memory.
@@ -31,7 +31,7 @@ impl Line {
         self.filled(column).unwrap_or_default()
     }
 
-    /// The same, unless it is empty.
+    /// The cell in the column of this name; `None` if it is empty.
     pub fn filled(&self, column: &str) -> Option<&str> {
         self.text_at(self.header.place_of(column)?)
     }

@@ -1,4 +1,4 @@
-//! What staff say about a file, and the outline from which they choose.
+//! Column mappings that staff choose for a file, and the outline that they choose from.
 
 use std::collections::BTreeMap;
 
@@ -43,13 +43,13 @@ pub(super) fn labels(row: &Row<'_>) -> Vec<String> {
     labels.collect()
 }
 
-/// A title as a message repeats it.
+/// A title as it is quoted in a message.
 pub(super) fn shown(title: &str) -> String {
     let chars = blank::trim(title).chars().take(LABEL_CHARS_MAX);
     chars.map(|c| if c.is_control() { ' ' } else { c }).collect()
 }
 
-/// A label or a sheet's name, in any case and with any blanks.
+/// Folds a label or a sheet's name, so that case and blanks do not matter in comparisons.
 pub(super) fn folded(label: &str) -> String {
     label.nfc().filter(|c| !blank::is_blank(*c)).flat_map(char::to_lowercase).collect()
 }

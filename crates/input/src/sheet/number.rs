@@ -37,7 +37,7 @@ pub(super) fn number(value: f64, format: &str) -> (String, Kind) {
         let width = if is_padded { pattern.len() } else { 0 };
         return (format!("{text:0>width$}"), Kind::Number);
     };
-    // As text, 1.299 could be taken for 1299.
+    // Appends a zero to three decimals: as text, 1.299 could be mistaken for 1299.
     if text.split_once('.').is_some_and(|(_, fraction)| fraction.len() == 3) {
         text.push('0');
     }
@@ -47,7 +47,7 @@ pub(super) fn number(value: f64, format: &str) -> (String, Kind) {
 /// A day, with its time unless that is midnight.
 pub(super) fn date(date: &ExcelDateTime) -> (String, Kind) {
     if !(0.0..DAYS_END).contains(&date.as_f64()) {
-        // What a spreadsheet shows for it.
+        // A spreadsheet shows this for a date that is out of range.
         return ("########".to_owned(), Kind::Error);
     }
     let (year, month, day, hour, minute, second, _) = date.to_ymd_hms_milli();

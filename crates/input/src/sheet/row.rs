@@ -7,7 +7,7 @@ use super::limits::{CELL_BYTES_MAX, COLUMNS_MAX, LINE_BYTES_MAX};
 use crate::blank;
 
 pub(super) struct Row<'a> {
-    /// The line where it begins, from 1 on.
+    /// The line where it begins, counted from 1.
     pub(super) number: usize,
     /// The cells that have content, from left to right.
     pub(super) cells: Vec<Cell<'a>>,
@@ -21,7 +21,7 @@ pub(super) struct Row<'a> {
 
 #[derive(Clone)]
 pub(super) struct Cell<'a> {
-    /// Its column, from 0 on.
+    /// Its column, counted from 0.
     pub(super) place: usize,
     /// With the blanks around it.
     pub(super) text: Cow<'a, str>,
@@ -34,11 +34,11 @@ pub(super) struct Cell<'a> {
 pub(super) enum Kind {
     /// Text of a CSV file without quotes around it: a separator may have cut it short.
     Bare,
-    /// Text whose ends are certain.
+    /// Text that a separator cannot have cut short.
     Text,
     /// A workbook's number.
     Number,
-    /// The same, with more digits than a workbook keeps.
+    /// A workbook's number with more digits than a workbook keeps.
     LongNumber,
     /// A workbook's error value.
     Error,
@@ -49,7 +49,7 @@ impl<'a> Row<'a> {
         Self { number, cells: Vec::new(), width: 0, bytes: 0, broken: None }
     }
 
-    /// Adds the next cell, unless it is blank or passes a limit.
+    /// Adds the next cell, unless it is blank or exceeds a limit.
     pub(super) fn push(&mut self, text: Cow<'a, str>, kind: Kind) -> Result<(), Fault> {
         let place = self.width;
         self.width += 1;

@@ -1,7 +1,8 @@
 //! Finds the line that names the columns, and what its titles mean.
 //!
-//! Titles and notes may stand above it, so it is the one among the first lines that fits a layout
-//! best: it has the mapped titles, all required columns, and the most known titles.
+//! Headings and notes may precede the header, so the search picks, among the first lines, the one
+//! that fits a layout best: it has the mapped titles, all required columns, and the most known
+//! titles.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +15,7 @@ use super::mapping::{Mapping, Outline, folded, labels, shown};
 use super::number::is_currency;
 use super::row::Row;
 
-/// How many titles a message repeats.
+/// How many titles a message lists.
 const SHOWN_TITLES_MAX: usize = 30;
 
 /// How good a title is for its column; the best comes first.
@@ -40,7 +41,7 @@ struct Title {
     folded: String,
 }
 
-/// A title that means a column.
+/// A title that matches a column.
 struct Claim<'r> {
     column: &'static Column,
     rank: Rank,
@@ -49,7 +50,8 @@ struct Claim<'r> {
 }
 
 impl Claim<'_> {
-    /// `None` if it is no guess: staff have mapped it, or it is spelled exactly as documented.
+    /// The tier of a guessed match. `None` if staff have mapped the title, or if it is spelled
+    /// exactly as documented.
     fn tier(&self) -> Option<usize> {
         match self.rank {
             Rank::Mapped => None,
@@ -59,7 +61,7 @@ impl Claim<'_> {
     }
 }
 
-/// A row, taken for the header of a layout.
+/// How well a row fits as the header of a layout.
 pub(super) struct Fit {
     pub(super) header: Header,
     pub(super) layout: Layout,
@@ -67,10 +69,10 @@ pub(super) struct Fit {
     pub(super) index: usize,
     /// Titles that the layout does not have, each once.
     pub(super) unknown: Vec<String>,
-    /// A column, its place, and the place of a title that must agree with it.
+    /// A column, its position, and the position of another title whose values must agree with it.
     pub(super) rivals: Vec<(&'static str, usize, usize)>,
     known: usize,
-    /// Without any known title: how many cells look like one.
+    /// How many cells look like titles. Counted only if the row has no known title.
     likely: usize,
     /// Mapped titles that it lacks.
     absent: Vec<String>,
@@ -128,14 +130,14 @@ impl Fit {
     }
 }
 
-/// Looks for the header in the ways of reading a file: with each separator, or on each sheet.
+/// Searches for the header in each way of reading a file: with each separator, or on each sheet.
 pub(super) struct Search<'l> {
     layouts: &'l [Layout],
     /// The mapping, by folded title.
     mapped: BTreeMap<String, &'l (String, String)>,
-    /// For each layout, what a key means: a column and how good a title it is, or an ignored one.
+    /// For each layout, maps a title's key to its column and rank, or to `None` if it is ignored.
     meanings: Vec<BTreeMap<String, Option<(&'static Column, Rank)>>>,
-    /// What stopped the first search that was stopped.
+    /// The first error that interrupted a search.
     stopped: Option<Fault>,
 }
 
@@ -270,7 +272,8 @@ impl<'l> Search<'l> {
     }
 }
 
-/// Values begin with a digit, and the pieces of a sentence that was split at its commas with a space.
+/// Whether a cell looks like a title. Values begin with a digit, and the pieces of a sentence that
+/// was split at its commas begin with a space.
 fn is_likely_title(text: &str) -> bool {
     text.starts_with(char::is_alphabetic) && !text.contains([';', '\t'])
 }

@@ -1,6 +1,6 @@
-//! Lines that are well formed, and still not what their author meant.
+//! Detects well-formed lines whose cells have shifted or merged.
 //!
-//! These are guesses from what the columns hold. They only refuse: nothing is repaired.
+//! These are heuristics based on what the columns hold. They only refuse lines, and repair nothing.
 
 use super::header::Header;
 use super::layout::Holds;
@@ -9,7 +9,7 @@ use super::row::{Kind, Row};
 
 /// Longer cells are neither numbers nor ids.
 const VALUE_BYTES_MAX: usize = 64;
-/// Shorter ones may be the number of a house or a flat.
+/// Shorter cells may be the number of a house or a flat.
 const CODE_BYTES_MIN: usize = 5;
 
 /// The number that a comma seems to have split over two cells, such as `1,000`.
@@ -20,7 +20,7 @@ pub(super) fn split_number(row: &Row<'_>, header: &Header, has_extra: bool) -> O
     let text = |place| row.at(place).map(|cell| &*cell.text);
     let bare = |place| row.at(place).filter(|cell| cell.kind == Kind::Bare).map(|cell| &*cell.text);
     let numbers = || header.places_of(Holds::Numbers);
-    // After a cell that is no number, the shift has another cause.
+    // Stops at a cell that is not a number: from there on, the shift has another cause.
     numbers().take_while(|place| text(*place).is_none_or(is_amount)).find_map(|place| {
         let (left, right) = (bare(place)?.trim_start(), bare(place + 1)?.trim_end());
         let lead = left.len() - left.trim_end_matches(is_digit).len();
@@ -89,7 +89,8 @@ pub(super) fn has_merged_lines(row: &Row<'_>, header: &Header, separator: char) 
     false
 }
 
-/// Whether a row above the header is a line of the table and no title, as after sorting them all.
+/// Whether a row above the header is data and not a heading, as happens when the header is sorted
+/// with the data.
 pub(super) fn has_values(row: &Row<'_>, header: &Header) -> bool {
     let numbers = || header.places_of(Holds::Numbers);
     numbers().count() > 1

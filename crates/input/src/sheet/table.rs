@@ -22,8 +22,8 @@ const ERROR_VALUES: [&str; 8] =
 /// A file that was read to its end.
 #[derive(Debug)]
 pub struct Table {
-    /// Which of the layouts it has: of those whose required columns are there, the one that knows
-    /// the most titles, and the first of these.
+    /// The index of its layout: of those whose required columns are present, the first that knows
+    /// the most titles.
     pub layout: usize,
     /// The line that names the columns.
     pub header: Arc<Header>,
@@ -88,7 +88,7 @@ struct Size {
 }
 
 impl Size {
-    /// Counts a row, and returns it unless it passes a limit.
+    /// Counts a row, and returns it unless it exceeds a limit.
     fn add<'a>(&mut self, row: Row<'a>, header: &Header) -> Result<Row<'a>, Fault> {
         self.lines += usize::from(row.number > header.number);
         self.cells += row.cells.len();
@@ -140,7 +140,7 @@ fn misplaced(
     Some(Fault::of_line(row.number, cause))
 }
 
-/// The first column for which another title has a different number.
+/// The first column whose number differs from that under a rival title for the same column.
 fn disagreement(
     row: &Row<'_>,
     header: &Header,

@@ -27,7 +27,7 @@ pub(super) fn read(
     let mut workbook = Xlsx::new(Cursor::new(file)).map_err(|_| damaged())?;
     let sheets = workbook.sheets_metadata().iter().filter(|it| it.typ == SheetType::WorkSheet);
     outline.other_sheets = sheets.clone().map(|sheet| shown(&sheet.name)).collect();
-    // Two names may differ in their blanks alone.
+    // Prefers an exact match, because two sheet names may differ only in their blanks.
     let is_exact = outline.other_sheets.iter().any(|name| Some(name.as_str()) == chosen);
     let candidates = sheets.filter(|sheet| match chosen {
         Some(chosen) if is_exact => shown(&sheet.name) == chosen,
@@ -62,7 +62,8 @@ pub(super) fn read(
     table::read(fit, unmerged(Rows::of(&mut workbook, name)?, merged), None)
 }
 
-/// Repeats each merged cell in the rows that it covers. `last_rows` is by a cell's row and place.
+/// Repeats each merged cell in the rows that it covers. `last_rows` maps a merged cell's row and
+/// column to the last row that it covers.
 fn unmerged<'a>(
     rows: Rows<'a, '_>,
     last_rows: BTreeMap<(usize, usize), usize>,
@@ -71,7 +72,7 @@ fn unmerged<'a>(
     rows.map(move |row| {
         let mut row = row?;
         open.retain(|_, (last, _)| *last >= row.number);
-        // A spreadsheet may keep what a merged cell hides.
+        // Drops the values that a spreadsheet may keep hidden under a merged cell.
         row.cells.retain(|cell| !open.contains_key(&cell.place));
         for (_, cell) in open.values() {
             row.bytes += cell.text.len();

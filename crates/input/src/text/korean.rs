@@ -48,7 +48,7 @@ pub(super) fn mistaken_for_utf8(text: &str) -> Option<String> {
     is_nonsense.then(|| decode(text.as_bytes())).flatten().map(Cow::into_owned)
 }
 
-/// Each frequent syllable speaks for Korean, and must outweigh what speaks against it.
+/// Scores the text: frequent syllables count for Korean, and must outweigh the evidence against it.
 fn is_plausible(text: &str) -> bool {
     let is_frequent: &[bool] = &IS_FREQUENT;
     let (mut score, mut before) = (0_i64, ' ');

@@ -1,8 +1,9 @@
 //! Text files, in the encodings that editors and spreadsheets write.
 //!
-//! A byte order mark settles the encoding. Without one, zero bytes mean UTF-16, UTF-32 or no text at
-//! all, and valid UTF-8 is UTF-8. The rest is in a code page, which no file names: it is read as CP949
-//! or Windows-1252 if exactly one of them gives plausible text, and refused otherwise.
+//! A byte order mark settles the encoding. Without one, zero bytes mean UTF-16, UTF-32 or no text
+//! at all, and valid UTF-8 is UTF-8. Anything else is in a code page, which files do not declare:
+//! it is read as CP949 or Windows-1252 if exactly one of them gives plausible text, and refused
+//! otherwise.
 //!
 //! - `wide`: UTF-16 and UTF-32
 //! - `korean`, `western`: what is plausible in CP949 and in Windows-1252
@@ -88,7 +89,7 @@ pub enum TextError {
     Damaged {
         /// Counted from 1.
         line: usize,
-        /// That of the rest.
+        /// The encoding of the rest of the file.
         encoding: Encoding,
     },
     /// It is in another code page, or reads equally well in two.
@@ -144,7 +145,7 @@ pub(crate) fn detect_keeping_utf8(bytes: &[u8]) -> Result<(Cow<'_, str>, Encodin
     Ok((without_marks(text), encoding))
 }
 
-/// Reads and decodes a file. Fails if it is larger than `bytes_max`, or no text.
+/// Reads and decodes a file. Fails if it is larger than `bytes_max`, or not text.
 pub fn read_file(path: &Path, bytes_max: usize) -> io::Result<String> {
     let mut bytes = Vec::new();
     File::open(path)?.take((bytes_max as u64).saturating_add(1)).read_to_end(&mut bytes)?;
@@ -205,7 +206,8 @@ fn valid_utf8(bytes: &[u8]) -> impl Iterator<Item = char> {
     parts.flat_map(str::chars).filter(|c| !c.is_ascii())
 }
 
-/// Latin letters, punctuation, Hangul and emoji: Western text does not spell them by chance.
+/// Latin letters, punctuation, Hangul and emoji: Windows-1252 text does not form their UTF-8 bytes
+/// by chance.
 const fn is_everyday(c: char) -> bool {
     matches!(c, '\u{a0}'..='\u{17f}' | '\u{1e00}'..='\u{27bf}' | '\u{ac00}'..)
 }

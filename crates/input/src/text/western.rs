@@ -8,18 +8,18 @@ use std::borrow::Cow;
 
 use encoding_rs::WINDOWS_1252;
 
-/// A long file may have one odd word for this many good ones with accents or symbols.
+/// A long file may have one odd word for every this many good words with accents or symbols.
 const GOOD_PER_ODD: usize = 20;
 
-/// The accented letters of German and the Nordic languages, French, Spanish, Portuguese, Italian and
-/// Catalan, and Dutch. Those of one word belong to one of them.
+/// The accented letters of German and the Nordic languages, French, Spanish, Portuguese, Italian
+/// and Catalan, and Dutch. All accents of a word must come from one of these alphabets.
 const ALPHABETS: [&str; 6] =
     ["äöüßåæøé", "àâçéèêëîïôœùûü", "áéíóúñü", "áàâãçéêíóôõú", "àèéìíòóùúïç", "éèëïöü"];
 /// Letters that are words, or the sign for a diameter.
 const LONE_LETTERS: &str = "àáåèéøö";
-/// These may stand beside any letter or symbol.
+/// These may appear next to any letter or symbol.
 const PUNCTUATION: &str = "\u{a0}‘’“”„«»–—…";
-/// These may stand between two letters.
+/// These may appear between two letters.
 const JOINERS: &str = "\u{a0}\u{ad}’‘´·–—…®™×";
 /// Symbols that are rarer in Western text than in misread text.
 const RARE_SYMBOLS: &str = "‚ƒˆ‰‹›˜†‡¤¦¨¬¯¶¸¹÷";
@@ -63,7 +63,8 @@ fn is_spelled_well(letters: &str) -> bool {
         let is_umlauts = lower.chars().count() > 1 && accents().all(|c| "äöüß".contains(c));
         return is_lone || is_umlauts || lower == "çà";
     }
-    // Czech and Polish letters read as French and Italian ones, which few letters can follow.
+    // Misread Czech and Polish letters look like French and Italian ones, but few letters can
+    // follow those in real words.
     let is_misplaced = |(c, next): (char, char)| match c {
         'è' => "aeiouáí".contains(next),
         'ì' | 'ù' => true,
@@ -122,7 +123,7 @@ fn fits(before: char, symbol: char, rest: &str) -> bool {
         '€' => !after.is_lowercase(),
         '²' | '³' => !is_letter(after) && (!is_letter(before) || "mtn".contains(before)),
         '°' | 'º' | 'ª' | '´' | '·' | 'µ' => before.is_ascii() || is_punctuation(before),
-        // Mac Roman has the Spanish letters of word endings here.
+        // In Mac Roman these bytes are accented letters that are common in Spanish word endings.
         '–' | '—' => !(is_inside && after.is_lowercase() && rest.len() <= 2),
         _ => true,
     }

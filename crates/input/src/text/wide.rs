@@ -12,7 +12,7 @@ pub(super) const FORMS: [(Encoding, Form); 4] = [
     (Encoding::Utf16Be, Form { width: 2, is_big_endian: true }),
 ];
 
-/// How many code units decide whether a file without a mark has a form.
+/// How many code units are sampled to detect the form of a file without a byte order mark.
 const SAMPLE_UNITS: usize = 4096;
 
 /// How a code unit is laid out.
@@ -49,7 +49,7 @@ impl Form {
 
     /// The text, or the line of the first unit that is invalid or cut off.
     pub(super) fn decode(self, bytes: &[u8]) -> Result<String, usize> {
-        // Large enough never to move, so that no copy of a secret stays behind.
+        // Large enough never to reallocate, so that no copy of a secret stays behind.
         let mut text = Zeroizing::new(String::with_capacity(bytes.len() / 2 * 3));
         let mut units = self.units(bytes);
         let line = |text: &str| line_at(text.as_bytes(), text.len());

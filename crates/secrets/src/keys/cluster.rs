@@ -8,7 +8,7 @@ use crate::fairness::FairnessKeys;
 
 /// What the keyring of the cluster says about the versions, and the cluster's own keys.
 pub struct LoadedKeyring {
-    /// The row that said so.
+    /// The stamp of the keyring row that this was loaded from.
     pub row: RowStamp,
     /// The version that signs and seals.
     pub active: u32,
@@ -20,9 +20,9 @@ pub struct LoadedKeyring {
 
 /// The keys of one purpose. There are several while one is being replaced.
 pub struct KeySet<K> {
-    /// Makes and checks; with its number.
+    /// The key that is used for new values, with its number.
     pub active: (u32, K),
-    /// Check.
+    /// Keys that only verify or open existing values.
     others: Vec<(u32, K)>,
 }
 
@@ -50,7 +50,7 @@ impl<K> KeySet<K> {
         self.all().find(|(known, _)| *known == number).map(|(_, key)| key)
     }
 
-    /// Whether one is being replaced.
+    /// Whether a key rotation is in progress.
     pub const fn is_changing(&self) -> bool {
         !self.others.is_empty()
     }

@@ -24,7 +24,7 @@ pub enum KeyError {
         /// Its permission bits.
         mode: u32,
     },
-    /// The file holds more or less than its secret.
+    /// The file does not hold exactly one secret.
     #[error("{path}: {why}")]
     Content {
         /// Which file.
@@ -58,7 +58,7 @@ pub enum KeyError {
     /// No line holds a key.
     #[error("the master key is empty; make one with: firstcome keys init FILE")]
     Empty,
-    /// No version can follow.
+    /// The version numbers are used up.
     #[error("the versions of the master key are used up")]
     Numbers,
     /// The operating system provided no random bytes.

@@ -13,7 +13,7 @@ use rand::TryRng as _;
 use super::mac::derive;
 use super::{KeyError, read_secret_file};
 
-/// Begins the comment with a number that is not used again.
+/// Starts a comment line that records a version number, so that the number is never reused.
 const USED: &str = "# used:";
 
 /// The 32-byte keys of all versions.
@@ -31,8 +31,8 @@ impl fmt::Debug for MasterKey {
 }
 
 impl MasterKey {
-    /// Reads lines of `version:base64`. Empty lines and lines that begin with `#` are skipped, but
-    /// for the one that says which numbers were used.
+    /// Reads lines of `version:base64`. Empty lines and lines that begin with `#` are skipped,
+    /// except those that record which numbers were used.
     pub fn parse(text: &str) -> Result<Self, KeyError> {
         let mut versions = BTreeMap::new();
         let mut newest = 0;
@@ -51,7 +51,8 @@ impl MasterKey {
         if versions.is_empty() { Err(KeyError::Empty) } else { Ok(Self { versions, newest }) }
     }
 
-    /// Reads a key file. Only its owner may have access to it; a group may read one of root's.
+    /// Reads a key file. Only its owner may have access to it; a group may also read it if root
+    /// owns it.
     pub fn load(path: &Path) -> Result<Self, KeyError> {
         Self::parse(&read_secret_file(path)?)
     }
@@ -61,8 +62,8 @@ impl MasterKey {
         Ok(Self { versions: BTreeMap::from([(1, random_key()?)]), newest: 1 })
     }
 
-    /// Generates the version after the newest one there ever was, and answers its number and its
-    /// lines in a file. One of them stays when the version is removed.
+    /// Generates the next unused version, and returns its number and its lines for the key file.
+    /// The `# used:` line stays when the version is removed.
     pub fn next_lines(&self) -> Result<(u32, String), KeyError> {
         let next = self.newest.checked_add(1).ok_or(KeyError::Numbers)?;
         Ok((next, format!("{USED} {next}\n{}", line(next, &random_key()?))))
@@ -75,7 +76,7 @@ impl MasterKey {
         Some(Self { versions: BTreeMap::from([(version, *key)]), newest: self.newest })
     }
 
-    /// By what the nodes that have this key know each other.
+    /// The keys with which nodes that share this master key authenticate each other.
     pub fn peer_keys(&self) -> PeerKeys {
         let secret =
             |(version, key): (&u32, &[u8; 32])| (*version, derive(key, "peer connections"));
@@ -113,7 +114,7 @@ fn parse_line(line: &str) -> Option<(u32, [u8; 32])> {
 
 fn line_error(text: &str, line: usize) -> KeyError {
     let key = text.split_once(':').map_or(text, |(_, key)| key);
-    // A space may follow the version; anything else before it is no part of a key.
+    // A space after the version is allowed; any other stray character is a copying error.
     let whole = secret::key(text).err().filter(|why| *why != secret::SecretError::Space);
     match whole.or_else(|| secret::key(key).err()) {
         None | Some(secret::SecretError::Empty) => KeyError::Line { line },

@@ -63,13 +63,13 @@ impl Keys {
         keys.can_sign_and_verify().then_some(keys).ok_or(KeyError::Probe)
     }
 
-    /// The same versions, for a node that has not yet read the keyring of its cluster.
+    /// A copy with the same versions, for a node that has not yet read its cluster's keyring.
     pub(crate) fn for_node(&self) -> Self {
         Self { versions: Arc::clone(&self.versions), ring: RwLock::new(None) }
     }
 
-    /// Whether what the JWT crate signs is accepted. Built without a crypto backend it panics at
-    /// first use, which must happen at start.
+    /// Whether a token signed by the JWT crate verifies. Without a crypto backend that crate panics
+    /// on first use, and this check makes that happen at startup.
     fn can_sign_and_verify(&self) -> bool {
         let signed = self.signer().and_then(|version| {
             let key = &version.tokens;
@@ -79,19 +79,19 @@ impl Keys {
         signed == Some(true)
     }
 
-    /// The version that signs and seals. Without a node that says which one is active, it is the
-    /// oldest one: every node has that, while a newer one may still be on its way to some.
+    /// The version that signs and seals. Until a keyring names the active one, it is the oldest:
+    /// every node has that, while some may still lack a newer one.
     pub fn signer(&self) -> Option<&Version> {
         let active = self.ring().map(|ring| ring.active);
         active.map_or_else(|| self.versions.first(), |number| self.version(number))
     }
 
-    /// What the keyring said last.
+    /// The most recently loaded keyring.
     pub fn ring(&self) -> Option<Arc<LoadedKeyring>> {
         self.ring.read().clone()
     }
 
-    /// Follows the keyring, unless a request that read later rows was faster.
+    /// Stores the keyring, unless another request has already stored this one or a newer one.
     pub fn follow(&self, ring: LoadedKeyring) {
         let mut followed = self.ring.write();
         if followed.as_ref().is_none_or(|last| last.row.version < ring.row.version) {
@@ -109,7 +109,7 @@ impl Keys {
         self.versions.iter().rev()
     }
 
-    /// What a cluster compares these versions by, oldest first.
+    /// The check values by which a cluster compares these versions, oldest first.
     pub fn checks(&self, cluster: &str) -> Vec<MasterCheck> {
         let check = |it: &Version| MasterCheck { number: it.number, check: it.check(cluster) };
         self.versions.iter().map(check).collect()
@@ -133,7 +133,7 @@ impl Version {
         derive(&self.master, &format!("data|{owner}"))
     }
 
-    /// What a cluster compares this version by.
+    /// The check value by which a cluster compares this version.
     pub fn check(&self, cluster: &str) -> [u8; 32] {
         let mut mac = mac(&self.master);
         for part in [b"kcv".as_slice(), cluster.as_bytes()] {

@@ -1,4 +1,4 @@
-//! Passwords: what may be one, and hashing them.
+//! Password rules and hashing.
 //!
 //! A password is taken exactly as it was received: 8 to 128 characters of any kind, without rules
 //! about their mix. What is refused is what attackers try first: the passwords that leaked most
@@ -40,12 +40,12 @@ fn is_common(password: &str, context: &[&str]) -> bool {
     is_listed(COMMON, &lower) || context.iter().any(|word| word.to_lowercase() == *lower)
 }
 
-/// Searches sorted lines, each with a line feed at its end, by halves of the text: an index of the
-/// lines would take more memory than they do.
+/// Binary search over sorted lines that each end in a line feed. It bisects the text itself,
+/// because an index of the lines would take more memory than they do.
 fn is_listed(lines: &str, wanted: &str) -> bool {
     let mut left = lines;
     while !left.is_empty() {
-        // Whole lines, as the middle may be inside of one.
+        // Extends to whole lines, because the midpoint may be inside one.
         let middle = left.floor_char_boundary(left.len() / 2);
         let (before, _) = left.split_at(middle);
         let start = before.rfind('\n').map_or(0, |end| end + 1);

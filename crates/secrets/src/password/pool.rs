@@ -19,19 +19,19 @@ const LANES: u32 = 1;
 const HASH_BYTES: usize = 32;
 const SALT_BYTES: usize = 16;
 
-/// A third of the CPU time that a purchase gets beside it.
+/// Gives a hashing thread a third of the CPU time that a competing purchase gets.
 #[cfg(target_os = "linux")]
 const NICENESS: i32 = 5;
 
-/// How many wait beside those that are being hashed.
+/// How many passwords may wait, in addition to those being hashed.
 const QUEUE: usize = 64;
-/// How long one waits.
+/// The longest wait in the queue.
 const WAIT_MAX: Duration = Duration::from_secs(1);
-/// A refused client comes back after 1 to this many seconds, so that not all come back at once.
+/// A refused client retries after 1 to this many seconds, so that retries are spread out.
 const RETRY_SECONDS_MAX: u32 = 5;
 
-/// What a password is verified against when there is no account: salt and hash of zeros, under
-/// today's parameters, which cost as much as any other.
+/// What a password is verified against when there is no account: salt and hash of zeros, with the
+/// current parameters, so it costs as much as a real hash.
 const DUMMY: &str = "$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA\
                      $AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
@@ -54,7 +54,7 @@ pub enum HashError {
 pub struct Verified {
     /// Whether it is the password.
     pub ok: bool,
-    /// A new hash of the right password, if the old one was made with other parameters than today's.
+    /// A new hash of the right password, if the old one was made with outdated parameters.
     pub rehashed: Option<String>,
 }
 
@@ -62,9 +62,9 @@ pub struct Verified {
 #[derive(Debug)]
 pub struct PasswordPool {
     size: usize,
-    /// One permit for each that is hashed or waits.
+    /// One permit for each password that is being hashed or waiting.
     places: Arc<Semaphore>,
-    /// One permit for each that is hashed.
+    /// One permit for each password that is being hashed.
     slots: Arc<Semaphore>,
 }
 
@@ -106,8 +106,8 @@ impl PasswordPool {
         self.run(move || hash(password.as_ref())).await?.map_err(|failed| internal(&failed))
     }
 
-    /// Verifies a password against a PHC string, or, if there is none, against one that no
-    /// password has: an unknown address takes as long as a known one.
+    /// Verifies a password against a PHC string, or, if there is none, against a dummy hash, so
+    /// that an unknown address takes as long as a known one.
     pub async fn verify(
         &self,
         password: impl AsRef<str> + Send + 'static,
@@ -118,7 +118,7 @@ impl PasswordPool {
             .map_err(|bad| internal(&bad))
     }
 
-    /// Runs blocking work once there is a slot. The slot is free when the work has ended, also if
+    /// Runs blocking work once there is a slot. The slot is free when the work has ended, even if
     /// nobody waits for its result any more.
     async fn run<T: Send + 'static>(
         &self,
@@ -126,7 +126,7 @@ impl PasswordPool {
     ) -> Result<T, HashError> {
         let (place, slot) = self.enter().await?;
         let (done, result) = oneshot::channel();
-        // A thread of its own, because one cannot raise its priority again.
+        // A dedicated thread, because a thread cannot raise its priority again once it is lowered.
         let running = thread::Builder::new().name("password".to_owned()).spawn(move || {
             give_way();
             let worked = work();
@@ -149,7 +149,7 @@ impl PasswordPool {
 
 /// Lowers the priority of this thread, so that a burst of logins does not hold up purchases.
 fn give_way() {
-    // Elsewhere, it would be that of the whole process.
+    // Linux only: elsewhere, `nice` would lower the priority of the whole process.
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::process::nice(NICENESS) {
         tracing::debug!(%error, "passwords are hashed at the usual priority");
@@ -299,7 +299,7 @@ mod tests {
                 tokio::spawn(async move { pool.verify(password("vXq9-kfz"), None).await })
             })
             .collect();
-        // Turns enough for each to take its place; nothing else can happen meanwhile.
+        // Yields often enough for each task to join the queue; nothing else can happen meanwhile.
         for _ in 0..QUEUE {
             tokio::task::yield_now().await;
         }

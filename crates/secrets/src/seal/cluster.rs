@@ -38,7 +38,7 @@ const fn cluster_key(purpose: Purpose, number: &[u8; 4]) -> [&[u8]; 3] {
     [b"cluster_key", purpose.as_str().as_bytes(), number]
 }
 
-/// Seals why staff did something to a target.
+/// Seals the reason that staff gave for an action on a target.
 pub fn seal_reason(keys: &Keys, target: &str, reason: &str) -> Result<Sealed, SealError> {
     let names = [b"audit".as_slice(), target.as_bytes(), b"reason"];
     let sealed = keys.ring().and_then(|ring| {
@@ -48,7 +48,7 @@ pub fn seal_reason(keys: &Keys, target: &str, reason: &str) -> Result<Sealed, Se
     sealed.ok_or(SealError::Failed)
 }
 
-/// Opens why staff did something. `None` if it is damaged.
+/// Opens the reason that staff gave. `None` if it is damaged.
 pub fn open_reason(keys: &Keys, target: &str, sealed: &Sealed) -> Option<String> {
     let names = [b"audit".as_slice(), target.as_bytes(), b"reason"];
     let ring = keys.ring()?;

@@ -6,7 +6,7 @@
 //!
 //! | format | the key |
 //! |---|---|
-//! | 1 | follows from that version of the master key: mails, backups, the log archive, and the wrapped keys of the cluster and of users |
+//! | 1 | is derived from that version of the master key: mails, backups, the log archive, and the wrapped keys of the cluster and of users |
 //! | 2 | is the user's own, in that version ([`DataKey`]): whatever erasing them must make unreadable |
 //! | 3 | is the cluster's own for this purpose, and the version is its number |
 
@@ -28,7 +28,7 @@ pub(crate) use self::cluster::{unwrap, wrap};
 pub use self::transient::{open_form, open_letter, seal_form, seal_letter};
 pub use self::user::{AccountField, DataKey};
 
-/// Under a key that follows from the master key.
+/// Under a key derived from the master key.
 const BY_MASTER: u8 = 1;
 /// Under a user's own key.
 const BY_USER: u8 = 2;

@@ -46,7 +46,7 @@ fn sealing_differs_and_detects_change() {
 fn sealed_value_of_another_owner_fails() {
     let alice = alice();
     let sealed = alice.seal_address(&address()).unwrap();
-    // Not even if two had the same key.
+    // Another user cannot open it, even with the same key.
     let bob = DataKey { owner: BOB.to_string(), ..alice };
     assert!(bob.open_address::<Value>(&sealed).is_none());
 }

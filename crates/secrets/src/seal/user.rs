@@ -20,7 +20,7 @@ pub enum AccountField {
     Profile,
     /// The hash of the password.
     Password,
-    /// How a shop's own user is called there.
+    /// The issuer and subject of a shop's own user.
     External,
     /// The secret of their authenticator app.
     SecondFactor,
@@ -47,10 +47,10 @@ pub struct DataKey {
 }
 
 impl DataKey {
-    /// No user has had a second one yet.
+    /// The version of every user's key: these keys are not rotated.
     const VERSION: u32 = 1;
 
-    /// Draws a key for a new user.
+    /// Generates a key for a new user.
     pub fn draw(keys: &Keys, owner: UserId) -> Result<Self, SealError> {
         let (owner, key) = (owner.to_string(), random_key().map_err(|_| SealError::Failed)?);
         let names = [b"data_key".as_slice(), owner.as_bytes(), b"key"];
@@ -106,7 +106,7 @@ impl DataKey {
         serde_json::from_slice(&open(BY_USER, &self.key, &address_of(&self.owner), sealed)?).ok()
     }
 
-    /// Seals what a provider gave for the owner's browser.
+    /// Seals the client secret that a payment provider issued for the owner's browser.
     pub fn seal_client_secret(
         &self,
         payment: PaymentId,
@@ -117,14 +117,15 @@ impl DataKey {
         seal(BY_USER, &self.key, Self::VERSION, &names, secret.as_bytes()).ok_or(SealError::Failed)
     }
 
-    /// Opens what a provider gave for the owner's browser. `None` if it is damaged.
+    /// Opens a payment provider's client secret. `None` if it is damaged.
     pub fn open_client_secret(&self, payment: PaymentId, sealed: &Sealed) -> Option<String> {
         let payment = payment.to_string();
         let opened = open(BY_USER, &self.key, &client_secret_of(&payment), sealed)?;
         String::from_utf8(opened).ok()
     }
 
-    /// What the state holds of a recovery code of the owner. Without their key, it cannot be guessed at.
+    /// The stored MAC of one of the owner's recovery codes. It cannot be brute-forced without the
+    /// owner's key.
     pub(crate) fn recovery_mac(&self, code: &str) -> [u8; 32] {
         let mac = mac(&derive(&self.key, "recovery code"));
         mac.chain_update(code).finalize().into_bytes().into()
@@ -149,7 +150,7 @@ const fn address_of(owner: &str) -> [&[u8]; 3] {
     [b"address", owner.as_bytes(), b"body"]
 }
 
-/// What a provider gave for the buyer's browser: kind, payment and field.
+/// Kind, payment and field of a payment provider's client secret.
 const fn client_secret_of(payment: &str) -> [&[u8]; 3] {
     [b"payment", payment.as_bytes(), b"client_secret"]
 }

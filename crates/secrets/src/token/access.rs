@@ -2,8 +2,8 @@
 //! one of ours may be one of a shop's own users (`issuer`).
 //!
 //! The token of a session is signed with a key of the cluster (`kid` k1) and says nothing of roles:
-//! those are in the user's row. The token of a tool is signed with a key that follows from the
-//! master key (`kid` m1) and carries its role: anyone with the master key has full access anyway.
+//! those are in the user's row. The token of a tool is signed with a key derived from the master
+//! key (`kid` m1) and carries its role: anyone with the master key has full access anyway.
 //!
 //! Only HS256 with `typ` `at+jwt` and a `kid` from our keys is accepted. The header is compared
 //! with those we write, and any other spelling is parsed strictly, so that `alg` none, other
@@ -25,7 +25,7 @@ pub const LEEWAY_SECONDS: u64 = 5;
 
 const ISSUER: &str = "firstcome";
 const AUDIENCE: &str = "firstcome-api";
-/// Our tokens are shorter.
+/// An upper bound: our tokens are shorter.
 const TOKEN_BYTES_MAX: usize = 4096;
 
 /// Why a token is refused.
@@ -33,7 +33,7 @@ const TOKEN_BYTES_MAX: usize = 4096;
 pub enum TokenError {
     /// Not signed by this cluster, or changed.
     Invalid,
-    /// It used to be valid.
+    /// It has expired.
     Expired,
     /// Not accepted from one of the configured issuers either; the sentence says why.
     Refused(&'static str),
@@ -239,7 +239,7 @@ pub fn verify_at(keys: &Keys, token: &str, now: u64) -> Result<Bearer, TokenErro
     let (id, claims) = checked(&version.tokens)?;
     claims.life().check_at(now)?;
     let role = claims.role.as_deref().and_then(Role::parse).ok_or(TokenError::Invalid)?;
-    // That is the cluster itself, which may do what no admin may.
+    // Refuses the identity of the cluster itself, which may do what no admin may.
     if id == AuditEntry::CLUSTER && role == Role::Admin {
         return Err(TokenError::Invalid);
     }
@@ -263,7 +263,7 @@ fn session_of(user: UserId, claims: &Claims) -> Option<SessionClaim> {
     })
 }
 
-/// Checks what all our tokens have in common, once the signature was right.
+/// Checks what all our tokens have in common, once the signature is verified.
 fn check(claims: &str) -> Result<(UserId, Claims), TokenError> {
     let claims = URL_SAFE_NO_PAD.decode(claims).map_err(|_| TokenError::Invalid)?;
     let claims: Claims = serde_json::from_slice(&claims).map_err(|_| TokenError::Invalid)?;
@@ -339,7 +339,7 @@ mod tests {
         };
         keys.follow(ring());
         let token = keys.mint_for(&claim).unwrap();
-        // Log time says how long it lives, and not the clock of the node.
+        // A session's token expires by log time, not by the node's clock.
         for clock in [0, NOW, u64::MAX] {
             assert_eq!(verify_at(&keys, &token, clock), Ok(Bearer::Session(claim)));
         }
@@ -461,7 +461,8 @@ mod tests {
         let both = Keys::new(&MasterKey::parse(&format!("{ONE}\n{TWO}")).unwrap()).unwrap();
         let new = Keys::new(&MasterKey::parse(TWO).unwrap()).unwrap();
         let by_old = mint_at(&old, USER, Role::Customer, NOW, 600);
-        // A node with both lines signs so that nodes with one accept it, until all have both.
+        // A node with both versions signs with the old one until all nodes have both, so that every
+        // node accepts the token.
         let by_both = mint_at(&both, USER, Role::Customer, NOW, 600);
         assert!(verify_at(&old, &by_both, NOW).is_ok());
         let follow = |active, retired: Vec<u32>| {

@@ -2,7 +2,7 @@
 //!
 //! The secret is 256 random bits in 43 characters of base64url, and the checksum the first 8 hex
 //! digits of the SHA-256 of everything before its underscore. So a scanner recognises a leaked key,
-//! and a mistyped one is refused without a look at any row.
+//! and a mistyped one is refused without a row lookup.
 
 use firstcome_domain::ApiKeyId;
 use sha2::{Digest as _, Sha256};
@@ -17,7 +17,7 @@ pub const PREFIX: &str = "fcapi_";
 const ID_CHARS: usize = 30;
 const SECRET_CHARS: usize = 43;
 
-/// What a key says, as far as it can be told without rows.
+/// What a key's text claims, before it is checked against its row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct KeyClaim {
     /// The row of the key.
@@ -26,7 +26,7 @@ pub struct KeyClaim {
     pub secret: [u8; 32],
 }
 
-/// Draws a key; its text is shown once, and its row has what the claim says.
+/// Generates a key. Its text is shown once, and its row stores the claim.
 pub fn draw(id: ApiKeyId) -> Result<(Zeroizing<String>, KeyClaim), KeyError> {
     let secret = draw_secret()?;
     Ok((text_of(id, &secret), KeyClaim { id, secret: hash_of(&secret) }))
@@ -38,7 +38,7 @@ pub fn text_of(id: ApiKeyId, secret: &str) -> Zeroizing<String> {
     Zeroizing::new(format!("{}_{}", *body, checksum(&body)))
 }
 
-/// Reads a key. The secret may have underscores, so places count, not separators.
+/// Parses a key by position and not by separator, because the secret may contain underscores.
 pub fn parse(text: &str) -> Option<KeyClaim> {
     let (body, sum) = text.rsplit_once('_')?;
     let (id, secret) = body.strip_prefix(PREFIX)?.split_at_checked(ID_CHARS)?;

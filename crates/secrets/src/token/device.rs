@@ -1,7 +1,7 @@
-//! Device tokens: `dev_MAC`. A login returns one, and the next login on the same device shows
-//! it, so that wrong passwords from elsewhere do not make the owner wait.
+//! Device tokens: `dev_MAC`. A login returns one, and the next login on the same device presents
+//! it, so that wrong passwords from elsewhere do not throttle the owner.
 //!
-//! A token is not stored, and opens nothing. It ends when the key it was made with does.
+//! A token is not stored, and grants no access. It is valid for as long as the key that made it.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -13,14 +13,14 @@ use crate::keys::{ClusterKeys, Mac, feed};
 
 const PREFIX: &str = "dev_";
 
-/// The token of every device where somebody logged in with an address.
+/// The device token for an e-mail address. It is the same on all devices.
 pub fn token(keys: &ClusterKeys, email: EmailIndex) -> String {
     let tag = fed(&keys.refresh.active.1, email).finalize().into_bytes();
     format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(tag))
 }
 
-/// Whether a login with this address comes from such a device. Any other text is no error: the
-/// login then counts like one from anywhere.
+/// Whether a login with this address comes from a known device. An invalid token is not an error:
+/// the login counts as one from an unknown device.
 pub fn read(keys: &ClusterKeys, email: EmailIndex, token: Option<&str>) -> Device {
     let tag = token.and_then(|text| URL_SAFE_NO_PAD.decode(text.strip_prefix(PREFIX)?).ok());
     let is_made_with = |key: &Mac, tag: &[u8]| fed(key, email).verify_slice(tag).is_ok();

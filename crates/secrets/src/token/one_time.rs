@@ -1,7 +1,7 @@
 //! One-time secrets: digits that are typed, and 256 bits that travel in a link or a body.
 //!
-//! The state holds neither: of a code a MAC, because a million codes are soon tried through, and of
-//! a long secret its SHA-256.
+//! Neither is stored. The state holds a MAC of a code, because a million codes are easy to
+//! brute-force, and the SHA-256 of a long secret.
 
 use std::fmt;
 
@@ -24,7 +24,7 @@ impl fmt::Debug for OneTimeCode {
 }
 
 impl OneTimeCode {
-    /// Draws a code: each is as likely as any other.
+    /// Generates a uniformly random code.
     pub fn draw(digits: u8) -> Result<Self, KeyError> {
         loop {
             let drawn = rand::rngs::SysRng.try_next_u32().map_err(|_| KeyError::Random)?;
@@ -50,8 +50,8 @@ impl OneTimeCode {
         &self.0
     }
 
-    /// What the state holds: it differs by address and purpose, so that a code counts for nothing
-    /// else than what it was sent for.
+    /// The stored MAC. It depends on address and purpose, so that a code is valid only for what it
+    /// was sent for.
     pub fn mac(&self, mut mac: Mac, email_index: &[u8; 32], purpose: &str) -> [u8; 32] {
         for part in [email_index, purpose.as_bytes(), self.0.as_bytes()] {
             feed(&mut mac, part);
@@ -72,7 +72,7 @@ pub fn draw_secret() -> Result<Zeroizing<String>, KeyError> {
     Ok(Zeroizing::new(URL_SAFE_NO_PAD.encode(*bytes)))
 }
 
-/// What the state holds of a secret of [`draw_secret`], in its text form.
+/// The stored hash of a secret from [`draw_secret`], computed over its text.
 pub fn hash_of(secret: &str) -> [u8; 32] {
     Sha256::digest(secret.as_bytes()).into()
 }
@@ -96,7 +96,8 @@ mod tests {
                 at_place[place][usize::try_from(digit.to_digit(10).unwrap()).unwrap()] += 1;
             }
         }
-        // 10000 of each are due, with a standard deviation of 95: ten of those by chance is never.
+        // Each count should be 10000, with a standard deviation of 95. Ten deviations never happen
+        // by chance.
         for (place, digits) in at_place.iter().enumerate() {
             for (digit, count) in digits.iter().enumerate() {
                 assert!(count.abs_diff(DRAWS / 10) < 950, "{count} times {digit} at {place}");
@@ -106,7 +107,7 @@ mod tests {
 
     #[test]
     fn every_code_has_as_many_numbers() {
-        // 4294 whole rounds of the million; what is left of the 32 bits is drawn again.
+        // 32 bits hold 4294 full ranges of a million codes; a value above those is drawn again.
         assert_eq!(code_of(0, 6), Some(0));
         assert_eq!(code_of(999_999, 6), Some(999_999));
         assert_eq!(code_of(4_293_999_999, 6), Some(999_999));

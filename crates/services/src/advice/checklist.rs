@@ -18,7 +18,7 @@ use firstcome_storage::query::ReadView;
 use crate::mail::{self, MailOptions, MailTransport, Sender};
 use crate::payment::{PaymentOptions, Providers};
 
-/// Admins that are looked at. A shop has a handful.
+/// How many admins are checked. A shop has a handful.
 const ADMINS_MAX: usize = 1000;
 
 /// What the checklist needs to know besides the rows.

@@ -9,7 +9,8 @@ use firstcome_domain::order::Status;
 use firstcome_raft::ClusterStatus;
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 
-/// Paid orders that are searched for tests. Those come before the real ones, so the oldest are enough.
+/// How many paid orders are searched for test orders. Tests precede real orders, so the oldest are
+/// enough.
 const SEARCHED_MAX: usize = 1000;
 
 /// Advice on the members.

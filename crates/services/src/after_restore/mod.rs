@@ -1,4 +1,4 @@
-//! What has to be decided in a shop that was restored or recovered, before it serves anybody.
+//! The commands that a restored or recovered shop must apply before it serves anybody.
 
 mod revocations;
 mod second_factors;
@@ -28,15 +28,15 @@ const STAFF: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
 
 /// Sessions and API keys end, because some may have ended after the backup. Open sales pause, and
 /// products with units in general stock are withdrawn, because more may have been sold. Effects are
-/// held, because they may have been carried out or called off.
+/// held, because they may have been carried out or cancelled.
 ///
-/// From level 2 on, the hold also keeps units from being sold that are freed later. At level 1 it does
-/// not, so every product is withdrawn.
+/// From level 2 on, the hold also keeps units that are freed later from being sold. At level 1 it
+/// does not, so every product is withdrawn.
 #[derive(Clone, Copy, Debug)]
 pub struct AfterRestore {
-    /// `None` once it is decided.
+    /// The command that holds effects; `None` once it has been issued.
     hold: Option<EffectsHold>,
-    /// From where on there may be something to do; `None` when all are through.
+    /// The next sale to check; `None` when all are done.
     sales: Next,
     products: Next,
 }
@@ -51,7 +51,7 @@ impl Default for Next {
 }
 
 impl Next {
-    /// Goes on behind the last of some rows.
+    /// Continues after the last row of a batch, or ends if there is none.
     fn after(&mut self, last: Option<u128>) {
         self.0 = last.and_then(|id| id.checked_add(1));
     }

@@ -1,6 +1,6 @@
-//! What was taken away after the point of a restore, and must not come back with it: erased users,
-//! rights of blocked or demoted ones, old second factors, webhooks, and keys. What was granted since is
-//! not granted again.
+//! Revocations made after the restore point, which the restore must not undo: erased users, rights
+//! of blocked or demoted users, old second factors, webhooks, and keys. Grants made after that
+//! point are not reapplied.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,14 +24,15 @@ use firstcome_secrets::seal::DataKey;
 use super::by_staff;
 use super::second_factors::{self, SecondFactors};
 
-/// What the later actions come to.
+/// The net effect of the actions after the restore point.
 #[derive(Debug, Default)]
 pub struct Revocations {
     erased: BTreeSet<UserId>,
-    /// Their erasure was asked for, and the rows have a reason to refuse it. They are blocked instead.
+    /// Users whose erasure was requested, but may have been refused given these rows. They are
+    /// blocked instead.
     doubtful: BTreeSet<UserId>,
     blocked: BTreeSet<UserId>,
-    /// The last secret of each, or `None` if it was removed.
+    /// The last secret of each webhook, or `None` if the webhook was removed.
     webhooks: BTreeMap<WebhookId, Option<Sealed>>,
     roles: BTreeMap<UserId, Role>,
     second_factors: SecondFactors,
@@ -49,13 +50,13 @@ enum Step {
     SecondFactors,
     Webhooks,
     Activate,
-    /// From this place in the index on.
+    /// Rewraps the keys of users, from this position in the index.
     Rewrap((u32, UserId)),
     Retire,
     Done,
 }
 
-/// The part of the revocations that some rows do not have.
+/// The revocations that the restored rows lack.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Revoked {
     /// Erased users.
@@ -87,13 +88,14 @@ impl Revocations {
         ) || second_factors::user_of(action).is_some()
     }
 
-    /// Sums up the actions that follow these rows.
+    /// Summarises the actions that were logged after these rows.
     pub fn of(later: &LaterActions, rows: &impl View) -> Self {
         let mut all = Self::default();
         let done = later.done.iter().map(|action| (action, true));
         for (action, is_done) in done.chain(later.asked.iter().map(|action| (action, false))) {
             match action {
-                // Unlike the rest, an erasure cannot be undone.
+                // Unlike the other revocations, an erasure cannot be undone, so a doubtful one only
+                // blocks.
                 Action::UserErase(erase) if !is_done && !may_be_erased(rows, erase.id) => {
                     all.doubtful.insert(erase.id);
                 }
@@ -130,7 +132,7 @@ impl Revocations {
         self.doubtful.iter()
     }
 
-    /// What would come back with these rows.
+    /// The revocations that restoring these rows would undo.
     pub fn missing_in(&self, rows: &impl View) -> Revoked {
         let user = |id: &UserId| rows.get::<User>(*id);
         let is_there = |id: &&UserId| user(id).is_some_and(|it| it.status != UserStatus::Erased);
@@ -166,7 +168,7 @@ impl Revocations {
         }
     }
 
-    /// The keys of the cluster that are replaced again.
+    /// The purposes of the cluster keys that must be rotated again.
     pub fn rotated(&self) -> &[Purpose] {
         &self.rotated
     }

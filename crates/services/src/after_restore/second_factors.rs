@@ -1,4 +1,4 @@
-//! What became of second factors after the point of a restore.
+//! Reapplies the changes to second factors that were made after the restore point.
 //!
 //! An old state would bring back a lost phone and used recovery codes, and let a password alone open
 //! an account that has been protected since. So each factor gets its last state.
@@ -22,8 +22,8 @@ struct State {
     confirmed: Option<Credentials>,
 }
 
-/// Whose factor an action changes, if it takes effect. The code of an app changes nothing that
-/// outlasts a restore, and a wrong code nothing at all.
+/// The user whose second factor an action changes, if it takes effect. A login with an app's code
+/// changes nothing that matters after a restore, and a wrong code changes nothing at all.
 pub(super) const fn user_of(action: &Action) -> Option<UserId> {
     let (user, code) = match action {
         Action::SecondFactorBegin(it) => return Some(it.user),
@@ -40,7 +40,7 @@ pub(super) const fn user_of(action: &Action) -> Option<UserId> {
 }
 
 impl SecondFactors {
-    /// Takes note of the next action after these rows.
+    /// Applies the next action that was logged after these rows.
     pub(super) fn follow(&mut self, action: &Action, rows: &impl View) {
         let Some(user) = user_of(action).and_then(|id| rows.get::<User>(id)) else { return };
         let state = self.0.entry(user.id).or_insert_with(|| State::of(&user));
@@ -64,7 +64,7 @@ impl SecondFactors {
         }
     }
 
-    /// The commands for the accounts whose factor is another in these rows.
+    /// The commands for the accounts whose second factor differs in these rows.
     pub(super) fn missing_in(&self, rows: &impl View) -> Vec<SecondFactorRestore> {
         let differs = |(id, state): &(&UserId, &State)| {
             let user = rows.get::<User>(**id).filter(|user| user.account.is_some());

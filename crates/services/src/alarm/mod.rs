@@ -1,6 +1,7 @@
 //! Alarms: what is wrong with a cluster, and what to do about it.
 //!
-//! They are computed from the reports of the members and from the rows, so each ends with its cause.
+//! They are computed from the reports of the members and from the rows, so each clears when its
+//! cause is gone.
 
 mod network;
 
@@ -17,7 +18,7 @@ use prometheus_client::registry::Registry;
 
 use crate::{draws, mail, payment};
 
-/// How long before its end a certificate raises an alarm: 14 days.
+/// How long before it expires a certificate raises an alarm: 14 days.
 const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
 /// This many starts within [`RESTART_WINDOW_MS`], with no orderly stop between them, are a loop.
 pub const RESTART_LOOP_STARTS: usize = 3;
@@ -179,7 +180,7 @@ const CHECKS: &[Check] = &[
     },
     Check {
         name: "backup_stale",
-        // The leader leaves backups to the others, so one node alone cannot tell.
+        // Needs the reports of all members, because the leader leaves backups to the followers.
         test: Test::Cluster(|cluster, now| {
             let stale_at =
                 reports(cluster).filter_map(|report| report.notes.backup_stale_at).max()?;
@@ -247,7 +248,8 @@ fn reports(cluster: &ClusterStatus) -> impl Iterator<Item = &NodeReport> {
     cluster.members.iter().filter_map(|member| member.report.as_ref())
 }
 
-/// Two members that could not connect again, although their standing connections still work.
+/// Finds two members that could not reconnect because one distrusts the other's certificate,
+/// although their open connections still work.
 fn distrust(cluster: &ClusterStatus) -> Option<String> {
     let certified = cluster.members.iter().filter_map(|member| {
         let tls = &member.report.as_ref()?.tls;

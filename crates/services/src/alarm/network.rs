@@ -56,14 +56,14 @@ pub(super) fn leader_changes(cluster: &ClusterStatus, now: Millis) -> Option<Str
     (elections >= ELECTIONS_MAX).then(|| format!("{elections} elections in 10 minutes"))
 }
 
-/// The links in this state, to members that run: somebody hears from them.
+/// The links in this state whose target is running, which means that some member hears from it.
 fn failing(cluster: &ClusterStatus, state: LinkState) -> impl Iterator<Item = (&Member, &Member)> {
     let runs = |id| cluster.links().any(|(_, to, link)| to.id == id && link.is_heard);
     let failing = cluster.links().filter(move |(_, to, link)| link.state == state && runs(to.id));
     failing.map(|(from, to, _)| (from, to))
 }
 
-/// The names of those whose links to a member are in this state; `None` if there are none.
+/// The names of the members whose links to `member` are in this state; `None` if there are none.
 fn callers(cluster: &ClusterStatus, member: &Member, state: LinkState) -> Option<String> {
     let to_member = failing(cluster, state).filter(|(_, to)| to.id == member.id);
     let names: Vec<&str> = to_member.map(|(from, _)| &*from.name).collect();

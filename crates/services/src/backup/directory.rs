@@ -22,7 +22,7 @@ impl Directory {
     /// Writes a backup of a node, whole or not at all.
     pub(super) async fn put(&self, node: &str, name: &str, backup: Chunks) -> io::Result<()> {
         let Self { path: dir, reserve } = self.clone();
-        // Always the same name: what a crash left is written over.
+        // Always the same name, so that a partial file left by a crash is overwritten.
         let part = dir.join(format!("{node}.part"));
         let whole = dir.join(name);
         apart(move || {

@@ -23,9 +23,9 @@ use self::directory::Directory;
 use self::name::{BackupId, newest_age, surplus};
 use crate::after_restore::is_on_hold;
 
-/// Longest pause until the next look at whether a backup is due.
+/// The longest pause between two checks for a due backup.
 const LOOK_PERIOD: Duration = Duration::from_mins(1);
-/// Pause until a node that has not caught up looks again.
+/// The pause before a node that has not caught up checks again.
 const CATCH_UP_PERIOD: Duration = Duration::from_millis(200);
 
 /// The bytes of a backup. Reading them blocks.
@@ -67,7 +67,7 @@ pub struct Backups {
     newest: Mutex<Option<Age>>,
 }
 
-/// The age of a backup. It grows by the monotonic clock, because the others may jump.
+/// The age of a backup. It uses the monotonic clock, because wall-clock time may jump.
 #[derive(Clone, Copy, Debug)]
 struct Age {
     was: Duration,
@@ -80,7 +80,7 @@ impl Backups {
         self.store.is_some()
     }
 
-    /// Backups with these options, from [`Backups::run`] on. Fails with the setting to correct.
+    /// Sets up backups, which start with [`Backups::run`]. The error names the setting to correct.
     pub fn new(options: BackupOptions) -> Result<Self, String> {
         let store = match (options.dir.as_str(), Bucket::new(&options.s3)?) {
             ("", bucket) => bucket.map(|bucket| Store::Bucket(Box::new(bucket))),
@@ -119,7 +119,7 @@ impl Backups {
                         let hint = (error.kind() == io::ErrorKind::ReadOnlyFilesystem)
                             .then_some("under systemd, add the directory to ReadWritePaths");
                         tracing::error!(%error, hint, "cannot make a backup in {store}");
-                        // Each attempt reads everything.
+                        // Waits before retrying, because each attempt reads the whole state.
                         tokio::time::sleep(*every / 10).await;
                     }
                 }
@@ -128,7 +128,7 @@ impl Backups {
         }
     }
 
-    /// Adds how long a backup is overdue.
+    /// Registers a metric of how long a backup is overdue.
     pub fn register_metrics(&self, registry: &mut Registry) {
         let overdue = ConstGauge::new(self.overdue().unwrap_or_default().as_secs());
         let help = "How long this node has owed a backup; the leader leaves them to the others";
@@ -141,7 +141,8 @@ impl Backups {
         was.saturating_add(at.elapsed()).checked_sub(self.options.every)
     }
 
-    /// Notes the age of this node's newest backup, also in its report. Without one, the next is due now.
+    /// Records the age of this node's newest backup, here and in the node's report. Without a
+    /// backup, the next is due at once.
     fn note_backup(&self, node: &Node, age: Option<Duration>) {
         let every = self.options.every;
         *self.newest.lock() = Some(Age { was: age.unwrap_or(every), at: Instant::now() });
@@ -155,8 +156,8 @@ impl Backups {
     }
 }
 
-/// A new member starts empty. A backup of that would count as fresh, and replace a real one. Without a
-/// leader, whatever the node has is worth saving.
+/// Whether the node is worth backing up. A new member starts empty, and its backup would count as
+/// fresh, and replace a real one. Without a leader, any state that the node has is saved.
 async fn has_caught_up(node: &Node) -> bool {
     let has_rows = || matches!(node.read(|rows| rows.get::<Keyring>(())), Ok(Some(_)));
     (node.leader_name().is_none() || node.linearize().await.is_ok()) && has_rows()
@@ -219,7 +220,7 @@ impl fmt::Display for Store {
     }
 }
 
-/// Runs work that waits for a disk, which may be far away.
+/// Runs blocking I/O on another thread, because the disk may be remote and slow.
 async fn apart<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {

@@ -12,7 +12,7 @@ use sha2::{Digest as _, Sha256};
 /// The domain separation tag for hashing to G1 (RFC 9380).
 const TAG: &[u8] = b"BLS_SIG_BLS12381G1_XMD:SHA-256_SSWU_RO_NUL_";
 
-/// What relays call quicknet.
+/// The hash by which relays identify quicknet.
 pub(super) const QUICKNET_HASH: &str =
     "52db9ba70e0cc0f6eaf7803dd07447a1f5477735fd3f661792ba94600c84e971";
 const QUICKNET_KEY: &str = "83cf0f2896adee7eb8b5f01fcad3912212c437e0073e911fb90022d3e760183c\
@@ -31,7 +31,7 @@ pub fn quicknet() -> Chain {
 /// Whether this is the signature of a round.
 ///
 /// A round has exactly one: the compressed point, in 48 bytes. The randomness is the hash of these
-/// bytes, so a second encoding of the same point would be a second throw.
+/// bytes, so a second encoding of the same point would give a second, different draw.
 pub fn verify(public_key: &[u8], round: u64, signature: &[u8]) -> bool {
     let point = Signature::sig_validate(signature, true).ok();
     let point = point.filter(|point| point.compress() == signature);
@@ -79,7 +79,7 @@ mod tests {
         }
     }
 
-    /// The pairing equation holds for them, whatever the round.
+    /// The pairing equation holds for these points in every round.
     #[test]
     fn the_points_at_infinity_sign_nothing() {
         let infinity = |bytes: usize| [vec![0xc0], vec![0; bytes - 1]].concat();

@@ -40,7 +40,7 @@ type RoundKey = (Vec<u8>, u64);
 /// Fetches the rounds of a chain.
 pub struct Beacon {
     options: BeaconOptions,
-    /// Most shops never need it.
+    /// Loaded lazily, because most shops never need it.
     tls: LazyLock<Option<TlsConnector>>,
     fetches: Mutex<BTreeMap<RoundKey, Weak<Fetch>>>,
 }

@@ -16,9 +16,9 @@ const PUBLIC_RELAYS: [&str; 4] =
     ["api.drand.sh", "api2.drand.sh", "api3.drand.sh", "drand.cloudflare.com"];
 /// All are asked at once.
 const RELAYS_MAX: usize = 16;
-/// A draw may wait for a whole period.
+/// Bounded, because a draw may have to wait for a whole period.
 const PERIOD_MAX: Duration = Duration::from_hours(1);
-/// The year 2100. More is a time in milliseconds.
+/// The year 2100. A larger value was probably given in milliseconds.
 const GENESIS_TIME_MAX: u64 = 4_102_444_800;
 
 /// A chain and its relays. The default is quicknet.
@@ -98,7 +98,7 @@ impl FromStr for Relays {
         let mut relays = Vec::new();
         for part in text.split(',').map(blank::trim).filter(|part| !part.is_empty()) {
             let url = WebUrl::parse(part.trim_end_matches('/')).filter(WebUrl::is_root);
-            // By position, because an address may have a password in it.
+            // The error names the relay by position, because its address may contain a password.
             relays.push(url.ok_or_else(|| {
                 format!(
                     "relay {} is invalid: use https://HOST or http://HOST:PORT, without a path, \

@@ -10,7 +10,7 @@ use tokio_rustls::TlsConnector;
 use super::chain::verify;
 use crate::outbound::{ConnectError, Connection, WebUrl};
 
-/// The whole exchange. A relay may hold the request until the round is there.
+/// The timeout of the whole exchange. A relay may hold the request until the round is published.
 const REQUEST_TIME: Duration = Duration::from_secs(5);
 /// A round has about 200 bytes.
 const BODY_BYTES_MAX: usize = 4 << 10;
@@ -30,7 +30,8 @@ pub(super) enum RelayError {
     Forged,
 }
 
-/// The number and the randomness beside it are not read: only the signature proves anything.
+/// A relay's response. Its round number and randomness are ignored: only the signature proves
+/// anything.
 #[derive(Deserialize)]
 struct Round {
     signature: String,

@@ -25,9 +25,10 @@ use yasna::tags::TAG_UTCTIME;
 /// The files of one port, in PEM.
 #[derive(Clone, Debug)]
 pub struct TlsFiles {
-    /// The authorities that sign the certificates of the other end; clients need none without it.
+    /// The authorities that sign the other end's certificates. If unset, clients need no
+    /// certificate.
     pub ca: Option<PathBuf>,
-    /// The node's certificate, then those that lead to its authority.
+    /// The node's certificate, followed by the intermediate certificates.
     pub cert: PathBuf,
     /// Its private key. Only the process may have access to it.
     pub key: PathBuf,
@@ -72,15 +73,17 @@ impl TlsFiles {
                 .with_client_cert_verifier(clients)
                 .with_cert_resolver(Arc::new(SingleCertAndKey::from(key)));
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        // Stateless, because the default cache of sessions is far too small for a crowd. The key is
-        // new with each certificate, so no ticket outlives a change of `client_ca`.
+        // Stateless session tickets, because the default session cache is far too small for a
+        // crowd. The ticket key is new with each certificate, so no ticket outlives a change of
+        // `client_ca`.
         config.ticketer = aws_lc_rs::Ticketer::new()
             .map_err(|error| format!("tls.api: cannot make a key for session tickets: {error}"))?;
         let certificate = ApiCertificate { config: Arc::new(config), der: own.der.clone() };
         Ok((certificate, infos(own, authorities)))
     }
 
-    /// Those that are valid now, at least one: rustls does not look at the dates of an authority.
+    /// The authorities that are currently valid; fails if the file has none. rustls does not check
+    /// the dates of an authority.
     fn authorities(&self, usage: Usage) -> Result<Vec<Entry>, String> {
         let Some(path) = &self.ca else { return Ok(Vec::new()) };
         let (valid, others): (Vec<_>, Vec<_>) =
@@ -198,7 +201,7 @@ pub fn certificate_validity(certificate: &[u8]) -> Option<RangeInclusive<Millis>
         });
         Some(Millis::new(at.ok()?.unix_timestamp() * 1000))
     };
-    // Version 1 lacks the first field, so the place differs. No other field is a pair of times.
+    // Version 1 lacks the first field, so the position varies. No other field is a pair of times.
     fields(fields(certificate)?.first()?)?.iter().find_map(|field| {
         let pair = fields(field)?;
         Some(time(pair.first()?)?..=time(pair.last()?)?)
@@ -237,7 +240,7 @@ mod tests {
             let (near, far) = tokio::io::duplex(1 << 16);
             let connecting = browser.connect("localhost".try_into().unwrap(), near);
             let (mut near, mut far) = tokio::try_join!(connecting, node.accept(far)).unwrap();
-            // The tickets come before this.
+            // The client receives the session tickets before this byte.
             far.write_all(b"!").await.unwrap();
             near.read_u8().await.unwrap();
             near.get_ref().1.handshake_kind()

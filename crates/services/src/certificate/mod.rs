@@ -1,7 +1,7 @@
 //! The certificates of a node, for clients and for peers, read again when their files change.
 //!
-//! Files that cannot be used change nothing in a running node: one may have been written before the
-//! other. The reason is in the node's report until they can.
+//! Unusable files change nothing in a running node, because the certificate may have been replaced
+//! before its key, or the reverse. The node's report gives the reason until they are usable.
 
 mod files;
 
@@ -25,7 +25,7 @@ pub use self::files::{TlsFiles, certificate_validity};
 /// A name in the certificate that the nodes share for REST, so that a proxy can check one for all.
 pub const API_NAME: &str = "api.firstcome.internal";
 
-/// How often a node looks whether its files have changed.
+/// How often a node checks whether its files have changed.
 const LOOK_PERIOD: Duration = Duration::from_secs(2);
 
 /// Seconds and nanoseconds of the last change of each file, to compare.
@@ -38,7 +38,7 @@ pub struct Certificates {
     api: Option<(TlsFiles, RwLock<ApiCertificate>)>,
     /// The host of this member's REST address.
     host: Option<String>,
-    /// As the files were before they were last read. Held while reading.
+    /// The change times of the files just before they were last read. Locked while reading.
     seen: Mutex<ChangedAt>,
     report: Mutex<TlsReport>,
 }
@@ -66,14 +66,15 @@ impl Certificates {
         Ok(all)
     }
 
-    /// The same for a member whose REST API is at `host:port`.
+    /// Sets the `host:port` of this member's REST API.
     #[must_use]
     pub fn serving_at(self, address: Option<&str>) -> Self {
         let host = address.and_then(|address| address.rsplit_once(':'));
         Self { host: host.map(|(host, _)| host.trim_matches(['[', ']']).to_owned()), ..self }
     }
 
-    /// This member's host, if its certificate for clients lacks it, and whether that is the shared one.
+    /// This member's host, if its API certificate does not cover it, and whether that certificate
+    /// is the one that the nodes share.
     fn missing_host(&self) -> Option<(&str, bool)> {
         let (host, certificate) = (self.host.as_deref()?, self.api.as_ref()?.1.read());
         (!certificate.is_valid_for(host)).then(|| (host, certificate.is_valid_for(API_NAME)))
@@ -85,7 +86,7 @@ impl Certificates {
         }
     }
 
-    /// What peers see, if they do not go by the master key.
+    /// The certificate shown to peers; `None` if peers authenticate with the master key.
     pub fn of_node(&self) -> Option<Arc<NodeCertificate>> {
         self.peers.as_ref().map(|(_, own)| Arc::clone(own))
     }
@@ -95,7 +96,7 @@ impl Certificates {
         self.api.is_some()
     }
 
-    /// What speaks TLS with the next client.
+    /// The TLS acceptor for the next client connection.
     pub fn acceptor(&self) -> Option<TlsAcceptor> {
         self.api.as_ref().map(|(_, config)| Arc::clone(&config.read().config).into())
     }
@@ -121,7 +122,7 @@ impl Certificates {
         }
     }
 
-    /// Adds when each certificate expires.
+    /// Registers a metric of when each certificate expires.
     pub fn register_metrics(&self, registry: &mut Registry) {
         let gauges = Family::<[_; 2], Gauge>::default();
         for CertificateInfo { usage, fingerprint, expires_at, .. } in self.report().certificates {
@@ -136,7 +137,8 @@ impl Certificates {
 impl CertificateStore for Certificates {
     fn report(&self) -> TlsReport {
         let mut report = self.report.lock().clone();
-        // Any other certificate may be meant for the shop's name alone.
+        // Reported only for the shared certificate: any other may be meant for the shop's name
+        // alone.
         if let Some((host, true)) = self.missing_host() {
             report.errors.push(lacks(host, true));
         }

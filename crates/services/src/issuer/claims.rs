@@ -12,7 +12,7 @@ use serde_json::{Map, Value};
 
 use super::options::{Audience, IssuerOptions};
 
-/// The longest time for which a token may still be valid.
+/// The longest remaining lifetime that a token may have.
 const LIFE_SECONDS_MAX: u64 = 24 * 60 * 60;
 /// The longest id of a user.
 pub(super) const SUBJECT_BYTES_MAX: usize = 255;
@@ -20,13 +20,14 @@ pub(super) const SUBJECT_BYTES_MAX: usize = 255;
 /// Why a token is refused.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Refusal {
-    /// It used to be valid.
+    /// It has expired.
     Expired,
-    /// It never was; the sentence says why.
+    /// It was never valid; the sentence says why.
     Invalid(&'static str),
 }
 
-/// A part of a token that is base64url of a JSON object. An array would pass for a struct as well.
+/// Decodes a token part that is a JSON object in base64url. Arrays are refused, although serde
+/// would accept them as structs.
 pub(super) fn part<T: DeserializeOwned>(text: &str) -> Option<T> {
     let json = URL_SAFE_NO_PAD.decode(text).ok()?;
     let is_object = json.trim_ascii_start().starts_with(b"{");
@@ -62,7 +63,7 @@ impl<'de> Deserialize<'de> for Present {
 }
 
 impl Header {
-    /// Refuses a token that brings its own key, needs an extension, or is no token for an API.
+    /// Refuses a token that brings its own key, needs an extension, or is not meant for an API.
     pub(super) fn check(&self) -> Result<(), Refusal> {
         if [&self.jku, &self.jwk, &self.x5u, &self.x5c].iter().any(|field| field.0) {
             return Err(Refusal::Invalid("The header must not have jku, jwk, x5u or x5c."));
@@ -89,8 +90,8 @@ impl Claims {
         self.text("iss")
     }
 
-    /// Checks audience, times and subject; returns the subject, and when the token was made: a token
-    /// that does not say so may be as old as one can be.
+    /// Checks audience, times and subject. Returns the subject and the issue time; without `iat`,
+    /// that is the earliest time possible.
     pub(super) fn check(&self, options: &IssuerOptions, now: u64) -> Result<(&str, u64), Refusal> {
         self.check_audience(&options.audience)?;
         let exp = self.seconds("exp")?.ok_or(Refusal::Invalid("The token needs an exp."))?;
@@ -119,7 +120,7 @@ impl Claims {
             Audience::Named(name) => {
                 require(self.is_for(name), "The aud of the token is not the configured audience.")
             }
-            // Our client asked for it, but for another API (RFC 7519, section 4.1.3).
+            // The token was issued to our client, but for another API (RFC 7519, section 4.1.3).
             _ if self.0.contains_key("aud") => {
                 Err(Refusal::Invalid("The token has an aud, and its issuer has no audience set."))
             }
@@ -165,8 +166,9 @@ impl Claims {
             .ok_or(Refusal::Invalid("exp, nbf and iat must be numbers: seconds since 1970."))
     }
 
-    /// The person behind the account: text or a number. What else an issuer writes for somebody it has
-    /// not checked, such as `null`, `false` or `""`, must not make them all one person.
+    /// The claim that identifies the person behind the account: text or a number. Placeholders for
+    /// unverified users, such as `null`, `false` or `""`, are ignored, or those users would all
+    /// count as one person.
     pub(super) fn identity(&self, options: &IssuerOptions) -> Option<IdentityClaim> {
         let claim = |value: &str| IdentityClaim::new(&options.issuer, value);
         match self.0.get(options.identity_claim.as_ref()?)? {

@@ -23,7 +23,7 @@ pub(super) const JWKS_KEYS_MAX: usize = 100;
 const SECRET_BYTES_MIN: usize = 32;
 /// 2048 to 8192 bits.
 const RSA_MODULUS_BYTES: std::ops::RangeInclusive<usize> = 256..=1024;
-/// More than 32 bits only cost time.
+/// Exponents of more than 32 bits only make verification slower.
 const RSA_EXPONENT_BYTES_MAX: usize = 4;
 /// 0x04 and two coordinates.
 const P256_POINT_BYTES: usize = 65;
@@ -84,7 +84,7 @@ impl IssuerKeys {
         if count > JWKS_KEYS_MAX {
             return Err(KeySetError::TooManyKeys(count));
         }
-        // Each is parsed alone, so that one key of a new type does not cost the others.
+        // Each is parsed alone, so that one key of a new type does not invalidate the others.
         let keys: Vec<Key> = found
             .into_iter()
             .filter_map(|key| usable(&serde_json::from_value(key).ok()?))

@@ -78,18 +78,18 @@ pub enum IssuerError {
 #[derive(Default)]
 pub struct Issuers {
     issuers: Vec<Arc<Issuer>>,
-    /// There if a key set has a URL.
+    /// Present if any key set has a URL.
     client: Option<HttpsClient>,
 }
 
-/// The issuer of users whom a shop's own server names, where none is configured.
+/// The issuer of users that a shop's own server names, when no issuer is configured.
 const OWN_ISSUER: &str = "self";
 
-/// One issuer and its present keys.
+/// One issuer and its current keys.
 struct Issuer {
     options: IssuerOptions,
     ring: RwLock<Arc<IssuerKeys>>,
-    /// Told when a token names a key that is not there.
+    /// Notified when a token names an unknown key.
     unknown_key: Notify,
 }
 
@@ -149,7 +149,7 @@ impl Issuers {
         Ok(External { id: user_id(&issuer.options.issuer, subject), issued_at, claim })
     }
 
-    /// Whom a token names that was verified when its request came in.
+    /// The user that a token names. The token must have been verified when its request came in.
     pub fn name_in(&self, token: &str) -> Option<ExternalName> {
         let claims = Claims(part(token.split('.').nth(1)?)?);
         let options = &self.named(claims.issuer()?)?.options;
@@ -157,7 +157,7 @@ impl Issuers {
         Some(ExternalName { issuer: options.issuer.clone(), subject })
     }
 
-    /// A shop's user by its subject. The error is the wrong field and a sentence.
+    /// A shop's user by its subject. The error holds the invalid field and a message.
     pub fn customer(
         &self,
         issuer: Option<&str>,
@@ -188,7 +188,7 @@ impl Issuer {
         Self { options, ring: RwLock::new(Arc::new(ring)), unknown_key: Notify::new() }
     }
 
-    /// The present keys.
+    /// The current keys.
     fn ring(&self) -> Arc<IssuerKeys> {
         Arc::clone(&self.ring.read().unwrap_or_else(PoisonError::into_inner))
     }
@@ -242,7 +242,7 @@ fn read_keys(options: &IssuerOptions, path: &Path) -> Result<IssuerKeys, IssuerE
     ring.map_err(|error| IssuerError::Keys { path: path.to_owned(), reason: error.to_string() })
 }
 
-/// A key set in UTF-8. Reads no more of a file than shows that it is too large.
+/// A key set in UTF-8. Stops reading as soon as the file is known to be too large.
 fn read_key_set(path: &Path) -> std::io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     let most = u64::try_from(JWKS_BYTES_MAX).unwrap_or(u64::MAX).saturating_add(1);

@@ -3,7 +3,7 @@
 //! A key file is read again when it changes, and every hour. A key URL is fetched at start, every
 //! hour, and when a token names a key that is not there, but at most once a minute, so that made-up
 //! tokens cost the shop's identity provider nothing. What cannot be read or fetched changes
-//! nothing: the keys so far stay in use.
+//! nothing: the current keys stay in use.
 
 use std::fs::{self, File, Metadata};
 use std::io::{self, Write as _};
@@ -24,7 +24,7 @@ use super::{Issuer, read_key_set, read_keys};
 const REFRESH: Duration = Duration::from_hours(1);
 /// Shortest time between two fetches, and the time after which a failed one is repeated.
 const FETCH_PAUSE: Duration = Duration::from_mins(1);
-/// How often a file is looked at.
+/// How often a key file is checked for changes.
 const FILE_PAUSE: Duration = Duration::from_secs(2);
 
 /// Keeps the keys of one issuer current, for as long as the node runs.
@@ -58,7 +58,7 @@ pub(super) struct KeyFile {
     read_at: Instant,
 }
 
-/// What changes with a file.
+/// The metadata that shows whether a file has changed.
 #[derive(PartialEq, Eq)]
 struct FileStamp {
     inode: u64,
@@ -83,7 +83,7 @@ impl FileStamp {
 }
 
 impl KeyFile {
-    /// A file that was read before this call, so that its first look reads it again.
+    /// Watches a file that the caller has already read. The first check reads it again.
     pub(super) fn new(path: PathBuf) -> Self {
         Self { path, seen: None, read_at: Instant::now() }
     }
@@ -179,7 +179,7 @@ impl KeyCache {
         }
     }
 
-    /// Replaces the file as a whole, unless it already says so.
+    /// Replaces the file atomically, unless it already has this content.
     fn save(&self, bytes: &[u8]) -> io::Result<()> {
         if read_key_set(&self.file).is_ok_and(|old| old == bytes) {
             return Ok(());

@@ -163,7 +163,8 @@ fn alg_none_and_alg_swap_rejected() {
             }
         }
     }
-    // An algorithm of one issuer for the claims of the other, and of one key for another.
+    // Uses one issuer's algorithm with the other's claims, and one key's algorithm with another
+    // key.
     let shop = sign(IssuerAlgorithm::Hs256, &header(IssuerAlgorithm::Hs256), &claims());
     refused(issuers.verify(&shop, NOW), "alg");
     let till = sign(IssuerAlgorithm::EdDsa, &header(IssuerAlgorithm::EdDsa), &of_till());
@@ -388,7 +389,7 @@ fn an_identity_claim_counts_only_where_it_is_configured_and_for_its_issuer() {
     let issuers = Issuers { issuers: vec![Arc::new(issuer)], client: None };
     let of = |issuer| Some(firstcome_secrets::external::IdentityClaim::new(issuer, "x"));
     assert_ne!(of(SHOP), of(TILL));
-    // The second time, its signature is known.
+    // The second verification finds the signature in the cache.
     for _ in 0..2 {
         assert_eq!(issuers.verify(&token, NOW).unwrap().claim, of(SHOP));
     }
@@ -530,7 +531,7 @@ impl Url {
         self.0.count.fetch_add(1, Ordering::SeqCst);
         self.0.times.lock().unwrap().push(Instant::now());
         let mut answers = self.0.answers.lock().unwrap();
-        // The last answer stands.
+        // The last answer is repeated.
         let answer = if answers.len() > 1 { answers.pop_front() } else { answers.front().cloned() };
         let set = answer.flatten().ok_or(FetchError::Timeout)?;
         Ok(Bytes::from(set.to_string()))

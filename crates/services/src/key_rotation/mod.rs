@@ -20,14 +20,14 @@ use firstcome_secrets::keys::{Keys, LoadedKeyring};
 use firstcome_secrets::seal::DataKey;
 use tokio::time::Instant;
 
-/// How often the leader looks whether there is anything to do.
+/// How often the leader checks whether there is anything to do.
 const PERIOD: Duration = Duration::from_secs(1);
 /// Between two batches: at most 640 users a second, so that purchases do not notice.
 const PAUSE: Duration = Duration::from_millis(100);
-/// Before users that this node cannot open are tried again.
+/// The pause before retrying users whose keys this node cannot open.
 const FAILED_PAUSE: Duration = Duration::from_mins(1);
 
-/// The place of a user in an index by keys.
+/// A position in an index of users by key number.
 type Cursor = (u32, UserId);
 
 const START: Cursor = (0, UserId::new(0));
@@ -45,8 +45,8 @@ impl std::fmt::Debug for KeyRotation {
     }
 }
 
-/// One pass over the users that are left to move: first by the master key, then by the key for e-mail
-/// addresses. It goes on behind those that cannot be opened, so that they hold up no others.
+/// One pass over the users that are left to move: first by the master key, then by the key for
+/// e-mail addresses. It skips users that cannot be opened, so that they do not block the rest.
 struct Pass {
     by_email: bool,
     from: Cursor,
@@ -93,7 +93,7 @@ impl KeyRotation {
         }
     }
 
-    /// Moves the next users; answers whether there may be more.
+    /// Moves the next users; returns whether there may be more.
     async fn move_users(&self, pass: &mut Pass) -> bool {
         let Some(ring) = self.keys.ring() else { return false };
         let found = self.node.read(|rows| {
@@ -127,8 +127,8 @@ impl KeyRotation {
         true
     }
 
-    /// What of a user depends on keys, made with the current ones. `None` if this node lacks the
-    /// version of the master key that wraps their own, or they are gone.
+    /// A user's key-dependent values, recomputed with the current keys. `None` if the user is gone,
+    /// or if this node lacks the master key version that wraps their key.
     fn rekeyed(&self, ring: &LoadedKeyring, id: UserId) -> Option<RekeyedUser> {
         let user = self.node.read(|rows| rows.get::<User>(id)).ok()??;
         let key = DataKey::of(&self.keys, Some(&user)).ok()??;
@@ -140,7 +140,7 @@ impl KeyRotation {
         Some(RekeyedUser { user: id, if_version: user.row.version, data_key, email })
     }
 
-    /// Proposes as the node; answers whether it was done.
+    /// Proposes as the node; returns whether the command succeeded.
     async fn propose(&self, action: Action) -> bool {
         match self.keyring.propose(action).await {
             Ok(reply) => matches!(reply.outcome, Outcome::Done(_)),
@@ -152,7 +152,7 @@ impl KeyRotation {
     }
 }
 
-/// Users that depend on other keys than the current one, from a place on.
+/// The next users, starting at `from`, that depend on a key other than the current one.
 fn outdated<I: Index<Key = Cursor>>(rows: &impl View, current: u32, from: Cursor) -> Vec<Cursor> {
     let before = (current.saturating_sub(1), UserId::new(u128::MAX));
     let behind = (current.saturating_add(1), UserId::new(0));

@@ -9,9 +9,9 @@ use firstcome_domain::effect::{Effect, MailBlocker, Priority};
 use firstcome_domain::{Millis, View as _};
 use firstcome_storage::query::ReadView;
 
-/// How long a code may wait, and a server be away, before it is an alarm.
+/// How long a code may wait, or a server be unreachable, before an alarm is raised.
 const ALARM_AFTER_MS: i64 = 60_000;
-/// Held mails of one priority that are looked at.
+/// How many held mails of each priority are checked.
 const HELD_MAX: usize = 32;
 
 /// Why all mail is held, if it is.
@@ -29,8 +29,8 @@ pub fn held(rows: &ReadView, now: Millis) -> Option<String> {
     })
 }
 
-/// How long urgent mail has waited, if that is too long. A mail that the server put off because of its
-/// recipient counts from its next attempt, so a mistyped address raises no alarm.
+/// How long urgent mail has waited, if that is too long. A mail that the server deferred because of
+/// its recipient counts from its next attempt, so a mistyped address raises no alarm.
 pub(crate) fn delayed(rows: &ReadView, now: Millis) -> Option<String> {
     let first = rows.due_mails(Priority::Urgent, false, now, 1).pop();
     let first = first.and_then(|id| rows.get::<Effect>(id)).map(|mail| mail.next_at);

@@ -146,8 +146,9 @@ mod tests {
         };
         let email = mail(&profile, value(), body);
         assert_eq!(email.text.matches(&value()).count(), 24);
-        // The subject is the title, a link has its URL twice, the logo has a URL and a name, each row
-        // has a picture, and that of `Items` also its note and amount.
+        // Counts the escaped copies: the subject is also the title, a link has its URL twice, the
+        // logo has a URL and a name, each row has a picture, and a row of `Items` also has its note
+        // and amount.
         assert_eq!(email.html.matches("&lt;a href=&quot;x&quot;&gt;&#39;&amp;").count(), 34);
     }
 

@@ -9,7 +9,7 @@ use firstcome_secrets::keys::KeyError;
 
 use crate::outbound::breaker::Verdict;
 
-/// The code of a mail that the server has got whole, but has not answered.
+/// The error code for a mail that the server received in full but did not acknowledge.
 const UNCONFIRMED: &str = "smtp_unconfirmed";
 
 /// Where the fault for a failure lies.
@@ -17,14 +17,14 @@ const UNCONFIRMED: &str = "smtp_unconfirmed";
 pub enum Cause {
     /// This mail alone: others may well get through.
     Mail,
-    /// The server, or the way to it.
+    /// The server, or the network path to it.
     Server,
     /// A setting, or an account at the server.
     Setup,
 }
 
-/// Why a mail was not sent. It never prints the recipient or a value of the letter, and nothing of
-/// what a server said but numbers, because servers repeat addresses.
+/// Why a mail was not sent. It never prints the recipient or a value of the letter. Of a server's
+/// reply it prints only the numbers, because servers echo addresses.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MailError {
     /// Stable, for people and programs.
@@ -55,12 +55,12 @@ impl fmt::Debug for ReplyText {
     }
 }
 
-/// What an error that seems to concern all mail means if other mails get through.
+/// What an error that seems to affect all mail turns out to mean if other mails get through.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Scope {
-    /// Nothing: the server did not know the mail yet.
+    /// Nothing changes: the error came before the server knew of the mail.
     Connection,
-    /// This mail is put off.
+    /// This mail is deferred.
     DelaysOne,
     /// This mail is refused.
     FailsOne,
@@ -81,32 +81,32 @@ impl MailError {
         }
     }
 
-    /// The server or the way to it failed.
+    /// The server or the network path to it failed.
     pub(super) const fn server(code: &'static str) -> Self {
         Self::new(Cause::Server, code)
     }
 
-    /// The server has too much to do.
+    /// The server is overloaded.
     pub(super) fn busy() -> Self {
         Self { is_overload: true, ..Self::server("smtp_busy") }
     }
 
-    /// The server has the whole mail, and did not say whether it takes it.
+    /// The server has the whole mail, and did not say whether it accepts it.
     pub(super) const fn unconfirmed() -> Self {
         Self::server(UNCONFIRMED)
     }
 
-    /// Somebody has to change something first.
+    /// An operator has to fix a setting or the account first.
     pub(super) const fn setup(code: &'static str) -> Self {
         Self::new(Cause::Setup, code)
     }
 
-    /// This mail was not taken this time.
+    /// This mail was deferred.
     pub(super) const fn delayed(code: &'static str) -> Self {
         Self::new(Cause::Mail, code)
     }
 
-    /// This mail will never be taken.
+    /// This mail will never be accepted.
     pub(super) fn refused(code: &'static str) -> Self {
         Self { permanent: true, ..Self::new(Cause::Mail, code) }
     }
@@ -121,12 +121,13 @@ impl MailError {
         Self { retry_in: Some(retry_in), ..Self::server("breaker_open") }
     }
 
-    /// It happened while connecting, where a server at its limit may just hang up or stay silent.
+    /// Marks an error that happened while connecting, when an overloaded server may just hang up or
+    /// stay silent.
     pub(super) fn in_greeting(self) -> Self {
         Self { is_overload: self.cause == Cause::Server, ..self }
     }
 
-    /// It happened once the server knew something of the mail.
+    /// Marks an error that happened after the mail transaction began.
     pub(super) fn in_transaction(self) -> Self {
         if self.scope == Scope::Connection {
             Self { scope: Scope::DelaysOne, ..self }
@@ -135,12 +136,12 @@ impl MailError {
         }
     }
 
-    /// Says whether the mail has failed for good, should the error concern no other.
+    /// Sets whether the failure is permanent if it turns out to affect only this mail.
     pub(super) fn final_for_one_mail(self, is_final: bool) -> Self {
         Self { scope: if is_final { Scope::FailsOne } else { Scope::DelaysOne }, ..self }
     }
 
-    /// The same error if it turns out to concern this mail alone; `None` if it cannot.
+    /// This error, narrowed to the one mail; `None` if it cannot be specific to a mail.
     pub(super) fn of_one_mail(&self) -> Option<Self> {
         let alone = match self.scope {
             _ if !self.is_hold() => return None,
@@ -151,7 +152,7 @@ impl MailError {
         Some(Self { reply: self.reply, ..alone })
     }
 
-    /// Whether the mail waits for the server or the account, without running out of time.
+    /// Whether the mail is held until the server or the account works again, without expiring.
     pub(crate) fn is_hold(&self) -> bool {
         MailBlocker::of(self.code).is_some()
     }
@@ -161,7 +162,7 @@ impl MailError {
         self.reply == Some(421) || self.code == "smtp_broken"
     }
 
-    /// Whether another attempt may be a second copy.
+    /// Whether a retry may deliver a duplicate.
     pub(crate) fn may_have_arrived(&self) -> bool {
         self.code == UNCONFIRMED
     }
@@ -183,7 +184,7 @@ impl MailError {
         Self { detail: Some(error.to_string()), ..self }
     }
 
-    /// What it says about the transport.
+    /// What the error says about the transport's health.
     pub(super) const fn verdict(&self) -> Verdict {
         match self.cause {
             Cause::Mail => Verdict::Works,

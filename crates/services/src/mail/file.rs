@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use super::error::MailError;
 
-/// The folder of the data directory.
+/// The folder for mails, inside the data directory.
 const FOLDER: &str = "mail";
 
 /// Writes mails to a folder.
@@ -34,13 +34,13 @@ impl FileTransport {
 
 fn write(folder: &Path, name: &str, message: &[u8]) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
-    // A name of its own, should the same mail be sent twice at once.
+    // A unique temporary name, in case the same mail is sent twice at once.
     let new = folder.join(format!("{name}.{:016x}.new", rand::random::<u64>()));
     let written = write_whole(&new, message)
         .and_then(|()| fs::rename(&new, folder.join(format!("{name}.eml"))))
         .and_then(|()| File::open(folder)?.sync_all());
     if written.is_err() {
-        // It may not even exist.
+        // Errors are ignored: the file may not even exist.
         drop(fs::remove_file(&new));
     }
     written

@@ -26,7 +26,7 @@ pub struct Letter {
 pub enum Template {
     /// The code that verifies the address for a sign-up.
     SignUpCode { code: String },
-    /// Somebody wanted the address of an account for another one.
+    /// Somebody tried to use the address of an existing account for another account.
     AlreadyRegistered,
     /// The token that allows setting a new password.
     PasswordReset { token: String },
@@ -44,7 +44,7 @@ pub enum Template {
     SecondFactorGuessed,
     /// The code that signs in.
     SignInCode { code: String },
-    /// Somebody asked for such a code, and the account takes none.
+    /// Somebody asked for a sign-in code, but the account requires its password.
     UsePassword,
 }
 

@@ -1,5 +1,5 @@
-//! The mails of mailings, and the one about a place that the shop ended, with the texts of
-//! `crates/i18n/locales/*/mailings.ftl`.
+//! The mails of mailings, and the mail about a waitlist entry that the shop ended, with the texts
+//! of `crates/i18n/locales/*/mailings.ftl`.
 //!
 //! They are written from the rows as they are when the mail is sent. One that is out of date is dropped.
 
@@ -28,7 +28,7 @@ use super::block::Block;
 use super::order::name_of;
 use super::storefront::{Page, Storefront};
 
-/// The orders that a mail about calling off lists.
+/// The most orders that a mail about a cancelled sale lists.
 const ORDERS_MAX: usize = 100;
 
 /// What a mail is about.
@@ -240,7 +240,7 @@ impl Writer<'_> {
         Some(Block::Lines(format!("{receipt:#}")))
     }
 
-    /// Why a sale is called off, and what becomes of this person's orders and money.
+    /// Why a sale is cancelled, and what becomes of this person's orders and money.
     fn undone(&self, mailing: &Mailing, reason: &str) -> Vec<Block> {
         let l = self.locale;
         let filter = OrderFilter {

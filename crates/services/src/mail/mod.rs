@@ -62,9 +62,9 @@ use self::throttle::Throttle;
 pub use self::worker::MailWorker;
 use crate::outbound::breaker::{Attempt, Breaker, BreakerState, BreakerView, Verdict};
 
-/// The first pause of a hold.
+/// The first pause while mail is held.
 const PAUSE_MIN: Duration = Duration::from_secs(2);
-/// The longest one. With its jitter and a probe that times out, there is an attempt every 30 s.
+/// The longest pause. With its jitter and a probe that times out, there is an attempt every 30 s.
 const PAUSE_MAX: Duration = Duration::from_secs(15);
 
 /// Sends mail.
@@ -76,14 +76,14 @@ pub struct Mailer {
     poison: Mutex<PoisonDetector>,
 }
 
-/// How much a mailer takes now.
+/// How many mails the mailer currently accepts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Capacity {
     /// This many mails at once.
     Connections(usize),
     /// One, to see whether a hold can end.
     Probe,
-    /// Nothing.
+    /// None: all mail is held.
     Held,
 }
 
@@ -140,7 +140,7 @@ impl Mailer {
         })
     }
 
-    /// How much may be sent now. The caller keeps to it.
+    /// How much may be sent now. The caller must respect this limit.
     pub(crate) fn capacity(&self) -> Capacity {
         if matches!(self.transport, Transport::None) {
             return Capacity::Held;
@@ -154,7 +154,7 @@ impl Mailer {
         }
     }
 
-    /// Sends the mail of an effect, or says why not. Another attempt is the same mail.
+    /// Sends the mail of an effect, or says why not. A retry has the same `Message-ID`.
     pub async fn send(&self, effect: &str, email: &Email) -> Result<(), MailError> {
         let message = self.message(effect, email)?;
         let attempt = Attempt::begin(&self.breaker).map_err(MailError::breaker_open)?;
@@ -180,7 +180,7 @@ impl Mailer {
         Err(error)
     }
 
-    /// Closes the connections that have waited for this long.
+    /// Closes the connections that have been idle for this long.
     pub(crate) fn close_idle(&self, time: Duration) {
         if let Transport::Smtp(server) = &self.transport {
             server.close_idle(time);
@@ -206,7 +206,7 @@ impl Mailer {
 
     /// Builds the MIME message.
     fn message(&self, effect: &str, email: &Email) -> Result<Message, MailError> {
-        // It becomes the name of a file and part of a header.
+        // The id becomes a file name and part of a header, so its characters are restricted.
         if effect.is_empty()
             || !effect.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
         {
@@ -215,7 +215,7 @@ impl Mailer {
         let recipient = address(&email.recipient).ok_or(MailError::refused("recipient_invalid"))?;
         let from = self.options.from.mailbox_of(email.sender_name.as_deref());
         let mut builder = Message::builder().from(from.clone());
-        // A server may not take other characters in a header, and every mail would fail.
+        // A server may refuse non-ASCII characters in a header, and then every mail would fail.
         let seller = email.reply_to.as_deref().and_then(address).filter(|it| it.user().is_ascii());
         if let Some(seller) = seller {
             builder = builder.reply_to(Mailbox::new(None, seller));

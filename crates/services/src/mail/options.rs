@@ -9,19 +9,19 @@ use lettre::message::Mailbox;
 
 /// Longer names are a mistake, and would not fit into a subject.
 const SHOP_NAME_CHARS_MAX: usize = 60;
-/// Longer ones break in mail programs.
+/// Longer URLs break in mail programs.
 const RESET_URL_BYTES_MAX: usize = 500;
 /// No mail provider allows more, and each connection takes a file descriptor.
 const CONNECTIONS_MAX: u64 = 256;
 /// `mail.from` unless it is set.
 const DEFAULT_SENDER: &str = "firstcome <no-reply@localhost>";
-/// What the token of a reset stands for in the URL.
+/// The placeholder for the reset token in the URL.
 pub(super) const TOKEN: &str = "{token}";
 
 /// How mail leaves a node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MailOptions {
-    /// Which way.
+    /// The transport.
     pub transport: MailTransport,
     /// Who it is from.
     pub from: Sender,
@@ -59,18 +59,18 @@ impl Default for MailOptions {
 pub struct SmtpOptions {
     /// Name or address.
     pub host: String,
-    /// 0 stands for the usual one.
+    /// 0 means the default port for the TLS mode.
     pub port: u64,
     /// How the connection is encrypted.
     pub tls: SmtpTls,
     /// The authorities that its certificate is checked against; those of the operating system if
     /// empty.
     pub ca_file: String,
-    /// Who logs in; nobody if empty.
+    /// The login name; empty for no login.
     pub user: String,
     /// Holds the password.
     pub password_file: String,
-    /// Longest time to connect and log in, and again to name sender and recipient.
+    /// The timeout for connecting and logging in, and again for sending the envelope.
     pub timeout: Duration,
     /// Longest time to send the content and get the reply to it.
     pub data_timeout: Duration,
@@ -135,7 +135,7 @@ fn is_loopback(host: &str) -> bool {
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
 
-/// Text that a setting cannot be; says what it can be.
+/// An invalid value of a setting. The message says which values are valid.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("invalid value {text:?}: {expected}")]
 pub struct InvalidText {
@@ -195,7 +195,7 @@ pub enum SmtpTls {
 }
 
 impl SmtpTls {
-    /// The usual port.
+    /// The default port for this mode.
     pub(super) const fn port(self) -> u16 {
         match self {
             Self::StartTls | Self::None => 587,
@@ -252,7 +252,7 @@ impl FromStr for Sender {
 
     fn from_str(text: &str) -> Result<Self, InvalidText> {
         let mailbox = text.parse::<Mailbox>().ok();
-        // A server may not take other characters in an address, and every mail would fail.
+        // A server may refuse non-ASCII characters in an address, and then every mail would fail.
         let mailbox = mailbox.filter(|found| {
             let (user, domain) = (found.email.user(), found.email.domain());
             user.is_ascii() && domain.is_ascii() && !text.contains(char::is_control)

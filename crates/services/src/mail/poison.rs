@@ -1,7 +1,7 @@
 //! Poison message detection: finds the one mail behind an error that seemed to concern all.
 //!
-//! Without this, one such mail would stop all others each time it is tried. The evidence is that the
-//! server accepts another mail between two failures of this one.
+//! Without this, one such mail would stop all others each time it is tried. A mail is singled out
+//! if the server accepts another between two of its failures.
 
 use std::collections::VecDeque;
 
@@ -9,14 +9,14 @@ use tokio::time::Instant;
 
 use super::error::MailError;
 
-/// Mails that are watched; the one that failed longest ago makes room.
+/// How many mails are tracked. The one whose last failure is oldest is evicted first.
 const WATCHED_MAX: usize = 32;
 
 /// Mails whose last attempt failed with an error that seemed to concern all.
 #[derive(Default)]
 pub(super) struct PoisonDetector {
     watched: VecDeque<FailedMail>,
-    /// When the latest attempt began that succeeded.
+    /// When the latest successful attempt began.
     accepted: Option<Instant>,
 }
 
@@ -43,7 +43,7 @@ impl PoisonDetector {
             self.watched.pop_front();
         }
         self.watched.push_back(FailedMail { effect: effect.to_owned(), failed_at: now, strikes });
-        // A server that limits its rate hits the same mail twice by chance.
+        // A rate-limiting server may reject the same mail twice by chance.
         let enough = if alone.permanent { 1 } else { 2 };
         if strikes >= enough { alone } else { error }
     }

@@ -4,8 +4,8 @@
 //! message that is too long, and Google says 550 for a used-up quota as well as for an unknown
 //! mailbox. So the step, the enhanced status code (RFC 3463) and the text count too.
 //!
-//! In doubt a reply concerns the account, because holding mail loses nothing. `poison` corrects a
-//! wrong guess when other mails get through.
+//! An unclear reply is blamed on the account, because holding mail loses nothing. `poison` corrects
+//! a wrong guess when other mails get through.
 
 use super::error::MailError;
 
@@ -19,7 +19,7 @@ pub(super) enum Step {
     Content,
 }
 
-/// Too much at once.
+/// Phrases that indicate a rate limit.
 const RATE: &[&str] = &[
     "too many con",
     "too many sim",
@@ -32,7 +32,7 @@ const RATE: &[&str] = &[
     "too fast",
     "peak smtp",
 ];
-/// Too much in a day or a month.
+/// Phrases that indicate a daily or monthly quota.
 const QUOTA: &[&str] = &[
     "daily",
     "monthly",
@@ -46,10 +46,10 @@ const QUOTA: &[&str] = &[
     "credits",
     "throttling",
 ];
-/// The account may not send.
+/// Phrases that mean that the account may not send.
 const ACCOUNT: &[&str] =
     &["sending paused", "sending suspended", "not authorized", "authenticat", "your account"];
-/// Usually the account, but servers also say so of one recipient.
+/// Phrases that usually concern the account, but that servers also use for one recipient.
 const SENDER: &[&str] =
     &["sender", "relay", "not verified", "access denied", "client host", "sandbox", "suspended"];
 const RECIPIENT: &[&str] = &["recipient", "mailbox", "user unknown", "unknown user", "no such"];

@@ -1,8 +1,8 @@
 //! The SMTP transport, with a connection pool.
 //!
-//! The dialogue is ours, command by command, because who is to blame for a reply depends on the
-//! command it answers. So is the pool: lettre's own takes back a connection whose send was cut off
-//! by a timeout, and then reads the late reply to one mail as the reply to the next.
+//! The SMTP dialogue is implemented here, because the meaning of a reply depends on the command
+//! that it answers. So is the pool: lettre's reuses a connection whose send timed out, and then
+//! reads the late reply to one mail as the reply to the next.
 
 use std::error::Error as _;
 use std::path::Path;
@@ -29,11 +29,11 @@ use super::error::{MailError, MailSetupError};
 use super::options::{SmtpOptions, SmtpTls};
 use super::reply::{self, Step};
 
-/// A connection that waited for less than this is used without asking whether it still works.
+/// A connection that was idle for less than this is reused without a liveness check.
 const FRESH_TIME: Duration = Duration::from_secs(2);
-/// A connection that waited must answer within this time; otherwise a new one is made.
+/// A connection that was idle must answer within this time; otherwise a new one is made.
 const WAKE_TIME: Duration = Duration::from_secs(1);
-/// Mails over one connection: servers end those with many.
+/// The most mails per connection: servers close connections that carry many.
 const MAILS_MAX: u32 = 50;
 
 /// An SMTP server.
@@ -55,7 +55,7 @@ enum Encryption {
     None,
 }
 
-/// A connection after a complete mail.
+/// An idle connection, after a complete mail.
 struct Idle {
     connection: AsyncSmtpConnection,
     since: Instant,
@@ -63,7 +63,8 @@ struct Idle {
 }
 
 impl SmtpTransport {
-    /// Reads the password and the authorities. `domain` is what the client says it is.
+    /// Reads the password and the authorities. `domain` is the name that the client sends in
+    /// `EHLO`.
     pub(super) fn new(options: &SmtpOptions, domain: &str) -> Result<Self, MailSetupError> {
         let credentials = credentials(options)?;
         let parameters = || tls_parameters(options);
@@ -94,7 +95,7 @@ impl SmtpTransport {
         Ok(())
     }
 
-    /// The same over a connection of its own. Returns the server's reply.
+    /// Like `send`, but over a new connection outside the pool. Returns the server's reply.
     pub(super) async fn send_unpooled(
         &self,
         envelope: &Envelope,
@@ -104,7 +105,7 @@ impl SmtpTransport {
         Ok(format!("{} {}", reply.code(), reply.message().collect::<Vec<_>>().join(" ")))
     }
 
-    /// Closes the connections that have waited for this long.
+    /// Closes the connections that have been idle for this long.
     pub(super) fn close_idle(&self, time: Duration) {
         self.idle.lock().retain(|idle| idle.since.elapsed() < time);
     }
@@ -114,7 +115,7 @@ impl SmtpTransport {
         if let Some(Idle { mut connection, mails, .. }) = self.wake().await {
             match self.within_timeout(announce(&mut connection, envelope)).await {
                 Ok(()) => return Ok((connection, mails)),
-                // The server is tired of this connection, which says nothing about a new one.
+                // The server is closing this connection, but a new one may work.
                 Err(error) if error.is_closing() => {}
                 Err(error) => return Err(error.in_transaction()),
             }
@@ -140,7 +141,7 @@ impl SmtpTransport {
     ) -> Result<Response, MailError> {
         match timeout(self.data_timeout, connection.message(message)).await {
             Ok(Ok(reply)) if u16::from(reply.code()) < 300 => Ok(reply),
-            // lettre takes "go on" for success too.
+            // lettre also treats an intermediate reply (3xx) as success.
             Ok(Ok(reply)) => Err(MailError::server("smtp_broken").with_reply(reply.code().into())),
             Ok(Err(error)) if error.status().is_some() => {
                 Err(classify(Step::Content, &error).in_transaction())
@@ -157,7 +158,7 @@ impl SmtpTransport {
         done.unwrap_or(Err(MailError::server("smtp_timeout")))
     }
 
-    /// A connection that waited and still works.
+    /// Takes an idle connection that still works.
     async fn wake(&self) -> Option<Idle> {
         let mut idle = self.idle.lock().pop()?;
         let works = idle.since.elapsed() < FRESH_TIME
@@ -271,7 +272,7 @@ fn tls_parameters(options: &SmtpOptions) -> Result<TlsParameters, MailSetupError
         TlsParameters::builder(options.host.clone()).certificate_store(CertificateStore::None);
     let mut is_empty = true;
     for authority in found {
-        // One that the TLS library does not understand must not make the others useless.
+        // Skips a certificate that the TLS library cannot parse, so that the others stay usable.
         if RootCertStore::empty().add(authority.clone()).is_ok() {
             let authority = Certificate::from_der(authority.to_vec()).map_err(|_| none())?;
             builder = builder.add_root_certificate(authority);

@@ -14,7 +14,7 @@ use super::options::{MailOptions, ResetUrl, TOKEN};
 /// The path of the page that resets a password, up to the token.
 const RESET_PATH: &str = "/password/";
 
-/// What mails take from the shop's profile, and from the settings where that is silent.
+/// What mails take from the shop's profile, with the settings as a fallback.
 #[derive(Clone, Debug)]
 pub struct Storefront {
     pub(super) name: String,
@@ -31,7 +31,7 @@ pub struct Storefront {
     legal_pages: Vec<(&'static str, &'static str)>,
     /// Without a slash at the end.
     url: Option<String>,
-    /// It counts only without `url`.
+    /// Used only if there is no `url`.
     reset_url: ResetUrl,
 }
 
@@ -44,7 +44,7 @@ pub(super) enum Page {
     Order(OrderId),
     /// The waiting room of an entry in a draw.
     Place(WaitlistEntryId),
-    /// The list of a buyer's places.
+    /// The list of a buyer's waitlist entries.
     Places,
 }
 
@@ -110,7 +110,8 @@ impl Storefront {
         Some([self.seller_name()].into_iter().chain(lines).map(str::to_owned).collect())
     }
 
-    /// The seller's details for a footer. No number gets a line of its own, as a code does.
+    /// The seller's details for a footer. No number gets a line of its own, where it would look
+    /// like a code.
     pub(super) fn imprint(&self, locale: Locale) -> Vec<String> {
         if self.seller == Seller::default() {
             return Vec::new();
@@ -142,7 +143,8 @@ fn lines_of(text: Option<&String>) -> impl Iterator<Item = &str> {
     text.into_iter().flat_map(|text| text.lines()).map(str::trim).filter(|line| !line.is_empty())
 }
 
-/// The origin of a reset URL that names our storefront's page. Any other site has other paths too.
+/// The origin of the reset URL, if that points to our storefront. On any other site, the paths of
+/// the other pages are unknown.
 fn origin_of_our_page(reset_url: &ResetUrl) -> Option<String> {
     let url = reset_url.to_string();
     let origin = url.strip_suffix(TOKEN)?.strip_suffix(RESET_PATH)?;

@@ -30,7 +30,7 @@ impl Mailer {
         self.report_on(&Email::new(to.to_owned(), locale, &shop, subject, body)).await
     }
 
-    /// The same with the subject and the text of a message.
+    /// Like `send_test`, with the subject and the text of a message from staff.
     pub async fn test_message(
         &self,
         to: &str,

@@ -1,13 +1,13 @@
 //! Adaptive concurrency limit: `mail.connections`, or fewer while the server is overloaded.
 //!
-//! A server that turns one connection away is taken to allow as many as it serves at that moment.
-//! After a quiet time one more is tried, and each accepted mail adds another.
+//! When the server refuses a connection, the limit drops to the number that it is serving. After a
+//! quiet time one more is tried, and each accepted mail adds another.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// How long the number stays down after the server turned a connection away.
+/// How long the limit stays lowered after the server refused a connection.
 const QUIET_TIME: Duration = Duration::from_secs(5);
 
 /// The limit on attempts in flight.

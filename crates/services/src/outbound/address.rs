@@ -5,8 +5,8 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// Answers virtual machines in Azure with their settings, from a public range. The metadata services of
-/// other clouds are at link-local, shared and private addresses.
+/// Azure's host address, which serves settings to virtual machines from a public range. The
+/// metadata services of other clouds are at link-local, shared and private addresses.
 const AZURE_HOST: Ipv4Addr = Ipv4Addr::new(168, 63, 129, 16);
 
 /// Whether an address is on the public internet: not loopback, private, link-local, shared,
@@ -33,7 +33,7 @@ fn is_public_v4(address: Ipv4Addr) -> bool {
     !inside
 }
 
-/// Only `2000::/3` is in use, without the ranges in it that stand for others.
+/// Only `2000::/3` is public, except for its special-purpose ranges.
 fn is_public_v6(address: Ipv6Addr) -> bool {
     let v4 = |high: u16, low: u16| {
         is_public_v4(Ipv4Addr::from_bits(u32::from(high) << 16 | u32::from(low)))

@@ -1,8 +1,8 @@
 //! A circuit breaker: keeps mail and payments away from a service that does not work.
 //!
-//! It opens when a few attempts in a row fail, lets one probe through after a pause, and closes when
-//! that succeeds. Pauses double from one failed probe to the next. [`Breaker`] is pure: time and
-//! chance are passed in. [`Attempt`] is how callers use one.
+//! It opens when a few attempts in a row fail, lets one probe through after a pause, and closes
+//! when that succeeds. Pauses double from one failed probe to the next. [`Breaker`] is pure: time
+//! and randomness are passed in. [`Attempt`] is how callers use one.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use tokio::time::Instant;
 const FAILURES_MAX: u32 = 3;
 /// The first pause. Each may be up to a quarter longer.
 const PAUSE_MIN: Duration = Duration::from_secs(5);
-/// The longest pause, so that it ends within five minutes.
+/// The longest pause. With jitter, it still ends within five minutes.
 const PAUSE_MAX: Duration = Duration::from_mins(4);
 
 /// The first wait after a failure; each further one doubles it.
@@ -25,11 +25,11 @@ const LONGEST_WAIT_MS: i64 = 60 * 60 * 1_000;
 /// Whether attempts are made.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum BreakerState {
-    /// As usual.
+    /// Attempts are allowed.
     Closed,
-    /// Not until the pause is over.
+    /// No attempts until the pause is over.
     Open,
-    /// One, to see whether the transport works again.
+    /// One attempt, to see whether the service works again.
     HalfOpen,
 }
 
@@ -51,13 +51,13 @@ pub enum Verdict {
     Works,
     /// It did not work this time.
     Failed,
-    /// It cannot work before somebody does something, so there is no point in a second attempt.
+    /// It cannot work until an operator intervenes, so a second attempt is pointless.
     Misconfigured,
     /// Nothing: the attempt was given up.
     Unknown,
 }
 
-/// Permission for one attempt. It is to be settled.
+/// Permission for one attempt. It must be passed to `settle`.
 #[derive(Debug)]
 struct Permit {
     round: u64,
@@ -67,7 +67,7 @@ struct Permit {
 #[derive(Debug)]
 pub struct Breaker {
     phase: Phase,
-    /// In a row.
+    /// Consecutive failures.
     failures: u32,
     /// Times that it opened without closing in between.
     openings: u32,
@@ -96,7 +96,8 @@ impl Breaker {
         Self::pausing_between(pause_min, PAUSE_MAX)
     }
 
-    /// The same, with another longest pause. Each pause may be up to a quarter longer.
+    /// A closed breaker with this first and this longest pause. Jitter adds up to a quarter to
+    /// each.
     pub(crate) const fn pausing_between(pause_min: Duration, pause_max: Duration) -> Self {
         Self { phase: Phase::Closed, failures: 0, openings: 0, round: 0, pause_min, pause_max }
     }
@@ -166,7 +167,8 @@ impl Breaker {
     }
 }
 
-/// An attempt that a breaker knows of. Dropped before its end, it says nothing.
+/// An attempt that a breaker has admitted. If dropped early, it counts as neither success nor
+/// failure.
 pub struct Attempt<'b> {
     breaker: &'b Mutex<Breaker>,
     ticket: Option<Permit>,
@@ -196,8 +198,8 @@ impl Drop for Attempt<'_> {
     }
 }
 
-/// How long to wait after this many failed attempts: doubling, and a quarter of it at random, so
-/// that what failed together is not tried together.
+/// Exponential backoff after this many failed attempts. A quarter of it is random, so that attempts
+/// that failed together are not retried together.
 pub fn wait_ms(attempts: u32) -> i64 {
     let wait = 1i64.checked_shl(attempts).and_then(|factor| factor.checked_mul(FIRST_WAIT_MS));
     let wait = wait.filter(|ms| (1..LONGEST_WAIT_MS).contains(ms)).unwrap_or(LONGEST_WAIT_MS);

@@ -91,7 +91,7 @@ impl WebUrl {
         self.text.ends_with(&self.authority)
     }
 
-    /// Another place on the same server.
+    /// Another path on the same server.
     pub(crate) fn with_path(&self, path: &str) -> Self {
         Self { path: path.to_owned(), ..self.clone() }
     }
@@ -144,7 +144,7 @@ pub(crate) fn tls_trusting(
     Some(TlsConnector::from(Arc::new(config)))
 }
 
-/// The same for the authorities of the operating system.
+/// The TLS side of a client that trusts the authorities of the operating system.
 pub fn tls() -> Option<TlsConnector> {
     tls_trusting(rustls_native_certs::load_native_certs().certs)
 }
@@ -164,7 +164,7 @@ impl Connection {
     ) -> Result<Self, ConnectError> {
         let addresses = resolve(url, allowed).await?;
         let stream = TcpStream::connect(&*addresses).await.map_err(ConnectError::Connect)?;
-        // So that a small request goes out at once; without it, it only comes later.
+        // Sends a small request at once. An error is ignored, because it only delays the request.
         drop(stream.set_nodelay(true));
         if !url.is_encrypted {
             return Self::over(stream).await;
@@ -204,7 +204,7 @@ impl Connection {
     }
 }
 
-/// How long a server wants to be left alone.
+/// The delay in a server's `Retry-After` header.
 pub fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     headers.get(header::RETRY_AFTER)?.to_str().ok()?.parse().ok().map(Duration::from_secs)
 }

@@ -1,4 +1,4 @@
-//! The alarms about payments. They follow from the rows, so every node raises them.
+//! The alarms about payments. They are computed from the rows, so every node raises them.
 
 use firstcome_domain::Millis;
 use firstcome_domain::payment::Provider;
@@ -8,7 +8,7 @@ use super::incidents::{KEY, current, sentence};
 
 /// How long a provider is not offered after it has refused the account. Then a buyer may try again.
 const UNAVAILABLE_MS: i64 = 60_000;
-/// Payments that an alarm counts.
+/// The most payments that an alarm counts.
 const COUNTED_MAX: usize = 100;
 
 /// Staff have to decide about a payment.

@@ -1,7 +1,7 @@
 //! What callbacks and transaction lists claim, and whether the order knows it already.
 //!
-//! A claim is never recorded as a fact. A new one causes a request to the provider; any other causes no
-//! call and no log entry, because a drop brings several callbacks for each buyer.
+//! A claim is never recorded as a fact. A new one causes a request to the provider; any other
+//! causes no call and no log entry, because a busy sale brings several callbacks for each buyer.
 
 use firstcome_domain::id::{PaymentId, RefundId};
 use firstcome_domain::order::{Order, PaymentStatus, Status};
@@ -34,22 +34,22 @@ pub enum CallbackError {
 pub enum Claim {
     /// Something; it does not say what.
     Changed,
-    /// The buyer had the money set aside.
+    /// The buyer has authorised the payment.
     Authorized,
     /// The attempt is over, without money.
     Ended,
-    /// The same, and the provider's object cannot be used again.
+    /// The attempt is over without money, and the provider's object cannot be used again.
     Canceled,
-    /// The money was taken, and this much of it is going back, if it says.
+    /// The money was captured. `refunded` is the amount refunded, if the provider gives it.
     Taken { refunded: Option<i64> },
-    /// A refund stands like this.
+    /// A refund has this status.
     Refund { name: String, id: Option<RefundId>, status: RefundStatus },
-    /// There is a dispute, which stands like this, if it says.
+    /// There is a dispute, with its status if the provider gives it.
     Dispute { status: Option<DisputeStatus> },
 }
 
 impl Claim {
-    /// Whether the order would learn anything from asking about what the provider calls `name`.
+    /// Whether asking the provider about its payment `name` would add anything to the order.
     pub fn is_new(&self, order: &Order, provider: Provider, name: &str) -> bool {
         let payment = &order.payment;
         let is_confirming = payment.status == PaymentStatus::Confirming;

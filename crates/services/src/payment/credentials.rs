@@ -28,7 +28,7 @@ pub(super) fn read_secrets(
 ) -> Result<Vec<Zeroizing<String>>, PaymentSetupError> {
     let text = read(key, path)?;
     let words = secret::lines(&text).flat_map(str::split_whitespace);
-    // Words that are no keys, such as a comment, never match a signature and do no harm.
+    // Words that are not keys, such as a comment, never match a signature and do no harm.
     let (mut secrets, mut fault) = (Vec::new(), None);
     for word in words {
         match secret::key(word) {

@@ -23,14 +23,14 @@ use super::callback::{Callback, CallbackError, Claim};
 use super::incidents::Notes;
 use super::limiter::{Limiter, Permit};
 
-/// What a provider said, or why it said nothing that counts.
+/// A provider's answer, or why there is no usable one.
 pub(super) type Response<'a, T> = BoxFuture<'a, Result<T, CallError>>;
 
 pub(super) type CallbackResponse<'a> = BoxFuture<'a, Result<Option<Callback>, CallbackError>>;
 
 /// A payment provider, as one shop uses it.
 pub(super) trait Gateway: Send + Sync {
-    /// Why it would refuse this total, as far as its documents say.
+    /// Why the provider would refuse this total, according to its documentation.
     fn refusal(&self, _total: Money) -> Option<Unpayable> {
         None
     }
@@ -38,7 +38,7 @@ pub(super) trait Gateway: Send + Sync {
     /// What the buyer's browser needs to pay.
     fn checkout(&self, order: &Order) -> Option<Checkout<'_>>;
 
-    /// Whether a callback comes from it, as far as it signs them.
+    /// Whether a callback comes from the provider, if it signs its callbacks.
     fn is_authentic(&self, _: &HeaderMap, _body: &[u8], _now: Millis) -> bool {
         true
     }
@@ -53,12 +53,12 @@ pub(super) trait Gateway: Send + Sync {
         None
     }
 
-    /// Whether it has canceled the object that [`Self::create`] made.
+    /// Whether the provider has canceled the object that [`Self::create`] made.
     fn is_canceled<'a>(&'a self, _: &'a Permit<'a>, _name: &'a str) -> Response<'a, bool> {
         Box::pin(ready(Ok(false)))
     }
 
-    /// Creates its object for a payment, if it is one that needs it before the buyer can pay.
+    /// Creates the provider's object for a payment, if it needs one before the buyer can pay.
     fn create<'a>(
         &'a self,
         _: &'a ProviderRequest<'a>,
@@ -70,15 +70,15 @@ pub(super) trait Gateway: Send + Sync {
     /// Takes the money of the current attempt.
     fn confirm<'a>(&'a self, request: &'a ProviderRequest<'a>) -> Response<'a, Progress>;
 
-    /// Reads everything that it has of a payment.
+    /// Reads the provider's full record of a payment.
     fn inspect<'a>(&'a self, request: &'a ProviderRequest<'a>) -> Response<'a, PaymentState>;
 
-    /// Releases money that it set aside. Returns the charge if the money was taken after all.
+    /// Releases an authorisation. Returns the charge if the money was captured after all.
     fn void<'a>(&'a self, _: &'a ProviderRequest<'a>) -> Response<'a, Option<Charge>> {
         Box::pin(ready(Ok(None)))
     }
 
-    /// Makes a refund of the charge with this name, unless it has it already.
+    /// Refunds the charge with this name, unless the provider already has that refund.
     fn refund<'a>(
         &'a self,
         request: &'a ProviderRequest<'a>,
@@ -86,12 +86,12 @@ pub(super) trait Gateway: Send + Sync {
         refund: &'a RefundEntry,
     ) -> Response<'a, RefundResult>;
 
-    /// Lists the payments of ours whose money moved in a period, by its names for them.
+    /// Lists our payments whose money moved in a period, keyed by the provider's names for them.
     fn list<'a>(&'a self, _: &'a Permit<'a>, _: Range<Millis>) -> Response<'a, ChargeList> {
         Box::pin(ready(Ok(ChargeList::new())))
     }
 
-    /// Reads one of those; `None` if it took no money for us under that name.
+    /// Reads one listed payment; `None` if the provider took no money for us under that name.
     fn charge_record<'a>(
         &'a self,
         _: &'a Permit<'a>,
@@ -107,7 +107,7 @@ pub(super) struct ProviderRequest<'a> {
     pub(super) effect: &'a Effect,
     pub(super) permit: &'a Permit<'a>,
     pub(super) now: Millis,
-    /// Whether the order holds its units for long enough, at the moment that it is asked.
+    /// Checks, each time it is called, whether the order still holds its units for long enough.
     pub(super) may_take_money: Box<dyn Fn() -> bool + Send + Sync + 'a>,
 }
 
@@ -123,7 +123,7 @@ pub(super) fn is_replayed(code: &str) -> bool {
     matches!(code, "server_error" | "temporary_error" | NOT_EXECUTED | REFUND_REFUSED)
 }
 
-/// Whether the next try has a key of its own, which follows from the number of attempts.
+/// Whether the next try has a key of its own, derived from the number of attempts.
 pub(super) fn has_new_key(effect: &Effect) -> bool {
     effect.last_code.as_deref().is_some_and(is_replayed)
 }
@@ -139,8 +139,8 @@ impl ProviderRequest<'_> {
         self.key(refund.id.to_string())
     }
 
-    /// A key stays the same while a request with it may be running. Providers replay failures too, so
-    /// it changes once one was answered.
+    /// A key stays the same while a request with it may be running. Providers replay failures too,
+    /// so it changes once the provider has answered with a failure.
     fn key(&self, key: String) -> String {
         if has_new_key(self.effect) { format!("{key}:{}", self.effect.attempts) } else { key }
     }
@@ -151,7 +151,7 @@ impl ProviderRequest<'_> {
             || matches!(&self.effect.work, Work::Payment(call) if call.begun_at.is_some())
     }
 
-    /// How much of a refund the provider still has to be asked for, given what it has.
+    /// How much of a refund must still be requested, given the refunds that the charge already has.
     pub(super) fn left_of(&self, refund: &RefundEntry, charge: &Charge) -> i64 {
         // Level 1 has one id for every try at a capture.
         let has_own_id = self.order.payment.extra.refunds.iter().any(|it| it.id == refund.id);
@@ -165,9 +165,9 @@ impl ProviderRequest<'_> {
 pub struct Checkout<'g> {
     /// The public key of the shop.
     pub client_key: &'g str,
-    /// What the provider is to call the next attempt, if the browser tells it.
+    /// The provider's order id for the next attempt, if the browser has to supply it.
     pub order_id: Option<String>,
-    /// Its form refuses to open with a longer e-mail address.
+    /// The provider's form refuses to open with a longer e-mail address.
     pub email_chars_max: usize,
 }
 
@@ -187,11 +187,11 @@ pub(super) enum Created {
 pub(super) enum Progress {
     /// The money was taken.
     Captured(Charge),
-    /// The provider says that it was not, and will not be.
+    /// The provider says that the money was not taken, and will not be.
     Declined { code: String, is_final: bool },
     /// The buyer has done their part, and the money is not taken yet.
     Authorized,
-    /// The provider is at work, or its answer does not say.
+    /// The provider is still processing it, or its answer is inconclusive.
     Processing,
     /// The provider knows nothing of the attempt.
     Absent,
@@ -203,7 +203,7 @@ impl Progress {
     }
 }
 
-/// Everything that a provider has of a payment.
+/// A provider's full record of a payment.
 pub(super) struct PaymentState {
     pub(super) charges: Vec<Charge>,
     pub(super) attempt: Progress,
@@ -215,14 +215,14 @@ pub(super) struct PaymentState {
 pub(super) enum RefundResult {
     /// The charge with its refunds as they are now.
     Charge(Charge),
-    /// The provider's reason not to make it.
+    /// The provider's reason for refusing the refund.
     Refused(String),
 }
 
 /// A charge in a provider's transaction list.
 pub(super) struct ListedCharge {
     pub(super) payment: PaymentId,
-    /// What was taken, less what went back; `None` if the list does not say.
+    /// The amount captured minus refunds; `None` if the list does not say.
     pub(super) kept: Option<Money>,
     /// What else the list says of it.
     pub(super) claims: Vec<Claim>,
@@ -237,7 +237,7 @@ pub(super) struct ChargeRecord {
     pub(super) charge: Charge,
 }
 
-/// Why a provider said nothing that counts.
+/// Why a call to a provider gave no usable answer.
 #[derive(Clone, PartialEq, Debug)]
 pub(super) struct CallError {
     /// Stable, for people and programs; never what the provider wrote.
@@ -253,7 +253,7 @@ pub(super) enum Failure {
     Unknown,
     /// The provider wants to be asked later.
     Busy(Option<Duration>),
-    /// The provider works, and said no to something that has to be done: staff have to look.
+    /// The provider works, but refused a required call, so staff have to review it.
     Refused,
     /// Somebody has to change a setting first.
     Misconfigured,
@@ -287,7 +287,7 @@ pub fn description(order: &Order) -> String {
     }
 }
 
-/// A provider's name for something, as part of a path. Theirs need no escapes.
+/// A provider's name for something, as part of a path. Real names need no escaping.
 pub(super) fn name_in_path(name: &str) -> Result<&str, CallError> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'=');
     if !name.is_empty() && name.bytes().all(is_plain) {

@@ -18,11 +18,11 @@ use super::options::{PaymentSetupError, ProviderUrl};
 use crate::outbound::breaker::wait_ms;
 use crate::outbound::{self, ConnectError, Connection, WebUrl};
 
-/// From the name to the end of the TLS handshake.
+/// The timeout from name resolution to the end of the TLS handshake.
 const CONNECT_TIME: Duration = Duration::from_secs(3);
-/// How often a question that changes nothing is asked.
+/// The most attempts at a read-only request.
 const ASKED_MAX: u32 = 4;
-/// The longest pause between two of them, whatever the provider asks for.
+/// The longest pause between two attempts, whatever the provider asks for.
 const PAUSE_MAX: Duration = Duration::from_mins(1);
 /// A reply is a few KiB. A page of a list is about a hundred times that, and what other systems keep in
 /// the same account may add to it.
@@ -33,7 +33,7 @@ pub(super) struct HttpClient {
     url: WebUrl,
     /// `None` without certificate authorities.
     tls: Option<TlsConnector>,
-    /// Of every request.
+    /// Sent with every request.
     headers: HeaderMap,
     pub(super) notes: Notes,
 }
@@ -65,18 +65,20 @@ impl<'a> Outgoing<'a> {
         Self { endpoint, method: Method::POST, path, key: None, content, is_wanted: None }
     }
 
-    /// With a key that makes the provider act on it once, however often it is sent.
+    /// Adds an idempotency key, so that the provider acts on the request once however often it is
+    /// sent.
     pub(super) fn keyed(self, key: &'a str) -> Self {
         Self { key: Some(key), ..self }
     }
 
-    /// Sent only if this still holds when its turn has come, which may take seconds.
+    /// Sends the request only if `is_wanted` still holds after the rate limiter's wait, which may
+    /// take seconds.
     pub(super) fn only_if(self, is_wanted: &'a (dyn Fn() -> bool + Sync)) -> Self {
         Self { is_wanted: Some(is_wanted), ..self }
     }
 }
 
-/// What a request says.
+/// The body of a request.
 pub(super) enum Content {
     Nothing,
     Json(serde_json::Value),
@@ -93,13 +95,15 @@ pub(super) struct Reply {
 }
 
 impl Reply {
-    /// The provider failed. Only if it will replay that does the next try get a new key: after a
-    /// read that failed, an earlier request with the old key may still be running.
+    /// The error for a failure of the provider. The retry gets a new idempotency key only if the
+    /// provider would replay the failure: after a failed read, an earlier request with the old key
+    /// may still be running.
     pub(super) const fn failure(&self) -> CallError {
         unknown(if self.was_keyed { "server_error" } else { "provider_error" })
     }
 
-    /// The code of a refusal that will pass, with the same distinction.
+    /// The code of a temporary refusal. Like `failure`, it depends on whether the request had a
+    /// key.
     pub(super) const fn code_of_temporary_error(&self) -> &'static str {
         if self.was_keyed { "temporary_error" } else { "provider_error" }
     }
@@ -113,7 +117,7 @@ const fn unknown(code: &'static str) -> CallError {
     CallError { code, kind: Failure::Unknown }
 }
 
-/// Asks a few times, for something that only reads.
+/// Retries a read-only request a few times.
 pub(super) async fn with_retries<T, A>(ask: impl Fn() -> A) -> Result<T, CallError>
 where
     A: Future<Output = Result<T, CallError>>,
@@ -162,7 +166,7 @@ impl HttpClient {
         if is_wanted.is_some_and(|is_wanted| !is_wanted()) {
             return Err(CallError { code: "hold_ending", kind: Failure::Busy(None) });
         }
-        // The operator chose the address, so it may be any.
+        // The operator configured the address, so any address is allowed.
         let connecting = Connection::open(&url, self.tls.as_ref(), |_| true);
         let connected = tokio::time::timeout(CONNECT_TIME, connecting).await;
         let connected = connected.map_err(|_| not_sent("connect_timeout"))?;

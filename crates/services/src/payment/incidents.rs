@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 
 use super::Providers;
 
-/// Subjects. Any other is an endpoint that refuses the account.
+/// The subjects of incidents. Any other subject names an endpoint that refuses the account.
 pub(super) const KEY: &str = "key";
 pub(super) const SIGNATURE: &str = "signature";
 /// Thin events have a destination of their own, and so a secret of their own.
@@ -25,7 +25,7 @@ pub(super) const REPLY: &str = "reply";
 pub(super) const STATUS: &str = "status";
 
 const PERIOD: Duration = Duration::from_secs(1);
-/// How often a failure that goes on is recorded again.
+/// How often an ongoing failure is recorded again.
 const REFRESH_MS: i64 = 20_000;
 const HOUR_MS: i64 = 3_600_000;
 
@@ -43,7 +43,8 @@ impl Notes {
     }
 }
 
-/// The incidents that still count. Nothing shows that an odd event or status is over, so those end sooner.
+/// The incidents that are still current. Those about an unexpected event or status expire sooner,
+/// because nothing signals their end.
 pub(super) fn current(rows: &ReadView, now: Millis) -> Vec<(Millis, IncidentReport)> {
     let mut all = rows.get::<Incidents>(()).map(|all| all.0.clone()).unwrap_or_default();
     all.retain(|(at, it)| {
@@ -72,7 +73,7 @@ pub(super) async fn record_notes(node: &Node, providers: &Providers) {
     }
 }
 
-/// `None` if it has to be tried again.
+/// Proposes an incident; `None` if the proposal must be retried.
 async fn record(node: &Node, report: IncidentReport) -> Option<()> {
     let now = node.log_time();
     let (level, all) = node.read(|rows| (rows.level(), current(rows, now))).ok()?;

@@ -6,11 +6,11 @@
 //! Each call carries a key that depends on the payment alone, so a call that is repeated, by the same
 //! node or by another one, is the same call to the provider.
 //!
-//! - `gateway`: the one trait behind which `stripe`, `toss` and the `sandbox` stand
+//! - `gateway`: the one trait that `stripe`, `toss` and the `sandbox` implement
 //! - `options`, `credentials`: what the settings say, and the keys that they name
-//! - `limiter`, `http`: when a request may leave, and how it does
+//! - `limiter`, `http`: rate limits, and the HTTP client
 //! - `callback`: which callbacks are worth a call
-//! - `incidents`, `alarms`: what an operator has to hear of
+//! - `incidents`, `alarms`: failures that an operator must know about
 //! - `worker`: what the leader does
 //! - `reconciler`: how the leader compares a provider's transactions with the orders
 
@@ -60,7 +60,8 @@ use crate::outbound::breaker::{Breaker, BreakerState, BreakerView};
 
 /// How long a buyer waits to learn whether the provider has canceled their payment.
 const CHECK_TIME: Duration = Duration::from_secs(2);
-/// The pauses of calls that buyers wait for. They also find out when a refused account works again.
+/// The first and the longest breaker pause for calls that buyers wait for. These calls also detect
+/// when a refused account works again.
 const BUYER_PAUSES: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(15));
 
 /// The providers that a node can call.
@@ -137,7 +138,7 @@ impl Providers {
         Self { offers_sandbox: options.sandbox, links: [Channel::sandbox(), toss, stripe] }
     }
 
-    /// The same, with shorter pauses after failures: for tests.
+    /// Shortens the pauses after failures, for tests.
     #[doc(hidden)]
     #[must_use]
     pub fn pausing(mut self, pause: Duration) -> Self {
@@ -147,7 +148,7 @@ impl Providers {
         self
     }
 
-    /// The same, with less time for each answer: for tests.
+    /// Sets the response timeout, for tests.
     #[doc(hidden)]
     #[must_use]
     pub fn with_response_timeout(mut self, response_timeout: Duration) -> Self {
@@ -165,7 +166,7 @@ impl Providers {
         self.link(provider).gateway.as_deref()
     }
 
-    /// The state of the kind of call to a provider that has failed the most.
+    /// The breaker state of the provider's kind of call that has failed the most.
     pub fn view(&self, provider: Provider) -> BreakerView {
         let link = self.link(provider);
         let views = CallKind::ALL.map(|kind| link.breaker(kind).lock().view(Instant::now()));
@@ -173,7 +174,7 @@ impl Providers {
         views.into_iter().max_by_key(badness).unwrap_or(views[0])
     }
 
-    /// Whether buyers can pay with it.
+    /// Whether buyers can pay with this provider.
     pub fn offers(&self, provider: Provider) -> bool {
         self.gateway(provider).is_some() && (provider != Provider::Sandbox || self.offers_sandbox)
     }
@@ -186,7 +187,7 @@ impl Providers {
         self.gateway(provider)?.refusal(total)
     }
 
-    /// Whether it has an object for a payment before the buyer confirms it.
+    /// Whether the provider creates an object for a payment before the buyer confirms it.
     pub const fn is_two_phase(provider: Provider) -> bool {
         matches!(provider, Provider::Stripe)
     }
@@ -196,7 +197,7 @@ impl Providers {
         self.gateway(order.payment.method.as_ref()?.provider)?.checkout(order)
     }
 
-    /// Whether a callback comes from its provider, as far as that one signs them.
+    /// Whether a callback comes from its provider, if the provider signs its callbacks.
     pub fn trusts(
         &self,
         provider: Provider,

@@ -38,7 +38,7 @@ pub struct StripeOptions {
     pub secret_file: String,
     /// The publishable key for the browser.
     pub client_key: String,
-    /// Holds the secrets that callbacks are signed with, one a line.
+    /// Holds the secrets that callbacks are signed with, one per line.
     pub webhook_secret_file: String,
     /// Where its API is.
     pub url: ProviderUrl,
@@ -130,7 +130,7 @@ pub(super) const SECRET_IN_CLIENT_KEY: &str = "it holds a secret key, which ever
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ProviderUrl(pub(super) WebUrl);
 
-/// Text that is no [`ProviderUrl`].
+/// Text that is not a [`ProviderUrl`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error(
     "use https://HOST or https://HOST:PORT, without a path (http:// only for 127.0.0.1 and [::1])"
@@ -180,7 +180,7 @@ pub enum PaymentSetupError {
         /// What is expected.
         expected: &'static str,
     },
-    /// Nobody vouches for a provider.
+    /// There are no certificate authorities to verify a provider's certificate.
     #[error("the operating system has no certificate authorities: install ca-certificates")]
     NoAuthorities,
 }

@@ -34,9 +34,9 @@ use crate::order_archive;
 const PERIOD: Duration = Duration::from_secs(1);
 /// How long it waits when a provider did not answer.
 const PAUSE: Duration = Duration::from_mins(1);
-/// A day is compared by itself when it has been over for this long: what began in it has ended.
+/// A day is reconciled automatically this long after its end, when its payments have settled.
 const SETTLED_MS: i64 = 60 * 60 * 1_000;
-/// Days back that are compared by themselves, if that was missed.
+/// How many days back a missed reconciliation is made up automatically.
 const DAYS_BACK: u32 = 7;
 /// Days back that are compared after a restore. A backup of an empty shop has the log time 1970.
 const RESTORED_DAYS_MAX: u32 = 366;
@@ -45,7 +45,7 @@ const WANTED_MAX: usize = 100;
 /// Orders that are read at once.
 const ORDERS_AT_ONCE: usize = 500;
 
-/// Compares the books of payment providers while its node leads.
+/// Reconciles orders with the providers' transaction lists while its node leads.
 pub struct Reconciler {
     node: Node,
     providers: Arc<Providers>,
@@ -61,7 +61,7 @@ impl std::fmt::Debug for Reconciler {
 #[derive(Default)]
 struct Comparison {
     difference: Option<Difference>,
-    /// What the provider has of it.
+    /// The amount that the provider has kept.
     there: Option<Money>,
     /// What brings the order up to date.
     record: Option<Action>,
@@ -144,7 +144,7 @@ impl Reconciler {
             days.extend(owed);
             let first = rows.orders(OrderFilter::default(), Direction::Ascending, None, 1).items;
             let first = first.first().map(|order| Reconciliation::day_of(order.ticket.now));
-            // With an archive, the shop is older than its oldest order.
+            // With an archive, the oldest order in the rows does not show when the shop began.
             let Some(first) = rows.last_archive_file().map(|_| 0).or(first) else { return days };
             let today = Reconciliation::day_of(now.plus(-SETTLED_MS));
             let over = today.saturating_sub(DAYS_BACK).max(first)..today;
@@ -185,14 +185,15 @@ impl Reconciler {
                 more += 1;
             }
         }
-        // Not before everything was compared: a day that is compared again would not report it.
+        // Records the differences only after everything is compared. Otherwise a retry of the day
+        // would not find them, and would leave them out of the report.
         for action in unheard {
             self.propose(action).await?;
         }
         let report = Report { begun_at, compared, findings, more };
         let keep = ReconciliationReport { day, provider, report: report.clone() };
         self.propose(Action::ReconciliationReport(keep)).await?;
-        // Now, because a day that could not be compared to its end is compared again.
+        // Logs only at the end, because a day whose comparison fails halfway is compared again.
         log(provider, day, &report);
         Ok(())
     }
@@ -249,7 +250,8 @@ impl Reconciler {
                 return Ok(Comparison::default());
             }
         }
-        // The list may be older than the order: ask again, until the order stays as it is meanwhile.
+        // The list may be older than the order, so ask the provider again, until the order is
+        // unchanged across the request.
         let charge_record = loop {
             let charge_record = self.charge_record(provider, name).await?;
             self.node.linearize().await?;
@@ -294,8 +296,8 @@ impl Reconciler {
         link.gateway()?.charge_record(&link.limiter.permit(CallKind::Check), name).await
     }
 
-    /// Whether the order is paid with money that the provider does not know by its name: staff may have
-    /// written down another one. That is reported, and what the provider has may be the same money.
+    /// Whether the order has a capture whose reference the provider does not know: staff may have
+    /// entered a different one. That is reported, and the provider's charge may be the same money.
     async fn has_other_name(
         &self,
         provider: Provider,
@@ -339,8 +341,8 @@ fn log(provider: Provider, day: u32, report: &Report) {
     }
 }
 
-/// How an order differs from what a provider has under this name. What the leader is still asking the
-/// provider about is no difference yet.
+/// How an order differs from what a provider has under this name. A call to the provider that is
+/// still pending does not count as a difference.
 fn difference(order: Option<&Order>, name: &str, kept: Option<Money>) -> Option<Difference> {
     let Some(order) = order else {
         return kept.filter(|kept| kept.amount > 0).map(|_| Difference::UnknownOrder);

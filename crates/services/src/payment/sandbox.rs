@@ -1,13 +1,13 @@
 //! The sandbox: a provider without money, whose tokens choose what happens.
 //!
-//! It keeps no state. What it says follows from the token, the payment and log time, so every node
+//! It keeps no state. Its answers depend only on the token, the payment and log time, so every node
 //! gives the same answer.
 //!
 //! | Token | What happens |
 //! |---|---|
 //! | `ok` | the money is taken |
 //! | `declined` | it is declined with `card_declined`, each time |
-//! | `timeout_then_ok` | the call times out; a look shows that the money was taken |
+//! | `timeout_then_ok` | the call times out; a lookup shows that the money was taken |
 //! | `unknown` | the call times out, and for 30 minutes nobody can tell; then the money was taken |
 //! | `late_webhook` | the money is taken a minute after the order ended unpaid |
 //! | `duplicate_webhook` | the money is taken, and the provider calls back three times |

@@ -3,7 +3,8 @@
 use firstcome_fault::{Bug, armed};
 use uuid::Uuid;
 
-/// [`Bug::DeposedLeaderActs`]: whether a provider is asked without leave of the log.
+/// [`Bug::DeposedLeaderActs`]: whether a provider is called before the log has recorded that the
+/// call begins.
 pub(crate) fn asks_without_leave() -> bool {
     armed(Bug::DeposedLeaderActs)
 }
@@ -13,7 +14,7 @@ pub(crate) fn ignores_fence() -> bool {
     armed(Bug::FenceIgnored)
 }
 
-/// [`Bug::NewKeyOnRetry`]: what a provider knows a call by.
+/// [`Bug::NewKeyOnRetry`]: the idempotency key of a call.
 pub(crate) fn provider_key(key: String) -> String {
     if armed(Bug::NewKeyOnRetry) { format!("{key}_{}", Uuid::now_v7().simple()) } else { key }
 }

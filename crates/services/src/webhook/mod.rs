@@ -41,12 +41,12 @@ use tokio_rustls::TlsConnector;
 pub use self::worker::WebhookWorker;
 use crate::outbound::{self, ConnectError, Connection, WebUrl, is_public, retry_after};
 
-/// For one event, from resolving the server's name to its response. Standard Webhooks recommends 15 to
-/// 30 s, and the console waits 20 s for the result of a test.
+/// The timeout for one event, from resolving the server's name to its response. Standard Webhooks
+/// recommends 15 to 30 s, and the console waits 20 s for the result of a test.
 pub const TIME_MAX: Duration = Duration::from_secs(15);
 /// A body up to this size is read, so that the connection can be used again.
 const REPLY_BYTES_MAX: usize = 16 << 10;
-/// How long its last byte may take.
+/// The timeout for reading that body.
 const REPLY_TIME_MAX: Duration = Duration::from_secs(1);
 
 const ID: HeaderName = HeaderName::from_static("webhook-id");
@@ -112,7 +112,7 @@ pub struct Attempt {
     pub status: Option<StatusCode>,
     /// Why it failed; `None` for a success.
     pub code: Option<&'static str>,
-    /// How long the server wants to be left alone.
+    /// The delay in the server's `Retry-After` header.
     pub retry_after: Option<Duration>,
 }
 
@@ -126,8 +126,7 @@ impl WebhookSender {
         sender
     }
 
-    /// Why a webhook cannot have this address, as far as that can be told without asking for the
-    /// name.
+    /// Why a webhook cannot have this URL, as far as that is known without resolving its host.
     pub fn objection(&self, url: &str) -> Option<&'static str> {
         let Some(parsed) = WebUrl::parse(url).filter(|_| !url.contains('#')) else {
             return Some("must be a URL such as https://shop.example/events, without a password");
@@ -179,8 +178,8 @@ impl WebhookSender {
         let mut sent = None;
         let mut connection = kept.take();
         if let Some(connection) = &mut connection {
-            // The server may have closed it: then a new one is made, and the id tells if the
-            // message got through nevertheless.
+            // The server may have closed the connection. Then the message is resent on a new one,
+            // and its id lets the server detect a duplicate.
             sent = connection.send(url, request(endpoint, message)).await.ok();
         }
         let (response, connection) = if let Some(sent) = sent.zip(connection) {
@@ -198,7 +197,7 @@ impl WebhookSender {
         Ok((status, wait))
     }
 
-    /// Adds what this node sent, and how far all webhooks are.
+    /// Registers metrics of what this node sent, and of the progress of all webhooks.
     pub fn register_metrics(&self, rows: &ReadView, now: Millis, registry: &mut Registry) {
         let help = "Attempts of this node to deliver events to webhooks";
         registry.register("webhook_attempts", help, self.attempts.clone());
@@ -262,7 +261,7 @@ fn signature(secret: &[u8], id: &str, timestamp: &str, body: &[u8]) -> String {
     format!("v1,{}", STANDARD.encode(mac.finalize().into_bytes()))
 }
 
-/// Reads a short body to its end; answers whether it was short.
+/// Reads a short body to its end; returns whether it was short.
 async fn is_read(body: Incoming) -> bool {
     let whole = Limited::new(body, REPLY_BYTES_MAX).collect();
     matches!(tokio::time::timeout(REPLY_TIME_MAX, whole).await, Ok(Ok(_)))

@@ -1,10 +1,10 @@
 //! The webhook worker: the leader delivers events.
 //!
-//! Each webhook has a position in the events, which is a row. A round sends what is behind it, one
-//! event after the other, and then reports how far it came. Rounds of different webhooks run side by
-//! side, and hold nothing but a connection and a page of events, so a slow endpoint delays only
-//! itself. A round that was not reported, because its node stopped leading or died, is done again by
-//! the next leader: the same events, with the same ids.
+//! Each webhook has a position in the events, which is a row. A round sends the events after that
+//! position, one at a time, and then reports how far it got. Rounds of different webhooks run side
+//! by side, and hold nothing but a connection and a page of events, so a slow endpoint delays only
+//! itself. A round that was not reported, because its node stopped leading or died, is done again
+//! by the next leader: the same events, with the same ids.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -40,15 +40,15 @@ const ENTRIES: usize = 20;
 /// From its first delivery on, a round lasts this long: so each webhook costs one log entry a second
 /// at most, and a crash repeats the events of a second.
 const ROUND: Duration = Duration::from_secs(1);
-/// The same for a round in which nothing was wanted.
+/// The length of a round that finds no event to send.
 const QUIET_ROUND: Duration = Duration::from_secs(10);
-/// A position this old is moved on even if nothing happened. Otherwise retention could pass it, and
-/// it would look as if events had been missed.
+/// A position this old is advanced even if there were no events. Otherwise retention could pass it,
+/// and it would look as if events had been missed.
 const POSITION_MS_MAX: i64 = 10 * 60 * 1000;
-/// Failures after which a report is no longer repeated more slowly: every 8 seconds.
+/// The backoff of a failed report stops growing after this many failures, at 8 seconds.
 const REPORT_FAILURES_MAX: u32 = 3;
 
-/// Tells webhooks of events while its node leads.
+/// Delivers events to webhooks while its node leads.
 pub struct WebhookWorker {
     node: Node,
     keyring: KeyLoader,
@@ -66,20 +66,20 @@ impl std::fmt::Debug for WebhookWorker {
 struct Item {
     message: Message,
     place: EventPosition,
-    /// Where the webhook is once it has this.
+    /// The webhook's position after this item is delivered.
     then: EventPosition,
     /// Events up to this revision are missing.
     missed_until: Option<Revision>,
 }
 
-/// What a webhook wants of the next events.
+/// The next events that a webhook subscribes to.
 struct Page {
     items: Vec<Item>,
-    /// Where it is once it has them.
+    /// The webhook's position after they are delivered.
     then: EventPosition,
     /// There are no more events.
     is_last: bool,
-    /// What the rows are of.
+    /// The revision at which the page was read.
     applied: Revision,
 }
 
@@ -118,7 +118,7 @@ impl WebhookWorker {
         }
     }
 
-    /// Webhooks that may be told something now, those that are being told included.
+    /// The webhooks that are ready for a delivery, including those with a round in progress.
     fn due(&self) -> Vec<(Arc<Webhook>, Arc<WebhookProgress>)> {
         if !runs_effects(&self.node) || !matches!(self.keyring.follow(), Ok(true)) {
             return Vec::new();
@@ -146,8 +146,8 @@ impl WebhookWorker {
             && matches!(rows, Ok(Some(rows)) if rows == (webhook.row, progress.row))
     }
 
-    /// Sends the events behind the position of a webhook until there are no more, one fails, or it is
-    /// time to report.
+    /// Sends the events after the position of a webhook until there are no more, one fails, or it
+    /// is time to report.
     async fn round(&self, webhook: &Webhook, progress: &WebhookProgress) {
         let mut report = WebhookReport {
             id: webhook.id,
@@ -240,7 +240,7 @@ impl WebhookWorker {
     }
 }
 
-/// What a webhook wants of the events behind its position.
+/// The events after a webhook's position that it subscribes to.
 fn page(rows: &ReadView, webhook: &Webhook, after: EventPosition) -> Page {
     let applied = rows.applied();
     let stamp = Stamp { revision: applied.revision.unwrap_or_default(), now: applied.now };
@@ -274,9 +274,9 @@ fn page(rows: &ReadView, webhook: &Webhook, after: EventPosition) -> Page {
     Page { items, then, is_last, applied: stamp.revision }
 }
 
-/// Tells a webhook that events are gone which it never got.
+/// Tells a webhook that events were removed before it received them.
 fn missed(webhook: &Webhook, after: EventPosition, removed: EventPosition, now: Stamp) -> Item {
-    // The same for every attempt, and for this webhook only.
+    // The id is the same for every attempt, and unique to this webhook.
     let mut hash = Sha256::new();
     hash.update(webhook.id.get().to_be_bytes());
     for place in [after, removed] {
@@ -310,5 +310,5 @@ fn end_of(attempt: &Attempt, failures: u32) -> RoundEnd {
     }
 }
 
-/// The longest time for which a server can ask to be left alone.
+/// The longest `Retry-After` that is honoured.
 const RETRY_AFTER_MS_MAX: i64 = 60 * 60 * 1000;

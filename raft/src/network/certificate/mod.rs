@@ -69,7 +69,7 @@ impl NodeCertificate {
         Some(Self { holder, configs: RwLock::new((Arc::new(client), Arc::new(server))) })
     }
 
-    /// Uses `new` for all later connections. Fails if this node has an id, and it is for another.
+    /// Uses `new` for all later connections. Fails if this node has an id and `new` is for another.
     pub fn renew(&self, new: Self) -> Result<(), String> {
         let (mut holder, id) = (self.holder.lock(), new.holder.into_inner().id);
         if holder.is_pinned {
@@ -119,7 +119,7 @@ pub(crate) fn require_id(certified: Option<u64>, id: u64) -> Result<(), String> 
     }
 }
 
-/// Makes an error of TLS that is about a certificate a [`Incompatibility`], in an operator's words.
+/// Turns a TLS error about a certificate into an [`Incompatibility`], worded for an operator.
 pub(super) fn explain(error: io::Error) -> io::Error {
     use {AlertDescription as Alert, CertificateError as Wrong};
     let why = match error.get_ref().and_then(|inner| inner.downcast_ref()) {

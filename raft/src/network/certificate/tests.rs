@@ -69,7 +69,7 @@ impl Server {
         Self { node: Node::start(options, Idle).await.unwrap(), address, _folder: folder }
     }
 
-    /// Calls it as node 2, and takes it for node `to`.
+    /// Calls the server as node 2, expecting it to be node `to`.
     async fn call(&self, keys: PeerKeys, to: u64) -> io::Result<Connection> {
         let dialer = Dialer {
             cluster_uuid: self.node.cluster_uuid().to_owned(),

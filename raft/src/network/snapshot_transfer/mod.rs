@@ -1,13 +1,13 @@
 //! Snapshot transfers in progress, which hold back log compaction until their receivers catch up.
 //!
 //! While a large snapshot is sent, a busy leader may write more than it retains. If it purged the
-//! log behind the snapshot, the receiver would need another snapshot, and so on without end. So
-//! the leader keeps the log from the snapshot on until its receiver has caught up; etcd pauses its
+//! log after the snapshot, the receiver would need another snapshot, and so on without end. So the
+//! leader keeps the log from the snapshot on until its receiver has caught up; etcd pauses its
 //! compaction for the same reason (its `server.go`: "a snapshot sending cycle"). openraft keeps
 //! what it is sending, but only until the next error of a link.
 //!
 //! The wait is bounded: a transfer without progress is cancelled, and a receiver that does not
-//! come closer is given up. Until then the log grows by what is written meanwhile.
+//! catch up is abandoned. Until then the log grows by what is written meanwhile.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -38,12 +38,12 @@ struct Receiver {
 
 /// The snapshot has arrived.
 struct CatchingUp {
-    /// How far it was from what may be purged, at its closest, and since when.
+    /// Its smallest distance so far from the purge point, and when it reached that.
     distance: u64,
     since: Instant,
 }
 
-/// A snapshot on its way; dropped before it arrived, it holds nothing.
+/// A snapshot in transit. If dropped before it has arrived, it stops holding back the log.
 pub(crate) struct TransferGuard<'t> {
     transfers: &'t SnapshotTransfers,
     number: u64,
@@ -58,7 +58,8 @@ impl SnapshotTransfers {
         TransferGuard { transfers: self, number }
     }
 
-    /// A member has taken the connection for a snapshot. One that is down does not get this far.
+    /// Counts an attempt once a member has accepted the snapshot connection. A member that is down
+    /// is not counted.
     pub(crate) fn count_attempt(&self, term: u64, member: u64) {
         self.sent.inc();
         let mut attempts = self.attempts.lock();
@@ -66,16 +67,16 @@ impl SnapshotTransfers {
         *attempts.entry((term, member)).or_default() += 1;
     }
 
-    /// Whether the snapshot for a member begins again and again in this term.
+    /// Whether the snapshot transfer to a member keeps restarting in this term.
     pub(crate) fn is_stuck(&self, term: u64, member: u64) -> bool {
         self.attempts.lock().get(&(term, member)).is_some_and(|count| *count > RESTARTS_MAX)
     }
 
-    /// How far the log may be purged, of `upto`: less what receivers read next.
+    /// How far the log may be purged: up to `upto`, but not what receivers still need.
     ///
-    /// `matched` tells up to where a member's log is known to equal this leader's, and `None` if it
-    /// is no member, or this no leader. A receiver that has not come closer for `stall_timeout` is let
-    /// go.
+    /// `matched` returns up to where a member's log is known to equal this leader's, or `None` if
+    /// it is not a member or this node does not lead. A receiver that has not come closer for
+    /// `stall_timeout` is abandoned.
     pub(crate) fn purgeable(
         &self,
         upto: u64,
@@ -99,7 +100,7 @@ impl SnapshotTransfers {
 }
 
 impl TransferGuard<'_> {
-    /// The member has it.
+    /// Records that the member has received the snapshot.
     pub(crate) fn arrived(self) {
         if let Some(receiver) = self.transfers.numbered.lock().get_mut(&self.number) {
             self.transfers.attempts.lock().retain(|(_, member), _| *member != receiver.member);

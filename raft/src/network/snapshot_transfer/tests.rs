@@ -20,13 +20,13 @@ use crate::node::stub::{self, DEADLINE};
 
 const PATIENCE: Duration = Duration::from_mins(2);
 
-/// A newcomer: it agrees to all that goes on from what it has.
+/// A new member that accepts every append that continues its log.
 #[derive(Default)]
 struct Newcomer {
     has: Mutex<Option<LogId>>,
-    /// It takes no entries; connections that bring some break.
+    /// While set, it accepts no entries, and drops connections that bring any.
     deaf: AtomicBool,
-    /// How often one did.
+    /// How many connections it has dropped.
     broken: AtomicU64,
 }
 
@@ -99,7 +99,7 @@ fn purged(node: &Node) -> u64 {
     node.core.log.purged().map_or(0, |mark| mark.index)
 }
 
-/// Story: while a new member installed a snapshot the leader purged the log behind it, sent it the
+/// Story: while a new member installed a snapshot the leader purged the log after it, sent it the
 /// next snapshot, and so on: it was never in sync (found by a soak).
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_log_behind_a_snapshot_waits_for_its_receiver() {
@@ -137,8 +137,8 @@ async fn receive() {
     }
     assert!(purged(&node) <= index, "{} of {index}", purged(&node));
 
-    // It has arrived, and what follows does not get through at first: each time a link breaks,
-    // openraft purges what it was told to.
+    // The snapshot has arrived, but the following entries do not get through at first. Each time a
+    // link breaks, openraft carries out any pending purge.
     newcomer.deaf.store(true, Ordering::Relaxed);
     while reader.read_bytes().await.unwrap().is_some_and(|chunk| !chunk.is_empty()) {}
     assert_eq!(stuck(), ["n2"]);

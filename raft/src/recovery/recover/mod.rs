@@ -23,7 +23,7 @@ use crate::format::types::Payload;
 use crate::recovery::offline::{self, OfflineNode, undecodable};
 use crate::store::state_machine::meta_of;
 
-/// Of the log at a time: 4 MiB.
+/// Bytes of the log that are read at a time: 4 MiB.
 const READ_BYTES_MAX: usize = 4 << 20;
 
 /// What a stopped node knows.
@@ -88,8 +88,8 @@ impl Survivor {
         })
     }
 
-    /// The one with the most advanced log, as an election would choose. The order of `survivors`
-    /// does not matter, so that every machine chooses the same.
+    /// The survivor with the most advanced log, as an election would choose. The order of
+    /// `survivors` does not matter, so that every machine chooses the same.
     pub fn choose(survivors: &[Self]) -> Result<&Self, Unrecoverable> {
         let best = survivors.iter().filter(|it| !it.voters.is_empty());
         let best = best.max_by_key(|it| (it.term, it.leader, it.last, it.identity.node_id));
@@ -125,19 +125,19 @@ pub enum Unrecoverable {
     /// The logs of these two cannot be compared.
     #[error("{0} and {1} are of different clusters, or one was recovered already: leave one out")]
     OtherHistory(String, String),
-    /// This one may not run.
+    /// This survivor is not allowed to run.
     #[error(
         "{0} was removed, has diverged, or its restore or recovery was interrupted: leave it out, or \
          repeat the interrupted command"
     )]
     Inactive(String),
-    /// They can elect a leader.
+    /// The survivors are a majority, so they can elect a leader themselves.
     #[error("a majority of the voters has survived: start them, and nothing is lost")]
     HasMajority,
 }
 
 /// Makes the node of `dir` the only member of a new incarnation, at the addresses of `own`.
-/// `follow_up` is that of [`crate::Restore::finish`].
+/// `follow_up` works as in [`crate::Restore::finish`].
 pub fn recover(
     mut dir: DataDir,
     own: &Peer,

@@ -40,7 +40,7 @@ const CHUNK_ENTRIES_MAX: usize = 256;
 /// Bytes that are read and applied at once. Pictures would otherwise make a chunk of any size.
 pub(super) const APPLY_BYTES_MAX: usize = 1 << 20;
 
-/// Room for the entries of a usual chunk, so that it is not moved while it grows.
+/// Room for the entries of a usual chunk, so that it is not reallocated as it grows.
 const CHUNK_ENTRIES_USUAL: usize = 64;
 
 /// A snapshot that is being sent or was received.
@@ -172,7 +172,8 @@ impl StateMachine {
                     command = Some(decoded);
                 }
                 EntryPayload::Membership(m) => {
-                    // Not only the last one: a member that came and went in one chunk keeps its id.
+                    // Checks every membership of a chunk, so that the id of a member that came and
+                    // went in it stays taken.
                     let largest = m.nodes().map(|(id, _)| *id).max().unwrap_or(0);
                     self.meta.node_id_max = self.meta.node_id_max.max(largest);
                     membership = Some(types::StoredMembership::new(Some(entry.log_id), m));
@@ -198,8 +199,8 @@ impl StateMachine {
         let meta = Bytes::from(codec::encode(&self.meta));
         let began = Instant::now();
         // A chunk takes about a millisecond. Waiting until a checkpoint has made room takes longer,
-        // and Raft's core must go on meanwhile. Always leaving the scheduler would cost a quarter
-        // of the throughput.
+        // and Raft's core must go on meanwhile. Calling `block_in_place` every time would cost a
+        // quarter of the throughput.
         let decided = if self.state.has_room() {
             self.state.apply(&committed, meta)?
         } else {
@@ -261,7 +262,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         meta: &types::SnapshotMeta,
         snapshot: SnapshotData,
     ) -> io::Result<()> {
-        // Before the rows take the place of those that work.
+        // The header is checked before the snapshot replaces the working rows.
         let installed = block_in_place(|| match snapshot {
             SnapshotData::Incoming(writer) => {
                 check_head(meta, writer.applied().as_ref())?;

@@ -1,9 +1,10 @@
 //! Verifies each page of `state.redb` once per start, before redb sees it.
 //!
 //! redb can only check a whole file that nobody uses, and trusts what it reads otherwise. So the
-//! backend below it keeps the *frontier*: the pages that are not verified yet, but whose parents are.
-//! redb reaches a page only through its parent, so any page that it reads is in the frontier, was
-//! verified, or was written since the start. [`PageCheck::step`] works the frontier off meanwhile.
+//! backend below it keeps the *frontier*: the pages that are not verified yet, but whose parents
+//! are. redb reaches a page only through its parent, so any page that it reads is in the frontier,
+//! was verified, or was written since the start. [`PageCheck::step`] verifies the rest of the
+//! frontier in the background.
 //!
 //! The file may be written at any time. A page is verified before it is copied, so damage never gets
 //! a new checksum.
@@ -29,10 +30,10 @@ use crate::error::Error;
 
 /// What one step verifies. A checkpoint may have to wait for it.
 const STEP_BYTES: u64 = if cfg!(test) { 8 << 10 } else { 1 << 20 };
-/// To see whose a file is, and how far, takes a handful of pages.
+/// Reading a file's identity and applied position takes only a few pages.
 const PEEK_CACHE_BYTES: usize = 1 << 20;
 
-/// The check of the file that was opened last through it; a copy shows the same.
+/// The page check of the file that it opened last. Clones share it.
 #[derive(Clone, Default, Debug)]
 pub struct PageCheck(Arc<Mutex<Current>>);
 
@@ -65,7 +66,7 @@ impl PageCheck {
         file::open(CheckedBackend(file), path, cache_bytes)
     }
 
-    /// The same, to look at it: what redb writes stays in memory.
+    /// Opens a file for inspection: what redb writes stays in memory.
     pub(crate) fn peek(&self, disk: &dyn Disk, path: &Path) -> Result<Database, Error> {
         let file = disk.open_read_only(path).map_err(|error| Error::missing(path, error))?;
         let overlay = Overlay::new(file).map_err(|error| Error::io(path, error))?;
@@ -80,7 +81,7 @@ impl PageCheck {
         self.file().map_or(Ok(false), |file| file.step().map_err(|error| redb_error(path, error)))
     }
 
-    /// Verifies all of them.
+    /// Verifies all remaining pages.
     pub(crate) fn finish(&self, path: &Path) -> Result<(), Error> {
         while self.step(path)? {}
         Ok(())
@@ -91,7 +92,8 @@ impl PageCheck {
         *self.0.lock() = Current::default();
     }
 
-    /// After a damaged page, redb tells all other callers only that its I/O has failed.
+    /// Replaces an I/O error with the damage that caused it: after a damaged page, redb gives all
+    /// other callers only a generic I/O error.
     pub(crate) fn explain(&self, path: &Path, error: Error) -> Error {
         self.0.lock().damage.clone().map_or(error, |damage| Error::corrupt(path, damage))
     }
@@ -158,7 +160,8 @@ impl CheckedFile {
             let Range { start, end } = self.layout.place(&page);
             bytes.resize(usize::try_from(end - start).map_err(io::Error::other)?, 0);
             let read = self.read(start, &mut bytes);
-            // Otherwise the page was freed and cut off meanwhile.
+            // The error counts only if the page is still in the frontier; otherwise it was freed
+            // and truncated meanwhile.
             if read.is_err() && self.frontier.lock().contains_key(&start) {
                 read?;
             }
@@ -191,7 +194,8 @@ impl StorageBackend for CheckedBackend {
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
-        // Pages behind the end of a file that was cut short must stay, to be found missing.
+        // Pages past the end of a truncated file must stay in the frontier, so that they are found
+        // missing.
         let before = self.len()?;
         if len < before {
             self.0.forget(len..before);

@@ -1,9 +1,9 @@
 //! A chunk of neighbouring keys, compressed by column.
 //!
-//! Keys that ascend with the log share most of their bytes with their neighbours: the pool, the status,
-//! the high bytes of times and tickets. Seen as a table of one key per line, most columns are constant.
-//! A compressed chunk keeps only the others, so its keys still have one width, and are searched and
-//! removed in place.
+//! Keys that ascend with the log share most of their bytes with their neighbours: the pool, the
+//! status, the high bytes of times and tickets. Seen as a table of one key per row, most columns
+//! are constant. A compressed chunk keeps only the others, so its keys still have one width, and
+//! are searched and removed in place.
 
 use std::cmp::Ordering;
 
@@ -23,7 +23,7 @@ const GROWTH_KEYS: usize = if cfg!(test) { 2 } else { 32 };
 /// At least one key, in ascending order.
 #[derive(Debug)]
 pub(crate) struct Chunk {
-    /// It also supplies the columns that are not kept.
+    /// The last key, in full. It also supplies the columns that are not kept.
     last: Key,
     /// Never empty.
     kept: Columns,
@@ -52,7 +52,7 @@ impl Chunk {
         Self { last: key, kept: ALL, bytes: key.as_slice().to_vec() }
     }
 
-    /// The fields of a chunk that has its keys from one of them on.
+    /// The fields of a chunk that holds this chunk's keys from position `at` on.
     pub(super) fn parts_from(&self, at: usize) -> (&Key, Columns, &[u8]) {
         (&self.last, self.kept, &self.bytes[at * self.stride()..])
     }
@@ -96,7 +96,8 @@ impl Chunk {
         key_of(key)
     }
 
-    /// The number of its keys that compare with a bound of any width as `is_before` wants.
+    /// The number of its keys whose ordering against `bound` satisfies `is_before`. The bound may
+    /// have any width.
     pub(super) fn partition_point(
         &self,
         bound: &Key,
@@ -106,7 +107,8 @@ impl Chunk {
         if self.kept == ALL || wanted.len() != last.len() {
             return partition_point(self.len(), |at| is_before(self.compare(at, bound)));
         }
-        // Lines are compared as they are, up to the first constant column in which the bound differs.
+        // Keys are compared in compressed form, up to the first constant column in which the bound
+        // differs.
         let first = positions(differing(wanted, last) & !self.kept).next();
         let tie = first.map_or(Ordering::Equal, |at| last[at].cmp(&wanted[at]));
         let columns = positions(self.kept).take_while(|at| first.is_none_or(|first| *at < first));
@@ -162,8 +164,8 @@ impl Chunk {
         }
     }
 
-    /// Takes the lower half out, without spare room, and compressed if that saves a third: where keys
-    /// roughly ascend, no more will come there.
+    /// Splits off the lower half, without spare capacity, and compresses it if that saves a third:
+    /// where keys roughly ascend, it will get no more.
     pub(super) fn split(&mut self) -> Self {
         let (half, stride) = (self.len() / 2, self.stride());
         let last = self.key(half - 1);
@@ -185,7 +187,7 @@ impl Chunk {
         columns.filter(|(_, bits)| *bits != 0).map(|(at, _)| 1 << at).sum()
     }
 
-    /// Keeps other columns from now on; they include all that vary.
+    /// Changes the set of kept columns, which must include all that vary.
     fn keep(&mut self, kept: Columns) {
         if kept != self.kept {
             let mut new = Self { last: self.last, kept, bytes: Vec::new() };

@@ -13,7 +13,8 @@ use firstcome_domain::kernel::key::Key;
 
 pub(crate) use self::chunk::Chunk;
 
-/// Keys in one chunk at most. An insert moves half of them, and a split a part of the list of chunks.
+/// Keys in one chunk at most. An insert moves half of them, and a split shifts part of the chunk
+/// list.
 const CHUNK_KEYS_MAX: usize = if cfg!(test) { 8 } else { 256 };
 
 /// The set. All keys given to it have its width; bounds may have any.
@@ -27,11 +28,12 @@ pub(crate) struct KeySet {
     fences: VecDeque<u64>,
 }
 
-/// The gap before a key: its chunk, and its place there. Behind the last key, that is the end of the
+/// The gap before a key: its chunk, and its place there. After the last key, that is the end of the
 /// last chunk.
 type Gap = (usize, usize);
 
-/// The first bytes of a key, padded with zeros. Keys whose prefixes differ sort like those.
+/// The first bytes of a key, padded with zeros. Keys with different prefixes sort as their prefixes
+/// do.
 fn prefix(key: &Key) -> u64 {
     let key = key.as_slice();
     let padded = || std::array::from_fn(|at| key.get(at).copied().unwrap_or(0));
@@ -58,7 +60,7 @@ impl KeySet {
         Self { width, chunks: VecDeque::new(), fences: VecDeque::new() }
     }
 
-    /// The keys behind one, as the parts of chunks.
+    /// The keys after `key`, as the parts of chunks.
     pub(crate) fn parts_after(
         &self,
         key: Option<&Key>,
@@ -79,7 +81,7 @@ impl KeySet {
         self.chunks.back().map_or((0, 0), |last| (self.chunks.len() - 1, last.len()))
     }
 
-    /// The gap behind all keys that compare with `bound` as `is_before` wants.
+    /// The gap after all keys whose ordering against `bound` satisfies `is_before`.
     fn gap(&self, bound: &Key, is_before: impl Fn(Ordering) -> bool) -> Gap {
         let wanted = prefix(bound);
         let chunk_is_before = |at: usize| {

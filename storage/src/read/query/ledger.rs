@@ -36,7 +36,7 @@ impl ReadView {
                 })
                 .peekable();
             if wanted.peek().is_none() {
-                // An entry without movements was looked at too: the list goes on behind it.
+                // An entry without movements counts as examined too, so the cursor moves past it.
                 let pool = pool.unwrap_or(PoolId::Product(ProductId::new(0)));
                 let (revision, offset) = (journal.stamp.revision, u32::MAX);
                 return builder.push(LedgerKey { pool, revision, offset }, None);

@@ -15,7 +15,7 @@ use crate::error::Error;
 use crate::read::scan::{Direction, Scan, prefix_end};
 use crate::read::view::ReadView;
 
-/// One beginning of keys that end with (revision, id), in one index.
+/// A key prefix in an index whose keys end with (revision, id).
 #[derive(Clone, Copy)]
 pub(super) struct IndexPrefix {
     table: TableId,
@@ -24,12 +24,12 @@ pub(super) struct IndexPrefix {
 
 impl IndexPrefix {
     pub(super) fn of<I: Index, P: KeyPart>(prefix: &P) -> Self {
-        // Every id is as wide as this one.
+        // `OrderId` stands in for any id, because all have the same width.
         const { assert!(P::WIDTH + <(Revision, OrderId)>::WIDTH == I::Key::WIDTH) };
         Self { table: I::TABLE, prefix: Key::of(prefix) }
     }
 
-    /// The prefix with a revision, or a revision and an id, behind it.
+    /// The prefix, followed by a revision, or by a revision and an id.
     fn key(&self, parts: &impl KeyPart) -> Key {
         let bytes = [self.prefix.as_slice(), Key::of(parts).as_slice()].concat();
         Key::from_slice(&bytes).expect("Source::of compared the widths")
@@ -48,7 +48,7 @@ impl TicketRange {
 }
 
 impl ReadView {
-    /// Visits the rows behind several beginnings by ticket, each once, until told to stop.
+    /// Visits the rows under several prefixes in ticket order, each once, until `visit` says stop.
     pub(super) fn merge<I: KeyPart + Copy + Ord>(
         &self,
         sources: &[IndexPrefix],

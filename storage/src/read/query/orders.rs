@@ -98,8 +98,8 @@ impl ReadView {
         TicketRange { first: Revision::new(first), end }
     }
 
-    /// The lowest ticket from which on all orders were placed at a time that fits. Log time never
-    /// goes back along tickets, so a binary search finds it.
+    /// The lowest ticket from which all later orders were placed at a time that satisfies `fits`.
+    /// Log time never goes back along tickets, so a binary search finds it.
     fn first_ticket(&self, fits: impl Fn(Millis) -> bool) -> Revision {
         let newest = self.applied().revision.map_or(0, Revision::get);
         let (mut low, mut high) = (0, newest.saturating_add(1));
@@ -119,7 +119,7 @@ impl ReadView {
         Revision::new(low)
     }
 
-    /// The beginnings of index keys that hold every order the filter can match.
+    /// The index prefixes that cover every order the filter can match.
     fn order_sources(&self, filter: &OrderFilter) -> Vec<IndexPrefix> {
         let of_pool = |pool: PoolId| match filter.status {
             None => vec![

@@ -38,7 +38,7 @@ impl<T, K: Copy> PageBuilder<T, K> {
         Self { items: Vec::new(), limit, examined: 0, last: None, full: false }
     }
 
-    /// Takes the next row into account; `false` when the page is over before it.
+    /// Examines the next row; `false` if the page ends before it.
     pub(super) fn push(&mut self, key: K, item: Option<T>) -> bool {
         if self.items.len() == self.limit || self.examined == EXAMINED_MAX {
             self.full = true;

@@ -15,14 +15,13 @@ use super::page::{Cursor, Page, PageBuilder};
 use crate::read::scan::{Direction, prefix_end};
 use crate::read::view::ReadView;
 
-/// Products that a part of a name may have for the index of names to be used; for more, every few
-/// products match, and the list by ticket finds them as fast.
+/// The most matches for which the name index is used. With more, matches are so frequent that the
+/// list by ticket finds them as fast.
 const NAMES_MAX: usize = 1000;
 
 impl ReadView {
     /// Products that `keep` accepts, by the entry that created them; `offered` leaves discontinued
-    /// ones out. With a part of a `name`, only products that may have it are looked at: `keep` must
-    /// still compare.
+    /// ones out. `name` only narrows the candidates, so `keep` must still compare it.
     pub fn products(
         &self,
         offered: bool,

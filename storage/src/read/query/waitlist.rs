@@ -14,7 +14,7 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// The entries of these lines, by ticket; only one customer's if `customer` says so.
+    /// The entries of these waitlists, by ticket; only one customer's if `customer` is given.
     pub fn entries_of_pools(
         &self,
         pools: &[PoolId],
@@ -38,8 +38,8 @@ impl ReadView {
         builder.finish()
     }
 
-    /// A customer's waitlist entries, by the entry that put them there; only those that have ended
-    /// or only others if `ended` says so.
+    /// A customer's waitlist entries, by the log entry that created them; only those that have
+    /// ended or only others if `ended` says so.
     pub fn waitlist_entries(
         &self,
         customer: UserId,

@@ -32,7 +32,8 @@ pub struct Backup {
 }
 
 impl Backup {
-    /// Reads the head, which needs no key. Refuses what is no backup, and one of a later format.
+    /// Reads the head, which needs no key. Refuses a file that is not a backup, or has a later
+    /// format.
     pub fn open(path: &Path, cipher: Option<Arc<dyn Cipher>>) -> Result<Self, Error> {
         let file = File::open(path).map_err(|error| Error::io(path, error))?;
         let mut input = Input { path: path.to_owned(), file: BufReader::new(file) };
@@ -116,7 +117,8 @@ impl Backup {
 
     fn install_rows(&mut self, state: &State) -> Result<Applied, Error> {
         let path = self.input.path.clone();
-        // The receiver would blame the file that it builds.
+        // Reports damage against the backup's path; the receiver would name the file that it
+        // builds.
         let blame = |error| match error {
             Error::Corrupt { detail, .. } => Error::corrupt(&path, detail),
             other => other,

@@ -16,21 +16,22 @@ use crate::disk::DiskFile;
 use crate::memory::key_set::{Chunk, KeySet};
 use crate::memory::live_index::LiveIndexes;
 
-/// Kinds of record. Each begins with its kind, the position of its index, and a key behind its length.
+/// Kinds of record. Each begins with its kind, the position of its index, and a length-prefixed
+/// key.
 const REMOVED: u8 = 0;
 const ADDED: u8 = 1;
-/// The key is the chunk's last. Its columns follow, and its bytes behind their length.
+/// The key is the chunk's last. Its columns follow, and then its length-prefixed bytes.
 const CHUNK: u8 = 2;
 
 /// Chunks that are copied under one lock.
 const CHUNKS_PER_LOCK: usize = if cfg!(test) { 2 } else { 32 };
 
-/// From the size and time of the program's file. Another build, even of the same release, may derive
-/// other keys from the same rows.
+/// Identifies the build by the size and time of the program's file. Another build, even of the same
+/// release, may derive other keys from the same rows.
 static BUILD: LazyLock<u64> = LazyLock::new(|| {
     let program = std::env::current_exe().and_then(std::fs::metadata).ok();
     let build = program.and_then(|it| Some((it.len(), it.modified().ok()?)));
-    // An unknown build reads no file but its own process's.
+    // If the build cannot be identified, only files written by this process are accepted.
     let (bytes, time) = build.unwrap_or_else(|| (0, std::time::SystemTime::now()));
     xxh3_64(&codec::encode(&(bytes, time.duration_since(UNIX_EPOCH).unwrap_or_default())))
 });
@@ -50,7 +51,7 @@ impl Changes {
         put_head(&mut self.0, if is_added { ADDED } else { REMOVED }, index, key);
     }
 
-    /// Leaves room for as many again.
+    /// Takes the changes, and leaves capacity for as many again.
     pub(crate) fn take(&mut self) -> Self {
         let room = Vec::with_capacity(self.0.len());
         Self(std::mem::replace(&mut self.0, room))
@@ -68,7 +69,7 @@ fn take_head(rest: &mut &[u8]) -> Option<(u8, u8, Key)> {
     Some((kind, index, Key::from_slice(rest.split_off(..usize::from(length))?)?))
 }
 
-/// How far the chunks of a file go: all of the indexes before this one, and this one up to a key.
+/// How far a file's chunks reach: all indexes before this position, and this index up to a key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub(super) struct Cursor(u8, Option<Key>);
 
@@ -76,7 +77,7 @@ impl Cursor {
     pub(super) const END: Self = Self(u8::MAX, None);
 }
 
-/// Records on their way to a file, behind room for their length.
+/// Records to be written to a file, preceded by room for their length.
 pub(super) struct Batch(Vec<u8>);
 
 impl Default for Batch {
@@ -86,7 +87,7 @@ impl Default for Batch {
 }
 
 impl Batch {
-    /// Copies about `bytes_max` of the chunks behind `cursor`, and moves it.
+    /// Copies about `bytes_max` of the chunks after `cursor`, and advances it.
     pub(super) fn of_chunks(
         indexes: &RwLock<LiveIndexes>,
         cursor: &mut Cursor,
@@ -123,7 +124,8 @@ fn mark(is_complete: bool, meta: &StateMeta) -> [u8; 16] {
 pub(super) struct BatchFile {
     file: Arc<dyn DiskFile>,
     at: u64,
-    /// Of the last batch. It seeds the next, so that nothing counts that a crash left behind it.
+    /// The checksum of the last batch. It seeds the next one, so that stale bytes left by a crash
+    /// never verify.
     checksum: u64,
     pub(super) chunk_bytes: usize,
     pub(super) change_bytes: usize,
@@ -155,7 +157,8 @@ impl BatchFile {
         }
         self.chunk_bytes += chunks_end - 8;
         out.extend_from_slice(&mark(*cursor == Cursor::END, meta));
-        // With the frame, so that a file of batches without changes does not grow without end.
+        // Counts the framing too, so that a file of batches without changes does not grow without
+        // end.
         self.change_bytes += out.len() - chunks_end;
         let length = (out.len() - 8) as u64;
         out[..8].copy_from_slice(&length.to_le_bytes());

@@ -29,8 +29,8 @@ use crate::error::Error;
 use crate::memory::live_index::LiveIndexes;
 use crate::seeded;
 
-/// The file is written anew when its changes take more than this part of its chunks. A change is
-/// twice as long as a key in a chunk, and many times slower to load.
+/// The file is rewritten when its changes exceed the size of its chunks divided by this. A change
+/// is twice as long as a key in a chunk, and many times slower to load.
 const CHANGES_PART: usize = 4;
 /// Bounds the memory of a slice, and the changes of a small file, whatever the settings are.
 const SLICE_BYTES_MAX: usize = 64 << 20;
@@ -41,7 +41,7 @@ const PAUSE_CHECKPOINTS: u32 = if cfg!(test) { 2 } else { 300 };
 pub(crate) struct IndexFile {
     dir: Arc<LockedDir>,
     slice_bytes: usize,
-    /// Complete, and as far as the last checkpoint.
+    /// The complete file, up to date with the last checkpoint.
     current: Option<BatchFile>,
     /// The file that will replace it, and how far its chunks go.
     next: Option<(BatchFile, Cursor)>,
@@ -64,7 +64,7 @@ impl IndexFile {
         Self { dir: Arc::clone(dir), slice_bytes, current: None, next: None, pause: 0 }
     }
 
-    /// Like [`read`], and goes on with that file.
+    /// Like [`read`], and continues to append to that file.
     pub(crate) fn load(&mut self, meta: &StateMeta) -> Option<LiveIndexes> {
         batch::note_build();
         let mut file = BatchFile::new(self.dir.disk.open(&self.dir.file(INDEX_FILE)).ok()?);
@@ -141,7 +141,7 @@ impl IndexFile {
             .map_err(|error| Error::io(path, error))
     }
 
-    /// Leaves the room on the disk to the log and the rows.
+    /// Removes both files and pauses, which leaves the disk space to the log and the rows.
     fn give_up(&mut self, error: &io::Error) {
         tracing::warn!(%error, "cannot write {INDEX_FILE}; until that works, a start takes longer");
         (self.current, self.next, self.pause) = (None, None, PAUSE_CHECKPOINTS);

@@ -47,7 +47,7 @@ impl Node {
         Self { disk, indexes, changes, file, step: 0, checkpoints: Vec::new() }
     }
 
-    /// Keys that ascend and keys in no order come and go, and some come back.
+    /// Adds and removes ascending and unordered keys, and adds some of them again.
     fn work(&mut self) {
         let mut indexes = self.indexes.write();
         for _ in 0..6 {

@@ -1,5 +1,5 @@
-//! The backlog: what is counted is what is unsaved, and apply waits only while that is too much. And
-//! what is kept for readers: no more than they can ask for.
+//! Tests of the backlog: its counter equals the unsaved bytes, and apply waits only while they are
+//! too many. Also tests that old versions are kept only while readers need them.
 
 use std::ops::Bound;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -82,8 +82,8 @@ fn counted(state: &State) -> usize {
     state.shared().unsaved_bytes.load(Ordering::Relaxed)
 }
 
-/// Story: the counter kept what a snapshot had carried away, and apply waited for a checkpoint
-/// that had nothing to do.
+/// Story: the counter still included rows that a snapshot had saved or replaced, and apply waited
+/// for a checkpoint that had nothing to do.
 #[test]
 fn nothing_is_counted_after_a_checkpoint_a_snapshot_or_an_install() {
     let dir = directory();
@@ -146,7 +146,7 @@ fn what_is_counted_is_what_is_unsaved_at_every_moment() {
     assert!(looks > 100 && full > 0, "{looks} looks, {full} of them at unsaved rows");
 }
 
-/// The disk takes its time: one checkpoint is under way, and nobody takes what is applied since.
+/// A slow disk: one checkpoint is in progress, so the rows applied since then pile up.
 #[test]
 fn apply_waits_while_too_much_is_unsaved_and_goes_on_after_a_checkpoint() {
     let dir = directory();
@@ -236,7 +236,7 @@ fn earlier_versions_are_kept_only_while_somebody_can_ask_for_them() {
     apply_each(2002..2004);
     assert_eq!(older(&state), 1, "after the reader");
     assert!(undo_records(&state) < 20, "{} notes after the reader", undo_records(&state));
-    // One call with many entries: nobody can ask for what is between its ends.
+    // One call with many entries: no reader can see the revisions inside it.
     state.apply(&orders(2004..3004).collect::<Vec<_>>(), Bytes::new()).unwrap();
     assert_eq!(older(&state), 1, "in one call");
 }
@@ -250,7 +250,7 @@ fn a_checkpoint_saves_nothing_of_a_call_that_failed() {
     let state = State::open_inline(&dir, OPTIONS, log).unwrap();
     let result = state.apply(&[product(1), product(1)], Bytes::from_static(b"meta"));
     assert!(matches!(result, Err(Error::Invariant(_))), "{result:?}");
-    // It had looked whether all is well before apply failed.
+    // A checkpoint that passed its poison check before apply failed.
     let mut saved = state.shared().saved.lock();
     let result = state.shared().save(&mut saved);
     assert!(matches!(result, Err(Error::Invariant(_))), "{result:?}");
@@ -365,7 +365,7 @@ fn start(disk: &SimDisk, verify: bool) -> State {
     State::open_inline(&dir, StateOptions { checkpoint_bytes: 2_000, ..OPTIONS }, log).unwrap()
 }
 
-/// A key that follows from no row shows where the keys of a start come from.
+/// A key that no row produces shows whether a start loaded the indexes or rebuilt them.
 #[test]
 fn a_start_after_a_crash_uses_the_saved_indexes_unless_it_is_told_to_verify() {
     let disk = SimDisk::new().running();

@@ -9,12 +9,12 @@ use super::{PRODUCTS, shown};
 use crate::blank;
 use crate::sheet::{Writer, read};
 
-/// Whatever means something to the writer or the reader of CSV.
+/// Fragments that have a special meaning to the CSV writer or reader.
 const PIECES: &[&str] = &[
     "'", "''", "\"", "=", "=\"", "-", "+", "@", "\u{ff1d}", ",", ";", "\t", "|", "\n", " ", "007",
     "1", "a", "컵", "sep=", "name",
 ];
-/// The same for a sheet of a workbook.
+/// Fragments that have a special meaning in a sheet of a workbook.
 const TAGS: &[&str] = &[
     "<row>",
     "<row r=\"4294967295\">",

@@ -20,7 +20,7 @@ const REPLY_BYTES_MAX: usize = 4 << 20;
 const REQUEST_TIME: Duration = Duration::from_mins(3);
 /// Each attempt is signed anew; this allows for a clock that is behind.
 const SIGNATURE_LIFE: Duration = Duration::from_mins(15);
-/// As many as botocore makes.
+/// The same number of attempts as botocore makes.
 pub(super) const ATTEMPTS_MAX: u32 = 5;
 /// The longest pause before the first retry. It doubles with each further one.
 const BACKOFF: Duration = Duration::from_millis(if cfg!(test) { 1 } else { 2000 });
@@ -82,7 +82,7 @@ impl Client {
         url: &WebUrl,
         request: Request<Full<Bytes>>,
     ) -> Result<Response<String>, Box<dyn std::error::Error + Send + Sync>> {
-        // The operator chose the address, so it may be any.
+        // The operator configured the address, so any address is allowed.
         let mut connection = Connection::open(url, self.tls.as_ref(), |_| true).await?;
         let (head, body) = connection.send(url, request).await?.into_parts();
         let body = Limited::new(body, REPLY_BYTES_MAX).collect().await?.to_bytes();

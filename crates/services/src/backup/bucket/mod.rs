@@ -112,7 +112,8 @@ impl Bucket {
         let tags: Vec<&str> = tags.iter().map(String::as_str).collect();
         let action = self.s3.complete_multipart_upload(by, &key, id, tags.into_iter());
         let body = action.clone().body();
-        // Servers differ in all but the ETag of a success.
+        // The `ETag` element is the only part of a successful response that all servers have in
+        // common.
         let read =
             |reply: &Response<String>| no_error(reply).filter(|()| reply.body().contains("<ETag>"));
         let Err(error) = self.client.send(action, body, read).await else { return Ok(()) };

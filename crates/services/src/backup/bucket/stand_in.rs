@@ -44,7 +44,7 @@ pub(super) enum Fault {
     Blank,
     /// The connection is closed before the request takes effect.
     Dropped,
-    /// The connection is closed after that.
+    /// The connection is closed after the request takes effect.
     ResponseLost,
     /// A bit of the body flips on its way.
     Damaged,

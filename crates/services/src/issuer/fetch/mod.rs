@@ -17,7 +17,7 @@ use super::key_set::JWKS_BYTES_MAX;
 use super::options::JwksUrl;
 use crate::outbound::{self, ConnectError, Connection, is_public};
 
-/// The whole exchange, from the name to the last byte.
+/// The timeout of the whole exchange, from name resolution to the last byte.
 const FETCH_TIME: Duration = Duration::from_secs(10);
 
 /// Why there is no answer.

@@ -1,7 +1,7 @@
 //! What each mail about an order says.
 //!
-//! Each function writes a body and returns the id of its subject, or `None` if the order has outlived
-//! the notice.
+//! Each function writes a body and returns the id of its subject, or `None` if the notice is out of
+//! date.
 
 use firstcome_api_types::variant::full_name;
 use firstcome_domain::Millis;
@@ -62,12 +62,13 @@ fn promoted(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     Some(subject)
 }
 
-/// Whether a place in a draw became this order. Those who got in line later only had their turn.
+/// Whether this order was won in a draw, as opposed to promoted for a buyer who joined the waitlist
+/// later.
 fn is_won(order: &Order) -> bool {
     order.lines.iter().any(|line| line.extra.draw_place.is_some())
 }
 
-/// Only shops that take transfers send this.
+/// Only shops that accept bank transfers send this mail.
 fn placed(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     w.say("mail-order-held");
     ask_for_payment(w, order, "mail-order-held-pay-by")?;
@@ -91,7 +92,7 @@ fn ask_for_payment(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<
     let pay_by = order.pay_by.filter(|_| order.status == Status::PaymentPending)?;
     w.prices();
     if order.total == 0 {
-        // It waits for its address, which may yet bring a shipping fee.
+        // The order waits for its address, which may still add a shipping fee.
         w.say_time("mail-order-address-by", pay_by);
         w.link("mail-order-link");
         return Some(());
@@ -143,7 +144,7 @@ fn shipping(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     if !order.needs_shipping() || order.status.is_terminal() {
         return None;
     }
-    // Only staff enter these.
+    // Only staff enter tracking details, so these prove that the order was shipped.
     let has_tracking = order.tracking_no.is_some() || order.extra.carrier.is_some();
     if stage(order).is_assumed && !has_tracking {
         w.say("mail-order-shipping-assumed");
@@ -218,7 +219,7 @@ fn address_changed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     w.say("mail-order-address-changed");
     w.address(address);
     if facts.order.status == Status::PaymentPending {
-        // The shipping fee follows the country.
+        // The shipping fee depends on the country.
         w.prices();
     }
     w.say("mail-order-address-check");
@@ -252,7 +253,7 @@ fn return_requested(w: &mut Writer<'_>, order: &Order, at: Millis) -> Subject {
     if order.lines.iter().any(|line| line.returnable_units() > 0) {
         w.items(HEADING, Line::returning_units);
     } else if order.payment.extra.refunds.iter().all(|it| it.reason != RefundReason::Granted) {
-        // The return is done already, and it was of every unit.
+        // The return is already complete, and covered every unit.
         w.items(HEADING, returnable);
     } else {
         // The order does not say how many units other refunds were for.

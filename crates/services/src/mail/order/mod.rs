@@ -1,8 +1,8 @@
 //! Mails about orders, with the texts of `crates/i18n/locales/*/order-mails.ftl`.
 //!
-//! A notice names only its order and what happened. The mail is made from the order as it is when the
-//! mail is sent, which may be hours later. So it has what was corrected since, and a notice that the
-//! order has outlived is not sent.
+//! A notice names only its order and what happened. The mail is made from the order as it is when
+//! the mail is sent, which may be hours later. So it includes later corrections, and a notice that
+//! is out of date is not sent.
 //!
 //! - `compose`: what each mail says; `refunds`: what it says about money that goes back
 //! - `writer`: sentences, prices and addresses in the customer's language
@@ -28,7 +28,7 @@ use super::{Email, Storefront};
 /// What happened to an order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Topic {
-    /// It was made from a place in line.
+    /// It was created by a promotion from the waitlist.
     Promoted,
     /// It entered this status.
     Entered(Status),
@@ -47,15 +47,15 @@ pub(super) struct OrderFacts {
     pub(super) order: Order,
     /// Decrypted by the caller, if the mail shows it.
     pub(super) address: Option<DeliveryAddress>,
-    /// The name of the expired order whose place it takes.
+    /// The name of the expired order that it reinstates.
     replaces: Option<String>,
     return_window_ms: i64,
-    /// Of its lines, for their pictures.
+    /// The products of its lines, for their pictures.
     products: Vec<Arc<Product>>,
 }
 
 impl OrderFacts {
-    /// Reads an order, with all the time to pay that it was given.
+    /// Reads an order, with all extensions of its payment deadline applied.
     pub(super) fn read(rows: &impl View, id: OrderId) -> Option<Self> {
         let order = rows.get::<Order>(id)?;
         let extended = lazy::extended(rows, &order);
@@ -86,12 +86,12 @@ impl OrderFacts {
     }
 }
 
-/// Its number, or the id of an order of level 1.
+/// The order's number, or its id if it was placed at level 1.
 pub(super) fn name_of(order: &Order) -> String {
     order.number().map_or_else(|| order.id.to_string(), |number| number.to_string())
 }
 
-/// Where the order is, leaving aside a return that is only requested.
+/// The order's stage, ignoring a return that is only requested.
 fn stage(order: &Order) -> BeforeReturn {
     let Order { status, entered_at, due_at, .. } = *order;
     let stage = BeforeReturn { status, entered_at, due_at, is_assumed: order.extra.is_assumed };

@@ -1,4 +1,4 @@
-//! What a mail says about money that goes back. Only a refund that has succeeded is called refunded.
+//! What a mail says about refunds. Only a refund that has succeeded is called refunded.
 
 use firstcome_domain::id::RefundId;
 use firstcome_domain::order::{Order, PaymentStatus, Status};
@@ -7,7 +7,8 @@ use firstcome_domain::payment::refunds::listed;
 
 use super::writer::Writer;
 
-/// Writes of a refund that did not end its order; `None` if it failed and was made up for since.
+/// Describes a refund that did not end its order; `None` if it failed and has since been made up
+/// for.
 pub(super) fn write_partial(w: &mut Writer<'_>, order: &Order, id: RefundId) -> Option<()> {
     let refund = order.payment.extra.refunds.iter().find(|refund| refund.id == id)?;
     let state = match refund.status {

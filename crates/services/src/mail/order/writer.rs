@@ -67,7 +67,7 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Adds the lines of which `units` counts any.
+    /// Adds the order lines for which `units` is not zero.
     pub(super) fn items(&mut self, heading: &str, units: impl Fn(&Line) -> u32) {
         let lines = self.order.lines.iter().filter(|line| units(line) > 0);
         let items: Vec<_> = lines.map(|line| self.item(line, units(line))).collect();

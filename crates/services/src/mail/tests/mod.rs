@@ -15,9 +15,9 @@ use super::*;
 
 const EFFECT: &str = "eff_0651DA7N9WHKH8KRPKGSAMDZ35";
 const CODE: &str = "012345";
-/// For what is not the subject of a test.
+/// A timeout that a test is not meant to reach.
 const LONG: Duration = Duration::from_secs(30);
-/// For a server that never answers.
+/// A timeout for a server that never answers.
 const SHORT: Duration = Duration::from_millis(300);
 
 fn letter() -> Email {
@@ -80,7 +80,7 @@ async fn error_of(options: &MailOptions) -> MailError {
     error
 }
 
-/// Code, permanence and subject of an error.
+/// Code, permanence and cause of an error.
 fn facts(error: &MailError) -> (&'static str, bool, Cause) {
     (error.code, error.permanent, error.cause)
 }

@@ -17,7 +17,7 @@ use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 #[derive(Clone, Copy, Default)]
 pub(super) struct Script {
     pub(super) greeting: Greeting,
-    /// The reply to this command; 250 or what is due if it is empty.
+    /// Replies by command. Other commands get 250, or their usual reply.
     pub(super) replies: &'static [(&'static str, &'static str)],
     pub(super) after_data: AfterData,
     /// After this many mails over one connection, it answers the next one with 421.

@@ -15,9 +15,9 @@ use crate::mail::{Email, Letter, Storefront, Template, locale_of};
 
 /// Why a mail could not be made.
 pub(super) enum ComposeError {
-    /// It never can be.
+    /// A permanent failure.
     Failed(&'static str),
-    /// Nobody needs it any more, so it is no failure.
+    /// The mail is out of date, which is not a failure.
     Obsolete,
     /// This node lacks a version of the master key, which the next leader may have.
     KeyMissing,

@@ -31,7 +31,8 @@ use crate::outbound::breaker::wait_ms;
 
 /// How often the leader looks for new mail, unless an attempt ends sooner.
 const PERIOD: Duration = Duration::from_millis(250);
-/// No more is sent while this many results are not recorded: the next leader would send them again.
+/// Sending pauses while this many results are unrecorded, because the next leader would send those
+/// mails again.
 const UNSETTLED_MAX: usize = 128;
 /// How long a mail waits after an attempt that does not count.
 const REQUEUE_WAIT: Duration = Duration::from_millis(500);
@@ -62,9 +63,9 @@ impl std::fmt::Debug for MailWorker {
 enum Next {
     /// The cluster records it.
     Report(Attempt),
-    /// It does not count: the mail keeps its place, and is passed over for a moment.
+    /// The attempt does not count: the mail keeps its position, and is skipped for a moment.
     Requeue,
-    /// The same until the hold ends, or for [`PARKED_TIME`].
+    /// Like `Requeue`, but the mail is skipped until the hold ends, or for [`PARKED_TIME`].
     Park,
 }
 
@@ -75,7 +76,7 @@ impl MailWorker {
         Self { node, keys: keyring.keys(), keyring, mailer }
     }
 
-    /// Sends mail, and has mailings queue more, for as long as the node runs. Never returns.
+    /// Sends mail and advances mailings for as long as the node runs. Never returns.
     pub async fn run(&self) {
         let per_day =
             u32::try_from(self.mailer.options.notices_per_day).ok().filter(|most| *most > 0);
@@ -83,12 +84,13 @@ impl MailWorker {
     }
 
     async fn send(&self) {
-        // A mail is taken from the start of its attempt until the rows show the result.
+        // A mail stays in `taken` from the start of its attempt until the rows show the result.
         let mut taken = BTreeSet::new();
         let (mut sending, mut settling) = (FuturesUnordered::new(), FuturesUnordered::new());
         loop {
             if !runs_effects(&self.node) {
-                // The server may count them against the connections of the next leader.
+                // Closes idle connections, which the server may count against the next leader's
+                // limit.
                 self.mailer.close_idle(Duration::ZERO);
             } else if settling.len() < UNSETTLED_MAX && matches!(self.keyring.follow(), Ok(true)) {
                 for effect in self.due(&taken, sending.len()) {
@@ -107,13 +109,15 @@ impl MailWorker {
         }
     }
 
-    /// The mails to begin now, beside the `in_flight` that are being sent.
+    /// The mails to start now, in addition to the `in_flight` ones that are being sent.
     fn due(&self, taken: &BTreeSet<EffectId>, in_flight: usize) -> Vec<Arc<Effect>> {
         use Priority::{Bulk, Normal, Urgent};
-        // Queues in their order: priority, whether held, and how many may be in flight with theirs.
+        // The queues in order. Each is a priority, whether its mails are held, and the limit on
+        // mails in flight when it is served.
         let queues = match self.mailer.capacity() {
             Capacity::Held => return Vec::new(),
-            // A mail that was not refused yet tells best whether the server refuses all.
+            // Prefers a mail that was not refused yet: it shows best whether the server refuses
+            // all.
             Capacity::Probe => {
                 let one = in_flight + 1;
                 [
@@ -195,7 +199,7 @@ impl MailWorker {
         !matches!(self.mailer.capacity(), Capacity::Connections(_))
     }
 
-    /// Below feature level 2, any report of a failure gives up a mail whose time is over.
+    /// Below feature level 2, any report of a failure abandons a mail whose deadline has passed.
     fn would_be_given_up(&self, effect: &Effect) -> bool {
         let reported_by = self.node.log_time().plus(SHORT_WAIT_MAX_MS);
         effect.give_up_at <= reported_by
@@ -257,7 +261,7 @@ fn retry(code: &str, wait_ms: i64) -> Next {
     Next::Report(Attempt::Retry { wait_ms, code: code.to_owned() })
 }
 
-/// How long a mail waits that was put off for a reason of its own.
+/// The backoff of a mail that was deferred for a reason specific to it.
 fn backoff_ms(effect: &Effect) -> i64 {
     let wait = wait_ms(effect.attempts);
     if effect.priority() == Some(Priority::Urgent) { wait.min(SHORT_WAIT_MAX_MS) } else { wait }

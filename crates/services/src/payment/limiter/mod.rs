@@ -20,7 +20,7 @@ use super::options::ProviderLimits;
 const HEADROOM: f64 = 0.97;
 /// What a 429 multiplies the rate by, once a second at most.
 const SLOW_DOWN: f64 = 0.7;
-/// What each second without one multiplies it by.
+/// What each second without a 429 multiplies the rate by.
 const RECOVERY: f64 = 1.05;
 /// Above this, spacing is finer than the timer.
 const RATE_MAX: f64 = 2_000.0;
@@ -31,7 +31,7 @@ const REST: (Duration, Duration) = (Duration::from_millis(250), Duration::from_s
 const CATCH_UP: Duration = Duration::from_millis(200);
 /// How often a background request checks whether buyers are still waiting.
 const GIVE_WAY: Duration = Duration::from_millis(20);
-/// Calls of one kind that may wait for their first turn, without a rate to go by.
+/// The most calls of one kind that may wait for their first turn when no rate limit is set.
 const UNSENT_MAX: usize = 128;
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -100,7 +100,7 @@ impl Limiter {
         Permit { limiter: self, kind, is_unsent: AtomicBool::new(true) }
     }
 
-    /// The same, only if there is room.
+    /// Starts a call only if there is room.
     pub(super) fn try_permit(&self, kind: CallKind) -> Option<Permit<'_>> {
         (self.room(kind) > 0).then(|| self.permit(kind))
     }
@@ -147,7 +147,7 @@ impl Drop for Permit<'_> {
 /// Lets requests through one at a time, at a pace.
 struct Pacer {
     pace: Mutex<Pace>,
-    /// Both are fair. Only the first background request waits beside those of buyers.
+    /// Both queues are FIFO. Only the first background request competes with those of buyers.
     line: tokio::sync::Mutex<()>,
     background_line: tokio::sync::Mutex<()>,
 }
@@ -191,7 +191,7 @@ struct Pace {
     next: Instant,
     /// When the latest requests left, as many as a second may have.
     latest: VecDeque<Instant>,
-    /// How many that is; 0 without a limit worth keeping them for.
+    /// The capacity of `latest`; 0 if the limit is too high to be worth tracking.
     per_second: usize,
     /// When the current second began, its requests, and those of the second before.
     counted: (Instant, u32, u32),
@@ -235,7 +235,7 @@ impl Pace {
     }
 
     fn slow_down(&mut self, now: Instant, retry_after: Option<Duration>) {
-        // Requests that were on their way say nothing about the new rate.
+        // Requests that were already in flight say nothing about the new rate.
         if self.slowed.is_some_and(|(_, at)| now - at < SECOND) {
             return;
         }

@@ -17,13 +17,13 @@ use crate::payment::http::Outgoing;
 use crate::payment::incidents::{EVENT, SIGNATURE, THIN_SIGNATURE};
 use crate::payment::limiter::Limiter;
 
-/// A callback that is older, or from the future, is not taken.
+/// A callback whose timestamp is further than this from the current time is refused.
 const TOLERANCE_SECONDS: u64 = 300;
 /// Anyone can send a wrong signature, so it takes this many in a row to raise the alarm.
 const MISMATCHES_MIN: u32 = 3;
 
 impl Stripe {
-    /// Checks a signature, and notes when none is right any more.
+    /// Checks a signature, and notes an incident when signatures keep failing.
     pub(super) fn verify(&self, header: &str, body: &[u8], now: Millis) -> bool {
         let is_right =
             is_signed(header, body, self.webhook_secrets.iter().map(|it| it.as_bytes()), now);
@@ -102,7 +102,7 @@ fn claim_of(kind: &str, object: &Value) -> Option<Claim> {
         "payment_intent.succeeded" => Claim::Taken { refunded: None },
         "payment_intent.canceled" => Claim::Canceled,
         "payment_intent.payment_failed" => Claim::Ended,
-        // It is also sent when money that was only set aside is released.
+        // This event is also sent when an uncaptured authorisation is released.
         "charge.refunded" if object["captured"] != false => {
             Claim::Taken { refunded: Some(object["amount_refunded"].as_i64().unwrap_or(-1)) }
         }

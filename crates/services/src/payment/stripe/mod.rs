@@ -1,7 +1,7 @@
-//! Stripe, with a `PaymentIntent` for each payment: the buyer's browser has the money set aside, and
+//! Stripe, with a `PaymentIntent` for each payment: the buyer's browser authorises the money, and
 //! the confirmation captures it. Money that is not wanted any more is released, not refunded.
 //!
-//! Stripe limits each endpoint by itself, so a payment makes one request to each of two.
+//! Stripe rate-limits each endpoint separately, so a payment makes one request to each of two.
 
 mod callback;
 mod objects;
@@ -39,9 +39,9 @@ use super::options::{PaymentSetupError, StripeOptions};
 
 /// Without it, the account's default version applies, and any request may break when that moves.
 const API_VERSION: &str = "2026-12-16.endive";
-/// How long Stripe may take. A timeout is looked up, so it need not be generous.
+/// How long Stripe may take. A timeout is followed by a lookup, so it need not be generous.
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
-/// Twelve digits, for cards. Stripe itself refuses those that take less.
+/// Twelve digits, the limit for cards. Stripe itself enforces the lower limits of other methods.
 const AMOUNT_MAX: i64 = 999_999_999_999;
 /// A refund may fail for 30 days.
 const REFUND_FAILS_MS: i64 = 31 * 24 * 60 * 60 * 1_000;
@@ -77,7 +77,7 @@ const DISPUTES: &str = "/v1/disputes";
 pub(super) struct Stripe {
     http: HttpClient,
     client_key: String,
-    /// Of callbacks. There are two while one replaces the other.
+    /// The secrets that sign callbacks. There are two during a rotation.
     webhook_secrets: Vec<Zeroizing<String>>,
     /// Wrong signatures in a row, of snapshot events and of thin ones.
     mismatches: [AtomicU32; 2],
@@ -123,8 +123,8 @@ impl Gateway for Stripe {
         })
     }
 
-    /// Without a key: if a reply gets lost, a second object does no harm, because nobody ever sees the
-    /// first one.
+    /// Sent without an idempotency key: if a reply gets lost, a second object does no harm, because
+    /// nobody ever sees the first one.
     fn create<'a>(
         &'a self,
         request: &'a ProviderRequest<'a>,
@@ -268,14 +268,15 @@ impl Gateway for Stripe {
             match self.send::<Refund>(permit, create).await? {
                 Ok(made) => {
                     let made = made.fact();
-                    // A reply that is replayed is older than the list.
+                    // A replayed reply is older than the list, so the list's version of the refund
+                    // wins.
                     if charge.refunds.iter().all(|it| it.provider_ref != made.provider_ref) {
                         charge.refunds.push(made);
                     }
                     Ok(RefundResult::Charge(charge))
                 }
                 Err((_, error)) => match error.code.as_deref() {
-                    // Somebody was faster: the next try sees their refund.
+                    // Somebody else refunded it first: the next try sees their refund.
                     Some("charge_already_refunded") => Err(CallError::refused("temporary_error")),
                     code => Ok(RefundResult::Refused(plain_code(code.unwrap_or("refused")))),
                 },
@@ -418,7 +419,8 @@ impl Stripe {
                 Ok(page) => {
                     page.data.iter().find(|it| is_its(&it.payment_intent)).map(Dispute::fact)
                 }
-                // The key may not read how it stands. That there is one is enough to stop the parcel.
+                // The key may not read the dispute's status. That a dispute exists is enough to
+                // stop the shipment.
                 Err(error) if error.code == PERMISSION_MISSING => {
                     tracing::error!("Stripe's disputes cannot be read; let the key read them");
                     let (provider_ref, amount) = (intent.id.clone(), charge.amount);
@@ -500,7 +502,7 @@ fn has_refunds(order: &Order) -> bool {
     !refunds::listed(order).is_empty()
 }
 
-/// The money that an intent took, without what became of it.
+/// The money that an intent took, without its refunds and its dispute.
 fn bare_charge(intent: &Intent) -> Option<Charge> {
     let (provider_ref, amount) = (intent.id.clone(), intent.taken()?);
     Some(Charge { provider_ref, amount, refunds: Vec::new(), dispute: None })
@@ -514,7 +516,7 @@ fn progress(intent: &Intent, charge: Option<&Charge>, total: i64) -> Progress {
             Progress::Authorized
         }
         ("requires_capture", _) => Progress::declined("amount_mismatch", true),
-        // The browser has not had the money set aside.
+        // The buyer has not authorised the payment.
         ("requires_payment_method" | "requires_confirmation" | "requires_action", _) => {
             let error = intent.last_payment_error.as_ref();
             error.map_or_else(|| Progress::declined("action_required", false), declined)

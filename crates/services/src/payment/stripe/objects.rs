@@ -1,4 +1,4 @@
-//! Stripe's objects, as far as they matter here.
+//! The fields of Stripe's objects that the shop uses.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,7 @@ pub(super) struct Intent {
     pub(super) last_payment_error: Option<ApiError>,
 }
 
-/// An object where it was asked for; its id otherwise.
+/// An object if the request expanded it; its id otherwise.
 #[derive(Deserialize)]
 #[serde(untagged)]
 pub(super) enum Expandable<T> {
@@ -171,7 +171,7 @@ impl Dispute {
     }
 }
 
-/// Any object or list, as far as it has statuses.
+/// The statuses in any object or list.
 #[derive(Deserialize)]
 pub(super) struct Statuses {
     object: Option<String>,
@@ -180,7 +180,7 @@ pub(super) struct Statuses {
 }
 
 impl Statuses {
-    /// The first that Stripe's types do not list. Elsewhere it counts as not finished.
+    /// The first status that Stripe's types do not list. Other code treats it as not finished.
     pub(super) fn unknown(&self) -> Option<String> {
         let object = self.object.as_deref().unwrap_or_default();
         let known = match object {

@@ -50,7 +50,7 @@ pub(super) const DECLINED: &[&str] = &[
 /// Declines that are about the merchant, not the buyer.
 pub(super) const ACCOUNT: &[&str] =
     &["INVALID_UNREGISTERED_SUBMALL", "NOT_FOUND_TERMINAL_ID", "NOT_REGISTERED_BUSINESS"];
-/// Something happened to the payment before, or is happening: a look-up shows what.
+/// The payment was already processed, or is being processed: a lookup shows the result.
 pub(super) const ALREADY_DONE: &[&str] = &[
     "ALREADY_CANCELED_PAYMENT",
     "ALREADY_PROCESSED_PAYMENT",
@@ -68,5 +68,5 @@ pub(super) const KEY_REFUSED: &[&str] =
 pub(super) const KEY_IN_USE: &str = "IDEMPOTENT_REQUEST_PROCESSING";
 /// There were too many requests in a row. Toss may replay that for the same key.
 pub(super) const LATER: &[&str] = &["FORBIDDEN_CONSECUTIVE_REQUEST"];
-/// "Temporary" errors that come as a 400, after which nobody knows.
+/// "Temporary" errors that come as a 400, after which the outcome is unknown.
 pub(super) const TEMPORARY: &[&str] = &["PROVIDER_ERROR", "COMMON_ERROR"];

@@ -1,8 +1,8 @@
 //! Toss Payments: the buyer's browser authenticates, and the money moves when the payment is
 //! confirmed.
 //!
-//! Each attempt has an order of its own at Toss, `pay_...-1`, `pay_...-2`, so that it is found by a
-//! name that is ours, whatever a browser claimed. Callbacks are not signed; they are hints.
+//! Each attempt has an order of its own at Toss, `pay_...-1`, `pay_...-2`, so that it can be looked
+//! up by our own name for it, whatever a browser claimed. Callbacks are not signed; they are hints.
 
 mod codes;
 mod objects;
@@ -113,7 +113,8 @@ impl Gateway for Toss {
             for attempt in (1..=order.payment.attempt).rev() {
                 let (ours, is_last) =
                     (order_id(order.payment_id(), attempt), attempt == order.payment.attempt);
-                // Of the last attempt, what the browser authenticated is known: it may have done so twice.
+                // The last attempt is looked up by the key from the browser, which may have
+                // authenticated it twice.
                 let key = chosen(order).filter(|key| is_last && name_in_path(key).is_ok());
                 let name = key.map_or_else(|| format!("orders/{ours}"), str::to_owned);
                 let found = self.payment(request.permit, &name).await?;
@@ -181,7 +182,7 @@ impl Gateway for Toss {
                     }
                     Ok(RefundResult::Charge(charge))
                 }
-                // Somebody was faster: the next try sees their refund.
+                // Somebody else refunded it first: the next try sees their refund.
                 Err(code) if ALREADY_DONE.contains(&code.as_str()) => {
                     Err(CallError::refused("temporary_error"))
                 }
@@ -264,12 +265,13 @@ impl Toss {
                 .progress()
                 .map_err(|status| self.unlisted(status));
         }
-        // Without a key, under which Toss would replay a failure. No money can move.
+        // Sent without an idempotency key, so that Toss does not replay a failure. That is safe,
+        // because no money can move.
         let (path, body) = (cancel_path(&found.key)?, json!({ "cancelReason": NO_DEPOSITS }));
         let cancel = Outgoing::post("cancel", &path, Content::Json(body));
         match self.send::<Payment>(request.permit, cancel).await {
             Ok(Ok(closed)) => closed.progress().map_err(|status| self.unlisted(status)),
-            // The confirmation went through, so whatever failed here is to be looked up.
+            // The confirmation went through, so a failure here leads to a lookup.
             _ => Ok(Progress::Processing),
         }
     }
@@ -344,8 +346,8 @@ fn in_currency_of<'p>(order: &Order, found: &'p Payment) -> Result<&'p Payment, 
     is_same.then_some(found).ok_or(CallError::refused("currency_differs"))
 }
 
-/// Where a page of the money that moved in a period is. Toss reads times without a zone as those of
-/// Korea, and counts the last one in.
+/// The path of one page of a period's transactions. Toss reads times without a zone as Korean time,
+/// and includes the end time.
 fn transactions_path(period: &Range<Millis>, after: Option<&str>) -> String {
     let in_korea = |at: Millis| rfc3339::format(at.plus(KOREA_MS)).replace('Z', "");
     let mut query = Serializer::new(String::new());

@@ -1,4 +1,4 @@
-//! The objects of Toss Payments, as far as they matter here.
+//! The fields of Toss Payments' objects that the shop uses.
 
 use firstcome_domain::id::PaymentId;
 use firstcome_domain::payment::facts::{Charge, ChargeRefund, RefundStatus};
@@ -39,7 +39,7 @@ struct Cancel {
     transaction_key: String,
     #[serde(rename = "cancelAmount")]
     amount: i64,
-    /// Of a refund that was requested here, its id.
+    /// For a refund that this shop requested, the refund's id.
     #[serde(rename = "cancelReason")]
     reason: Option<String>,
     #[serde(rename = "cancelStatus")]
@@ -61,7 +61,7 @@ pub(super) struct Transaction {
     pub(super) order_id: String,
     status: String,
     currency: String,
-    /// Some currencies have decimals here; the one that payments of ours are in has none.
+    /// Some currencies have decimals here, but the currency of our payments has none.
     amount: serde_json::Number,
 }
 
@@ -70,7 +70,7 @@ pub(super) fn order_id(payment: PaymentId, attempt: u32) -> String {
     format!("{payment}-{attempt}")
 }
 
-/// The attempt that Toss calls this.
+/// The payment and attempt that a Toss order id stands for.
 pub fn attempt_of(order_id: &str) -> Option<(PaymentId, u32)> {
     let (payment, attempt) = order_id.rsplit_once('-')?;
     Some((payment.parse().ok()?, attempt.parse().ok()?))
@@ -151,7 +151,7 @@ impl Transaction {
     }
 }
 
-/// What a callback says about a payment. That of a deposit has no `data` around its fields.
+/// What a callback says about a payment. A deposit's callback has no `data` around its fields.
 pub(super) fn parse_callback(body: &[u8]) -> Option<Callback> {
     let callback: Value = serde_json::from_slice(body).ok()?;
     let data = callback.get("data").unwrap_or(&callback);

@@ -1,10 +1,11 @@
 //! One call to a provider, from the row that asks for it to the log entry that records the answer.
 //!
-//! Before a call that may move money, the leader proposes that the call begins. That was decided, so a
-//! majority follows this node, the call is still wanted, and the next leader knows that it may have
-//! happened. That one repeats the call with the same key, and the provider gives its first answer.
+//! Before a call that may move money, the leader logs that the call begins. Once that is committed,
+//! this node is known to have a quorum, the call is still wanted, and the next leader knows that it
+//! may have happened. The next leader repeats the call with the same idempotency key, and the
+//! provider replays its first answer.
 //!
-//! An attempt ends with what the provider says, never with a timeout or a backlog of ours.
+//! Only the provider's answer ends an attempt; a timeout or a backlog on our side never does.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -71,7 +72,7 @@ enum Next {
     Retry(&'static str),
     /// The same call is made again in a day. Only level 1 needs that, for lack of a report.
     RetryTomorrow(&'static str),
-    /// Nothing: the call is not wanted any more, or nobody follows this node.
+    /// Nothing: the call is not wanted any more, or this node has lost its quorum.
     Nothing,
 }
 
@@ -90,7 +91,7 @@ impl ProviderCall<'_> {
             Call::Refund { capture } => self.refund(capture).await,
         };
         if let Some(breaker) = self.breaker.take() {
-            // The sandbox plays its failures: they say nothing about the next payment.
+            // The sandbox only simulates its failures, so they must not open the breaker.
             let is_played = self.provider == Provider::Sandbox;
             breaker.end(if is_played { Verdict::Works } else { verdict(&result) });
         }
@@ -99,7 +100,7 @@ impl ProviderCall<'_> {
             Err(error) => match self.wait_to_keep_key(&error) {
                 Some(wait) => {
                     tracing::warn!(payment = %self.order.payment_id(), "a refund has no answer yet: {error}");
-                    // Its permit is free for other calls meanwhile.
+                    // Frees its permit for other calls during the wait.
                     drop(self);
                     tokio::time::sleep(wait).await;
                 }
@@ -163,7 +164,7 @@ impl ProviderCall<'_> {
             Progress::Authorized | Progress::Absent if !statement.is_open && self.is_over() => {
                 self.give_up()
             }
-            // We did not reach the provider while the order lasted: that is not its decline.
+            // We did not reach the provider before the order ended, so this is not a real decline.
             Progress::Declined { code, .. }
                 if code == TIMED_OUT && self.order.status != Status::PaymentPending =>
             {
@@ -173,11 +174,12 @@ impl ProviderCall<'_> {
         })
     }
 
-    /// Brings in everything that the provider has of the payment.
+    /// Fetches the provider's full record of the payment.
     async fn check(&self, news: Option<Revision>) -> Result<Next, CallError> {
         let request = self.request();
         let inspected = self.gateway()?.inspect(&request);
-        // A callback that comes before the call has begun needs no call of its own.
+        // Logs the start of the call, so that callbacks that came earlier need no call of their
+        // own.
         let statement = if news.is_some() {
             self.begun(inspected).await?
         } else {
@@ -245,7 +247,7 @@ impl ProviderCall<'_> {
         seeded::ignores_fence() || (is_held && Some(self.node.log_time()) <= start_by)
     }
 
-    /// Whether no request for the money can be on its way any more.
+    /// Whether any request for the money must have finished or timed out by now.
     fn is_over(&self) -> bool {
         let answer_ms =
             i64::try_from(self.permit.response_timeout().as_millis()).unwrap_or(i64::MAX);
@@ -309,7 +311,7 @@ impl ProviderCall<'_> {
             }
             Next::Nothing => return,
         };
-        // A call that is still wanted waits for its next turn, instead of being made again at once.
+        // If the call is still wanted, schedules a retry instead of repeating it at once.
         match self.propose(action).await {
             Some(Outcome::Done(Done::Order(order))) if self.is_wanted_by(&order) => {
                 self.retry(OPEN, None).await;
@@ -323,8 +325,9 @@ impl ProviderCall<'_> {
     }
 
     /// How long a refund waits for its next try, if the failure of this one must not be recorded.
-    /// That would change a key that follows from the number of attempts while its request may still be
-    /// running, and no balance stops a provider from making a partial refund twice.
+    /// Recording it would change the idempotency key, which is derived from the number of attempts,
+    /// while the old request may still be running. A provider could then make a partial refund
+    /// twice, because the balance allows it.
     fn wait_to_keep_key(&self, error: &CallError) -> Option<Duration> {
         let is_refund = self.wanted.call.kind() == CallKind::Refund;
         let wait = match error.kind {
@@ -352,7 +355,7 @@ impl ProviderCall<'_> {
         }
     }
 
-    /// Has the call made again, after the wait that the provider asked for or a growing one.
+    /// Schedules a retry, after the wait that the provider asked for or else a growing backoff.
     async fn retry(&self, code: &str, asked_ms: Option<i64>) {
         let attempts = self.effect.attempts;
         let backoff_ms = match self.wanted.call.kind() {
@@ -409,7 +412,7 @@ impl ProviderCall<'_> {
         })
     }
 
-    /// Proposes what a provider said. What does not get through is asked again.
+    /// Proposes what a provider said. If the proposal fails, the provider is asked again.
     async fn propose(&self, action: Action) -> Option<Outcome> {
         let name = action.name();
         let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };

@@ -29,7 +29,7 @@ use crate::outbound::breaker::Attempt;
 
 /// How often the leader looks for calls that are due.
 const PERIOD: Duration = Duration::from_millis(20);
-/// Calls of level 1 name no provider, so all of a kind share a queue. This many are looked at beyond
+/// Calls of level 1 name no provider, so all of a kind share a queue. This many are scanned beyond
 /// those in flight, to find some for a provider that has room.
 const SHARED_QUEUE_LOOK: usize = 512;
 
@@ -103,7 +103,7 @@ impl PaymentWorker {
             }
         });
         if let Err(failure) = read {
-            // The node stops, and what was read may be wrong.
+            // A failed read stops the node, and what was read may be wrong.
             tracing::debug!(%failure, "calls to payment providers cannot be read");
             admitted.clear();
         }

@@ -87,8 +87,8 @@ async fn handle(runner: &PaymentWorker, effect: Arc<Effect>) {
         .await;
 }
 
-/// A leader that was cut off has a call in hand that its successor has made meanwhile. The log does
-/// not let it begin, so the provider is not asked.
+/// A partitioned leader still holds a call that its successor has already made. It cannot log that
+/// the call begins, so the provider is not asked.
 #[tokio::test]
 async fn deposed_runner_cannot_start() {
     let (_dir, runner) = confirmed("ok").await;
@@ -114,8 +114,8 @@ async fn effect_retry_keeps_provider_key() {
     assert_eq!(order(&runner).payment, paid.payment, "the money was taken once");
 }
 
-/// The sandbox plays a provider that does not answer. Three such payments held up those of everybody
-/// else for up to four minutes.
+/// The sandbox simulates a provider that does not answer. Three such payments must not hold up
+/// everybody else's, as an open breaker would for up to four minutes.
 #[tokio::test]
 async fn a_payment_that_nobody_can_tell_holds_up_no_other() {
     let (_dir, runner) = confirmed("unknown").await;
