@@ -14,6 +14,6 @@ pub struct Change {
     pub key: Key,
     /// The row as it was; `None` if there was none.
     pub before: Option<AnyRow>,
-    /// The row as it is from now on; `None` if it goes.
+    /// The row after the change; `None` if it is deleted.
     pub after: Option<AnyRow>,
 }

@@ -15,7 +15,8 @@ use crate::seeded::orders as seeded;
 use crate::stock::row::{Balances, Pool, PoolId};
 use crate::view::View;
 
-/// One `stock.changed` per touched pool, then what it means for its sale.
+/// Publishes one `stock.changed` per written pool, then an event for each sale that sold out or
+/// became available again.
 pub(crate) fn publish_stock<V: View>(draft: &mut Draft<'_, V>) {
     let mut events = Vec::new();
     let mut emptied_or_filled = Vec::new();
@@ -48,7 +49,7 @@ pub(crate) fn publish_stock<V: View>(draft: &mut Draft<'_, V>) {
     draft.add_derived(events);
 }
 
-/// A sale over variants with its available units, if it had none before this decision or has none now.
+/// A parent sale with its available units, if this decision sold it out or made it available again.
 fn emptied_or_filled_parent<V: View>(
     draft: &mut Draft<'_, V>,
     id: SaleId,
@@ -59,10 +60,10 @@ fn emptied_or_filled_parent<V: View>(
     (had_units != (available > 0)).then_some((id, available))
 }
 
-/// S1 and S2 for touched pools: the movements of this decision, played on the balances before
-/// it, give the balances after it.
+/// Checks S1 and S2 for the written pools: applying this decision's movements to the old balances
+/// gives the new balances.
 pub(crate) fn ledger_explains_accounts<V: View>(draft: &Draft<'_, V>) {
-    // In the order of their keys, which is that of their ids.
+    // Sorted by key, and therefore by pool id, for the binary search below.
     let mut rebuilt: Vec<(&Pool, Balances)> = draft
         .written::<Pool>()
         .map(|(before, now)| (now, before.map(|pool| pool.balances).unwrap_or_default()))
@@ -78,8 +79,8 @@ pub(crate) fn ledger_explains_accounts<V: View>(draft: &Draft<'_, V>) {
     }
 }
 
-/// S9 for touched orders: a terminal status stays, a hold ends once, and a row has a timer only
-/// while something is to come.
+/// Checks S9 for the written orders: a terminal status never changes, a hold ends once, and a
+/// terminal order has no timer.
 pub(crate) fn orders_move_forward<V: View>(draft: &Draft<'_, V>) {
     for (before, now) in draft.written::<Order>() {
         let id = now.id;

@@ -1,13 +1,14 @@
 //! Commands: what is proposed. One log entry carries one command.
 //!
-//! A command is one line in `commands!`: its tag, which is format and never used again, and the
-//! type that holds its fields. Who may send it, what it touches and what it does is that type's
-//! [`Rule`]. Ids, sealed values and hashes are made by the node that took the request, before
-//! proposing.
+//! Each command is one line in `commands!`: its tag, which is part of the stored format and never
+//! reused, and the type that holds its fields. That type's [`Rule`] defines who may send it, what
+//! it touches and what it does. The node that received the request generates ids, sealed values and
+//! hashes before proposing.
 //!
-//! A command gains fields in its `extra`, whose type follows its name in the list. While none is set,
-//! its bytes stay as they were. Otherwise the `extra` follows them, and the version goes up by the
-//! number of fields that a release must know, so an earlier one sees that a later one wrote it.
+//! A command gains fields in its `extra`, whose type follows the command's name in the list. While
+//! no optional field is set, the encoding is unchanged. Otherwise `extra` is appended, and the
+//! version goes up by the number of fields that a reader must know, so an earlier release can tell
+//! that a later one wrote the command.
 
 pub use crate::access_code::command::{AccessCodesAdd, AccessCodesRevoke};
 pub use crate::address::command::{AddressAdd, AddressRemove, AddressUpdate, CountriesFill};
@@ -91,20 +92,20 @@ pub use crate::wishlist::command::{WishlistClear, WishlistOrder, WishlistRemove,
 /// One proposal.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Command {
-    /// Who asks.
+    /// The sender.
     pub actor: Actor,
     /// Present when the client sent an idempotency key.
     pub receipt: Option<ReceiptKey>,
-    /// Present when nothing was kept of the customer so far, and this leaves something behind.
+    /// Present when the customer has no stored data yet, and this command stores some.
     pub newcomer: Option<Box<NewCustomer>>,
-    /// What is asked.
+    /// The requested action.
     pub action: Action,
 }
 
 /// Lists the commands: tag, type, and the type of its `extra` if it has one.
 macro_rules! commands {
     ($($tag:literal $name:ident $(+ $extra:ident)?,)*) => {
-        /// What is asked.
+        /// The requested action.
         #[derive(Clone, PartialEq, Eq, Debug)]
         #[expect(missing_docs, reason = "each variant holds the command of its name")]
         pub enum Action {
@@ -225,7 +226,7 @@ macro_rules! commands {
     };
 }
 
-/// The list. `more` are the commands of the stand-in for a later release, in builds with it.
+/// The list of commands. `more` holds the additional commands of the `next` build.
 macro_rules! list_commands {
     ($($more:tt)*) => { commands! {
     1 ProductCreate,

@@ -1,8 +1,9 @@
 //! The state machine: one command in, one decision out.
 //!
-//! Inside one entry: sweep due rows, catch up what the command touches, then decide, seeing the
-//! writes of both. Those writes stay even when the command is refused or replayed. A rule checks
-//! everything before it writes anything, so a refusal leaves no trace but its receipt.
+//! Each log entry sweeps due rows, catches up the rows that the command touches, and then decides
+//! the command, which sees the writes of both steps. Those writes are kept even when the command is
+//! refused or replayed. A rule checks everything before it writes anything, so a refusal leaves no
+//! trace but its receipt.
 
 use std::sync::Arc;
 
@@ -37,8 +38,8 @@ use crate::view::View;
 use crate::waitlist::promotion;
 use crate::{checks, field, permission, sweep};
 
-/// What one log entry did: the answer, and what makes it true. [`Decision::record`] turns it into
-/// bytes and row writes.
+/// What one log entry did: the answer, and the writes that go with it. [`Decision::record`] turns
+/// it into bytes and row writes.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Decision {
     /// The answer.
@@ -51,13 +52,13 @@ pub struct Decision {
 /// What a caller is told.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Answer {
-    /// This log entry decided.
+    /// This log entry decided the command.
     Decided(Outcome),
-    /// An earlier one did, under the same key.
+    /// An earlier log entry decided it, under the same idempotency key.
     Replayed {
-        /// What it decided, as it was stored.
+        /// The stored outcome.
         outcome: OutcomeBytes,
-        /// When.
+        /// The stamp of that earlier entry.
         decided: Stamp,
     },
 }
@@ -71,7 +72,7 @@ pub struct Recorded {
     pub decided: Stamp,
     /// Whether the outcome comes from a receipt.
     pub replayed: bool,
-    /// Row writes, in the order of tables and keys; the entry of the journal comes last.
+    /// Row writes, in the order of tables and keys; the journal row comes last.
     pub changes: Vec<Change>,
 }
 
@@ -99,7 +100,7 @@ impl Decision {
 impl Recorded {
     /// The names of the events that this decision published.
     pub fn events(&self) -> impl Iterator<Item = &'static str> + '_ {
-        // A row that was there before is one that retention has shortened.
+        // A change to an existing journal row comes from retention, and has no new events.
         let journal = match self.changes.last() {
             Some(Change { before: None, after: Some(AnyRow::Journal(row)), .. }) => Some(row),
             _ => None,
@@ -117,7 +118,8 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
         // Before the sweep, which would expire the holds that get more time.
         extension::end_outage(&mut draft, *fields);
     }
-    // Nothing is swept ahead of closing the shop, or a hold that is due would go to the next in line.
+    // Skip the sweep before closing the shop, or the units of an expired hold would go to the
+    // waitlist.
     if !(matches!(action, Action::EffectsHold(_)) && draft.level() >= Level::SECOND) {
         sweep::sweep(&mut draft, is_tick);
     }
@@ -129,11 +131,11 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
         }
     };
     let is_current = sweep::catch_up(&mut draft, actor, &action.touches());
-    // Those who wait come before whoever asks now.
+    // The waitlist is served before the sender of this command.
     promotion::run(&mut draft);
     draft.act_as(actor);
     let since = action.since();
-    // Most commands were always there, and need not read the level.
+    // Most commands exist at level 1, and can skip reading the level.
     if since > Level::FIRST && since > draft.level() {
         return refuse(draft, Refusal::FeatureUnavailable { level: since.0 });
     }
@@ -151,17 +153,19 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
         }
         return end(draft, Answer::Replayed { outcome: receipt.outcome, decided }, None);
     }
-    // The node that sealed it lags behind: without a receipt, so that a repeat is sealed anew.
+    // A node that lags behind may have sealed with a retired key. Store no receipt, so that a retry
+    // is sealed again.
     let data_key = newcomer.as_ref().map(|new| &new.data_key);
     if action.sealed().into_iter().chain(data_key).any(|it| keyring::is_retired(&mut draft, it)) {
         return refuse(draft, Refusal::KeyVersionRetired);
     }
-    // Another command of theirs was first. Without a receipt as well.
+    // Another command may have stored a different data key for this customer first. Store no
+    // receipt here either.
     if newcomer.as_ref().is_some_and(|new| !user::has_their_key(&mut draft, new)) {
         return refuse(draft, Refusal::DataKeyDiffers);
     }
     if !is_current {
-        // The catch-up so far stays, so a repeat gets further.
+        // The catch-up done so far is kept, so a retry makes progress.
         return refuse(draft, Refusal::Backlog);
     }
     let background = draft.changes();
@@ -170,7 +174,7 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
             if let Some(new) = newcomer {
                 user::keep(&mut draft, new);
             }
-            // An upload gets one entry, for its last command.
+            // An upload gets one audit entry, for its last command.
             if !matches!(action, Action::ImageChunkPut(_)) {
                 audit::record(&mut draft, actor, action.name(), action.reason(), &done);
             }
@@ -188,7 +192,7 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
     end(draft, Answer::Decided(outcome), receipt)
 }
 
-/// Hands on what the command freed, and shows the stock as that leaves it.
+/// Gives the units that the command freed to the waitlists, and updates the stock in the outcome.
 fn serve_waitlists<V: View>(draft: &mut Draft<'_, V>, mut done: Done) -> Done {
     draft.act_as(Actor::Node);
     promotion::run(draft);
@@ -203,14 +207,15 @@ fn serve_waitlists<V: View>(draft: &mut Draft<'_, V>, mut done: Done) -> Done {
     done
 }
 
-/// Refuses an order, or a wish for what does not exist, from a read, when the rules would say the
-/// same and nothing could change their mind. `None` means: propose. Success is never answered here.
+/// Refuses from a read, without proposing, when the rules would certainly refuse too. This covers
+/// orders, and wishlist items or waitlist entries with an invalid target. `None` means that the
+/// command must be proposed. Success is never answered here.
 ///
-/// `log_time` is that of the view; `clock` is the asking node's, if it has one to trust.
+/// `log_time` is the view's log time; `clock` is the calling node's clock, if it can be trusted.
 /// `sale_closed` is judged by log time. `sold_out` and `sale_not_open` are judged by the later of
-/// both, because the log entry that would decide is stamped later than the view.
+/// the two, because the log entry that would decide is stamped later than the view.
 ///
-/// The caller sees to it that the view is fresh, and marks the answer as early.
+/// The caller must ensure that the view is fresh, and marks the answer as early.
 /// [`Refusal::needs_current_rows`] says how fresh.
 pub fn early_refusal(
     view: &impl View,
@@ -225,7 +230,7 @@ pub fn early_refusal(
     {
         return create::target(&mut draft_at(later), *target).err();
     }
-    // An order of a whole wishlist is never refused here: the list may be another by now.
+    // An order of a whole wishlist is never refused here: the list may have changed since the view.
     let (Action::OrderCreate(fields), Some(customer)) = (&command.action, command.actor.user())
     else {
         return None;
@@ -233,7 +238,7 @@ pub fn early_refusal(
     let mut draft = draft_at(later);
     // A few reads per line say whether an early refusal is possible at all; most often it is not.
     let possible = create::sums(&fields.lines).into_iter().any(|(pool, quantity)| {
-        // Without a pool there is no such product or sale either.
+        // If the pool does not exist, neither does the product or sale.
         let Some(units) = draft.get::<Pool>(pool) else { return true };
         let (product, closed) = match pool {
             PoolId::Product(id) => (Some(id), false),
@@ -262,7 +267,7 @@ pub fn early_refusal(
     let refusal = create::refusal(&mut draft, customer, fields)?;
     let stands = if let Refusal::SoldOut { pool, .. } = &refusal {
         let nothing_is_due = view.next_due().is_none_or(|at| later < at);
-        // Those who wait are served first, and may leave some.
+        // The waitlist is served first, and may leave some units.
         let has_units = |pool: Arc<Pool>| pool.waiting > 0 && pool.balances.available > 0;
         let is_shared_out = draft.get::<Pool>(*pool).is_some_and(has_units);
         nothing_is_due || !(is_shared_out || unpaid::may_be_refilled(view, *pool, later))
@@ -272,12 +277,12 @@ pub fn early_refusal(
     } else {
         refusal.needs_current_rows() || matches!(refusal, Refusal::SaleNotOpen { .. })
     };
-    // A blocked user or a closed session must be told that instead.
+    // A blocked user or a closed session must get that refusal instead.
     (stands && session::resolve(&mut draft, command.actor).is_ok()).then_some(refusal)
 }
 
-/// Whether a command adds something that is kept, and is no repeat of one that was decided. Such a
-/// command can wait until there is room on the disks; payments, cancellations and deadlines cannot.
+/// Whether a command adds lasting rows, and is not a retry of a decided command. Such a command can
+/// wait until there is disk space; payments, cancellations and deadlines cannot.
 pub fn adds_rows(view: &impl View, command: &Command) -> bool {
     let adds = matches!(
         command.action,
@@ -300,9 +305,9 @@ pub fn adds_rows(view: &impl View, command: &Command) -> bool {
     adds && receipt_key(command).is_none_or(|key| find_receipt(view, key.scope).is_none())
 }
 
-/// Refuses a command that must not get into the log of a cluster at `level`: a node of another
-/// release could not read it, or this one not apply it. Asked before proposing; [`decide`] would
-/// refuse it too, but by then it is in every log.
+/// Refuses a command that must not enter the log of a cluster at `level`, because a node of another
+/// release could not read it, or this node could not apply it. Called before proposing: [`decide`]
+/// would refuse the command too, but only after it is in every log.
 pub fn unavailable(action: &Action, level: Level) -> Option<Refusal> {
     let since = action.since();
     if since > level {
@@ -328,11 +333,12 @@ pub fn find_receipt(view: &impl View, scope: ReceiptScope) -> Option<(Receipt, S
     })
 }
 
-/// Receipts of one scope: the live one, and expired ones that no Tick has dropped yet. A key is
-/// used again after an hour at the earliest, and its receipt waits at most 7 days behind others.
+/// The most receipts read for one scope: the live one, and expired ones that no Tick has dropped
+/// yet. A key can be reused after an hour at the earliest, and an expired receipt waits at most 7
+/// days to be dropped.
 const RECEIPTS_MAX: usize = 1_000;
 
-/// The key of a command; the node's own commands are repeat-safe without one.
+/// The command's idempotency key. The node's own commands are idempotent without one.
 fn receipt_key(command: &Command) -> Option<ReceiptKey> {
     command.receipt.filter(|_| command.actor != Actor::Node)
 }

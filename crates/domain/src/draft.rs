@@ -1,8 +1,8 @@
 //! Draft: the write buffer of one decision, over the rows before it.
 //!
-//! A row is read from the view at most once, because each read may cost a disk lookup, and is
-//! written at most once in the final list of changes, however often rules touched it; its version
-//! goes up by one. What rules say happened (movements, events) is collected for the journal.
+//! A row is read from the view at most once, because each read may cost a disk lookup. However
+//! often rules write a row, it appears once in the final list of changes, and its version goes up
+//! by one. Movements and events are collected for the journal.
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -31,12 +31,13 @@ struct Slot {
     written: bool,
 }
 
-/// The decision in the making.
+/// A decision in progress.
 pub(crate) struct Draft<'a, V: View> {
     base: &'a V,
     stamp: Stamp,
     acting: Actor,
-    /// Who the journal names: the node until somebody else did anything.
+    /// The actor that the journal records: the node, until another actor causes a movement or an
+    /// event.
     attributed_to: Actor,
     slots: BTreeMap<(TableId, Key), Slot>,
     written: usize,
@@ -44,7 +45,7 @@ pub(crate) struct Draft<'a, V: View> {
     events: Vec<Event>,
     /// Offsets of the events that were published while the node acted.
     node_events: Vec<u16>,
-    /// Rows that the decision itself gave an id.
+    /// How many ids this decision has generated.
     derived_ids: u16,
     base_next_due: OnceCell<Option<Millis>>,
     level: OnceCell<Level>,
@@ -72,12 +73,12 @@ impl<'a, V: View> Draft<'a, V> {
         }
     }
 
-    /// From here on, movements and events are this actor's.
+    /// Attributes later movements and events to this actor.
     pub(crate) fn act_as(&mut self, actor: Actor) {
         self.acting = actor;
     }
 
-    /// Whether somebody other than this customer or the node acts.
+    /// Whether the actor is a user other than `customer`, that is, a member of staff.
     pub(crate) fn is_staff_act_on(&self, customer: UserId) -> bool {
         self.acting.user().is_some_and(|user| user != customer)
     }
@@ -97,7 +98,7 @@ impl<'a, V: View> Draft<'a, V> {
         self.stamp.now
     }
 
-    /// The bits of an id for a row that nobody proposed: each call gives others.
+    /// Generates an id for a row that the decision itself creates. Each call returns a new one.
     pub(crate) fn new_id(&mut self) -> u128 {
         let id = derived(self.stamp, self.derived_ids);
         self.derived_ids = self.derived_ids.saturating_add(1);
@@ -105,7 +106,7 @@ impl<'a, V: View> Draft<'a, V> {
     }
 
     /// How many changes the draft holds so far, to bound the work of one log entry. A movement
-    /// counts like a row, for what it costs.
+    /// counts as one change, because it costs about as much as a row.
     pub(crate) fn changes(&self) -> usize {
         self.written.saturating_add(self.movements.len())
     }
@@ -148,12 +149,12 @@ impl<'a, V: View> Draft<'a, V> {
         *self.level.get_or_init(|| self.base.level())
     }
 
-    /// Whether that level enables a feature.
+    /// Whether the feature level before this decision enables a feature.
     pub(crate) fn has(&self, feature: Feature) -> bool {
         self.level().has(feature)
     }
 
-    /// Changes orders without a mail for each: a mailing tells their customers.
+    /// Runs `change` without sending a mail per order, because a mailing notifies the customers.
     pub(crate) fn quietly(&mut self, change: impl FnOnce(&mut Self)) {
         self.is_quiet = true;
         change(self);
@@ -175,7 +176,8 @@ impl<'a, V: View> Draft<'a, V> {
         rows.take(limit).map(named).collect()
     }
 
-    /// The earliest due time after this draft's writes. Costs a list: once per Tick.
+    /// The earliest due time after this draft's writes. This scans an index, so call it once per
+    /// Tick.
     pub(crate) fn next_due(&self) -> Option<Millis> {
         let untouched = if self.written == 0 {
             self.base_next_due()
@@ -215,12 +217,13 @@ impl<'a, V: View> Draft<'a, V> {
 
     // Writes.
 
-    /// Writes a row, and answers it with its final stamp.
+    /// Writes a row, and returns it with its final stamp.
     pub(crate) fn put<R: Declared>(&mut self, row: R) -> Arc<R> {
         self.write(row, RowStamp::first(self.stamp))
     }
 
-    /// Writes a new row of default values. Its version is 0, as clients know it for an absent one.
+    /// Writes a new row of default values with version 0, the version that clients see for an
+    /// absent row.
     pub(crate) fn put_defaults<R: Declared>(&mut self, row: R) {
         self.write(row, RowStamp { version: 0, ..RowStamp::first(self.stamp) });
     }
@@ -232,7 +235,7 @@ impl<'a, V: View> Draft<'a, V> {
         self.put_unstamped(row)
     }
 
-    /// Writes a row with the stamp that it has: for a change that no client can see, so that the
+    /// Writes a row without changing its stamp. For changes that clients cannot see, so that the
     /// versions they hold stay valid.
     pub(crate) fn put_unstamped<R: Declared>(&mut self, row: R) -> Arc<R> {
         let slot = self.slot::<R>(row.key());
@@ -251,7 +254,7 @@ impl<'a, V: View> Draft<'a, V> {
         self.written = self.written.saturating_add(is_first.into());
     }
 
-    /// Enters units that moved into the ledger; the caller has changed the balances.
+    /// Records a movement in the ledger. The caller has already changed the balances.
     pub(crate) fn record_movement(&mut self, mut entry: LedgerEntry) {
         entry.by_node = self.acting == Actor::Node;
         self.attributed_to = self.attribution();
@@ -272,7 +275,8 @@ impl<'a, V: View> Draft<'a, V> {
         self.events.extend(events);
     }
 
-    /// Once the asker did anything, the journal is theirs.
+    /// The actor to record in the journal: the sender, once they have caused a movement or an
+    /// event.
     fn attribution(&self) -> Actor {
         if self.acting == Actor::Node { self.attributed_to } else { self.acting }
     }
@@ -282,7 +286,7 @@ impl<'a, V: View> Draft<'a, V> {
         &self.movements
     }
 
-    /// What the decision comes to: the entry of the journal, without a receipt, and the changes.
+    /// Returns the decision's journal row, without a receipt, and its changes.
     pub(crate) fn finish(mut self) -> (Journal, Vec<Change>) {
         let is_mixed = !self.node_events.is_empty() && self.attributed_to != Actor::Node;
         if !is_mixed || self.level() < Level::SECOND {
@@ -301,7 +305,7 @@ impl<'a, V: View> Draft<'a, V> {
             let Slot { before, now, .. } = slot;
             Change { table, key, before, after: now }
         });
-        // A row that came and went within the decision changes nothing.
+        // A row that was created and deleted within the decision is not a change.
         let changes = changes.filter(|change| change.before.is_some() || change.after.is_some());
         (journal, changes.collect())
     }

@@ -21,7 +21,7 @@ use crate::waitlist::row::WaitlistEnded;
 
 const FIRST: Millis = Millis::new(i64::MIN);
 
-/// How long a customer can look up what became of their place in a line: 30 days.
+/// How long a customer can look up a waitlist entry after it has ended: 30 days.
 const ENDED_ENTRY_LIFE_MS: i64 = 30 * 24 * 60 * 60 * 1000;
 
 /// Whether a Tick would drop a row.
@@ -36,7 +36,7 @@ pub fn is_due(view: &impl View, now: Millis) -> bool {
         || image::abandoned(view, now).is_some()
 }
 
-/// Drops at most `room` rows; answers how many.
+/// Drops at most `room` rows, and returns how many it dropped.
 pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> usize {
     let (now, mut left) = (draft.now(), room);
     for (_, id) in sessions(draft.base(), now, left) {

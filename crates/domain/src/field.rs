@@ -1,9 +1,9 @@
 //! The limits of a command's fields.
 //!
-//! A command states them once, in its `check`, which needs no rows and lists every invalid field. A
-//! route answers with the whole list before it proposes. `decide` trusts no sender, so it runs the
-//! same check and refuses with the first error. Which refusal comes first is part of a feature level:
-//! where a rule reads rows between two fields, it takes the list in parts.
+//! A command states its limits once, in its `check`, which needs no rows and lists every invalid
+//! field. A route responds with the whole list before it proposes. `decide` trusts no sender, so it
+//! runs the same check and refuses with the first error. The order of refusals is fixed for each
+//! feature level, so a rule that reads rows between two field checks handles the list in parts.
 
 use std::borrow::Cow;
 use std::fmt::Display;
@@ -21,7 +21,7 @@ use crate::outcome::Refusal;
 use crate::session::row::ISSUED_LIFE_MAX_MS;
 use crate::shop::row::{RULE_COUNTRIES_MAX, SHIPPING_RULES_MAX};
 
-/// The cause of an `invalid` text that has control characters, or nothing that can be seen.
+/// The cause of an `invalid` text that has control characters, or no visible characters.
 pub const HIDDEN_CHARACTERS: &str = "hidden_characters";
 
 /// One invalid field.
@@ -40,10 +40,10 @@ pub struct Invalid {
     /// A stable word that says more than the code.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<&'static str>,
-    /// The first character that a text may not have.
+    /// The first forbidden character in the text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub code_point: Option<u32>,
-    /// Its line, from 1, if the text may have several.
+    /// The line number of that character, from 1, if the text may have several lines.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub line: Option<u32>,
 }
@@ -54,19 +54,20 @@ impl Invalid {
         Self { pointer: pointer.to_string(), code: code.into(), ..Self::default() }
     }
 
-    /// The same, with the limits that the field broke.
+    /// Adds the limits that the field violated.
     #[must_use]
     pub fn within<T: TryInto<i64>>(self, limits: RangeInclusive<T>) -> Self {
         let (min, max) = limits.into_inner();
         Self { min: min.try_into().ok(), max: max.try_into().ok(), ..self }
     }
 
-    /// A text with control characters, or with nothing that can be seen.
+    /// The error for a text with control characters, or with no visible characters.
     pub fn hidden(pointer: impl Display) -> Self {
         Self { cause: Some(HIDDEN_CHARACTERS), ..Self::new(pointer, "invalid") }
     }
 
-    /// The error of a stored refusal, which has no limits. Restores those that only `decide` enforces.
+    /// Rebuilds the error from a stored refusal, which carries no limits. Fills in the limits that
+    /// only `decide` enforces.
     pub fn stored(pointer: &str, code: &str) -> Self {
         let error = Self::new(pointer, code.to_owned());
         match (code, error.name()) {
@@ -89,7 +90,8 @@ impl Invalid {
         self.pointer.rsplit('/').next().unwrap_or_default()
     }
 
-    /// The refusal that is stored for it. That names a whole price, and not its amount.
+    /// The refusal that is stored for this error. For a price, it points at the price, not at its
+    /// amount.
     pub fn refusal(&self) -> Refusal {
         let price = self.pointer.strip_suffix("/amount").filter(|price| !price.is_empty());
         invalid(price.unwrap_or(&self.pointer), &self.code)
@@ -128,7 +130,7 @@ impl Errors {
         self.unless(ok, || Invalid::new(pointer, "out_of_range").within(limits))
     }
 
-    /// A span in milliseconds, which a request has in seconds.
+    /// A duration in milliseconds. Its limits are reported in seconds, as requests use them.
     pub(crate) fn span(self, pointer: &str, ms: Option<i64>, limits: RangeInclusive<i64>) -> Self {
         let seconds = limits.start() / 1000..=limits.end() / 1000;
         let ok = ms.is_none_or(|ms| limits.contains(&ms));
@@ -140,13 +142,14 @@ impl Errors {
         self.unless(items.len() <= max, || Invalid::new(pointer, "too_long").within(0..=max))
     }
 
-    /// One line of 1 to `chars_max` characters, without spaces around it. The edge also brings it to
-    /// NFC; see [`clean_text`](crate::value::clean_text) why rules do not ask for that.
+    /// A single-line text of 1 to `chars_max` characters, without spaces around it. The API also
+    /// normalises it to NFC; [`clean_text`](crate::value::clean_text) explains why rules do not
+    /// require that.
     pub(crate) fn line(self, pointer: &str, text: Option<&str>, chars_max: usize) -> Self {
         self.text(pointer, text, chars_max, false)
     }
 
-    /// The same, but with line feeds and tabs if `multiline`.
+    /// A text of 1 to `chars_max` characters, with line feeds and tabs if `multiline`.
     pub fn text(
         self,
         pointer: &str,
@@ -182,17 +185,17 @@ impl Errors {
         self.unless(amount.is_none_or(|amount| amount > 0), error)
     }
 
-    /// The units of one line of an order, or of what becomes one.
+    /// The quantity of an order line, a waitlist entry or a wishlist item.
     pub fn quantity(self, pointer: impl Display, quantity: u32) -> Self {
         self.range(pointer, quantity, 1..=LINE_QUANTITY_MAX)
     }
 
-    /// The first units of a pool.
+    /// The initial stock of a pool.
     pub fn units(self, pointer: &str, units: u64) -> Self {
         self.range(pointer, units, 0..=STOCK_QUANTITY_MAX)
     }
 
-    /// Units that move. A request gives them a sign for the direction.
+    /// A change in stock. In a request, its sign gives the direction.
     pub(crate) fn delta(self, pointer: &str, quantity: u64) -> Self {
         let max = STOCK_QUANTITY_MAX.cast_signed();
         let error = || Invalid::new(pointer, "out_of_range").within(max.saturating_neg()..=max);
@@ -220,7 +223,7 @@ impl Errors {
         first.map_or(Ok(()), |error| Err(error.refusal()))
     }
 
-    /// Refuses with the first error, but not with one at or under the pointers that come `later`.
+    /// Refuses with the first error that is not at or under one of the pointers in `later`.
     pub(crate) fn refuse_except(&self, later: &[&str]) -> Result<(), Refusal> {
         let first = self.0.iter().find(|it| !later.iter().any(|at| it.pointer.starts_with(at)));
         first.map_or(Ok(()), |error| Err(error.refusal()))
@@ -232,7 +235,8 @@ pub(crate) fn invalid(pointer: impl Into<String>, code: &str) -> Refusal {
     Refusal::InvalidField { pointer: pointer.into(), code: code.into() }
 }
 
-/// Refuses with `code` unless `ok`: for what depends on rows, or what no client sends.
+/// Refuses with `code` unless `ok`. For checks that depend on rows, and for fields that no client
+/// sends.
 pub(crate) fn require(ok: bool, pointer: &str, code: &str) -> Result<(), Refusal> {
     if ok { Ok(()) } else { Err(invalid(pointer, code)) }
 }
@@ -242,7 +246,7 @@ pub(crate) fn text(pointer: &str, text: &str, chars_max: usize) -> Result<(), Re
     check().line(pointer, Some(text), chars_max).refuse()
 }
 
-/// A text that may be absent.
+/// Validates an optional single-line text.
 pub(crate) fn text_if_any(
     pointer: &str,
     value: Option<&String>,
@@ -251,7 +255,7 @@ pub(crate) fn text_if_any(
     value.map_or(Ok(()), |value| text(pointer, value, chars_max))
 }
 
-/// `version_mismatch` unless the row is as the editor saw it.
+/// Refuses with `version_mismatch` unless the row has the version that the editor saw.
 pub(crate) fn version(row: RowStamp, if_version: Option<u64>) -> Result<(), Refusal> {
     let current = row.version;
     if if_version.is_some_and(|seen| seen != current) {
@@ -260,7 +264,7 @@ pub(crate) fn version(row: RowStamp, if_version: Option<u64>) -> Result<(), Refu
     Ok(())
 }
 
-/// Gives a field of a row the value of a change, if that has one.
+/// Sets `field` to the value in `change`, if there is one.
 #[expect(clippy::ref_option, reason = "callers pass fields of a command")]
 pub(crate) fn set<T: Clone>(field: &mut T, change: &Option<T>) {
     if let Some(value) = change {

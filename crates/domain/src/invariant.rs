@@ -1,8 +1,9 @@
 //! Invariants: what must hold between the rows of any state, checked offline.
 //!
-//! `inspect check`, simulation and the property tests run [`check`] over all rows. Pools and usages
-//! are held in memory while it runs; the journal and the orders are streamed once each, and of an
-//! order only its units in held and sold are kept between the two. `docs/internals/rules.md` has all rules.
+//! `inspect check`, the simulation and the property tests run [`check`] over all rows. Pools and
+//! usages are held in memory while it runs. The journal and the orders are each streamed once, and
+//! only each order's held and sold units are kept between the two passes. `docs/internals/rules.md`
+//! has all rules.
 //!
 //! | Rule | What holds |
 //! |---|---|
@@ -12,18 +13,18 @@
 //! | S4 | sold = units in lines of paid orders that were not refunded |
 //! | S5 | a customer's usage counts exactly their units of S3 and S4, and names their hold |
 //! | S6 | held + sold never exceed stocked |
-//! | S8 | nobody who could be served waits beside available units, unless promotion is due or paced, a draw is to come or has the units wait, or the shop is on hold after a restore |
+//! | S8 | no entry that could be served waits while units are available, unless promotion is due or paced, a draw is pending or holds the units back, or the shop is on hold after a restore |
 //! | S9 | an order's units moved as its status says: held once, released at most once |
 //! | S10 | an order's units are sold exactly when its payment is paid, unless all of the money is going back, or the order ended with a partial refund |
 //! | S11 | the captures that are kept, partial refunds aside, equal the totals of the orders that are paid |
-//! | S12 | a closed sale has nothing available, and nobody waits for it unless closing the line is due |
-//! | S13 | the refunds of a capture that have not failed add up to no more than the capture, and to all of it if it is given back |
+//! | S12 | a closed sale has nothing available, and nobody waits for it unless closing its waitlist is due |
+//! | S13 | the refunds of a capture that have not failed add up to no more than the capture, and to all of it if it is fully refunded |
 //! | S14 | a product or sale with variants has no units of its own |
 //! | S15 | an order's total is the price of its lines and its shipping fee |
-//! | W1 | a pool counts its waiting entries; a customer has one in each line, and at most 20; one is passed over only while its customer has an unpaid order of the sale |
-//! | W2 | a draw has a leaf for each index, and counts the entries that wait for its cursor |
-//! | W3 | the outcome of a draw counts its places, and its free units are the available ones until the sale closes |
-//! | E1 | a payment has an effect exactly when its provider has to be asked something, and for that |
+//! | W1 | a pool counts its waiting entries; a customer has at most one per waitlist, and 20 in all; an entry is passed over only while its customer has an unpaid order of the sale |
+//! | W2 | a draw has a leaf for each index, and counts the entries that its cursor has not reached |
+//! | W3 | the report of a draw counts its places, and its free units are the available ones until the sale closes |
+//! | E1 | a payment has an effect exactly when it needs a call to its provider, and for that call |
 //! | A1 | a customer with saved addresses has exactly one default |
 //! | U1 | no two users have the same e-mail address |
 //! | U2 | a user has at most 10 logins, and 100 sessions that a shop's server opened |
@@ -31,8 +32,8 @@
 //!
 //! S7 is about a decision, not a state.
 //!
-//! Archived rows count with what they carried forward. S9 compares an order with its movements only
-//! while none of them is archived.
+//! Archived rows count through their carried-forward sums. S9 compares an order with its movements
+//! only while none of them is archived.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -153,14 +154,14 @@ pub fn check<R: Rows>(rows: &R) -> Result<Vec<Violation>, R::Error> {
 /// Sums per pool; signed and wide, so that a wrong state cannot overflow them.
 #[derive(Clone, Copy, Default)]
 struct PoolSums {
-    /// Ledger, into minus out of each bucket.
+    /// Net flow into each bucket, according to the ledger.
     available: i128,
     held: i128,
     sold: i128,
     scrapped: i128,
-    /// Ledger, from outside minus to outside.
+    /// Net flow into the pool from outside, according to the ledger.
     stocked: i128,
-    /// Lines of orders.
+    /// Units according to the order lines.
     held_by_orders: i128,
     sold_by_orders: i128,
 }
@@ -181,14 +182,14 @@ struct UsageSums {
     holds: u32,
 }
 
-/// Who waits for a pool.
+/// The waitlist of one pool.
 #[derive(Default)]
 struct Waiters {
     customers: BTreeSet<UserId>,
     entries: u32,
-    /// The fewest units that somebody waits for.
+    /// The smallest quantity that anybody waits for.
     smallest: Option<u32>,
-    /// Those who wait for the cursor of a draw, by quantity.
+    /// How many entries the draw's cursor has not reached, by quantity.
     unreached: BTreeMap<u32, u32>,
 }
 
@@ -202,10 +203,10 @@ struct Check {
     lines: BTreeMap<PoolId, Waiters>,
     leaves: BTreeMap<SaleId, u32>,
     fates: BTreeMap<(SaleId, &'static str), u32>,
-    /// Lines whose free units wait for a draw, or for one of its entries.
+    /// Sales whose available units are held back for a draw, or for one of its entries.
     undrawn: BTreeSet<SaleId>,
     passed_over: Vec<(PoolId, UserId)>,
-    /// Who has an unpaid order of a whole sale.
+    /// The customers with an unpaid order, by whole sale.
     holds: BTreeSet<(SaleId, UserId)>,
     wholes: BTreeMap<PoolId, SaleId>,
     not_offered: BTreeSet<ProductId>,
@@ -215,13 +216,13 @@ struct Check {
     units: BTreeMap<(OrderId, PoolId), OrderUnits>,
     uses: BTreeMap<(SaleId, UserId), UsageSums>,
     money: BTreeMap<Currency, (i128, i128)>,
-    /// What providers have to be asked.
+    /// The provider call that each payment needs.
     calls: BTreeMap<PaymentId, Call>,
     /// Default addresses per customer who has any address.
     defaults: BTreeMap<UserId, u32>,
     emails: BTreeSet<EmailIndex>,
     sessions: BTreeMap<(UserId, SessionKind), usize>,
-    /// Number and hash of the last entry.
+    /// Sequence number and hash of the last audit entry.
     audit: (u64, [u8; 32]),
     found: Vec<Violation>,
 }
@@ -233,7 +234,7 @@ impl Check {
         }
     }
 
-    /// Opens the sums of a pool, ahead of its movements and orders.
+    /// Initialises the sums of a pool, before its movements and orders are added.
     fn carry_forward(&mut self, carried: &CarryForward) {
         let sums = PoolSums {
             available: carried.opening.available.into(),
@@ -277,7 +278,7 @@ impl Check {
         }
     }
 
-    /// Only held and sold belong to an order; a unit handed on after it is nobody's.
+    /// Only held and sold units belong to an order; units in other buckets belong to none.
     fn order_units(&mut self, key: (OrderId, PoolId), bucket: Bucket, change: i128) {
         match bucket {
             Bucket::Held => {
@@ -341,7 +342,7 @@ impl Check {
         let waits = if status.is_terminal() {
             order.due_at.is_none()
         } else {
-            // Shipments, deliveries and returns may wait for staff alone.
+            // These statuses need no timer, because they may wait for staff.
             order.due_at.is_some()
                 || matches!(status, Status::Paid | Status::Shipping | Status::ReturnRequested)
         };

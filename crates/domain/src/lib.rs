@@ -17,14 +17,15 @@
 //! |---|---|
 //! | user, customer | who calls, with a role; "customer" is only the buying side |
 //! | account; session | what a user signs in with (never stock); one login, renewed by rotation |
-//! | second factor, recovery code | the authenticator app of a member of staff; what stands in for it once |
+//! | second factor, recovery code | the authenticator app of a member of staff; a single-use substitute for it |
 //! | API key, scope | the credential of a program that acts for a member of staff; one of its permissions |
-//! | e-mail code, proof | what was mailed to an address; what the right one is exchanged for |
+//! | e-mail code, proof | a secret mailed to an address; the token that a correct code is exchanged for |
 //! | audit log | what staff did, each entry with the hash of the one before |
 //! | effect | an entry of the outbox: a mail or a call to a payment provider |
-//! | mailing; message, notice | a walk over the people of a sale or product; one with a text by staff, one about a change |
+//! | mailing; message, notice | one pass over the buyers and the waitlist of a sale or product; a mailing with a text by staff, a mailing about a change |
 //! | product; sale | a thing with a price and general stock; a limited offer on one product |
 //! | variant, parent | a product that is one size or colour of another; that other product, or the sale over several variants |
+//! | whole sale | a sale as buyers see it: the parent sale if it has variants, otherwise the sale itself |
 //! | unit, pool | one countable piece; the place units are counted (a product's or a sale's) |
 //! | bucket, balance | the state of a unit in its pool (available, held, sold, scrapped); the units in one bucket |
 //! | movement, ledger | units going between buckets; the append-only list of movements |
@@ -35,17 +36,19 @@
 //! | `pay_by`; window | when an unpaid order expires; `opens_at <= now < closes_at` |
 //! | address | where orders go: saved by a customer, or sent with an order; always sealed |
 //! | wishlist, item | what a customer keeps for later; one target of it with a quantity |
-//! | master key, keyring | the secret that is in the nodes' key files, in versions; what the cluster keeps of it |
+//! | master key, keyring | the secret that is in the nodes' key files, in versions; the cluster's record of those versions, and its own wrapped keys |
+//! | sealed | encrypted and authenticated before proposing; rules only copy sealed values |
 //! | waitlist, entry | the queue behind a sold-out pool, which buyers and the API also call its line; one customer's place in it |
-//! | draw, leaf, place | the shuffle of those who entered before the opening; an entry's hash in its list; where that came |
-//! | draw report; place status | what became of a draw's units and places; of one place. The API says "outcome" and "fate" |
+//! | draw, leaf, place | the shuffle of those who entered before the opening; an entry's hash in the draw's list; the entry's position after the shuffle |
+//! | freeze; cursor | fixing a draw's list at the opening; the next place of the draw to be served |
+//! | draw report; place status | what became of a draw's units and places; what became of one place. The API says "outcome" and "fate" |
 //! | identity; access code | a keyed hash that stands for a person; what lets a buyer into a presale |
-//! | promotion | an entry becomes an unpaid order, because units are there for it |
+//! | promotion | an entry becomes an unpaid order, because units are available for it |
 //! | reconciliation, finding | a provider's transaction list for one day, compared with the orders; a difference |
 //! | extension; outage | a later payment deadline; a period without a quorum |
 //! | capture, void, refund | a provider takes the money; releases an authorisation; gives money back |
-//! | granted; owed | what staff decided to give back of money that is otherwise kept; what is not confirmed back |
-//! | revenue | the money that came in and went back, summed by time |
+//! | granted; owed | a partial refund that staff decided on; money to refund that is not yet confirmed as refunded |
+//! | revenue | the money taken and refunded, summed by time |
 //! | shop | the public profile of the shop, with its shipping rules and tax rate |
 //! | image | an uploaded picture, named by its hash |
 //! | usage | the units of one sale, over all its variants, that one customer holds or bought |
@@ -56,6 +59,7 @@
 //! | event | a published fact, numbered (revision, offset) |
 //! | webhook, delivery | an endpoint of the shop's own server that receives events; one attempt to send one |
 //! | sweep, Tick, `due_at` | handling due rows; the command that only sweeps; when a row is due |
+//! | catch-up | running the due timers of the rows that a command touches, before deciding it |
 
 #![cfg_attr(
     not(test),

@@ -1,4 +1,4 @@
-//! Outcomes: what was decided. Answers are built from the outcome alone, so a replay is equal
+//! Outcomes: what was decided. Responses are built from the outcome alone, so a replay is identical
 //! byte for byte.
 
 use std::sync::Arc;
@@ -72,17 +72,17 @@ pub enum Done {
     Keyring(Box<Keyring>),
     /// It was done, and there is nothing to show.
     Accepted,
-    /// A user. Only who: a receipt may outlive what is known of them.
+    /// A user. Only the id is stored, because a receipt may outlive the user's personal data.
     User(UserId),
-    /// A session, as it is or was.
+    /// A session, which the command may have closed.
     Session(Arc<Session>),
-    /// An API key, as it is or was.
+    /// An API key, which the command may have revoked.
     ApiKey(Arc<ApiKey>),
-    /// A place in a line.
+    /// A waitlist entry.
     WaitlistEntry {
         /// The entry.
         entry: Arc<WaitlistEntry>,
-        /// How many are before it.
+        /// How many entries are ahead of it.
         position: u32,
     },
     /// The unpaid orders of a sale have more time.
@@ -92,11 +92,11 @@ pub enum Done {
         /// How much.
         more: ExtensionLength,
     },
-    /// It was entered into the audit log, as done to this.
+    /// Done, with only this target to record in the audit log.
     Noted(String),
-    /// A webhook, as it is or was.
+    /// A webhook, which the command may have removed.
     Webhook(Arc<Webhook>, Arc<WebhookProgress>),
-    /// One day of a payment provider.
+    /// The reconciliation of one day with one payment provider.
     Reconciliation(Arc<Reconciliation>),
     /// The shop's profile.
     Shop(Arc<Shop>),
@@ -104,18 +104,18 @@ pub enum Done {
     ParentProduct(Box<Product>, Pool, Vec<Variant>),
     /// Like `Sale`, with its variants.
     ParentSale(Box<Sale>, Pool, bool, Vec<Variant>),
-    /// A picture, as it is or was.
+    /// A picture, which the command may have removed.
     Image(Image),
     /// Access codes were added.
     AccessCodes {
         /// Their sale.
         sale: SaleId,
-        /// What they are derived from.
+        /// The random bits that the codes are derived from.
         batch: [u8; 16],
     },
-    /// A message of staff, as it began.
+    /// A message from staff, as first stored.
     Message(Arc<Mailing>),
-    /// Like `Settings`, with those of level 3.
+    /// Like `Settings`, with the settings of level 3.
     SettingsWithExtra(Box<Settings>, Arc<SettingsExtra>),
 }
 
@@ -154,7 +154,7 @@ impl Done {
     }
 }
 
-/// A named row.
+/// The kind of row that was not found.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Kind {
     /// A product.
@@ -173,13 +173,13 @@ pub enum Kind {
     User,
     /// A session.
     Session,
-    /// Work with the outside world.
+    /// An effect.
     Effect,
     /// An API key.
     ApiKey,
-    /// A place in a line.
+    /// A waitlist entry.
     WaitlistEntry,
-    /// An endpoint that is told of events.
+    /// A webhook.
     Webhook,
     /// A picture.
     Image,
@@ -187,17 +187,18 @@ pub enum Kind {
     SecondFactor,
 }
 
-/// A business "no". The code is the contract; facts say what would have to change.
+/// Why a rule refused a command. The code is the contract; the fields say what would have to
+/// change.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Refusal {
-    /// The actor's role does not reach.
+    /// The actor lacks the permission.
     PermissionDenied,
-    /// The command came with a later feature level than the cluster's.
+    /// The command needs a higher feature level than the cluster's.
     FeatureUnavailable {
-        /// The level that has it.
+        /// The level that it needs.
         level: u16,
     },
-    /// The same key came with another request.
+    /// The idempotency key was already used for a different request.
     IdempotencyKeyReused,
     /// A field is out of range.
     InvalidField {
@@ -217,12 +218,12 @@ pub enum Refusal {
     IdInUse,
     /// A product keeps the currency it was created with.
     CurrencyFixed,
-    /// Available (or scrapped) units do not cover it.
+    /// The source bucket (available or scrapped) has too few units.
     NotEnoughUnits {
         /// Units in the source bucket.
         available: u64,
     },
-    /// Not while the sale is open.
+    /// The change is not allowed while the sale is open.
     SaleOpen,
     /// No new orders on this product.
     ProductDiscontinued {
@@ -231,30 +232,30 @@ pub enum Refusal {
     },
     /// Staff stopped the sale for now.
     SalePaused,
-    /// The window is ahead.
+    /// The sale has not opened yet.
     SaleNotOpen {
         /// When it opens.
         opens_at: Millis,
     },
-    /// The window is over.
+    /// The sale has closed.
     SaleClosed {
         /// When it closed, if by time.
         closes_at: Option<Millis>,
     },
-    /// One order, one currency.
+    /// The order would mix currencies.
     CurrencyMixed,
-    /// The total does not fit.
+    /// The total overflows.
     AmountOverflow,
-    /// The buyer saw another total.
+    /// The total differs from the one that the buyer saw.
     PriceChanged {
         /// The total now.
         total: Money,
     },
-    /// One unpaid order per customer and sale.
+    /// The customer already has an unpaid order on this sale.
     AlreadyHolding {
         /// That order.
         order: OrderId,
-        /// Until when it holds.
+        /// Its payment deadline.
         pay_by: Millis,
     },
     /// Too many unpaid orders.
@@ -262,7 +263,7 @@ pub enum Refusal {
         /// The most there may be.
         limit: u32,
     },
-    /// The customer's share of the sale is used up.
+    /// The order would exceed the sale's limit per customer.
     LimitReached {
         /// Units per customer.
         limit: u32,
@@ -271,45 +272,45 @@ pub enum Refusal {
     },
     /// Not enough units left.
     SoldOut {
-        /// The short pool.
+        /// The pool that has too few units.
         pool: PoolId,
         /// Units left; only where the sale discloses them.
         available: Option<u64>,
-        /// Whether customers may wait for more.
+        /// Whether customers may join a waitlist.
         waitlist: bool,
     },
     /// Only unpaid and paid orders can be canceled.
     NotCancelable {
-        /// Where it is.
+        /// The order's status.
         status: Status,
     },
-    /// Not the step that comes next.
+    /// The order's status does not allow this step.
     WrongStatus {
-        /// Where it is.
+        /// The order's status.
         status: Status,
     },
-    /// Not shipped, nothing in it is returnable, or its return window is over.
+    /// The order is not shipped, has nothing returnable, or its return window is over.
     NotReturnable {
-        /// Where it is.
+        /// The order's status.
         status: Status,
     },
-    /// Not waiting for money.
+    /// The order is not awaiting payment.
     OrderNotPayable {
-        /// Where it is.
+        /// The order's status.
         status: Status,
     },
     /// A provider is taking the money, or has not said whether it did.
     PaymentInProgress,
-    /// The buyer did not say how they pay.
+    /// The buyer has not selected a payment method.
     PaymentMethodMissing,
-    /// The buyer saw another amount.
+    /// The amount that the buyer saw is not the order's total.
     AmountMismatch {
         /// What the order costs.
         total: Money,
     },
-    /// The payment has no open question of this kind.
+    /// The payment has nothing of this kind to resolve.
     NothingToResolve {
-        /// Where it is.
+        /// The payment's status.
         payment: PaymentStatus,
     },
     /// More than the actor may refund.
@@ -321,7 +322,7 @@ pub enum Refusal {
     WishlistFull,
     /// Nothing on the wishlist to order.
     WishlistEmpty,
-    /// The customer has as many addresses as one may have.
+    /// The customer has the maximum number of saved addresses.
     AddressLimit,
     /// Nodes that do not have this version of the master key.
     KeyVersionMissing {
@@ -330,11 +331,11 @@ pub enum Refusal {
     },
     /// A version of the master key that cannot be retired yet.
     KeyVersionInUse {
-        /// It signs and seals.
+        /// Whether it is the active version, which signs and seals.
         active: bool,
-        /// Keys of the cluster that it wraps.
+        /// How many cluster keys it wraps.
         wrapped_keys: u32,
-        /// It was in use until lately: when it can be retired.
+        /// The earliest time to retire it, if it was in use recently.
         not_before: Option<Millis>,
     },
     /// A version of the master key that was retired.
@@ -343,7 +344,7 @@ pub enum Refusal {
     SessionClosed,
     /// Staff have blocked the user.
     UserBlocked,
-    /// An old refresh token; its session is over now.
+    /// An old refresh token was reused, so its session was closed.
     SessionReuse,
     /// No such account, a wrong password, or a blocked user.
     LoginRefused,
@@ -352,19 +353,19 @@ pub enum Refusal {
         /// When the next one may be tried.
         until: Millis,
     },
-    /// Wrong, used, or over.
+    /// The code is wrong, already used, or expired.
     CodeInvalid,
     /// A code was sent to this address just now.
     CodeTooSoon {
-        /// When the next one may be asked for.
+        /// When the next code may be requested.
         until: Millis,
     },
     /// Too many codes were sent to this address.
     CodeTooMany {
-        /// When the next one may be asked for.
+        /// When the next code may be requested.
         until: Millis,
     },
-    /// The e-mail address is not proven.
+    /// The e-mail address is not verified.
     EmailUnverified,
     /// The e-mail address has an account.
     EmailTaken,
@@ -372,38 +373,39 @@ pub enum Refusal {
     AdminExists,
     /// No other admin could log in.
     LastAdmin,
-    /// The customer has orders that are not over.
+    /// The customer has open orders.
     OrdersOpen,
-    /// Personal data is sealed under another key than the customer has.
+    /// The command's personal data is sealed under a key that is not the customer's data key.
     DataKeyDiffers,
-    /// Nobody can wait for this stock.
+    /// The sale or product has no waitlist.
     WaitlistOff,
-    /// The customer is in this line.
+    /// The customer is already on this waitlist.
     AlreadyWaiting {
-        /// That place.
+        /// Their entry.
         entry: WaitlistEntryId,
     },
-    /// There are units for an order.
+    /// Enough units are available to order directly.
     NotSoldOut,
-    /// No more places: in this line, or for this customer in all lines.
+    /// The waitlist is full, or the customer is on too many waitlists.
     WaitlistFull {
         /// The most there may be.
         limit: u32,
     },
-    /// Nothing was decided: more is due on what the command names than fits into one log entry.
+    /// Nothing was decided: catching up the rows that the command touches takes more than one log
+    /// entry.
     Backlog,
     /// The order is in an archive file, and no longer changes.
     Archived,
-    /// Staff have to look at the payment before the order is shipped.
+    /// Staff must review the payment before the order is shipped.
     PaymentUnderReview {
         /// Why.
         review: Review,
     },
-    /// The order has as many refunds as one may have.
+    /// The order has the maximum number of refunds.
     TooManyRefunds,
     /// Only a mail that has failed can be sent again.
     MailNotFailed,
-    /// The code or the offer in the mail is over, or its content is gone.
+    /// The code or the offer in the mail has expired, or the mail's content was dropped.
     MailExpired,
     /// More money or more units than are left to refund.
     RefundExceedsPayment {
@@ -412,23 +414,23 @@ pub enum Refusal {
     },
     /// The order cannot be paid until it has an address.
     AddressRequired,
-    /// Another order has taken the place of this one.
+    /// The order was already reinstated.
     AlreadyReinstated {
-        /// That order.
+        /// The order that replaced it.
         order: OrderId,
     },
     /// The shop owes the customer money.
     MoneyOwed {
-        /// Whether they also have orders that are not over.
+        /// Whether they also have open orders.
         has_open_orders: bool,
     },
-    /// Nothing is sold after a restore, until an operator says so.
+    /// After a restore, nothing is sold until an operator reopens the shop.
     ShopClosed,
-    /// It has variants, and no units of its own.
+    /// The product or sale has no units of its own, so one of its variants must be named.
     VariantRequired,
-    /// A variant's sale changes only with the whole sale.
+    /// A variant's sale can only be changed through its parent sale.
     PartOfSale {
-        /// That sale.
+        /// The parent sale.
         sale: SaleId,
     },
     /// The product is sold only in sales.
@@ -456,11 +458,12 @@ pub enum Refusal {
     SecondFactorInvalid,
     /// The user has a second factor already.
     SecondFactorExists,
-    /// Somebody has entered the draw, so it and the opening are fixed.
+    /// The draw has entries, so it cannot change. Its opening is fixed too, except that it can be
+    /// postponed from level 3 on.
     DrawEntered,
-    /// The sale needs an access code, and this is none of its codes with a use left.
+    /// The sale needs an access code, and the one sent is missing, unknown or used up.
     AccessCodeInvalid,
-    /// The entry is no longer in line.
+    /// The entry is no longer on the waitlist.
     NotWaiting,
     /// Staff have removed the customer's entry from this draw. From level 3 on.
     EntryRemoved,
@@ -469,21 +472,21 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    /// Whether it may be told early only after a linearizable read: it becomes wrong as soon as a row
-    /// exists, and the customer may have been told of that row already. Refusals for time or stock
-    /// may be told from rows that are slightly older.
+    /// Whether refusing early needs a linearizable read: the refusal becomes wrong as soon as a
+    /// certain row exists, and the customer may already know of that row. Refusals for time or
+    /// stock may be based on slightly stale rows.
     pub const fn needs_current_rows(&self) -> bool {
         matches!(self, Self::NotFound(_) | Self::InvalidField { .. } | Self::AccessCodeInvalid)
     }
 
-    /// Whether a rule may write although it refuses: a wrong code counts, and a copied refresh token
-    /// ends its session.
+    /// Whether a rule may write although it refuses: a wrong code is counted, and a reused refresh
+    /// token closes its session.
     pub(crate) const fn may_write(&self) -> bool {
         matches!(self, Self::CodeInvalid | Self::SecondFactorInvalid | Self::SessionReuse)
     }
 
-    /// Whether a receipt may remember it. A retry may come from a valid
-    /// session or after the wait.
+    /// Whether the refusal is stored in a receipt. Temporary refusals are not, because a retry may
+    /// come from a valid session or after the wait.
     pub(crate) const fn is_lasting(&self) -> bool {
         !matches!(
             self,
@@ -504,7 +507,7 @@ impl Refusal {
         )
     }
 
-    /// The stable code on the wire.
+    /// The stable error code in the API.
     pub const fn code(&self) -> &'static str {
         match self {
             Self::PermissionDenied => "permission_denied",

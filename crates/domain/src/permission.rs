@@ -1,8 +1,8 @@
 //! Authorization: what a command requires of its sender.
 //!
-//! The edge asks the same question for its routes; the answer here counts, because `decide`
-//! trusts no sender. Whose rows an actor may touch is not here: another user's row is
-//! `not_found`, which each rule says where it reads the row.
+//! The API checks the same permissions for its routes, but the check here is authoritative, because
+//! `decide` trusts no sender. Ownership is not checked here: each rule refuses another user's row
+//! with `not_found` where it reads the row.
 
 use crate::kernel::actor::{Actor, Permission, Role};
 use crate::kernel::id::UserId;
@@ -15,15 +15,15 @@ pub enum Needs {
     Anyone,
     /// Any user, for own rows.
     AnyUser,
-    /// Any user for own rows, and staff with this permission for those of others.
+    /// Any user for their own rows, and staff with this permission for anyone's rows.
     OwnerOr(Permission),
     /// Staff with this permission.
     Staff(Permission),
-    /// Only the leader and its runners.
+    /// Only the leader and its background workers.
     Node,
 }
 
-/// Whether the actor may send a command that needs this.
+/// Whether the actor meets a command's requirement.
 pub const fn allows(actor: Actor, needs: Needs) -> bool {
     match needs {
         Needs::Anyone => matches!(actor, Actor::Anyone | Actor::User { .. }),
@@ -43,7 +43,7 @@ pub const fn may(actor: Actor, permission: Permission) -> bool {
     }
 }
 
-/// The user who acts; nobody else has rows of their own.
+/// The acting user. Other actors are refused, because they own no rows.
 pub(crate) const fn user(actor: Actor) -> Result<UserId, Refusal> {
     match actor {
         Actor::User { id, .. } => Ok(id),
@@ -53,7 +53,7 @@ pub(crate) const fn user(actor: Actor) -> Result<UserId, Refusal> {
     }
 }
 
-/// Whether the role is one of staff.
+/// Whether the role is a staff role.
 pub const fn is_staff(role: Role) -> bool {
     match role {
         Role::Customer => false,

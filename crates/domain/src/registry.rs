@@ -1,8 +1,8 @@
 //! The registry: every kind of row and every index there is.
 //!
-//! A row kind is one name in `rows!`. From it follow a variant of [`AnyRow`] (a row of any kind),
-//! its description in [`TABLES`], and an arm of [`visit_kind`], which calls generic code with the
-//! type behind a table's number. A kind whose rows have due times is also one name in `timers!`. An
+//! Each row kind is one name in `rows!`. That generates a variant of [`AnyRow`] (a row of any
+//! kind), a description in [`TABLES`], and an arm of [`visit_kind`], which calls generic code with
+//! the row type of a table number. A kind whose rows have due times is also listed in `timers!`. An
 //! index is one line in [`INDEXES`]. `docs/internals/extending.md` shows how to add an aggregate.
 
 use std::sync::Arc;
@@ -142,14 +142,14 @@ pub const INDEXES: &[IndexDef] = &[
     IndexDef::of::<crate::next::index::OrdersByProduct>(),
 ];
 
-/// What listings and storage must know of a table without its row type.
+/// A type-erased description of a table, for listings and storage.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TableDef {
     /// Its number.
     pub table: TableId,
     /// Its name.
     pub name: &'static str,
-    /// Which of its rows a start has to read.
+    /// Which of its rows a node reads at startup.
     pub live: LiveRows,
     /// Bytes of a key.
     pub key_bytes: usize,
@@ -159,15 +159,15 @@ pub struct TableDef {
 
 /// A row kind that is in the registry.
 pub trait Declared: Row {
-    /// As a row of any kind.
+    /// Wraps the row as a row of any kind.
     fn into_any(row: Arc<Self>) -> AnyRow;
-    /// Back from a row of any kind.
+    /// Unwraps a row of any kind; `None` if it is of another kind.
     fn from_any(row: &AnyRow) -> Option<&Arc<Self>>;
 }
 
 /// Generic code that works on a row of whatever kind.
 pub trait RowVisitor {
-    /// What it gives.
+    /// The visitor's result.
     type Output;
     /// Works on one row.
     fn row<R: Declared>(self, row: &R) -> Self::Output;
@@ -175,7 +175,7 @@ pub trait RowVisitor {
 
 /// Generic code that works on a kind of row.
 pub trait KindVisitor {
-    /// What it gives.
+    /// The visitor's result.
     type Output;
     /// Works on one kind.
     fn kind<R: Declared>(self) -> Self::Output;
@@ -192,7 +192,7 @@ macro_rules! rows {
         }
 
         impl AnyRow {
-            /// Calls the visitor with the row behind this one.
+            /// Calls the visitor with the concrete row.
             pub fn visit<V: RowVisitor>(&self, visitor: V) -> V::Output {
                 match self {
                     $($(#[$cfg])? Self::$kind(row) => visitor.row(&**row)),*
@@ -220,14 +220,14 @@ macro_rules! rows {
                 }
             }
 
-            /// When it wants to be looked at.
+            /// When its timer is due.
             pub fn due_at(&self) -> Option<Millis> {
                 match self {
                     $($(#[$cfg])? Self::$kind(row) => row.due_at()),*
                 }
             }
 
-            /// Every index row that follows from it.
+            /// Every index row derived from it.
             pub fn index_rows(&self) -> Vec<IndexRow> {
                 match self {
                     $($(#[$cfg])? Self::$kind(row) => index_rows(&**row)),*
@@ -310,7 +310,7 @@ const DUE_ID_BYTES: usize = 16;
 
 timers! { Product, Sale, Order }
 
-/// Every index row that follows from a row.
+/// Every index row derived from a row.
 pub fn index_rows<R: Row>(row: &R) -> Vec<IndexRow> {
     let mut rows = IndexRows::default();
     row.index(&mut rows);

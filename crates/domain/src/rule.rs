@@ -12,7 +12,7 @@ use crate::view::View;
 
 /// A command: who may send it, what it touches, and what it does.
 pub(crate) trait Rule: Versioned {
-    /// The feature level from which on the command exists.
+    /// The feature level that introduces the command.
     const SINCE: Level = Level::FIRST;
 
     /// The feature level that this command needs with the values that it holds.
@@ -23,17 +23,18 @@ pub(crate) trait Rule: Versioned {
     /// What the actor's role must allow.
     fn needs(&self) -> Needs;
 
-    /// Why staff ask, where they have to say.
+    /// The reason that staff gave, for commands that require one.
     fn reason(&self) -> Option<&Sealed> {
         None
     }
 
-    /// The rows that are brought to the command's own instant before it is decided.
+    /// The rows whose due timers must run before the command is decided.
     fn touches(&self) -> Vec<Touch> {
         Vec::new()
     }
 
-    /// What it stores that only a version of the master key opens: its reason, or something else.
+    /// The value, if any, that the command stores sealed under the master key. By default, its
+    /// reason.
     fn sealed(&self) -> Option<&Sealed> {
         self.reason()
     }
@@ -42,7 +43,7 @@ pub(crate) trait Rule: Versioned {
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal>;
 }
 
-/// Something that time may have changed without anybody having looked yet.
+/// Something that a command depends on, and that may have a due timer which has not run yet.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Touch {
     /// An order that may be overdue.
@@ -53,7 +54,7 @@ pub(crate) enum Touch {
     OwnHold(SaleId),
     /// A customer's unpaid order on a sale.
     Hold(SaleId, UserId),
-    /// What an order of the actor's whole wishlist touches.
+    /// Everything that an order of the actor's whole wishlist would touch.
     OwnWishlist,
     /// An expired order, and what a new order of its lines touches.
     Reinstatement(OrderId),

@@ -1,8 +1,8 @@
 //! Timers: whatever is due is done before a command is decided.
 //!
-//! A command sees the rows as they are at its own `now`. Every entry first handles a bounded number
-//! of due rows (*sweep*), then any due row that the command itself touches (*catch up*), so that a
-//! backlog never changes an answer. Later entries handle what stays due.
+//! A command sees the rows as of its own `now`. Every log entry first handles a bounded number of
+//! due rows (*sweep*), then any due row that the command itself touches (*catch up*), so that a
+//! backlog never changes an outcome. Later entries handle the remaining due rows.
 
 use serde::{Deserialize, Serialize};
 
@@ -26,23 +26,23 @@ use crate::{expiry, extension, order, sale, wishlist};
 
 /// Due rows handled by one Tick: about a millisecond of work, far below a heartbeat.
 pub const TICK_ROWS_MAX: usize = 256;
-/// Due rows handled ahead of another command: its caller is waiting.
+/// Due rows handled before any other command: fewer, because its caller is waiting.
 pub const AHEAD_ROWS_MAX: usize = 32;
-/// Overdue orders expired for each short pool that a command names. One line wants at most 100
-/// units, and each order gives back at least one, so this always serves a line.
+/// The most overdue orders expired for each pool that has too few units for a command. An order
+/// line has at most 100 units, and each expired order frees at least one, so this is always enough.
 pub const SHORT_POOL_ORDERS_MAX: usize = 100;
 /// Changes that background work may make in one log entry: the 12-bit row counter of derived
 /// ids counts to 4,096, and the command and its events need the rest.
 pub const BACKGROUND_CHANGES_MAX: usize = 2_000;
-/// How many of them may come from due rows that another command than a Tick does not name: the rest
-/// is for those that it does.
+/// How many of the background changes the sweep may use before a command other than a Tick. The
+/// rest is reserved for the rows that the command touches.
 const AHEAD_CHANGES_MAX: usize = 1_000;
 /// Rows of the journal that retention handles in one Tick: each is a disk write, and purchases wait for
 /// all of them.
 pub const HOUSEKEEPING_ROWS_MAX: usize = 250;
-/// Changes of one due row at most: an order of 20 lines on closed sales writes itself, a mail and
-/// what its payment provider is to do, and per line two pools, a usage, the release and two movements
-/// that hand the units on. Identities and an access code add up to 41; the margin of
+/// The most changes that one due row can cause. An order of 20 lines on closed sales writes itself,
+/// a mail and a provider call, and per line two pools, a usage, the release, and two movements that
+/// return the units to the product. Identities and an access code add up to 41 more; the margin of
 /// [`BACKGROUND_CHANGES_MAX`] covers those, because level 1 fixes this number.
 pub const STEP_CHANGES_MAX: usize = 123;
 
@@ -57,7 +57,7 @@ impl Rule for Tick {
         Needs::Node
     }
 
-    /// Drops what is over, and says when the next Tick is wanted.
+    /// Drops expired rows, and reports when the next Tick is needed.
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let room = BACKGROUND_CHANGES_MAX.saturating_sub(draft.changes());
         let room = room.min(HOUSEKEEPING_ROWS_MAX);
@@ -68,7 +68,7 @@ impl Rule for Tick {
     }
 }
 
-/// Handles due rows ahead of a command: more of them if it is a Tick.
+/// Handles due rows before a command: more of them if the command is a Tick.
 pub(crate) fn sweep<V: View>(draft: &mut Draft<'_, V>, is_tick: bool) {
     if draft.base_next_due().is_none_or(|at| draft.now() < at) {
         return;
@@ -88,7 +88,7 @@ pub(crate) fn sweep<V: View>(draft: &mut Draft<'_, V>, is_tick: bool) {
     }
 }
 
-/// Does what a due row's timer asks for.
+/// Runs a due row's timer.
 fn when_due<V: View>(draft: &mut Draft<'_, V>, row: DueRow) {
     match row {
         DueRow::Product(id) => forget_timer(draft, id),
@@ -97,16 +97,16 @@ fn when_due<V: View>(draft: &mut Draft<'_, V>, row: DueRow) {
     }
 }
 
-/// A product is due when its line could not be served in one log entry. This writes the product, so
-/// promotion looks at it again.
+/// Clears a product's timer, which is set when its waitlist could not be served in one log entry.
+/// Writing the product makes promotion visit it again.
 fn forget_timer<V: View>(draft: &mut Draft<'_, V>, id: ProductId) {
     if let Some(product) = draft.get::<Product>(id) {
         draft.put(Product { due_at: None, ..(*product).clone() });
     }
 }
 
-/// Brings the rows that a command touches to its own instant. Answers whether that is done: if they
-/// need more changes than fit into one log entry, nothing can be decided yet.
+/// Runs the due timers of the rows that a command touches. Returns `false` if that takes more
+/// changes than fit into one log entry, in which case the command cannot be decided yet.
 #[must_use]
 pub(crate) fn catch_up<V: View>(draft: &mut Draft<'_, V>, actor: Actor, touches: &[Touch]) -> bool {
     let mut needs: Vec<(PoolId, u64)> = Vec::new();
@@ -175,7 +175,7 @@ fn catch_up_row<V: View>(draft: &mut Draft<'_, V>, due_at: Option<Millis>, row: 
     fits
 }
 
-/// Has the overdue orders of a pool give back their units, oldest first, until it covers the need.
+/// Expires a pool's overdue orders, oldest first, until the pool can serve `quantity`.
 fn catch_up_pool<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u64) -> bool {
     if !is_short(draft, pool, quantity) {
         return true;
@@ -192,7 +192,8 @@ fn catch_up_pool<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u64)
     order::unpaid::overdue(draft, pool, 1).is_empty()
 }
 
-/// Whether it takes more units to serve this need. Those who wait are served before it.
+/// Whether the pool may be unable to serve `quantity`: it has too few units, or a waitlist, which
+/// is served first.
 fn is_short<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u64) -> bool {
     let pool = draft.get::<Pool>(pool);
     pool.is_some_and(|pool| pool.balances.available < quantity || pool.waiting > 0)

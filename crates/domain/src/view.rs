@@ -1,8 +1,8 @@
 //! View: how rules read rows.
 //!
 //! There are two implementations: storage's, and one in memory for tests. Reads cannot fail here:
-//! storage keeps the read error, drops everything that was concluded from it and stops the node,
-//! because one node's disk must never become a replicated outcome.
+//! on a read error, storage discards the decision and stops the node, because a fault on one node's
+//! disk must never become a replicated outcome.
 
 use std::sync::Arc;
 
@@ -33,17 +33,17 @@ pub trait View {
         self.scan::<Due>(FIRST_DUE, LAST_DUE, 1).first().map(|(at, ..)| *at)
     }
 
-    /// The settings; the defaults while nobody changed them.
+    /// The settings, or the defaults if they were never changed.
     fn settings(&self) -> Settings {
         self.get::<Settings>(()).map(|row| *row).unwrap_or_default()
     }
 
-    /// The shop's profile; empty while nobody filled it in.
+    /// The shop's profile; empty if it was never filled in.
     fn shop(&self) -> Arc<Shop> {
         self.get::<Shop>(()).unwrap_or_default()
     }
 
-    /// How far retention is.
+    /// How far retention has progressed through the journal.
     fn retention(&self) -> Retention {
         self.get::<Retention>(()).map(|row| *row).unwrap_or_default()
     }

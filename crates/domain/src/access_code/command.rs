@@ -16,7 +16,7 @@ pub const USES_MAX: u32 = 1_000_000;
 pub struct AccessCodesAdd {
     /// The whole sale.
     pub sale: SaleId,
-    /// Fresh bits from which a node derives the codes, so that a repeated request shows the same.
+    /// Random bits from which a node derives the codes, so that a retry returns the same codes.
     pub batch: [u8; 16],
     /// The hash of each code.
     pub hashes: Vec<Digest>,

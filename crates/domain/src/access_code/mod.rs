@@ -1,7 +1,7 @@
-//! Access codes: what lets a buyer into a presale. Only their keyed hashes are stored.
+//! Access codes, which admit a buyer to a presale. Only their keyed hashes are stored.
 //!
-//! An order or a waitlist entry takes one use of its code. An entry hands its use on to its order, and
-//! the use comes back when either ends unpaid.
+//! An order or a waitlist entry takes one use of its code. A promoted entry passes its use to its
+//! order, and the use is returned when either ends unpaid.
 
 pub mod command;
 pub mod row;

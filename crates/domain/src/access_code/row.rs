@@ -16,7 +16,7 @@ pub struct AccessCode {
     pub sale: SaleId,
     /// How many orders and entries it is good for; 0 once it is withdrawn.
     pub uses: u32,
-    /// How many have it now.
+    /// How many uses are currently taken.
     pub used: u32,
 }
 
@@ -32,12 +32,14 @@ impl Row for AccessCode {
     }
 }
 
-/// Uses of a code whose entries have left a draw. They count until the freeze.
+/// Uses of a code that stay reserved for accounts that have left a draw. They count until the
+/// freeze.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct KeptUse {
-    /// The whole sale. The row goes when that closes.
+    /// The whole sale. The row is deleted when the sale closes.
     pub sale: SaleId,
-    /// The code's hash for all accounts; for one account, that hash XOR its id.
+    /// For the total over all accounts, the code's hash. For one account, that hash XOR the user
+    /// id.
     pub holder: Digest,
     /// How many.
     pub uses: u32,

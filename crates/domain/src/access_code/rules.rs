@@ -45,7 +45,7 @@ impl Rule for AccessCodesAdd {
     }
 }
 
-/// Orders and entries that have a use of a withdrawn code stay.
+/// Orders and entries that already use a withdrawn code are not affected.
 impl Rule for AccessCodesRevoke {
     const SINCE: Level = Feature::KeptCodeUses.level();
 

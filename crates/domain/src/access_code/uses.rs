@@ -9,8 +9,8 @@ use crate::outcome::Refusal;
 use crate::sale::row::Sale;
 use crate::view::View;
 
-/// The code that a buyer shows, if the sale needs one; `access_code_invalid` unless it has a use left
-/// there.
+/// Returns the buyer's code if the sale needs one. Refuses with `access_code_invalid` unless the
+/// code belongs to this sale and has a use left.
 pub(crate) fn require<V: View>(
     draft: &mut Draft<'_, V>,
     sale: &Sale,
@@ -29,7 +29,7 @@ pub(crate) fn require<V: View>(
     if is_valid { Ok(shown) } else { Err(Refusal::AccessCodeInvalid) }
 }
 
-/// `access_code_invalid` if the code that an order had is used up by now.
+/// Refuses with `access_code_invalid` if an order's code has since been used up.
 pub(crate) fn require_left<V: View>(
     draft: &mut Draft<'_, V>,
     hash: Option<Digest>,
@@ -49,7 +49,8 @@ pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, hash: Option<Digest>, cha
     }
 }
 
-/// Until the freeze, an account that leaves a draw keeps its use (1), and enters again with it (-1).
+/// Until the freeze, reserves a use for an account that leaves a draw (1), or takes the reserved
+/// use when the account enters again (-1).
 pub(crate) fn keep<V: View>(
     draft: &mut Draft<'_, V>,
     sale: &Sale,

@@ -11,7 +11,7 @@ use crate::kernel::version::Versioned;
 pub struct AddressAdd {
     /// Fresh id.
     pub id: AddressId,
-    /// What it says, sealed for the actor.
+    /// The address, sealed for the actor.
     pub body: Sealed,
     /// The country in `body`, from level 2 on.
     pub country: Option<CountryCode>,
@@ -22,9 +22,9 @@ pub struct AddressAdd {
 pub struct AddressUpdate {
     /// Which address.
     pub id: AddressId,
-    /// The version whose body was changed: another change in between must not be lost.
+    /// The version that was edited, so that a concurrent change is not lost.
     pub if_version: u64,
-    /// What it says now, as a whole.
+    /// The complete new address.
     pub body: Sealed,
     /// The country in `body`, from level 2 on.
     pub country: Option<CountryCode>,
@@ -41,17 +41,17 @@ pub struct AddressRemove {
     pub if_version: Option<u64>,
 }
 
-/// The leader has opened addresses of level 1, and says which countries they are in.
+/// Sets the countries of addresses stored at level 1, which the leader has decrypted.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CountriesFill {
-    /// Saved addresses, each with the version that was opened.
+    /// Saved addresses, each with the version that was decrypted.
     pub addresses: Vec<((UserId, AddressId), u64, CountryCode)>,
-    /// Waiting entries, each with the version that was opened.
+    /// Waiting entries, each with the version that was decrypted.
     pub entries: Vec<(WaitlistEntryId, u64, CountryCode)>,
 }
 
 impl CountriesFill {
-    /// Rows of each kind in one command: at most.
+    /// The most rows of each kind in one command.
     pub const ROWS_MAX: usize = 100;
 }
 

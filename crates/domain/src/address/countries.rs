@@ -19,7 +19,7 @@ impl Rule for CountriesFill {
         Needs::Node
     }
 
-    /// Passes over rows that have changed since they were opened.
+    /// Skips rows that have changed since the leader decrypted them.
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let most = self.addresses.len().max(self.entries.len());
         field::require(most <= Self::ROWS_MAX, "", "too_long")?;
@@ -28,7 +28,8 @@ impl Rule for CountriesFill {
                 draft.put_unstamped(Address { country: Some(country), ..(*row).clone() });
             }
         }
-        // Promotion passes over entries that a decision wrote. It has run, and this frees no units.
+        // Promotion skips entries that this decision wrote. That is harmless here: promotion has
+        // already run, and this command frees no units.
         for &(id, version, country) in &self.entries {
             let entry = draft.get::<WaitlistEntry>(id);
             if let Some(row) = entry.filter(|it| it.row.version == version && it.address.is_some())

@@ -13,11 +13,11 @@ pub struct Address {
     pub customer: UserId,
     /// Its id.
     pub id: AddressId,
-    /// What it says, sealed for its owner.
+    /// The address, sealed for its owner.
     pub body: Sealed,
     /// The country in `body`, from level 2 on.
     pub country: Option<CountryCode>,
-    /// Whether it is the one of its owner's addresses that is offered first.
+    /// Whether it is the owner's default address.
     pub is_default: bool,
     /// Version and stamps.
     pub row: RowStamp,
@@ -27,7 +27,7 @@ indexes! {
     /// A customer's addresses, by the entry that added them.
     AddressesByCustomer(1061, "addresses_by_customer", IndexKind::Stored):
         (UserId, Revision, AddressId);
-    /// Addresses whose country is known only to those who can open them.
+    /// Addresses whose country is stored only inside the sealed body.
     AddressesWithoutCountry(1111, "addresses_without_country", IndexKind::Stored):
         (UserId, AddressId);
 }

@@ -88,7 +88,7 @@ pub(crate) fn add<V: View>(
     Ok(Done::Address(address))
 }
 
-/// Replaces what an address says, and may make it the default instead of another one.
+/// Replaces an address's content, and optionally makes it the default.
 fn update<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -106,7 +106,7 @@ fn update<V: View>(
     Ok(Done::Address(draft.put(Address { body, country, is_default, ..(*address).clone() })))
 }
 
-/// Removes an address. The oldest one left takes over from the default.
+/// Removes an address. If it was the default, the oldest remaining address becomes the default.
 fn remove<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -145,7 +145,7 @@ fn load<V: View>(
     Ok(address)
 }
 
-/// Makes an address the default or an ordinary one. Writes nothing if it is that already.
+/// Sets or clears an address's default flag. Writes nothing if the flag is unchanged.
 fn mark<V: View>(draft: &mut Draft<'_, V>, key: (UserId, AddressId), is_default: bool) {
     if let Some(address) = draft.get::<Address>(key)
         && address.is_default != is_default
@@ -154,8 +154,8 @@ fn mark<V: View>(draft: &mut Draft<'_, V>, key: (UserId, AddressId), is_default:
     }
 }
 
-/// The customer's addresses, oldest first. Nothing that is done ahead of a command changes
-/// addresses, so the rows before the decision tell.
+/// The customer's addresses, oldest first. Neither the sweep nor the catch-up changes addresses, so
+/// the rows before the decision are current.
 fn own<V: View>(draft: &Draft<'_, V>, customer: UserId) -> Vec<AddressId> {
     let first = (customer, REVISIONS.0, AddressId::new(0));
     let last = (customer, REVISIONS.1, AddressId::new(u128::MAX));

@@ -9,23 +9,23 @@ use crate::kernel::id::{ApiKeyId, UserId};
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Revision, RowStamp};
 
-/// Networks of one key.
+/// The most networks of one key.
 pub(crate) const NETWORKS_MAX: usize = 32;
 
 /// How long an expired key is still listed, so that staff see why a program was refused: 30 days.
 const LISTED_MS: i64 = 30 * 24 * 60 * 60 * 1000;
 
-/// Addresses that begin with the same bits, as in `203.0.113.0/24`.
+/// An IP network in CIDR notation, such as `203.0.113.0/24`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Network {
-    /// The first of them.
+    /// The network address.
     pub address: IpAddr,
-    /// How many bits they share.
+    /// The prefix length in bits.
     pub prefix: u8,
 }
 
 impl Network {
-    /// Whether an address has that many bits.
+    /// Whether the prefix length fits the address family.
     pub const fn is_valid(self) -> bool {
         self.prefix <= if self.address.is_ipv4() { 32 } else { 128 }
     }
@@ -34,17 +34,18 @@ impl Network {
 /// One API key. A key that was revoked has no row.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ApiKey {
-    /// Its id; the key itself names it.
+    /// Its id, which is also part of the key string.
     pub id: ApiKeyId,
     /// Whose permissions it uses.
     pub owner: UserId,
-    /// What it is for, in the words of staff.
+    /// A description of its purpose, written by staff.
     pub name: String,
     /// SHA-256 of the secret.
     pub secret: [u8; 32],
     /// What it may do, as long as its owner may.
     pub scopes: Scopes,
-    /// Where it may be used; empty for anywhere. The edge checks it: rules know no addresses.
+    /// Where it may be used; empty for anywhere. The API checks this, because rules never see IP
+    /// addresses.
     pub networks: Vec<Network>,
     /// First instant at which it is refused.
     pub expires_at: Millis,
@@ -55,7 +56,7 @@ pub struct ApiKey {
 indexes! {
     /// API keys by the entry that created them.
     ApiKeysByTicket(1063, "api_keys_by_ticket", IndexKind::Stored): (Revision, ApiKeyId);
-    /// API keys by the instant from which on they are no longer listed.
+    /// API keys by the instant at which they stop being listed.
     ApiKeysByEnd(1064, "api_keys_by_end", IndexKind::Stored): (Millis, ApiKeyId);
 }
 

@@ -16,7 +16,7 @@ use crate::view::View;
 
 /// The longest life: 365 days.
 pub const LIFE_MAX_MS: i64 = 365 * 24 * 60 * 60 * 1000;
-/// Keys of a cluster, expired ones included while they are listed.
+/// The most keys in a cluster, including expired ones that are still listed.
 const KEYS_MAX: usize = 1_000;
 
 impl Rule for ApiKeyCreate {
@@ -71,9 +71,8 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &ApiKeyCreate) -> Result<D
     })))
 }
 
-/// The role and scopes that a key has at this moment, or why it has none. `owner` is the row of its
-/// owner. The edge asks for every request, and [`decide`](crate::decide::decide) again for every
-/// command.
+/// The current role and scopes of a key, or why it has none. `owner` is the row of its owner. The
+/// API calls this for every request, and [`decide`](crate::decide::decide) again for every command.
 pub fn granted(
     key: Option<&ApiKey>,
     owner: Option<&User>,

@@ -25,7 +25,7 @@ pub struct OrdersReveal {
 }
 
 impl OrdersReveal {
-    /// What the audit log says that it was about.
+    /// The target to record in the audit log: the order ids.
     pub fn target(&self) -> String {
         self.ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
     }
@@ -36,20 +36,20 @@ impl OrdersReveal {
 pub struct UserReveal {
     /// Whose account.
     pub id: UserId,
-    /// Why, sealed for them.
+    /// Why, sealed for that user.
     pub reason: Sealed,
 }
 
 /// `GET /v1/admin/exports/orders?addresses=true`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct AddressExport {
-    /// Which orders, in the words of the request's filters: the target in the audit log.
+    /// The request's filters, which describe the orders. The audit log records them as the target.
     pub orders: String,
-    /// Why, sealed for them.
+    /// Why, sealed for that target.
     pub reason: Sealed,
 }
 
-/// What staff ask of the cluster itself.
+/// An operation on the cluster itself.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ClusterRequest {
     /// `POST /v1/cluster/members`
@@ -77,11 +77,11 @@ pub enum ClusterRequest {
     Backup(u64),
     /// `POST /v1/cluster/certs/reloads`
     ReloadCertificates,
-    /// No user asks for these: only a node may enter them.
+    /// Not requested by a user: only a node may record these.
     Automatic(AutomaticChange),
 }
 
-/// A change of members that the nodes make by themselves.
+/// A membership change that the nodes make automatically.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum AutomaticChange {
     /// `firstcome cluster join`
@@ -99,10 +99,11 @@ pub enum AutomaticChange {
     Move(u64),
 }
 
-/// Enters what staff ask of the cluster, before it is done: members and leadership are not rows.
+/// Records a cluster operation in the audit log before it is carried out. Membership and leadership
+/// are not rows, so no other command records it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ClusterChange {
-    /// What they ask.
+    /// The operation.
     pub request: ClusterRequest,
 }
 

@@ -1,4 +1,4 @@
-//! The audit log: what staff did, one entry for each command of theirs that was done.
+//! The audit log: one entry for each staff command that succeeded.
 //!
 //! Each entry carries the hash of the one before it, so changing, removing or inserting an
 //! entry breaks the chain. The hash covers the sealed bytes, so erasing a key does not break it.

@@ -8,7 +8,7 @@ use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{RowStamp, Sealed, Stamp};
 use crate::kernel::version::Versioned;
 
-/// What one command of staff did.
+/// The record of one staff command.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct AuditEntry {
     /// Counts up from 1 without gaps.
@@ -17,11 +17,11 @@ pub struct AuditEntry {
     pub stamp: Stamp,
     /// Who: a user, or [`AuditEntry::CLUSTER`].
     pub actor: UserId,
-    /// The key with which a program did it for them.
+    /// The API key, if a program acted for that user.
     pub api_key: Option<ApiKeyId>,
     /// The name of the command.
     pub action: String,
-    /// The id of what it was done to, or a word for it.
+    /// The id of the object acted on, or a word that describes it.
     pub target: String,
     /// Why, sealed for the target.
     pub reason: Option<Sealed>,
@@ -32,12 +32,12 @@ pub struct AuditEntry {
 }
 
 impl AuditEntry {
-    /// The actor of what the nodes do by themselves.
+    /// The actor recorded for the nodes' automatic actions.
     pub const CLUSTER: UserId = UserId::new(0);
 
-    /// SHA-256 over the hash of the entry before and every field, in the order of the struct. Numbers
-    /// are 8 bytes, ids 16, both big-endian; texts and sealed values come after their length in 8
-    /// bytes. No reason is an empty one, and no API key is 0.
+    /// SHA-256 over the previous entry's hash and every field, in the order of the struct. Numbers
+    /// are 8 bytes and ids 16, both big-endian; texts and sealed values are prefixed with an 8-byte
+    /// length. A missing reason is hashed as an empty one, and a missing API key as 0.
     pub fn chained(&self) -> [u8; 32] {
         let mut hash = Sha256::new();
         hash.update(self.previous);

@@ -138,8 +138,8 @@ pub(crate) fn require_reason(reason: &Sealed) -> Result<(), Refusal> {
     field::require((1..=SEALED_BYTES_MAX).contains(&reason.0.len()), "/reason", "required")
 }
 
-/// Adds an entry for a command of staff, and for a change of members or of a second factor.
-/// Customers' own actions are in the events.
+/// Adds an entry for a staff command, a membership change, or a change of a second factor.
+/// Customers' own actions appear in the events instead.
 pub(crate) fn record<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,
@@ -149,7 +149,7 @@ pub(crate) fn record<V: View>(
 ) {
     let (actor, api_key) = match actor {
         Actor::User { id, role } if is_staff(role) => (id, None),
-        // Staff act as customers on their own account.
+        // Staff have the customer role when they manage their own account.
         Actor::User { id, .. } if action.starts_with("SecondFactor") => (id, None),
         Actor::ApiKey { owner, key, .. } => (owner, Some(key)),
         Actor::Node if action == "ClusterChange" => (AuditEntry::CLUSTER, None),

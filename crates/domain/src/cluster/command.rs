@@ -9,7 +9,8 @@ use crate::kernel::version::Versioned;
 pub struct FeatureLevelRaise {
     /// The level to reach: one above the present one.
     pub to: u16,
-    /// The release that asks for it. A node that does not know the level names it when it stops.
+    /// The release that requests it. A node that does not know the level names this release when it
+    /// stops.
     pub release: String,
 }
 

@@ -1,8 +1,9 @@
 //! Raising the feature level: one step at a time, never back.
 //!
-//! Every release must decide this the same way, even one that does not know the level: it stops
-//! when the decision is applied ([`crate::decide::unavailable`] keeps its own nodes from asking for such a
-//! level). So the level that this release knows is no part of the rule.
+//! Every release must decide this command the same way, even one that does not know the new level;
+//! such a node stops when the decision is applied. So the rule does not depend on the highest level
+//! that this release knows. [`crate::decide::unavailable`] keeps a node from proposing a level that
+//! it does not know.
 
 use super::command::FeatureLevelRaise;
 use super::row::FeatureLevel;
@@ -34,7 +35,8 @@ impl Rule for FeatureLevelRaise {
         field::text("/release", &self.release, RELEASE_CHARS_MAX)?;
         let (level, release) = (self.to, self.release.clone());
         draft.put(FeatureLevel { level, release, row: RowStamp::default() });
-        // Only a new cluster raises its own level. A release that lacks this step stops here anyway.
+        // Only a new cluster raises its own level. This cannot diverge between releases: one that
+        // lacks this step stops at the new level anyway.
         let is_new = actor.user() == Some(AuditEntry::CLUSTER);
         if is_new && Level(level) == Level::SECOND && draft.get::<Settings>(()).is_none() {
             draft.put_defaults(Settings::for_new_cluster());

@@ -1,11 +1,11 @@
-//! The command that draws.
+//! The command that performs a draw.
 
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::id::SaleId;
 use crate::kernel::version::Versioned;
 
-/// The leader brings the randomness of a frozen sale, for all its lines.
+/// Supplies the randomness for all draws of a frozen sale. Proposed by the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DrawThrow {
     /// The whole sale.

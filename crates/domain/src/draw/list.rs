@@ -1,4 +1,4 @@
-//! The list of one draw: how it grows, freezes and is counted.
+//! The entry list of one draw: adding to it, freezing it, and counting its entries.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::view::View;
 
 const NO_GAPS: &str = "W2: a draw has a leaf for each index";
 
-/// The tree of a line.
+/// The Merkle tree of a sale's draw.
 pub fn tree_of(view: &impl View, sale: SaleId) -> impl Tree {
     Leaves(move |index| view.get::<DrawLeaf>((sale, index)))
 }
@@ -44,7 +44,8 @@ pub(crate) fn add<V: View>(
     })
 }
 
-/// Gives the line of a sale the draw that staff want, and fixes its list if the sale has opened.
+/// Creates or deletes a sale's draw to match its admission settings, and freezes the list if the
+/// sale has opened.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
     let row = draft.get::<Draw>(sale.id);
     if sale.extra.admission.draw.is_none() || sale.is_parent() {
@@ -62,7 +63,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
     }
 }
 
-/// Counts one entry more (1) or less (-1) that waits for the cursor.
+/// Adds 1 or -1 to the count of entries that the cursor has not reached.
 pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u32, change: i32) {
     let PoolId::Sale(sale) = pool else { return };
     let mut draw = Arc::unwrap_or_clone(draft.get::<Draw>(sale).expect("W2: a lot has a draw"));

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::draw::tree::Hash;
 use crate::kernel::value::Millis;
 
-/// How long after the opening the round of a beacon comes at the earliest.
+/// The minimum time between the opening and the beacon round that decides the draw.
 pub const BEACON_DELAY_MS: i64 = 6_000;
 /// The longest public key or signature of a beacon, in bytes.
 pub const BEACON_BYTES_MAX: usize = 96;
@@ -26,7 +26,7 @@ pub enum Randomness {
     Beacon(Chain),
     /// A secret of the cluster.
     Local {
-        /// Its SHA-256.
+        /// The SHA-256 of the secret.
         commitment: Hash,
     },
 }
@@ -36,7 +36,7 @@ pub enum Randomness {
 pub struct Chain {
     /// The BLS key that signs its rounds.
     pub public_key: Vec<u8>,
-    /// When round 1 came.
+    /// The time of round 1.
     pub genesis: Millis,
     /// Seconds between two rounds, at least 1.
     pub period_seconds: u32,
@@ -49,7 +49,7 @@ impl Chain {
         u64::try_from(since_ms).unwrap_or(0).div_ceil(self.period_ms()).saturating_add(1)
     }
 
-    /// When a round comes.
+    /// The time of a round.
     pub fn time_of(&self, round: u64) -> Millis {
         let since_ms = round.saturating_sub(1).saturating_mul(self.period_ms());
         self.genesis.plus(i64::try_from(since_ms).unwrap_or(i64::MAX))

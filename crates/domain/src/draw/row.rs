@@ -1,4 +1,4 @@
-//! The rows of a draw: its state, its leaves, and who has which.
+//! The rows of a draw: its state, its leaves, and its entrants.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,10 +12,10 @@ use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::Revision;
 use crate::kernel::version::Versioned;
 
-/// Where a draw is in its life.
+/// The state of a draw.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum DrawState {
-    /// Buyers enter.
+    /// Buyers can enter.
     Collecting,
     /// The list is fixed, and waits for its randomness.
     Frozen,
@@ -24,7 +24,7 @@ pub enum DrawState {
 }
 
 impl DrawState {
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Collecting => "collecting",
@@ -34,22 +34,23 @@ impl DrawState {
     }
 }
 
-/// The draw of one line. A sale over variants has none of its own.
+/// The draw of one waitlist. A parent sale has none; each of its variants has its own.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Draw {
     /// Its sale.
     pub sale: SaleId,
-    /// Leaves, those of entries that were given up included.
+    /// The number of leaves, including those of entries that have left.
     pub entries: u32,
-    /// The hash of the tree, from the opening on.
+    /// The Merkle root, from the opening on.
     pub root: Option<Hash>,
     /// What decided the order.
     pub randomness: Option<Hash>,
-    /// The signature of the beacon's round, whose hash the randomness is.
+    /// The signature of the beacon's round. The randomness is its hash.
     pub beacon_signature: Option<Vec<u8>>,
-    /// The first place that was not looked at.
+    /// The first place that has not been visited.
     pub cursor: u32,
-    /// How many entries wait for the cursor, by their quantity. It moves only while one of them fits.
+    /// How many waiting entries the cursor has not reached, by quantity. The cursor advances only
+    /// while the available units are enough for one of them.
     pub unreached: BTreeMap<u32, u32>,
 }
 
@@ -68,7 +69,7 @@ impl Draw {
         }
     }
 
-    /// Where it is in its life.
+    /// The state of the draw.
     pub const fn state(&self) -> DrawState {
         match (self.root, self.randomness) {
             (None, _) => DrawState::Collecting,
@@ -82,7 +83,7 @@ impl Draw {
         Some(Shuffle::new(shuffle::seed(self.sale, &self.root?, &self.randomness?), self.entries))
     }
 
-    /// How many entries wait for the cursor.
+    /// How many waiting entries the cursor has not reached.
     pub fn unreached_total(&self) -> u32 {
         self.unreached.values().copied().fold(0, u32::saturating_add)
     }
@@ -92,28 +93,28 @@ impl Draw {
         rank.get() < self.cursor.into()
     }
 
-    /// Whether an entry that waits for the cursor wants at most this many units.
+    /// Whether an entry that the cursor has not reached wants at most this many units.
     pub(crate) fn has_fitting(&self, units: u8) -> bool {
         self.unreached.keys().next().is_some_and(|least| *least <= u32::from(units))
     }
 }
 
-/// What a waitlist entry has in a draw.
+/// A waitlist entry's part in a draw.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Lot {
     /// The index of its leaf.
     pub index: u32,
     /// Hides the entry's id in the leaf; only its owner sees it.
     pub salt: [u8; 32],
-    /// Its place, if the cursor went past it because it wanted more than was free. In a draw with an
-    /// outcome, once the cursor has reached it.
+    /// Its place, set when the cursor passes it because it wants more than is available. In a draw
+    /// with a report, set as soon as the cursor reaches it.
     pub passed_at: Option<u32>,
 }
 
 /// One leaf. It never changes, and outlives its entry.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DrawLeaf {
-    /// The sale of its line.
+    /// The draw's sale.
     pub sale: SaleId,
     /// From 0, in the order of the log.
     pub index: u32,
@@ -125,7 +126,7 @@ pub struct DrawLeaf {
     pub subtrees: Vec<Hash>,
 }
 
-/// The tree whose leaves a function finds by their index.
+/// A tree backed by a function that looks up leaves by index.
 pub struct Leaves<F>(pub F);
 
 impl<F: Fn(u32) -> Option<Arc<DrawLeaf>>> Tree for Leaves<F> {
@@ -136,10 +137,11 @@ impl<F: Fn(u32) -> Option<Arc<DrawLeaf>>> Tree for Leaves<F> {
     }
 }
 
-/// The leaf that a customer gets back when they enter again. It goes when the sale closes.
+/// Remembers a customer's leaf, so that they get the same one if they enter again. Deleted when the
+/// sale closes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Entrant {
-    /// The sale of the line.
+    /// The draw's sale.
     pub sale: SaleId,
     /// The customer.
     pub customer: UserId,
@@ -150,7 +152,7 @@ pub struct Entrant {
 }
 
 indexes! {
-    /// Lines that are frozen and not drawn.
+    /// Draws that are frozen and wait for their randomness.
     DrawsAwaited(1115, "draws_awaited", IndexKind::Stored): SaleId;
 }
 

@@ -33,7 +33,7 @@ impl Rule for DrawThrow {
         vec![Touch::Sale(self.sale)]
     }
 
-    /// A line that is drawn stays as it is: there is no second throw.
+    /// A draw that already has its randomness is left unchanged: it is never drawn twice.
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let sale = draft.get::<Sale>(self.sale).ok_or(Refusal::NotFound(Kind::Sale))?;
         require_whole(&sale)?;
@@ -44,7 +44,7 @@ impl Rule for DrawThrow {
         let mut is_new = false;
         for id in sale.sales_with_stock() {
             let Some(line) = draft.get::<Sale>(id) else { continue };
-            // The timer of a variant may still be due.
+            // A variant's opening timer may not have run yet, so freeze its list here.
             list::follow(draft, &line);
             if let Some(draw) = draft.get::<Draw>(id).filter(|draw| draw.randomness.is_none()) {
                 let beacon_signature = self.round.map(|_| self.proof.clone());
@@ -60,7 +60,7 @@ impl Rule for DrawThrow {
 }
 
 impl DrawThrow {
-    /// Its randomness, if that is the one which the sale announced.
+    /// The command's randomness, if it matches what the sale announced.
     fn randomness(&self, sale: &Sale) -> Result<Hash, Refusal> {
         let plan = sale.extra.admission.draw.as_ref();
         let plan = plan.ok_or_else(|| field::invalid("/sale", "invalid"))?;

@@ -8,8 +8,8 @@ use crate::kernel::version::Versioned;
 /// What the leader reports of an attempt.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Attempt {
-    /// It begins now. Whoever begins a call that moves money says so first: that it was decided
-    /// proves that the effect is still wanted and that a majority follows.
+    /// The attempt is starting. A call that moves money is reported before it is made: the commit
+    /// proves that the effect is still wanted and that the leader still has a quorum.
     Begun,
     /// It is done.
     Done,

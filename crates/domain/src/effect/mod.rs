@@ -1,9 +1,9 @@
 //! Effects, a transactional outbox: the mails and payment calls that a decision requests and the
 //! leader performs.
 //!
-//! The leader does an effect at least once and reports what became of it; a second report of
-//! the same attempt changes nothing. The id of a mail fixes its `Message-ID`, and a payment its
-//! provider's idempotency key, so a duplicate can be recognised.
+//! The leader performs an effect at least once and reports the result; a second report of the same
+//! attempt changes nothing. A mail's id determines its `Message-ID`, and a payment determines the
+//! idempotency key at its provider, so duplicates can be recognised.
 
 pub mod command;
 pub mod queue;

@@ -1,6 +1,6 @@
 //! The mail queue: priorities, and the failures that are not about any one mail.
 //!
-//! The codes below decide the keys of an index. Changing them takes an index with a new id.
+//! The codes below determine the keys of an index. Changing them requires an index with a new id.
 
 use crate::kernel::id::EffectId;
 use crate::kernel::row::{IndexKind, indexes};
@@ -9,18 +9,18 @@ use crate::kernel::value::Millis;
 /// Codes of attempts that fail until somebody repairs the sender's account or settings.
 const ACCOUNT_CODES: [&str; 5] =
     ["smtp_account", "smtp_quota", "smtp_login", "smtp_tls", "smtp_no_starttls"];
-/// Codes of attempts that fail until the server, or the way to it, works again.
+/// Codes of attempts that fail until the server, or the connection to it, works again.
 const SERVER_CODES: [&str; 5] =
     ["smtp_unreachable", "smtp_timeout", "smtp_broken", "smtp_busy", "disk"];
 
-/// How soon a mail has to leave.
+/// How urgently a mail must be sent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Priority {
-    /// Somebody waits for it, and it expires: codes, reset links, and "it is your turn".
+    /// Somebody is waiting for it, and it expires: codes, reset links, and waitlist promotions.
     Urgent,
     /// Other mails to one person.
     Normal,
-    /// Mails of mailings.
+    /// Mails queued by mailings.
     Bulk,
 }
 
@@ -38,7 +38,7 @@ impl Priority {
     }
 }
 
-/// Why an attempt failed that would have failed for any other mail too.
+/// A cause of failure that affects every mail, not just the one attempted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MailBlocker {
     /// The server refuses the sender's account, or a setting is wrong.

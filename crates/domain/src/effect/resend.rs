@@ -24,7 +24,8 @@ impl Rule for MailResend {
         let now = draft.now();
         let effect = draft.get::<Effect>(self.id).ok_or(Refusal::NotFound(Kind::Effect))?;
         let give_up_at = give_up_at(resendable(draft.base(), &effect, now)?, now);
-        // The attempts keep counting, so that a late report of an earlier one changes nothing.
+        // The attempt count is not reset, so that a late report of an earlier attempt changes
+        // nothing.
         draft.put(Effect {
             next_at: now,
             give_up_at,

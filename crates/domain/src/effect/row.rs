@@ -15,7 +15,7 @@ use crate::payment::row::{Call, CallKind, Provider};
 pub enum Work {
     /// Send a mail.
     Mail(Mail),
-    /// Ask a payment provider.
+    /// Call a payment provider.
     Payment(PaymentCall),
 }
 
@@ -38,18 +38,18 @@ impl Lane {
     }
 }
 
-/// What a payment provider is to be asked.
+/// A pending call to a payment provider.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PaymentCall {
-    /// Which payment. There is one effect for each at most, whose id has the same bits.
+    /// The payment. It has at most one effect, whose id has the same bits as the payment's.
     pub payment: PaymentId,
-    /// What.
+    /// The call to make.
     pub call: Call,
-    /// Money that was not asked for by then is not asked for any more.
+    /// The deadline for starting the call: after it, the money is not requested.
     pub not_after: Option<Millis>,
-    /// When a node last began the call: it may have happened.
+    /// When a node last started the call, which may therefore have reached the provider.
     pub begun_at: Option<Millis>,
-    /// Who is asked; absent at level 1, where only the order says so.
+    /// The provider to call; absent at level 1, where only the order names it.
     pub provider: Option<Provider>,
 }
 
@@ -65,7 +65,7 @@ impl PaymentCall {
 pub enum Mail {
     /// Recipient and text, sealed for the effect.
     Letter {
-        /// As the mailer reads it.
+        /// The content, in the mailer's format.
         sealed: Sealed,
         /// When its code or link expires, or it is no longer worth sending.
         expires_at: Millis,
@@ -82,22 +82,22 @@ pub enum Mail {
 /// What a user is told.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Notice {
-    /// Somebody wanted the address of their account for another one.
+    /// Somebody tried to use their e-mail address for another account.
     AlreadyRegistered,
     /// Their password was changed.
     PasswordChanged,
     /// An old refresh token was used, and the session ended.
     SessionReuse,
-    /// Their place in a line became an order.
+    /// Their waitlist entry became an order.
     Promoted {
         /// The order.
         order: OrderId,
     },
-    /// Their order went on, or ended.
+    /// Their order changed status.
     Order {
         /// Which one.
         order: OrderId,
-        /// Where it is now.
+        /// Its new status.
         status: Status,
     },
     /// Something else happened to their order. From level 2 on.
@@ -113,9 +113,9 @@ pub enum Notice {
     SecondFactorGuessed,
     /// What a mailing says. From level 3 on.
     Mailing(MailingMail),
-    /// Their place in line ended without an order, at its turn or by staff. From level 3 on.
+    /// Their waitlist entry ended without an order, at its turn or through staff. From level 3 on.
     PlaceEnded(WaitlistEntryId),
-    /// Somebody asked for a sign-in code, which their account does not take. From level 3 on.
+    /// Somebody requested a sign-in code, but their account needs its password. From level 3 on.
     UsePassword,
 }
 
@@ -124,13 +124,13 @@ pub enum Notice {
 pub enum OrderNotice {
     /// Staff gave them more time to pay.
     Extended,
-    /// It takes the place of an expired order, and waits for money.
+    /// It replaces an expired order, and awaits payment.
     Reinstated,
     /// Its address was replaced.
     AddressChanged,
     /// Its tracking number or its carrier was corrected.
     TrackingChanged,
-    /// Money goes back, and the order was not canceled or returned by that.
+    /// A refund was issued that did not cancel or return the order.
     Refund(RefundId),
     /// They requested its return at this instant.
     ReturnRequested(Millis),
@@ -138,7 +138,7 @@ pub enum OrderNotice {
     ReturnRejected,
     /// Staff exchanged some of its units. From level 3 on.
     Exchanged,
-    /// Staff took units out of it for which no money goes back. From level 3 on.
+    /// Staff removed units from it without refunding any money. From level 3 on.
     UnitsRemoved,
 }
 
@@ -151,13 +151,14 @@ pub struct Effect {
     pub work: Work,
     /// Attempts that failed.
     pub attempts: u32,
-    /// When it is tried next; of a failed one, when it is forgotten, or first its sealed content.
+    /// When it is tried next. For a failed effect, when its sealed content or else its row is
+    /// dropped.
     pub next_at: Millis,
-    /// From then on it is not tried again.
+    /// When retries stop.
     pub give_up_at: Millis,
     /// Why the last attempt failed.
     pub last_code: Option<String>,
-    /// Nobody tries again.
+    /// Whether it has failed for good, and is not retried.
     pub failed: bool,
     /// Version and stamps.
     pub row: RowStamp,
@@ -166,7 +167,7 @@ pub struct Effect {
 indexes! {
     /// Effects to be done, by lane and the instant of the next attempt.
     EffectsByNext(1057, "effects_by_next", IndexKind::Live): (u8, Millis, EffectId);
-    /// Failed effects, by the instant at which they are forgotten.
+    /// Failed effects, by the instant at which they are dropped.
     EffectsFailed(1058, "effects_failed", IndexKind::Stored): (Millis, EffectId);
     /// Effects by the entry that asked for them.
     EffectsByTicket(1059, "effects_by_ticket", IndexKind::Stored): (Revision, EffectId);
@@ -183,7 +184,7 @@ impl Effect {
         }
     }
 
-    /// How soon it has to leave, if it is a mail.
+    /// Its priority, if it is a mail.
     pub const fn priority(&self) -> Option<Priority> {
         match self.work {
             Work::Mail(
@@ -195,7 +196,7 @@ impl Effect {
         }
     }
 
-    /// Why its last attempt failed, if that was no fault of this mail.
+    /// Why its last attempt failed, if the cause affects every mail.
     pub fn hold(&self) -> Option<MailBlocker> {
         MailBlocker::of(self.last_code.as_deref()?)
     }

@@ -18,9 +18,9 @@ use crate::rule::Rule;
 use crate::user::row::User;
 use crate::view::View;
 
-/// How long a mail is tried.
+/// How long a mail is retried.
 const GIVE_UP_AFTER_MS: i64 = 24 * HOUR;
-/// The longest wait between two attempts: a provider that refuses a refund for good is asked daily.
+/// The longest wait between two attempts: a refund that a provider keeps refusing is retried daily.
 const WAIT_MAX_MS: i64 = 24 * HOUR;
 /// How long a failed effect is shown.
 const FAILED_LIFE_MS: i64 = 7 * 24 * HOUR;
@@ -45,7 +45,7 @@ pub(crate) fn notify<V: View>(draft: &mut Draft<'_, V>, user: UserId, notice: No
     mail(draft, id, Mail::Notice { user, notice });
 }
 
-/// Tells the customer that their order went on or ended, if they have an account to write to.
+/// Notifies the customer of their order's new status, if they have an account to write to.
 pub(crate) fn notify_of_order<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
     let status = order.status;
     let is_notifiable = match status {
@@ -57,7 +57,8 @@ pub(crate) fn notify_of_order<V: View>(draft: &mut Draft<'_, V>, order: &Order) 
         | Status::Expired
         | Status::Canceled
         | Status::Returned => true,
-        // Their own doing, acknowledged by the rule that does it, or no change for them.
+        // The customer caused these, and the rule that handles them sends its own mail; or nothing
+        // changes for the customer.
         Status::PaymentPending | Status::ReturnRequested | Status::Confirmed => false,
     };
     if is_notifiable {
@@ -89,13 +90,13 @@ pub(crate) fn has_account<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -
     user.is_some_and(|user| user.is_active() || draft.has(Feature::Mailings))
 }
 
-/// Has a mail sent.
+/// Queues a mail.
 pub(crate) fn mail<V: View>(draft: &mut Draft<'_, V>, id: EffectId, mail: Mail) {
     let give_up_at = give_up_at(&mail, draft.now());
     add(draft, id, Work::Mail(mail), give_up_at);
 }
 
-/// Until when a mail is tried that is queued now.
+/// When retries stop for a mail that is queued at `now`.
 pub(super) fn give_up_at(mail: &Mail, now: Millis) -> Millis {
     match mail {
         Mail::Letter { expires_at, .. } => *expires_at,
@@ -116,8 +117,8 @@ pub(crate) fn expire<V: View>(draft: &mut Draft<'_, V>, id: EffectId) {
     }
 }
 
-/// Has a payment provider asked, instead of whatever it was to be asked before. That is tried until
-/// it is done.
+/// Queues a call to a payment provider, replacing any earlier call for the same payment. It is
+/// retried until it succeeds.
 pub(crate) fn call<V: View>(draft: &mut Draft<'_, V>, call: PaymentCall, wait_ms: i64) {
     let id = EffectId::new(call.payment.get());
     add(draft, id, Work::Payment(call), Millis::MAX);
@@ -126,7 +127,7 @@ pub(crate) fn call<V: View>(draft: &mut Draft<'_, V>, call: PaymentCall, wait_ms
     }
 }
 
-/// There is news of a payment: a look-up that waits for its next attempt is due now.
+/// Makes a payment's pending lookup due at once, because the provider may have an update.
 pub(crate) fn expedite_lookup<V: View>(draft: &mut Draft<'_, V>, payment: PaymentId) {
     let (id, now) = (EffectId::new(payment.get()), draft.now());
     let waits = |effect: &Effect| {
@@ -143,13 +144,13 @@ fn move_to<V: View>(draft: &mut Draft<'_, V>, id: EffectId, next_at: Millis) {
     }
 }
 
-/// When the call that a payment waits for began, if it did.
+/// When the payment's pending call was started, if it was.
 pub(crate) fn begun_at<V: View>(draft: &mut Draft<'_, V>, payment: PaymentId) -> Option<Millis> {
     let effect = draft.get::<Effect>(EffectId::new(payment.get()))?;
     if let Work::Payment(call) = &effect.work { call.begun_at } else { None }
 }
 
-/// Nothing is to be asked about a payment.
+/// Removes a payment's pending call.
 pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, payment: PaymentId) {
     draft.delete::<Effect>(EffectId::new(payment.get()));
 }
@@ -167,7 +168,7 @@ fn add<V: View>(draft: &mut Draft<'_, V>, id: EffectId, work: Work, give_up_at: 
     });
 }
 
-/// Takes note of an attempt. One that was reported already changes nothing.
+/// Records an attempt. A duplicate report changes nothing.
 fn report<V: View>(draft: &mut Draft<'_, V>, command: &EffectReport) -> Result<Done, Refusal> {
     let now = draft.now();
     let effect = draft.get::<Effect>(command.id);
@@ -183,7 +184,7 @@ fn report<V: View>(draft: &mut Draft<'_, V>, command: &EffectReport) -> Result<D
             return Ok(Done::Accepted);
         }
         (Attempt::Done, Some(effect)) => {
-            // What became of a payment is settled with its order, and the effect follows.
+            // A payment's result is recorded on its order, which then updates the effect.
             if matches!(effect.work, Work::Mail(_)) {
                 draft.delete::<Effect>(command.id);
             }
@@ -198,7 +199,8 @@ fn report<V: View>(draft: &mut Draft<'_, V>, command: &EffectReport) -> Result<D
     field::text("/code", code, CODE_CHARS_MAX)?;
     let Some(effect) = effect else { return Ok(Done::Accepted) };
     let is_second_level = draft.level() >= Level::SECOND;
-    // Time in the queue and under a hold does not count against a notice.
+    // Time spent in the queue, or while all mail is blocked, does not count towards a notice's
+    // retry limit.
     let has_waited = effect.attempts == 0 || effect.hold().or(MailBlocker::of(code)).is_some();
     let give_up_at = match &effect.work {
         Work::Mail(mail) if is_second_level && has_waited => give_up_at(mail, now),
@@ -206,7 +208,7 @@ fn report<V: View>(draft: &mut Draft<'_, V>, command: &EffectReport) -> Result<D
     };
     let next_at = next_at.filter(|at| *at < give_up_at);
     let (work, next_at, failed) = match (&effect.work, next_at) {
-        // Money is never given up.
+        // Payment calls are retried forever.
         (Work::Payment(_), None) => (effect.work.clone(), now.plus(WAIT_MAX_MS), false),
         // Staff may send it again until its code expires.
         (Work::Mail(Mail::Letter { expires_at, .. }), None)

@@ -8,7 +8,7 @@ use crate::kernel::value::{EmailIndex, Sealed};
 use crate::kernel::version::Versioned;
 
 /// `POST /v1/auth/email-verifications` and `/v1/auth/password-resets`. The node does not know
-/// whether the address has an account, and its answer does not tell.
+/// whether the address has an account, and the response does not reveal it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EmailCodeRequest {
     /// What for.
@@ -30,7 +30,7 @@ pub struct EmailCodeConfirm {
     pub email: EmailIndex,
     /// The MAC of what was typed.
     pub mac: [u8; 32],
-    /// SHA-256 of the token that a right code is exchanged for.
+    /// SHA-256 of the token that the correct code is exchanged for.
     pub proof: [u8; 32],
 }
 

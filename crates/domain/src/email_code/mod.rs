@@ -1,8 +1,8 @@
 //! E-mail verification codes: a person proves that an address is theirs, to sign up or in, to reset a
 //! password, or to move their account to it.
 //!
-//! A code is compared by its MAC, so the log never has it. Wrong tries are counted in the log: there
-//! is one count, whatever node is asked.
+//! A code is compared by its MAC, so the log never contains the code. Wrong attempts are counted in
+//! the log, so all nodes share one count.
 
 pub mod command;
 pub mod row;

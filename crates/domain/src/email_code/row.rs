@@ -14,7 +14,7 @@ pub const PROOF_LIFE_MS: i64 = 30 * MINUTE;
 pub const ATTEMPTS_MAX: u32 = 5;
 /// How long after a code the next one can be sent.
 pub const RESEND_AFTER_MS: i64 = MINUTE;
-/// Codes that are sent to one address within [`SENDS_WITHIN_MS`].
+/// The most codes sent to one address within [`SENDS_WITHIN_MS`].
 pub const SENDS_MAX: u32 = 5;
 /// See [`SENDS_MAX`].
 pub const SENDS_WITHIN_MS: i64 = 60 * MINUTE;
@@ -35,11 +35,11 @@ pub enum CodePurpose {
 }
 
 impl CodePurpose {
-    /// Every purpose whose rows are found by the address.
+    /// Every purpose whose rows are keyed by the address.
     pub const ALL: [Self; 3] = [Self::SignUp, Self::PasswordReset, Self::EmailChange];
 }
 
-/// Proof that a person reads the mail of an address.
+/// Proof that a person controls an e-mail address.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Proof {
     /// SHA-256 of the token that they were given.
@@ -63,17 +63,17 @@ pub struct EmailCode {
     pub sent_at: Millis,
     /// When it expires; set to the instant of use once it was used.
     pub expires_at: Millis,
-    /// Since when `sends` counts.
+    /// The start of the period that `sends` counts.
     pub counted_from: Millis,
     /// Codes sent since then.
     pub sends: u32,
-    /// Given for the right code.
+    /// The proof issued for the correct code.
     pub proof: Option<Proof>,
     /// Version and stamps.
     pub row: RowStamp,
 }
 
-/// Key of an [`EmailCode`]: the place of its purpose in [`CodePurpose`], and its address.
+/// Key of an [`EmailCode`]: the position of its purpose in [`CodePurpose`], and its address.
 pub type EmailCodeKey = (u8, [u8; 32]);
 
 impl EmailCode {

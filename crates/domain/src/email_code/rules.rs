@@ -41,7 +41,7 @@ impl Rule for EmailCodeRequest {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
-        // The others have commands of their own.
+        // The other purposes have their own commands.
         let is_plain = matches!(self.purpose, CodePurpose::SignUp | CodePurpose::PasswordReset);
         field::require(is_plain, "/purpose", "invalid")?;
         request(draft, self)
@@ -58,10 +58,10 @@ impl Rule for EmailCodeConfirm {
     }
 }
 
-/// Sends a code, and makes the one before useless, but not the proof that it was exchanged for:
-/// anybody can ask for a code. For signing up or a change of address, an address that has an
-/// account is told so by mail instead; for a new password, one that has none gets nothing. The
-/// outcome is the same in all cases.
+/// Sends a code and invalidates the previous one. An existing proof stays valid, because anybody
+/// can request a code. For a sign-up or a change of address, an address that has an account gets a
+/// notice instead; for a password reset, an address without an account gets nothing. The outcome is
+/// the same in all cases.
 pub(crate) fn request<V: View>(
     draft: &mut Draft<'_, V>,
     command: &EmailCodeRequest,
@@ -69,7 +69,8 @@ pub(crate) fn request<V: View>(
     request_for(draft, command, command.email)
 }
 
-/// The same, where the account is found by another hash than the row of the code.
+/// Like `request`, but looks up the account by `account`, which may differ from the hash that keys
+/// the code's row.
 pub(crate) fn request_for<V: View>(
     draft: &mut Draft<'_, V>,
     command: &EmailCodeRequest,
@@ -153,7 +154,7 @@ fn confirm<V: View>(draft: &mut Draft<'_, V>, command: &EmailCodeConfirm) -> Res
     Ok(Done::Accepted)
 }
 
-/// The row of a code that was typed correctly. A wrong one counts, whatever node it was typed at.
+/// Returns the row of a correctly typed code. A wrong code is counted, whichever node received it.
 pub(crate) fn require_code<V: View>(
     draft: &mut Draft<'_, V>,
     sent_for: (CodePurpose, EmailIndex),

@@ -7,7 +7,7 @@ use crate::kernel::id::{OrderId, SaleId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
 
-/// Whose holds last longer.
+/// The orders whose payment deadline is extended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ExtensionTarget {
     /// One order.
@@ -25,10 +25,10 @@ pub struct OrderExtend {
     pub more: ExtensionLength,
 }
 
-/// A majority is back: the time without one does not count against those who had to pay.
+/// Reports that the quorum is back, so that the outage does not count against payment deadlines.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OutageEnd {
-    /// The last instant at which the leader knew of a majority.
+    /// The last instant at which the leader knew of a quorum.
     pub since: Millis,
 }
 

@@ -11,11 +11,11 @@ use crate::kernel::value::{Millis, Revision};
 use crate::order::row::{LiveOrders, Order, Status};
 use crate::view::View;
 
-/// Extensions that one order can have missed: each outage takes at least a second, and rows go when
-/// no order needs them.
+/// The most extensions that one order can have missed: each outage takes at least a second, and
+/// rows are dropped when no order needs them.
 const MISSED_MAX: usize = 1_000;
 
-/// An order as it is with all the time that it was given; `None` if its row says so already.
+/// The order with its missed extensions applied; `None` if the stored row is already up to date.
 pub fn extended(view: &impl View, order: &Order) -> Option<Order> {
     if order.status != Status::PaymentPending {
         return None;
@@ -23,7 +23,7 @@ pub fn extended(view: &impl View, order: &Order) -> Option<Order> {
     with(order, &missed(view, order))
 }
 
-/// The extensions that an order may not have got.
+/// The extensions that may not have been applied to the order yet.
 fn missed(view: &impl View, order: &Order) -> Vec<Extension> {
     let known = order.extended.unwrap_or_default().max(order.ticket.revision);
     let first = Revision::new(known.get().saturating_add(1));
@@ -41,24 +41,24 @@ fn with(order: &Order, extensions: &[Extension]) -> Option<Order> {
     longer
 }
 
-/// The order with a later end of its hold, and the last extension that it got.
+/// The order with its hold extended to `end`, and `extended` as its last applied extension.
 pub(crate) fn until(order: &Order, end: Millis, extended: Option<Revision>) -> Order {
     let longer_ms = order.pay_by.map_or(0, |pay_by| end.get().saturating_sub(pay_by.get()));
     let pay_by_max = order.pay_by_max.map(|latest| latest.plus(longer_ms));
     Order { pay_by: Some(end), due_at: Some(end), pay_by_max, extended, ..order.clone() }
 }
 
-/// Gives an unpaid order the time that it has missed, before anything else is done with it.
+/// Applies missed extensions to an unpaid order, before anything else is done with it.
 pub(crate) fn catch_up<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
     let Some(order) = draft.get::<Order>(id) else { return };
     if order.status != Status::PaymentPending {
         return;
     }
     let mut extensions = missed(draft.base(), &order);
-    // An outage that ends in this very entry.
+    // Includes an outage that ends in this log entry.
     extensions.extend(draft.written::<Extension>().map(|(_, row)| *row));
     if let Some(longer) = with(&order, &extensions) {
-        // Not for an outage: that would mail a whole drop about a few seconds.
+        // No mail for an outage: that would write to every buyer about a few extra seconds.
         let is_by_staff = |it: &Extension| it.sale.is_some() && it.end_of(&order).is_some();
         if longer.pay_by > Some(draft.now()) && extensions.iter().any(is_by_staff) {
             notify_of_change(draft, &order, OrderNotice::Extended);
@@ -67,7 +67,7 @@ pub(crate) fn catch_up<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
     }
 }
 
-/// Writes an order whose hold lasts longer, and says so.
+/// Writes an order whose hold was extended, and publishes the event.
 pub(crate) fn store<V: View>(draft: &mut Draft<'_, V>, order: Order) {
     let order = draft.put(order);
     if let Some(pay_by) = order.pay_by {

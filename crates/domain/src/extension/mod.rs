@@ -1,9 +1,9 @@
 //! Extensions of the payment deadline: for one order, for a sale, and for all orders after an
 //! outage.
 //!
-//! A sale may have more unpaid orders than one log entry can write. So more time for many is one
-//! row, and each order gets it when it is next met: before it can expire, and before anything else
-//! is done with it ([`lazy::extended`]).
+//! A sale may have more unpaid orders than one log entry can write. So a bulk extension is one row,
+//! which is applied to each order when that order is next accessed: before it can expire, and
+//! before anything else is done with it ([`lazy::extended`]).
 
 pub mod command;
 pub mod lazy;

@@ -18,23 +18,24 @@ pub enum ExtensionLength {
     Add(i64),
 }
 
-/// One extension row: for the holds that ran when it was given.
+/// One bulk extension. It applies to the holds that were active when it was granted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Extension {
-    /// The log entry that gave it.
+    /// The log entry that granted it.
     pub stamp: Stamp,
-    /// The sale whose holds get it; `None`: all holds, after an outage.
+    /// The sale whose holds are extended; `None` for all holds, after an outage.
     pub sale: Option<SaleId>,
-    /// Holds that were over by then stay over.
+    /// Holds that had expired by this instant are not extended.
     pub since: Millis,
     /// How much longer they last.
     pub more: ExtensionLength,
-    /// No hold lasts longer than this because of it.
+    /// It extends no hold beyond this instant.
     pub latest: Millis,
 }
 
 impl Extension {
-    /// When the hold of an order ends with it; `None` if the order does not get it, or has it.
+    /// The order's new payment deadline; `None` if the extension does not apply, or was already
+    /// applied.
     pub(crate) fn end_of(&self, order: &Order) -> Option<Millis> {
         let pay_by = order.pay_by.filter(|_| order.status == Status::PaymentPending)?;
         let known = order.extended.unwrap_or_default().max(order.ticket.revision);

@@ -22,9 +22,10 @@ use crate::settings::row::{LEVEL_1_HOLD_MS, PAY_WITHIN_MS};
 use crate::stock::row::PoolId;
 use crate::view::View;
 
-/// Orders of a sale that are written at once; the others get the time when they are next met.
+/// How many orders of a sale are extended at once. The others are extended when they are next
+/// accessed.
 const AT_ONCE_MAX: usize = 256;
-/// Extensions that are looked at for the last outage.
+/// How many extensions are scanned to find the last outage.
 const LATELY_MAX: usize = 1_000;
 
 impl Rule for OrderExtend {
@@ -55,13 +56,13 @@ impl Rule for OutageEnd {
         Needs::Node
     }
 
-    /// [`end_outage`] did it, ahead of the sweep.
+    /// Does nothing: [`end_outage`] has already run, before the sweep.
     fn decide<V: View>(&self, _: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         Ok(Done::Accepted)
     }
 }
 
-/// From now on, no extension by staff lasts longer.
+/// How far into the future staff may move a payment deadline.
 fn longest_ms<V: View>(draft: &Draft<'_, V>) -> i64 {
     if draft.level() < Level::SECOND { LEVEL_1_HOLD_MS } else { *PAY_WITHIN_MS.end() }
 }
@@ -93,7 +94,8 @@ fn extend_order<V: View>(
     Ok(done(load(draft, id)?))
 }
 
-/// Gives the unpaid orders of a sale more time. Those that last longer anyway stay as they are.
+/// Gives the unpaid orders of a sale more time. Orders whose deadline is already later are
+/// unchanged.
 fn extend_sale<V: View>(
     draft: &mut Draft<'_, V>,
     id: SaleId,
@@ -121,8 +123,8 @@ fn extend_sale<V: View>(
     Ok(Done::SaleExtended { sale: id, more })
 }
 
-/// Notes that there was no majority for a while, so that the holds that ran get that time back. An
-/// outage counts once, whoever reports it.
+/// Records a period without a quorum, so that the holds active during it get that time back. An
+/// outage counts once, however many nodes report it.
 pub(crate) fn end_outage<V: View>(draft: &mut Draft<'_, V>, command: OutageEnd) {
     let settings = draft.settings();
     let rows = draft.base().rows::<Extension>(Revision::new(0), LATELY_MAX);

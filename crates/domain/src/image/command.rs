@@ -28,12 +28,12 @@ pub struct ImageAdd {
     pub height: u32,
 }
 
-/// The same with `small_of`: the new picture is the small size of another.
+/// The last step of an upload with `small_of`: adds a picture as the thumbnail of another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ImageShrink {
-    /// The full size.
+    /// The full-size picture.
     pub id: ImageId,
-    /// The small one.
+    /// The thumbnail.
     pub small: ImageAdd,
 }
 

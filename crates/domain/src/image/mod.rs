@@ -1,10 +1,10 @@
 //! Pictures, named by the hash of their bytes.
 //!
 //! A picture arrives in chunks, one log entry each, so that no entry holds up a heartbeat or a
-//! purchase. A last command makes it an [`Image`]. Until then an [`ImageUpload`] lists the chunks,
-//! and a Tick drops those of an upload that was given up.
+//! purchase. A final command makes it an [`Image`]. Until then an [`ImageUpload`] lists the chunks,
+//! and a Tick drops the chunks of an abandoned upload.
 //!
-//! Rules check sizes only. Type and hash are up to the node that takes the request.
+//! Rules check sizes only. The node that receives the request checks the type and the hash.
 
 pub mod command;
 pub mod row;

@@ -48,7 +48,7 @@ pub enum ImageFormat {
 pub struct ImageChunk {
     /// The picture.
     pub image: ImageId,
-    /// Its place in the file, from 0.
+    /// Its position in the file, from 0.
     pub number: u8,
     /// 1 to [`CHUNK_BYTES`] bytes.
     pub bytes: ChunkBytes,
@@ -99,7 +99,7 @@ indexes! {
     ImagesByTicket(1113, "images_by_ticket", IndexKind::Stored): (Revision, ImageId);
     /// The products that show a picture, without their variants.
     ProductsByImage(1114, "products_by_image", IndexKind::Stored): (ImageId, ProductId);
-    /// The pictures of which one is the small size.
+    /// Full-size pictures, by their thumbnail.
     ImagesBySmall(1124, "images_by_small", IndexKind::Stored): (ImageId, ImageId);
 }
 
@@ -142,12 +142,12 @@ impl Row for ImageUpload {
     }
 }
 
-/// The small size of a picture, which is a picture itself.
+/// Links a picture to its thumbnail, which is itself a picture.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SmallImage {
-    /// The full size.
+    /// The full-size picture.
     pub image: ImageId,
-    /// The small one.
+    /// The thumbnail.
     pub small: ImageId,
 }
 

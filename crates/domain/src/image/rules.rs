@@ -16,9 +16,10 @@ use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::view::View;
 
-/// How long chunks wait for the next one: 10 minutes, far longer than any request.
+/// How long an upload waits for its next chunk: 10 minutes, far longer than any request.
 const UPLOAD_LIFE_MS: i64 = 10 * 60 * 1000;
-/// Uploads that one Tick looks at. There are few, and the first ones end or expire in their turn.
+/// How many uploads one Tick examines. Uploads are few, and the first ones finish or expire
+/// eventually, so every upload is reached.
 const UPLOADS_EXAMINED_MAX: usize = 64;
 const CHUNKS_MAX: usize = IMAGE_BYTES_MAX.div_ceil(CHUNK_BYTES);
 
@@ -72,7 +73,7 @@ impl Rule for ImageAdd {
     }
 }
 
-/// The first small size of a picture stays, because caches keep it for good.
+/// A picture's first thumbnail is never replaced, because caches keep it forever.
 impl Rule for ImageShrink {
     const SINCE: Level = Feature::SmallPictures.level();
 
@@ -103,7 +104,7 @@ impl Rule for ImageRemove {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let image = *draft.get::<Image>(self.id).ok_or(Refusal::NotFound(Kind::Image))?;
-        // Nothing ahead of a command changes who shows a picture.
+        // Neither the sweep nor the catch-up changes where a picture is used.
         if is_in_use(draft.base(), self.id) {
             return Err(Refusal::ImageInUse { product: shown_by(draft.base(), self.id) });
         }
@@ -127,7 +128,7 @@ fn delete<V: View>(draft: &mut Draft<'_, V>, image: &Image) {
     draft.delete::<Image>(image.id);
 }
 
-/// Counts the pictures that use this one as their small size, up to two.
+/// Counts the pictures that use this one as their thumbnail, up to two.
 pub fn full_sizes(view: &impl View, id: ImageId) -> usize {
     view.scan::<ImagesBySmall>((id, ImageId::new(0)), (id, ImageId::new(u128::MAX)), 2).len()
 }
@@ -137,7 +138,7 @@ fn is_complete(upload: &ImageUpload, image: &Image) -> bool {
     stored == image.bytes && upload.chunks.iter().map(|(number, _)| *number).eq(image.chunks())
 }
 
-/// Whether a product shows the picture, or it is the shop's logo or a small size.
+/// Whether a product shows the picture, or it is the shop's logo or a thumbnail.
 pub fn is_in_use(view: &impl View, id: ImageId) -> bool {
     is_shown(view, id) || full_sizes(view, id) > 0
 }
@@ -151,13 +152,13 @@ fn shown_by(view: &impl View, id: ImageId) -> Option<ProductId> {
     view.scan::<ProductsByImage>(first, last, 1).pop().map(|(_, product)| product)
 }
 
-/// An upload that was given up, if there is one.
+/// An abandoned upload, if there is one.
 pub(crate) fn abandoned(view: &impl View, now: Millis) -> Option<ImageUpload> {
     let uploads = view.rows::<ImageUpload>(ImageId::new(0), UPLOADS_EXAMINED_MAX);
     uploads.iter().find(|upload| upload.expires_at <= now).map(|upload| (**upload).clone())
 }
 
-/// Drops one upload that was given up, if that takes at most `room` rows. Returns how many it took.
+/// Drops one abandoned upload, if it has at most `room` rows. Returns how many rows it dropped.
 pub(crate) fn drop_abandoned<V: View>(draft: &mut Draft<'_, V>, room: usize) -> usize {
     let upload = abandoned(draft.base(), draft.now()).filter(|upload| upload.chunks.len() < room);
     let Some(ImageUpload { image, chunks, .. }) = upload else { return 0 };

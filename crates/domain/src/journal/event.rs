@@ -11,7 +11,7 @@ use crate::sale::row::Phase;
 use crate::stock::row::{Balances, PoolId};
 use crate::waitlist::row::{EntryEnd, EntryStatus};
 
-/// The place of an event, or the end of the events of a log entry.
+/// The position of an event, or the end of a log entry's events.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct EventPosition {
     /// The log entry that caused it.
@@ -21,7 +21,7 @@ pub struct EventPosition {
 }
 
 impl EventPosition {
-    /// Behind all events of a log entry.
+    /// The position after all events of a log entry.
     pub const fn end_of(revision: Revision) -> Self {
         Self { revision, offset: u32::MAX }
     }
@@ -93,19 +93,19 @@ pub const EVENT_NAMES: &[&str] = &[
     "waitlist.lowered",
 ];
 
-/// A line as events show it.
+/// An order line as events show it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EventLine {
     /// Where the units come from.
     pub pool: PoolId,
     /// Units.
     pub quantity: u32,
-    /// Minor units each.
+    /// The price of one unit, in minor units.
     pub unit_price: i64,
 }
 
 impl EventLine {
-    /// Some units of a line.
+    /// The given quantity of an order line.
     pub(crate) const fn of(line: &Line, quantity: u32) -> Self {
         Self { pool: line.pool, quantity, unit_price: line.unit_price.amount }
     }
@@ -122,11 +122,11 @@ pub enum Event {
         lines: Vec<EventLine>,
         /// Minor units.
         total: i64,
-        /// Of what.
+        /// The currency of the total.
         currency: Currency,
-        /// Until when it holds.
+        /// The payment deadline.
         pay_by: Millis,
-        /// How it came to be.
+        /// How it was placed.
         source: Source,
     },
     /// `order.paid`, `.expired`, `.canceled`, `.shipping`, `.delivered`, `.confirmed`,
@@ -138,16 +138,16 @@ pub enum Event {
         from: Status,
         /// After.
         to: Status,
-        /// When it is looked at next.
+        /// When its next timer is due.
         due_at: Option<Millis>,
-        /// The carrier's number.
+        /// The tracking number.
         tracking_no: Option<String>,
     },
     /// `order.extended`
     OrderExtended {
         /// The order.
         order: OrderId,
-        /// Until when it holds now.
+        /// The new payment deadline.
         pay_by: Millis,
     },
     /// `payment.paid`, `.canceled`, `.refund_requested`, `.refunded`, `.duplicate_capture` ...
@@ -165,9 +165,9 @@ pub enum Event {
     StockChanged {
         /// The pool.
         pool: PoolId,
-        /// Where its units stand after the entry.
+        /// Its balances after the log entry.
         balances: Balances,
-        /// Entries in the line behind it.
+        /// Entries on its waitlist.
         waiting: u32,
     },
     /// `sale.created`, `.updated`, `.opened`, `.paused`, `.resumed`, `.closed`, `.sold_out`,
@@ -213,7 +213,7 @@ pub enum Event {
         entry: WaitlistEntryId,
         /// What it waits for.
         pool: PoolId,
-        /// Its status after the entry.
+        /// Its status after the log entry.
         status: EntryStatus,
         /// The order that it became.
         order: Option<OrderId>,
@@ -250,22 +250,22 @@ pub enum OrderEvent {
     AddressChanged,
     /// Its shipment was corrected.
     TrackingChanged {
-        /// The carrier's number.
+        /// The tracking number.
         tracking_no: Option<String>,
-        /// Who carries it.
+        /// The carrier.
         carrier: Option<String>,
     },
     /// Staff refused its return.
     ReturnRejected,
-    /// The customer keeps it after all.
+    /// The customer withdrew the return request.
     ReturnWithdrawn,
-    /// These units were refunded, and the order was not canceled or returned by that.
+    /// These units were refunded, without canceling or returning the order.
     UnitsRefunded(Vec<EventLine>),
     /// This new order takes its place.
     Reinstated(OrderId),
-    /// It gave the first units back, and got the second.
+    /// The first units were exchanged for the second.
     Exchanged(EventLine, EventLine),
-    /// A product of it ships from another day.
+    /// The first shipping day of one of its products changed.
     ShipsFromChanged,
 }
 
@@ -293,9 +293,9 @@ pub enum UserEvent {
 pub enum SessionEvent {
     /// Somebody logged in.
     Opened,
-    /// Over before its time.
+    /// Closed before it expired.
     Closed,
-    /// Over because an old refresh token was used.
+    /// Closed because an old refresh token was reused.
     ReuseDetected,
 }
 
@@ -306,17 +306,17 @@ pub enum PaymentEvent {
     Confirming,
     /// Declined; the buyer may try again.
     Declined,
-    /// Captured, amount equal.
+    /// The order's exact total was captured.
     Paid,
     /// Declined for good.
     Failed,
     /// The order ended before money moved.
     Canceled,
-    /// Money is to be given back.
+    /// A refund was requested.
     RefundRequested,
-    /// Money was given back.
+    /// A refund was completed.
     Refunded,
-    /// A second capture is to be given back.
+    /// A duplicate capture is to be refunded.
     DuplicateCapture,
     /// A refund failed; the code says why.
     RefundFailed,
@@ -337,17 +337,17 @@ pub enum SaleEvent {
     Updated,
     /// `opens_at` came.
     Opened,
-    /// Stopped for now.
+    /// Paused by staff.
     Paused,
-    /// Goes on.
+    /// Resumed by staff.
     Resumed,
-    /// Over.
+    /// Closed by staff or by time.
     Closed,
-    /// The last available unit went.
+    /// The last available unit was taken.
     SoldOut,
     /// Units came back.
     AvailableAgain,
-    /// Its draw has its order.
+    /// Its draw was performed.
     Drawn,
     /// Staff called it off.
     CalledOff,
@@ -365,7 +365,7 @@ pub enum ProductEvent {
 }
 
 impl Event {
-    /// The event's name on the wire.
+    /// The event's name in the API.
     pub const fn name(&self) -> &'static str {
         match self {
             Self::OrderCreated { .. } => "order.created",

@@ -1,8 +1,8 @@
 //! The journal: the ledger entries, events and receipt of each decision, in log order.
 //!
 //! One row per deciding log entry holds the units that moved, the events to publish and the receipt
-//! of the request. Rows are appended. Receipts and events are dropped when their time is over, and
-//! movements stay until they are archived, because they explain every balance (S2).
+//! of the request. Rows are appended. Receipts and events are dropped when their retention ends,
+//! and movements stay until they are archived, because they explain every balance (S2).
 
 pub mod event;
 pub mod receipt;

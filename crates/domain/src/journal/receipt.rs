@@ -1,4 +1,4 @@
-//! Receipts: the outcome stored under an idempotency key, so that a repeat gets it again.
+//! Receipts: the outcome stored under an idempotency key, so that a retry gets the same outcome.
 
 use std::fmt;
 
@@ -12,7 +12,8 @@ use crate::kernel::value::Millis;
 pub struct ReceiptScope(pub [u8; 32]);
 
 impl ReceiptScope {
-    /// The first half, which the index keeps; the whole is compared with the receipt.
+    /// The first half of the hash, which the index stores. Lookups compare the full hash with the
+    /// receipt.
     pub fn head(self) -> u128 {
         let head = self.0.first_chunk::<16>().copied().unwrap_or_default();
         u128::from_be_bytes(head)

@@ -1,14 +1,14 @@
 //! Retention: removes expired receipts and events from the journal.
 //!
-//! Two marks say how far it has gone through the journal, one for receipts and one for events; rows
-//! behind a mark are not looked at again. A row that has movements keeps them.
+//! Two marks record how far retention has progressed through the journal, one for receipts and one
+//! for events. Rows up to a mark are not scanned again. A row that has movements keeps them.
 
 use crate::draft::Draft;
 use crate::journal::row::{Journal, Retention};
 use crate::kernel::value::{Millis, Revision};
 use crate::view::View;
 
-/// Whether a Tick would go through any row.
+/// Whether a Tick would process any journal row.
 pub fn is_due(view: &impl View, now: Millis) -> bool {
     let (marks, settings) = (view.retention(), view.settings());
     let cutoffs = Cutoffs::at(now, settings.receipt_retention_ms, settings.event_retention_ms);
@@ -16,7 +16,7 @@ pub fn is_due(view: &impl View, now: Millis) -> bool {
         || has_next(view, marks.events, |row| cutoffs.events(row))
 }
 
-/// Drops what is over, at most `room` rows; answers whether there may be more.
+/// Drops expired receipts and events from at most `room` rows. Returns whether there may be more.
 pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> bool {
     let settings = draft.settings();
     let cutoffs =
@@ -29,7 +29,7 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> bool {
         for row in rows.iter().take_while(|row| cutoffs.receipt(row)) {
             left = left.saturating_sub(1);
             let mut kept = Journal { receipt: None, ..(**row).clone() };
-            // If both are kept equally long, the row is written once.
+            // If the receipt and the events expire together, write the row only once.
             if marks.events == marks.receipts && cutoffs.events(row) {
                 marks.events = row.stamp.revision;
                 kept.events.clear();
@@ -45,7 +45,7 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> bool {
         for row in rows.iter().take_while(|row| cutoffs.events(row)) {
             left = left.saturating_sub(1);
             marks.events = row.stamp.revision;
-            // The receipt of the same row may have gone in this very draft.
+            // This draft may already have removed the row's receipt, so read the row again.
             let row = draft.get::<Journal>(row.stamp.revision);
             if let Some(row) = row.filter(|row| !row.events.is_empty()) {
                 store(
@@ -61,8 +61,8 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> bool {
     left == 0
 }
 
-/// What is over at some instant. A row that never had a receipt waits as long as if it had one:
-/// otherwise the mark would have to move, and a Tick be wanted, after every decision without one.
+/// The retention cutoffs at one instant. A row without a receipt waits as long as if it had one;
+/// otherwise every decision without a receipt would need a Tick to move the mark.
 struct Cutoffs {
     now: Millis,
     receipts_until: Millis,
@@ -87,7 +87,7 @@ impl Cutoffs {
     }
 }
 
-/// Whether the first row behind the mark is over.
+/// Whether the first row after the mark has expired.
 fn has_next(view: &impl View, mark: Revision, is_over: impl Fn(&Journal) -> bool) -> bool {
     view.rows::<Journal>(after(mark), 1).first().is_some_and(|row| is_over(row))
 }

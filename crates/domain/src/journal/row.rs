@@ -14,21 +14,21 @@ use crate::order::row::Source;
 use crate::stock::row::{Movement, PoolId};
 use crate::waitlist::row::EntryStatus;
 
-/// What one log entry left behind.
+/// The record of one log entry.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Journal {
     /// The log entry.
     pub stamp: Stamp,
-    /// Who asked; the node, where only time asked.
+    /// The sender, or the node if only timers and promotion acted.
     pub actor: Actor,
-    /// The outcome, if the request had a key, until its retention is over.
+    /// The outcome, if the request had an idempotency key, until its retention ends.
     pub receipt: Option<Receipt>,
     /// Units that moved, in order.
     pub movements: Vec<LedgerEntry>,
-    /// What happened, in order, until its retention is over. The offset of an event is its place.
+    /// The events, in order, until their retention ends. An event's offset is its position here.
     pub events: Vec<Event>,
-    /// Offsets of the events that timers and promotion caused in somebody else's entry, ascending.
-    /// Level 1 does not record them.
+    /// Offsets of the events that timers and promotion caused in another actor's log entry,
+    /// ascending. Level 1 does not record them.
     pub node_events: Vec<u16>,
 }
 
@@ -41,15 +41,15 @@ pub struct LedgerEntry {
     pub movement: Movement,
     /// The order that caused it, if one did.
     pub order: Option<OrderId>,
-    /// The other pool of a pair.
+    /// The other pool of a transfer.
     pub peer: Option<PoolId>,
-    /// Whether time caused it, ahead of what was asked.
+    /// Whether the node caused it, through a timer or promotion, rather than the sender.
     pub by_node: bool,
     /// What staff wrote about it.
     pub note: Option<String>,
 }
 
-/// Place of a ledger row: the pool, then the place in the log.
+/// The key of a ledger row: the pool, then the position in the log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct LedgerKey {
     /// The pool whose balances changed.
@@ -69,9 +69,9 @@ pub struct LedgerRow {
     pub movement: Movement,
     /// The order that caused it, if one did.
     pub order: Option<OrderId>,
-    /// The other pool of a pair.
+    /// The other pool of a transfer.
     pub peer: Option<PoolId>,
-    /// Who asked.
+    /// Who caused it.
     pub actor: Actor,
     /// What staff wrote about it.
     pub note: Option<String>,
@@ -87,7 +87,7 @@ impl Journal {
 
     /// Who caused the event at `offset`.
     pub fn actor_of(&self, offset: u16) -> Actor {
-        // Known by their kind, so also at level 1.
+        // Promotions are recognised by the kind of event, so this also works at level 1.
         let is_promotion = matches!(
             self.events.get(usize::from(offset)),
             Some(
@@ -99,7 +99,7 @@ impl Journal {
         if is_own { self.actor } else { Actor::Node }
     }
 
-    /// Whether nothing is left to remember.
+    /// Whether the row has no receipt, movements or events.
     pub fn is_empty(&self) -> bool {
         self.receipt.is_none() && self.movements.is_empty() && self.events.is_empty()
     }
@@ -149,7 +149,7 @@ impl Row for Journal {
     }
 }
 
-/// How far retention went through the journal; one row.
+/// How far retention has progressed through the journal; one row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Retention {
     /// Receipts of this and earlier entries are gone.
@@ -169,7 +169,8 @@ impl Row for Retention {
 
     fn key(&self) {}
 
-    /// Only the receipts of the journal are in an index in memory.
+    /// The journal's only in-memory index lists receipts, so startup can skip the rows that have
+    /// lost theirs.
     fn live_from(&self) -> Option<Key> {
         Some(Key::of(&Revision::new(self.receipts.get().saturating_add(1))))
     }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::id::{ApiKeyId, SessionId, UserId};
 
-/// What a caller may do at most.
+/// A caller's role, which limits what they may do.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Role {
     /// Buys.
@@ -18,7 +18,7 @@ pub enum Role {
 }
 
 impl Role {
-    /// The word for it in tokens and in the API.
+    /// The role's name in tokens and in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Customer => "customer",
@@ -34,7 +34,7 @@ impl Role {
         all.into_iter().find(|role| role.as_str() == word)
     }
 
-    /// Its place in the list above, for indexes.
+    /// The role's position in the declaration, used in index keys.
     pub const fn place(self) -> u8 {
         match self {
             Self::Customer => 0,
@@ -45,11 +45,11 @@ impl Role {
     }
 }
 
-/// Lists the permissions: place in [`Scopes`] (format, never used again), name in documents, and
-/// the roles that have it.
+/// Declares the permissions: the bit in [`Scopes`] (part of the stored format, never reused), the
+/// public name, and the roles that have the permission.
 macro_rules! permissions {
     ($($(#[$doc:meta])* $place:literal $name:ident = $word:literal: $roles:pat,)*) => {
-        /// What a route requires of its caller, and what most commands of staff require.
+        /// What a route requires of its caller, and what most staff commands require.
         #[derive(Clone, Copy, PartialEq, Eq, Debug)]
         pub enum Permission {
             $($(#[$doc])* $name,)*
@@ -59,14 +59,14 @@ macro_rules! permissions {
             /// Every permission.
             pub const ALL: &'static [Self] = &[$(Self::$name,)*];
 
-            /// The name in documents, problems and the scopes of API keys.
+            /// The name in the API documentation, in error responses and in the scopes of API keys.
             pub const fn as_str(self) -> &'static str {
                 match self {
                     $(Self::$name => $word,)*
                 }
             }
 
-            /// Whether a role has it.
+            /// Whether the role has this permission.
             pub const fn allows(self, role: Role) -> bool {
                 match self {
                     $(Self::$name => matches!(role, $roles),)*
@@ -83,13 +83,13 @@ macro_rules! permissions {
 }
 
 permissions! {
-    /// Health and documents: tokens are ignored.
+    /// Health checks and API documentation: tokens are ignored.
     0 Open = "public": _,
     /// Catalogue, time: anyone, but a token that is sent must be valid.
     1 PublicRead = "public:read": _,
-    /// Sign-up, login and what comes before them: tokens are ignored.
+    /// Sign-up, login and the steps before them: tokens are ignored.
     2 AuthPublic = "auth:public": _,
-    /// Payment providers, who only say that there is news: tokens are ignored.
+    /// Callbacks from payment providers, which only signal a change: tokens are ignored.
     20 ProviderCallback = "provider:callback": _,
     /// The caller's own rows.
     3 Own = "self:*": _,
@@ -99,9 +99,9 @@ permissions! {
     5 OrdersAct = "orders:act": Role::Support | Role::Operator | Role::Admin,
     /// Staff: refunds, up to a limit.
     21 RefundsCreate = "refunds:create": Role::Support | Role::Operator | Role::Admin,
-    /// Staff: payments, and what providers are asked.
+    /// Staff: payments, and calls to payment providers.
     22 PaymentsRead = "payments:read": Role::Support | Role::Operator | Role::Admin,
-    /// Admins: payments that no provider can tell the outcome of.
+    /// Admins: resolving payments whose result the provider cannot report.
     23 PaymentsResolve = "payments:resolve": Role::Admin,
     /// Staff: products.
     6 ProductsWrite = "products:write": Role::Operator | Role::Admin,
@@ -125,15 +125,15 @@ permissions! {
     15 TokensIssue = "tokens:issue": Role::Admin,
     /// Staff: personal data, one object at a time and with a reason.
     16 PiiReveal = "pii:reveal": Role::Support | Role::Operator | Role::Admin,
-    /// Admins: what staff did.
+    /// Admins: the audit log.
     17 AuditRead = "audit:read": Role::Admin,
     /// Admins: API keys.
     18 ApiKeysManage = "apikeys:manage": Role::Admin,
-    /// Staff: orders for customers.
+    /// Staff: placing orders on behalf of customers.
     19 OrdersCreate = "orders:create": Role::Support | Role::Operator | Role::Admin,
-    /// Staff: endpoints that are told of events.
+    /// Staff: webhooks.
     24 WebhooksWrite = "webhooks:write": Role::Operator | Role::Admin,
-    /// Staff: orders, products and the ledger as files.
+    /// Staff: exports of orders, products and the ledger.
     25 ExportRun = "export:run": Role::Operator | Role::Admin,
 }
 
@@ -148,8 +148,8 @@ impl Permission {
         matches!(self, Self::Open | Self::AuthPublic | Self::ProviderCallback)
     }
 
-    /// Whether an API key may have it. A key is a permission of staff for a program: it never acts
-    /// for a customer, and never decides who may do what.
+    /// Whether an API key may have this permission. A key delegates staff permissions to a program:
+    /// it never acts as a customer, and never manages access.
     pub const fn is_scope(self) -> bool {
         let is_reserved =
             matches!(self, Self::Own | Self::KeysRotate | Self::UsersManage | Self::ApiKeysManage);
@@ -162,13 +162,13 @@ impl Permission {
 pub struct Scopes(u64);
 
 impl Scopes {
-    /// The set with one more.
+    /// This set with `permission` added.
     #[must_use]
     pub const fn with(self, permission: Permission) -> Self {
         Self(self.0 | permission.bit())
     }
 
-    /// What is in both sets.
+    /// The intersection of the two sets.
     #[must_use]
     pub const fn and(self, other: Self) -> Self {
         Self(self.0 & other.0)
@@ -179,7 +179,7 @@ impl Scopes {
         self.0 & permission.bit() != 0
     }
 
-    /// The permissions in the set; bits that this release does not know are none.
+    /// The permissions in the set. Bits that this release does not know are ignored.
     pub fn list(self) -> impl Iterator<Item = Permission> {
         Permission::ALL.iter().copied().filter(move |permission| self.has(*permission))
     }
@@ -191,10 +191,10 @@ impl std::fmt::Debug for Scopes {
     }
 }
 
-/// Who asks.
+/// The sender of a command.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Actor {
-    /// The leader itself: timers.
+    /// The leader itself, for example when it runs timers.
     Node,
     /// A user, with the role that the token names.
     User {
@@ -205,18 +205,18 @@ pub enum Actor {
     },
     /// Someone who is not logged in: sign-up, login, verification and password reset.
     Anyone,
-    /// A user who logged in. Rules never see this one: [`decide`](crate::decide::decide) looks up
-    /// the session and makes it a [`Actor::User`] with the role that the user has now.
+    /// A logged-in user. Rules never see this variant: [`decide`](crate::decide::decide) looks up
+    /// the session and turns it into an [`Actor::User`] with the user's current role.
     Session {
         /// `usr_...`
         user: UserId,
         /// `ses_...`
         session: SessionId,
-        /// What the route is for: a user with a higher role acts with this one.
+        /// The role that the route is meant for. A user with a higher role acts with this role.
         role: Role,
     },
-    /// A program with an API key. [`decide`](crate::decide::decide) narrows role and scopes to what
-    /// the owner and the key have now.
+    /// A program with an API key. [`decide`](crate::decide::decide) narrows the role and the scopes
+    /// to those that the owner and the key currently have.
     ApiKey {
         /// Whose key it is: `usr_...`
         owner: UserId,
@@ -224,13 +224,13 @@ pub enum Actor {
         key: ApiKeyId,
         /// The role of the owner.
         role: Role,
-        /// What the key may do, if the owner's role may.
+        /// What the key may do, as far as the owner's role allows.
         scopes: Scopes,
     },
 }
 
 impl Actor {
-    /// The user, if one asks.
+    /// The user behind the actor, if there is one.
     pub const fn user(self) -> Option<UserId> {
         match self {
             Self::User { id, .. }

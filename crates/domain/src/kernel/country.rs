@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// Two capital letters of ISO 3166-1. The node that takes a request checks that the country exists.
+/// A two-letter ISO 3166-1 code. The node that receives a request checks that the country exists.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct CountryCode([u8; 2]);
 

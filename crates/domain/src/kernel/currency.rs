@@ -1,8 +1,8 @@
 //! The currencies of ISO 4217 that people pay with, and how many decimals each has.
 //!
-//! Left out are funds, metals and test codes. The edge refuses a new price in any other currency;
-//! rules take every three capital letters, because this list changes from one release to the next,
-//! and nodes of both must decide the same.
+//! Funds, metals and test codes are left out. The API refuses a new price in an unlisted currency.
+//! The rules accept any three capital letters, because this list changes between releases, and
+//! nodes of different releases must reach the same decision.
 //!
 //! People read and write prices in whole units: `12.50EUR`, `15000KRW`. Rows, commands and the REST
 //! API have minor units ([`Money`](super::value::Money)).
@@ -37,7 +37,7 @@ pub fn exponent(code: &str) -> Option<u8> {
 /// Writes an amount of minor units in whole units, with its code: `12.50EUR`.
 pub fn format_price(amount: i64, code: &str) -> String {
     let Some(exponent) = exponent(code) else {
-        // Nobody here knows how many decimals it has.
+        // The number of decimals is unknown.
         return format!("{amount} minor units of {code}");
     };
     let unit = 10_u64.pow(u32::from(exponent));

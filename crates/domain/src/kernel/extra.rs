@@ -1,13 +1,14 @@
-//! Optional fields: how a row or a command grows without a new shape.
+//! Optional fields: how a row or a command gains fields without a new schema version.
 //!
-//! It keeps them in one struct, its `extra`. That is stored as a list of the fields that differ from
-//! their default, each behind its position in the struct. So a field that a later release appends
-//! changes no stored byte until it is set, which happens only from its feature level on.
+//! A row or command keeps its optional fields in one struct, `extra`. That struct is stored as a
+//! list of the fields that differ from their default, each prefixed with its position in the
+//! struct. So a field that a later release appends changes no stored byte until it is set, which
+//! requires its feature level.
 
 use super::feature::Feature;
 use super::version::Level;
 
-/// What follows from the declaration of optional fields.
+/// Metadata generated from a declaration of optional fields.
 pub(crate) trait OptionalFields {
     /// For each field, the feature that it is marked with.
     const FEATURES: &'static [Option<Feature>];
@@ -15,7 +16,7 @@ pub(crate) trait OptionalFields {
     /// For each field, whether it differs from its default.
     fn are_set(&self) -> impl Iterator<Item = bool>;
 
-    /// The lowest feature level that has all fields that are set.
+    /// The lowest feature level that supports every field that is set.
     fn since(&self) -> Level {
         let needed = self.are_set().zip(Self::FEATURES).filter(|(is_set, _)| *is_set);
         needed.filter_map(|(_, it)| it.map(Feature::level)).fold(Level::FIRST, Level::max)
@@ -27,8 +28,8 @@ pub(crate) trait OptionalFields {
     }
 }
 
-/// Declares optional fields. Their order is format: append, and never remove. If a command holds them,
-/// each needs `#[since(Feature)]`, unless the command itself needs that level.
+/// Declares optional fields. Their order is part of the stored format: only append, never remove.
+/// In a command, each field needs `#[since(Feature)]`, unless the command itself needs that level.
 macro_rules! optional_fields {
     (@feature) => { None };
     (@feature $feature:ident) => { Some($crate::kernel::feature::Feature::$feature) };

@@ -1,9 +1,9 @@
 //! Identifiers: a prefix that names the kind, and a `UUIDv7` in 26 characters of Crockford base32.
 //!
-//! The node that takes a request makes the ids inside the command, so a retry through another
-//! node proposes other ids and the receipt, not the id, recognises it. Ids are never secrets.
-//! Rows that are born inside `decide` have no proposer: [`derived`] builds their `UUIDv7` from the
-//! stamp. Source: RFC 9562 section 5.7; the alphabet is Crockford's.
+//! The node that receives a request generates the ids in the command. A retry through another node
+//! proposes different ids, so it is recognised by its receipt, not by an id. Ids are never secrets.
+//! Rows created inside `decide` have no proposer: [`derived`] builds their `UUIDv7` from the stamp.
+//! Source: RFC 9562 section 5.7; the alphabet is Crockford's.
 
 use std::fmt;
 use std::str::FromStr;
@@ -19,15 +19,15 @@ const PREFIX_CHARS: usize = 4;
 /// Length of an id without its prefix: 128 bits in groups of five.
 const ENCODED_CHARS: usize = 26;
 
-/// Text that is not an id of the wanted kind.
+/// Text that is not an id of the expected kind.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("not a valid {prefix}... id")]
 pub struct InvalidId {
-    /// The prefix that was wanted, with its underscore.
+    /// The expected prefix, with its underscore.
     pub prefix: &'static str,
 }
 
-/// In one write, so that a `String` is allocated once.
+/// Writes the id in a single call, so that a `String` is allocated once.
 fn encode(prefix: &str, mut bits: u128, out: &mut impl fmt::Write) -> fmt::Result {
     let mut text = [0; PREFIX_CHARS + ENCODED_CHARS];
     let (start, letters) = text.split_at_mut(PREFIX_CHARS);
@@ -79,7 +79,7 @@ macro_rules! ids {
                 Self(bits)
             }
 
-            /// The 128 bits, in whose order ids sort by the time they were made.
+            /// The 128 bits. Ordering by them sorts ids by creation time.
             pub const fn get(self) -> u128 {
                 self.0
             }
@@ -124,9 +124,9 @@ ids! {
     AddressId = "adr_";
     /// A login.
     SessionId = "ses_";
-    /// A key with which a program asks.
+    /// An API key.
     ApiKeyId = "key_";
-    /// Work with the outside world that is still to be done.
+    /// An effect: a pending mail or call to a payment provider.
     EffectId = "eff_";
     /// An order.
     OrderId = "ord_";
@@ -134,11 +134,11 @@ ids! {
     PaymentId = "pay_";
     /// A refund of a payment.
     RefundId = "rfd_";
-    /// A place in the line behind a sold-out pool.
+    /// A waitlist entry.
     WaitlistEntryId = "wle_";
-    /// An endpoint that is told of events.
+    /// A webhook.
     WebhookId = "whk_";
-    /// A mailing: a message of staff, or a notice.
+    /// A mailing: a message from staff, or a notice.
     MessageId = "msg_";
     /// An event; derived from its stamp and offset.
     EventId = "evt_";

@@ -1,30 +1,30 @@
-//! What tells one person from another, and what a buyer shows with an order.
+//! Identities, which tell people apart, and the credentials that a buyer sends with an order.
 
 use serde::{Deserialize, Serialize};
 
 /// A keyed hash of a mailbox, a claim or an access code, under a key that never rotates.
 pub type Digest = [u8; 16];
 
-/// What counts as one person beside the account, which always does.
+/// Which identities count as one person. An account always counts as one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct LimitBy {
     /// All spellings of one e-mail address.
     pub mailbox: bool,
-    /// A claim of the shop's own token.
+    /// The identity claim in a token that the shop issued.
     pub claim: bool,
 }
 
-/// What a buyer shows with an order or an entry. From level 2 on.
+/// The credentials that a buyer sends with an order or a waitlist entry. From level 2 on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Pass {
     /// The access code that they sent.
     pub access_code: Option<Digest>,
-    /// The identity claim of their token. It replaces the one on their row.
+    /// The identity claim in the buyer's token. It replaces the claim stored in their user row.
     pub claim: Option<Digest>,
 }
 
 impl Pass {
-    /// Whether it shows nothing.
+    /// Whether it has neither an access code nor a claim.
     pub const fn is_empty(&self) -> bool {
         self.access_code.is_none() && self.claim.is_none()
     }

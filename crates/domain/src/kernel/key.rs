@@ -1,7 +1,7 @@
 //! Keys: fixed-width and big-endian, so that the order of the bytes is the order of the values.
 //!
-//! A key type says its width at compile time, so a key that does not fit cannot be declared, and
-//! nobody counts offsets by hand: [`KeyPart::take`] reads back what [`KeyPart::put`] wrote.
+//! A key type declares its width at compile time, so an oversized key does not compile, and no
+//! offset is counted by hand: [`KeyPart::take`] reads back what [`KeyPart::put`] wrote.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -12,20 +12,20 @@ use super::id::{
 };
 use super::value::{Millis, Revision};
 
-/// The widest key there may be. The widest today is a word of a product's name (22 bytes), its
-/// ticket (8) and its id (16).
+/// The maximum width of a key. The widest key in use holds a word of a product's name (22 bytes),
+/// the product's ticket (8) and its id (16).
 pub const KEY_BYTES_MAX: usize = 47;
 
-/// A key, or the beginning of one, without an allocation.
+/// A key or a key prefix, stored without an allocation.
 #[derive(Clone, Copy)]
 pub struct Key {
     len: u8,
-    /// Zero behind `len`, so that keys compare at a fixed width, without a call of `memcmp`.
+    /// Zero-padded after `len`, so that keys compare at a fixed width, without calling `memcmp`.
     bytes: [u8; KEY_BYTES_MAX],
 }
 
 impl Key {
-    /// The empty key: before all others, and the beginning of all.
+    /// The empty key: it sorts first, and is a prefix of every key.
     pub const EMPTY: Self = Self { len: 0, bytes: [0; KEY_BYTES_MAX] };
 
     /// Encodes a key, or the first parts of one.
@@ -51,14 +51,14 @@ impl Key {
         self.bytes.get(..usize::from(self.len)).unwrap_or_default()
     }
 
-    /// Decodes a whole key; `None` if bytes are missing, left over, or mean nothing.
+    /// Decodes a whole key; `None` if bytes are missing, left over, or invalid.
     pub fn decode<K: KeyPart>(&self) -> Option<K> {
         let mut rest = self.as_slice();
         let key = K::take(&mut rest)?;
         rest.is_empty().then_some(key)
     }
 
-    /// The first key after all that begin with this one; `None` if there is none.
+    /// The first key after all keys with this prefix; `None` if there is none.
     pub fn successor(mut self) -> Option<Self> {
         while let Some(last) = usize::from(self.len).checked_sub(1) {
             let byte = self.bytes.get_mut(last)?;
@@ -82,7 +82,8 @@ impl Key {
     }
 }
 
-/// A key as numbers, which sort like it and compare faster: its bytes, padded with zeros, then its length.
+/// A key as integers, which sort in the same order and compare faster: the key's bytes, padded with
+/// zeros, then its length.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct SortKey(u128, u128, u128);
 
@@ -143,11 +144,11 @@ impl fmt::Debug for Key {
 
 /// One part of a key, or a whole one: tuples are keys of their parts in order.
 pub trait KeyPart: Sized {
-    /// How many bytes it takes, always.
+    /// Its fixed width in bytes.
     const WIDTH: usize;
     /// Appends the bytes.
     fn put(&self, key: &mut Key);
-    /// Takes the part off the front.
+    /// Decodes the part from the front of `bytes`, and advances past it.
     fn take(bytes: &mut &[u8]) -> Option<Self>;
 }
 

@@ -13,7 +13,8 @@ use super::version::Level;
 /// Room for a language, a script and a region or variant, such as `ca-ES-valencia`.
 const TAG_BYTES_MAX: usize = 16;
 
-/// The language that a user reads. Release 0.1.0 knows only the first two, which keep their bytes.
+/// The language that a user reads. Release 0.1.0 knows only the first two variants, whose encoding
+/// must not change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Language {
     /// `en`

@@ -1,8 +1,7 @@
 //! The shared kernel of all aggregates: values, ids, keys, and the traits of rows and indexes.
 //!
-//! Nothing here knows a product from an order. [`row`] says what a row kind and an index must
-//! declare, [`key`] how their keys become bytes; the list of all row kinds is
-//! [`crate::registry`].
+//! Nothing here is specific to an aggregate. [`row`] defines what a row kind and an index must
+//! declare, and [`key`] how their keys are encoded. [`crate::registry`] lists all row kinds.
 
 pub mod actor;
 mod country;

@@ -1,9 +1,9 @@
 //! The traits of rows and indexes. Storage derives everything else from them.
 //!
-//! An aggregate implements [`Row`] for its type and names its [`Index`]es; the list of all kinds is
-//! [`crate::registry`]. From these follow the view, the draft, the changes, the tables on disk,
-//! snapshots, the state hash and the offline checks. Ids of tables are format: an id that was
-//! given up is never used again.
+//! An aggregate implements [`Row`] for its type and names its [`Index`]es; [`crate::registry`]
+//! lists all kinds. The view, the draft, the changes, the tables on disk, snapshots, the state hash
+//! and the offline checks are all derived from these declarations. Table ids are part of the stored
+//! format: a retired id is never reused.
 
 use std::fmt::Debug;
 
@@ -27,7 +27,7 @@ pub trait Row: Versioned + Clone + PartialEq + Debug + Send + Sync + 'static {
     const HOT: bool = false;
     /// Whether such rows are large and never change: storage keeps their bytes out of its caches.
     const BLOB: bool = false;
-    /// What a row is found by.
+    /// The primary key.
     type Key: KeyPart + Copy + Ord + Debug;
 
     /// The row's key.
@@ -41,35 +41,37 @@ pub trait Row: Versioned + Clone + PartialEq + Debug + Send + Sync + 'static {
     /// Sets what [`Row::stamp`] reads.
     fn set_stamp(&mut self, _: RowStamp) {}
 
-    /// The index rows that follow from this row.
+    /// Adds the index rows derived from this row.
     fn index(&self, _: &mut IndexRows) {}
 
-    /// The first key that an index in memory may need, of the table that names this one in
-    /// [`LiveRows::From`].
+    /// For the table that refers to this row's table in [`LiveRows::From`]: the first key that an
+    /// in-memory index may need.
     fn live_from(&self) -> Option<Key> {
         None
     }
 
-    /// When the row wants to be looked at. Such a row's key is an id of 16 bytes.
+    /// When the row's timer is due. A row with a timer must have a 16-byte id as its key.
     fn due_at(&self) -> Option<Millis> {
         None
     }
 }
 
-/// The rows that a start reads to fill the indexes in memory. Its time grows with them.
+/// The rows that a node reads at startup to fill the in-memory indexes. Startup time grows with
+/// their number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LiveRows {
     /// None.
     None,
     /// All rows of the table.
     All,
-    /// Those from a key on, which the single row of this other table names ([`Row::live_from`]).
+    /// The rows from a given key on. The single row of the named table gives that key
+    /// ([`Row::live_from`]).
     From(TableId),
-    /// Those in this index, which is on disk. Its keys end with the row's.
+    /// The rows listed in the named on-disk index, whose keys end with the row's key.
     Listed(TableId),
 }
 
-/// A list of keys that follow from rows.
+/// A secondary index: a sorted list of keys derived from rows.
 pub trait Index {
     /// Its table.
     const TABLE: TableId;
@@ -77,22 +79,22 @@ pub trait Index {
     const NAME: &'static str;
     /// How it is kept.
     const KIND: IndexKind;
-    /// Where the row is in the list, down to the id of the row.
+    /// The sort key, which ends with the id of the row.
     type Key: KeyPart + Copy + Ord + Debug;
 }
 
 /// How an index is kept.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum IndexKind {
-    /// On disk, one key a row; keys come and go with what a row says.
+    /// On disk, one record per key. Keys are added and removed as the indexed row changes.
     Stored,
-    /// On disk, many keys a row: within the first `term_bytes` of a key, each new one follows all
-    /// that were there, because the log's revision comes next. Taking one out writes its row again.
+    /// On disk, many keys per record. Among keys that share their first `term_bytes`, a new key
+    /// always sorts last, because the revision comes next. Removing a key rewrites its record.
     Appended {
         /// Bytes before the revision.
         term_bytes: usize,
     },
-    /// In memory, found again at each start: for rows that do not stay long.
+    /// In memory, rebuilt at startup. For rows that stay in the index only briefly.
     Live,
 }
 
@@ -120,7 +122,7 @@ impl IndexRows {
     }
 }
 
-/// What listings and storage must know of an index without its types.
+/// A type-erased description of an index, for listings and storage.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct IndexDef {
     /// Its table.
@@ -172,9 +174,9 @@ macro_rules! stamped {
 pub(crate) use stamped;
 
 indexes! {
-    /// Rows that want to be looked at, by (`due_at`, table, id). Filled from [`Row::due_at`].
+    /// Rows that have a timer, by (`due_at`, table, id). Filled from [`Row::due_at`].
     Due(1000, "due", IndexKind::Live): (Millis, u16, u128);
 }
 
-/// Everything that an index key needs below and above what is asked for.
+/// The lowest and the highest revision, as bounds for index scans.
 pub const REVISIONS: (Revision, Revision) = (Revision::new(0), Revision::new(u64::MAX));

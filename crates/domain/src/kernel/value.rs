@@ -1,7 +1,7 @@
 //! Value types: time, money, quantities, text.
 //!
-//! Limits live here once. The edge checks them to answer early and with a pointer; `decide`
-//! checks them again, because it trusts no sender.
+//! Each limit is defined once, here. The API checks limits to answer early and name the invalid
+//! field; `decide` checks them again, because it trusts no sender.
 
 use std::fmt;
 
@@ -38,7 +38,7 @@ impl Millis {
         Self(self.0.saturating_add(span_ms)).min(Self::MAX)
     }
 
-    /// Log time after the last one, when the leader stamped this: it never goes back.
+    /// The log time that follows `self`, given the leader's timestamp. Log time never goes back.
     #[must_use]
     pub fn log_time(self, stamped: Self) -> Self {
         if seeded::time_goes_back() { stamped } else { self.max(stamped) }
@@ -74,8 +74,8 @@ impl fmt::Display for Revision {
     }
 }
 
-/// When something was decided: the place in the log and the log time. The same two numbers are
-/// the *ticket* of whatever the entry decided.
+/// When something was decided: the log index and the log time. These two numbers are also the
+/// *ticket* of whatever the entry decided.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Stamp {
     /// Log index of the entry.
@@ -84,7 +84,7 @@ pub struct Stamp {
     pub now: Millis,
 }
 
-/// What every row carries: how often it was written, and when first and last.
+/// A row's version, and the log entries that first and last wrote it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct RowStamp {
     /// Starts at 1, plus 1 for each write.
@@ -152,27 +152,27 @@ impl Money {
     /// The largest unit price: 10^12 minor units.
     pub const UNIT_PRICE_MAX: i64 = 1_000_000_000_000;
 
-    /// Whether this may be the price of one unit: 1 to [`Money::UNIT_PRICE_MAX`].
+    /// Whether this may be the price of one unit: 0 to [`Money::UNIT_PRICE_MAX`].
     pub fn is_unit_price(self) -> bool {
         (0..=Self::UNIT_PRICE_MAX).contains(&self.amount) && self.currency.is_valid()
     }
 }
 
-/// Units of one order line: at most.
+/// The most units in one order line.
 pub const LINE_QUANTITY_MAX: u32 = 100;
-/// Units of one stock command: at most.
+/// The most units in one stock command.
 pub const STOCK_QUANTITY_MAX: u64 = 1_000_000_000;
-/// Lines of one order: at most.
+/// The most lines in one order.
 pub const LINES_MAX: usize = 20;
-/// Items of one wishlist: at most.
+/// The most items on one wishlist.
 pub const WISHLIST_ITEMS_MAX: usize = 100;
-/// Waiting entries of one customer: at most.
+/// The most waitlist entries that one customer may have waiting.
 pub const WAITLIST_ENTRIES_MAX: usize = 20;
-/// Saved addresses of one customer: at most.
+/// The most saved addresses of one customer.
 pub const ADDRESSES_MAX: usize = 20;
-/// Webhooks of a cluster: at most. Each may hold a connection and a page of events on the leader.
+/// The most webhooks in a cluster. Each may hold a connection and a page of events on the leader.
 pub const WEBHOOKS_MAX: usize = 32;
-/// Addresses of webhooks.
+/// Webhook URLs.
 pub const WEBHOOK_URL_CHARS_MAX: usize = 1000;
 /// Product names.
 pub const NAME_CHARS_MAX: usize = 100;
@@ -180,19 +180,19 @@ pub const NAME_CHARS_MAX: usize = 100;
 pub const DESCRIPTION_CHARS_MAX: usize = 5000;
 /// Stock keeping units.
 pub const SKU_CHARS_MAX: usize = 64;
-/// Variants of one product, and of one sale: at most.
+/// The most variants of one product or sale.
 pub const VARIANTS_MAX: usize = 100;
-/// Options of one variant, such as size and colour: at most.
+/// The most options of one variant, such as size and colour.
 pub const OPTIONS_MAX: usize = 3;
 /// Names and values of options.
 pub const OPTION_CHARS_MAX: usize = 50;
-/// Pictures of one product: at most.
+/// The most pictures of one product.
 pub const IMAGES_MAX: usize = 8;
 /// Alternative text of a picture.
 pub const ALT_CHARS_MAX: usize = 200;
 /// The highest tax rate: 100 %.
 pub const TAX_BASIS_POINTS_MAX: u16 = 10_000;
-/// Image addresses.
+/// Image URLs.
 pub const IMAGE_URL_CHARS_MAX: usize = 500;
 /// Sale titles.
 pub const TITLE_CHARS_MAX: usize = 100;
@@ -205,20 +205,20 @@ pub const CARRIER_CHARS_MAX: usize = 64;
 /// Sealed values, in bytes.
 pub const SEALED_BYTES_MAX: usize = 2048;
 
-/// Trims and brings to NFC, then accepts what [`is_text`] accepts; `None` otherwise.
+/// Trims the text and normalises it to NFC; `None` unless [`is_text`] accepts the result.
 ///
-/// For the node that takes a request, before proposing. What white space and NFC are depends on the
-/// version of Unicode that a release was built with, so no rule may ask: two releases in one cluster
-/// could decide differently.
+/// Only for the node that receives a request, before proposing. White space and NFC depend on the
+/// Unicode version that a release was built with, so no rule may call this: two releases in one
+/// cluster could decide differently.
 #[expect(clippy::disallowed_methods, reason = "asked before proposing, never by a rule")]
 pub fn clean_text(text: &str, chars_max: usize, multiline: bool) -> Option<String> {
     let clean: String = text.trim().nfc().collect();
     is_text(&clean, chars_max, multiline).then_some(clean)
 }
 
-/// Whether a text has 1 to `chars_max` Unicode scalar values, of which at least one can be seen, no
-/// control characters, nothing that turns the direction of the text around it, and no spaces around
-/// it. `multiline` also allows line feeds and tabs. The same in every version of Unicode.
+/// Whether a text has 1 to `chars_max` Unicode scalar values, at least one of them visible, with no
+/// control characters, no bidirectional formatting characters, and no leading or trailing spaces.
+/// `multiline` also allows line feeds and tabs. The result does not depend on the Unicode version.
 pub fn is_text(text: &str, chars_max: usize, multiline: bool) -> bool {
     text.len() <= chars_max.saturating_mul(4)
         && text.chars().count() <= chars_max
@@ -233,13 +233,13 @@ pub fn is_allowed(c: char, multiline: bool) -> bool {
     is_plain && !turns_direction(c)
 }
 
-/// Embeddings, overrides and isolates: a name with one can make the rest of a line read differently
-/// (CVE-2021-42574).
+/// Whether `c` is a bidirectional embedding, override or isolate. In a name, these can make the
+/// text after it read differently (CVE-2021-42574).
 const fn turns_direction(c: char) -> bool {
     matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// Whether a character leaves a mark: spaces, joiners, fillers and selectors do not.
+/// Whether a character is visible: spaces, joiners, fillers and selectors are not.
 pub const fn is_visible(c: char) -> bool {
     !matches!(
         c,
@@ -271,14 +271,14 @@ pub const fn is_visible(c: char) -> bool {
 pub struct EmailIndex(pub [u8; 32]);
 
 impl EmailIndex {
-    /// The first half, which indexes keep; the whole is compared with the row.
+    /// The first half of the hash, which indexes store. Lookups compare the full hash with the row.
     pub fn head(self) -> u128 {
         let head = self.0.first_chunk::<16>().copied().unwrap_or_default();
         u128::from_be_bytes(head)
     }
 }
 
-/// Whether two hashes are equal. Takes equally long wherever they differ.
+/// Compares two hashes in constant time.
 pub fn constant_time_eq(a: &[u8; 32], b: &[u8; 32]) -> bool {
     a.iter().zip(b).fold(0, |differs, (a, b)| differs | (a ^ b)) == 0
 }
@@ -288,8 +288,8 @@ pub fn constant_time_eq(a: &[u8; 32], b: &[u8; 32]) -> bool {
 pub struct Sealed(#[serde(with = "serde_bytes")] pub Vec<u8>);
 
 impl Sealed {
-    /// The version of the master key that it names: behind two bytes, for the kind of key and the
-    /// cipher. `None` if another key opens it.
+    /// The master key version in the header, after two bytes for the kind of key and the cipher.
+    /// `None` if the value is sealed with another kind of key.
     pub fn master_version(&self) -> Option<u32> {
         let (kind, rest) = self.0.split_first_chunk()?;
         let (version, _) = rest.split_first_chunk()?;
@@ -318,7 +318,7 @@ mod tests {
         assert_eq!(clean_text(&"x".repeat(11), 10, false), None);
     }
 
-    /// Story: a product could have a name that nobody sees, or one that turned the price behind it.
+    /// Regression test: a product name could be invisible, or reverse the price shown after it.
     #[test]
     fn text_can_be_seen_and_stays_in_its_place() {
         for text in

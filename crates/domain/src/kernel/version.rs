@@ -8,7 +8,7 @@
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// The release that this program is. Builds with the feature `next` stand in for a later one.
+/// The release of this build. Builds with the cargo feature `next` simulate a later release.
 pub const RELEASE: &str = if cfg!(feature = "next") {
     concat!(env!("CARGO_PKG_VERSION"), "-next")
 } else {
@@ -23,16 +23,18 @@ pub struct Level(pub u16);
 impl Level {
     /// The level of a cluster that was never raised.
     pub const FIRST: Self = Self(1);
-    /// The level of release 0.2.0. `level1/` has the shapes of the one before.
+    /// The level of release 0.2.0. `level1/` has the stored formats of the level before it.
     pub const SECOND: Self = Self(2);
     /// The level of release 0.3.0. [`Feature`](super::feature::Feature) lists what it enables.
     pub const THIRD: Self = Self(3);
     /// The highest level of this release.
     pub const NEWEST: Self = Self::THIRD;
-    /// The highest level that this build knows: one more if it stands in for a later release.
+    /// The highest level that this build knows: one above the newest if it simulates a later
+    /// release.
     pub const KNOWN: Self = Self(Self::NEWEST.0 + if cfg!(feature = "next") { 1 } else { 0 });
 
-    /// The level of a command of release 0.1.0 that may use something that came with level 2.
+    /// The level that a command from release 0.1.0 needs: the second if it uses a level 2 feature,
+    /// otherwise the first.
     pub(crate) const fn second_if(uses_level_2: bool) -> Self {
         if uses_level_2 { Self::SECOND } else { Self::FIRST }
     }
@@ -40,7 +42,7 @@ impl Level {
 
 /// Turns values into bytes; storage's codec is one.
 pub trait Encoder {
-    /// What comes out.
+    /// The result of encoding.
     type Output;
     /// Encodes one value.
     fn value<T: Serialize>(self, value: &T) -> Self::Output;
@@ -48,7 +50,7 @@ pub trait Encoder {
 
 /// Reads values out of bytes.
 pub trait Decoder {
-    /// Why it cannot.
+    /// The decoding error.
     type Error;
     /// Decodes one value.
     fn value<T: DeserializeOwned>(self) -> Result<T, Self::Error>;
@@ -56,8 +58,8 @@ pub trait Decoder {
 
 /// A type whose bytes have a version. The first is 1; no type has a version 0.
 ///
-/// A type with a second version must say everything itself: what the provided methods do is right
-/// for version 1 only, and does not compile for a type that has another.
+/// A type with a second version must override every method: the defaults are correct for version 1
+/// only, and do not compile for a type with another version.
 ///
 /// ```compile_fail
 /// # use firstcome_domain::kernel::version::{Level, Versioned};

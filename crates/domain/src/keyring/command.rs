@@ -7,7 +7,7 @@ use crate::kernel::id::UserId;
 use crate::kernel::value::{EmailIndex, Sealed};
 use crate::kernel::version::Versioned;
 
-/// A version that a node has in its file.
+/// A master key version that a node has in its key file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MasterCheck {
     /// Its number.
@@ -16,8 +16,8 @@ pub struct MasterCheck {
     pub check: [u8; 32],
 }
 
-/// Makes the keyring at the first start of a cluster. The first one wins: every node that finds no
-/// keyring proposes one.
+/// Creates the keyring when a cluster first starts. Every node that finds no keyring proposes one,
+/// and the first proposal wins.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct KeyringCreate {
     /// The node that proposes it.
@@ -42,7 +42,7 @@ pub struct MasterVersionAdd {
 pub struct MasterVersionActivate {
     /// The version.
     pub number: u32,
-    /// Ids of all members, which must have it.
+    /// The ids of all members. Each of them must have the version.
     pub members: Vec<u64>,
     /// All keys of the cluster, wrapped by that version.
     pub keys: Vec<ClusterKey>,
@@ -60,11 +60,11 @@ pub struct MasterVersionRetire {
 pub struct ClusterKeyAdd {
     /// The next key of its purpose.
     pub key: ClusterKey,
-    /// How long every node has to learn it before it is used.
+    /// How long the nodes get to learn the key before it is used.
     pub after_ms: i64,
 }
 
-/// Moves the keys of the cluster whose time has come to their next state. Proposed by the leader.
+/// Advances the cluster keys that are due to their next state. Proposed by the leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ClusterKeysStep;
 
@@ -75,10 +75,10 @@ pub struct UsersRekey {
     pub users: Vec<RekeyedUser>,
 }
 
-/// Users that one command moves at most.
+/// The most users in one command.
 pub const REKEYED_MAX: usize = 64;
 
-/// What of a user depends on keys that are replaced, made anew.
+/// A user's key-dependent values, recomputed with the new keys.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RekeyedUser {
     /// Who.
@@ -87,7 +87,7 @@ pub struct RekeyedUser {
     pub if_version: u64,
     /// The same data key, wrapped by the active version of the master key.
     pub data_key: Sealed,
-    /// The hash of the e-mail address of their account, behind the number of its key.
+    /// The number of the hashing key, and the new hash of the account's e-mail address.
     pub email: Option<(u32, EmailIndex)>,
 }
 

@@ -11,8 +11,8 @@ use crate::view::View;
 /// Queued effects that are read at a time.
 const STEP_ROWS: usize = 256;
 
-/// The versions without which some row cannot be opened, by number. While there is more than the active
-/// one, this reads all queued effects.
+/// The versions that are needed to decrypt some row, by number. If any version is known but not
+/// active, this reads all queued effects.
 pub fn versions_in_use(rows: &impl View) -> Vec<MasterVersion> {
     let Some(keyring) = rows.get::<Keyring>(()) else { return Vec::new() };
     let has_known = keyring.versions.iter().any(|version| version.state == MasterState::Known);

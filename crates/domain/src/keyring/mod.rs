@@ -1,13 +1,14 @@
 //! The keyring: which versions of the master key there are, and the cluster's own keys, wrapped.
 //!
 //! The master key itself is in files and never here. A version is known as soon as a node reports
-//! that its file has it, and active once all voters have it: then it signs and seals on every
-//! node. Of a version the row keeps a check value, so that a node with another key is noticed.
+//! having it, and can become active once all voters have it; from then on every node signs and
+//! seals with it. The row keeps a check value for each version, to detect a node with a different
+//! key.
 //!
-//! A key of the cluster is replaced in steps that nobody notices: the next one is in the row for a
-//! while before it is used, and the old one stays until what it made has run out. What is wrapped by
-//! an old version of the master key, and e-mail addresses that are hashed with an old key, are moved
-//! by the leader, a few accounts at a time; an index of the accounts says what is left.
+//! A cluster key is rotated in steps, without interruption: the next key is stored for a while
+//! before it is used, and the old key stays until everything made with it has expired. The leader
+//! rewraps data keys and rehashes e-mail addresses that depend on an old key, a few accounts at a
+//! time; an index of the accounts shows what is left.
 
 pub mod command;
 mod in_use;

@@ -1,4 +1,4 @@
-//! The row of the keyring; none before the cluster's first start is through.
+//! The keyring's row. It is absent until the cluster's first start has completed.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,15 +6,15 @@ use crate::email_code::row::{CODE_LIFE_MS, PROOF_LIFE_MS};
 use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{Millis, RowStamp, Sealed};
 
-/// Versions of the master key, retired ones included.
+/// The most versions of the master key, retired ones included.
 pub(crate) const MASTER_VERSIONS_MAX: usize = 256;
-/// Keys of the cluster.
+/// The most cluster keys.
 pub(crate) const CLUSTER_KEYS_MAX: usize = 64;
 
 /// What a version of the master key is used for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum MasterState {
-    /// Verifies and opens.
+    /// Verifies and decrypts.
     Known,
     /// Signs and seals as well. Exactly one version does.
     Active,
@@ -23,7 +23,7 @@ pub enum MasterState {
 }
 
 impl MasterState {
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Known => "known",
@@ -56,8 +56,8 @@ pub fn short_check(check: &[u8; 32]) -> String {
 /// What a key of the cluster is for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Purpose {
-    /// Hashes requests, so that a repeat of a key is compared with its first request. The keys of
-    /// draws, identities and access codes follow from it.
+    /// Hashes requests, so that a retry can be compared with the first request under its
+    /// idempotency key. The keys for draws, identities and access codes are derived from it.
     RequestFingerprint,
     /// Signs the access tokens of sessions.
     AccessToken,
@@ -65,11 +65,11 @@ pub enum Purpose {
     RefreshToken,
     /// Hashes the codes that are sent by mail.
     EmailCode,
-    /// Hashes e-mail addresses, so that an account is found by one.
+    /// Hashes e-mail addresses, so that an account can be looked up by address.
     EmailIndex,
-    /// Seals why staff did something. Entries of the audit log never change, so neither does this.
+    /// Seals the reasons that staff give. Audit entries never change, so this key is never rotated.
     AuditReason,
-    /// Seals the secrets of webhooks. Staff replace those, not this.
+    /// Seals the secrets of webhooks. Staff rotate those secrets, not this key.
     WebhookSecret,
 }
 
@@ -85,7 +85,7 @@ impl Purpose {
         Self::WebhookSecret,
     ];
 
-    /// The word that the wrapping names it by.
+    /// The name that identifies the purpose when a key is wrapped.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::RequestFingerprint => "request_fingerprint",
@@ -98,26 +98,26 @@ impl Purpose {
         }
     }
 
-    /// Whether a key for this is ever replaced.
+    /// Whether keys for this purpose are ever rotated.
     pub const fn is_replaced(self) -> bool {
         self.needed_for_ms(0).is_some()
     }
 
-    /// How long after its last use a key is needed, so that what it made runs out first; `None` for
-    /// the keys that are never replaced. `session_ms` is the longest life of a session.
+    /// How long a key is needed after its last use, until everything made with it has expired;
+    /// `None` for keys that are never rotated. `session_ms` is the maximum lifetime of a session.
     pub const fn needed_for_ms(self, session_ms: i64) -> Option<i64> {
         match self {
             Self::AccessToken => Some(ACCESS_TOKEN_MS_MAX),
             Self::RefreshToken => Some(session_ms),
             Self::EmailCode => Some(CODE_LIFE_MS),
-            // A proof of an address is found by it as well.
+            // The proof of an address is looked up by this hash too.
             Self::EmailIndex => Some(CODE_LIFE_MS.saturating_add(PROOF_LIFE_MS)),
             Self::RequestFingerprint | Self::AuditReason | Self::WebhookSecret => None,
         }
     }
 }
 
-/// No access token lasts longer.
+/// The maximum lifetime of an access token.
 const ACCESS_TOKEN_MS_MAX: i64 = 60 * 60 * 1000;
 
 /// A key of the cluster, wrapped by a version of the master key.
@@ -133,20 +133,19 @@ pub struct ClusterKey {
     pub master: u32,
 }
 
-/// What a key of the cluster is used for. What came before is the key that nobody has yet, and what
-/// comes after is its removal.
+/// The state of a cluster key. A key goes through these in order, and is then removed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum KeyState {
-    /// Nothing is made with it before every node had time to learn it.
+    /// Not used yet, so that every node has time to learn it.
     Next,
-    /// Makes and checks. Each purpose has exactly one such key.
+    /// Creates and verifies values. Each purpose has exactly one active key.
     Active,
-    /// Checks what it made.
+    /// Only verifies the values that it created.
     Retiring,
 }
 
 impl KeyState {
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Next => "next",
@@ -161,7 +160,7 @@ impl KeyState {
 pub struct KeyringEntry {
     /// The key.
     pub key: ClusterKey,
-    /// What it is used for.
+    /// Its state.
     pub state: KeyState,
     /// When it enters the next state; none while it is active.
     pub until: Option<Millis>,
@@ -170,9 +169,9 @@ pub struct KeyringEntry {
 /// The one row.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Keyring {
-    /// By number.
+    /// The master key versions, sorted by number.
     pub versions: Vec<MasterVersion>,
-    /// The cluster's own keys, those of one purpose by number.
+    /// The cluster's own keys. Keys of the same purpose are sorted by number.
     pub keys: Vec<KeyringEntry>,
     /// Version and stamps.
     pub row: RowStamp,
@@ -205,7 +204,7 @@ impl Keyring {
         keys.any(|kept| kept.key.number == number && kept.state != KeyState::Next)
     }
 
-    /// Whether a key is to enter its next state.
+    /// Whether any key is due to enter its next state.
     pub fn is_due(&self, now: Millis) -> bool {
         self.keys.iter().any(|kept| kept.until.is_some_and(|until| until <= now))
     }

@@ -22,12 +22,12 @@ use crate::rule::Rule;
 use crate::user::row::{Account, User, UsersByEmailKey};
 use crate::view::View;
 
-/// Nodes of which it is kept that they have a version. Those that reported first go first: a member
-/// among them reports again.
+/// The most nodes recorded as having a version. The earliest reporters are dropped first; any that
+/// are still members report again.
 const NODES_MAX: usize = 128;
 
-/// How long a version must have been out of use before it can be retired. What a node sealed with
-/// it just before it heard of the next one is decided long before that.
+/// How long a version must have been out of use before it can be retired. A command that a node
+/// sealed with it just before learning of the next version is decided well within this time.
 const RETIRE_AFTER_MS: i64 = 10 * MINUTE;
 
 /// The longest time that nodes get to learn a key before it is used.
@@ -74,7 +74,7 @@ impl Rule for MasterVersionAdd {
         check_versions(&self.versions)?;
         for version in &self.versions {
             let known = keyring.version(version.number);
-            // A retired one is not used, so neither is another key under its number.
+            // A retired version is never used, so a different key under its number is harmless.
             let known = known.filter(|known| known.state != MasterState::Retired);
             let differs = known.is_some_and(|known| known.check != version.check);
             field::require(!differs, "/versions", "mismatch")?;
@@ -161,7 +161,7 @@ impl Rule for ClusterKeyAdd {
         Needs::Staff(Permission::KeysRotate)
     }
 
-    /// Nothing changes while the key before this one is on its way.
+    /// Does nothing while an earlier key of this purpose is still waiting to become active.
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let mut keyring = existing(draft)?;
         let purpose = self.key.purpose;
@@ -205,7 +205,7 @@ impl Rule for ClusterKeysStep {
             if kept.state != KeyState::Retiring || !is_due(kept) {
                 return true;
             }
-            // Accounts that still need it are being moved.
+            // Keep the key while accounts still need it; the leader is rehashing them.
             kept.until = Some(now.plus(SLACK_MS));
             finds_accounts(draft, &kept.key)
         });
@@ -226,7 +226,7 @@ fn step(kept: &mut KeyringEntry, session_ms: i64, now: Millis) {
     };
 }
 
-/// Whether accounts are found by hashes that this key made.
+/// Whether any account's e-mail address is still hashed with this key.
 fn finds_accounts<V: View>(draft: &Draft<'_, V>, key: &ClusterKey) -> bool {
     let with = |user| (key.number, UserId::new(user));
     key.purpose == Purpose::EmailIndex
@@ -249,7 +249,8 @@ impl Rule for UsersRekey {
         };
         field::require(self.users.iter().all(fits), "/users", "invalid")?;
         for new in &self.users {
-            // One that changed meanwhile, or was erased, is looked at again.
+            // Skip a user who changed or was erased in the meantime; the leader checks them again
+            // later.
             let user =
                 draft.get::<User>(new.user).filter(|user| user.row.version == new.if_version);
             let Some(user) = user.filter(|user| user.data_key.is_some()) else { continue };
@@ -266,7 +267,7 @@ impl Rule for UsersRekey {
     }
 }
 
-/// The link of a password reset that is on its way must still work.
+/// Moves a pending password reset to the new hash of its address, so that its link still works.
 fn move_reset_code<V: View>(draft: &mut Draft<'_, V>, from: EmailIndex, to: EmailIndex) {
     let key = |email| EmailCode::key_of((CodePurpose::PasswordReset, email));
     if from == to {
@@ -278,7 +279,7 @@ fn move_reset_code<V: View>(draft: &mut Draft<'_, V>, from: EmailIndex, to: Emai
     }
 }
 
-/// Refuses an account whose e-mail address is hashed with a key that is gone: the node that made it
+/// Refuses an account whose e-mail address is hashed with a removed key: the node that hashed it
 /// lags behind.
 pub(crate) fn require_email_key<V: View>(
     draft: &mut Draft<'_, V>,
@@ -297,7 +298,7 @@ pub(crate) fn is_retired<V: View>(draft: &mut Draft<'_, V>, sealed: &Sealed) -> 
     version.is_some_and(|version| version.state == MasterState::Retired)
 }
 
-/// Adds keys for purposes that the keyring has none for, as it came from an earlier release.
+/// Adds keys for the purposes that a keyring from an earlier release lacks.
 fn complete<V: View>(
     draft: &mut Draft<'_, V>,
     mut keyring: Keyring,
@@ -336,7 +337,7 @@ fn set_state(version: &mut MasterVersion, state: MasterState, now: Millis) {
     }
 }
 
-/// Takes note of what a node has in its file, and of what it no longer has.
+/// Records which versions a node has in its key file, and which it has dropped.
 fn report(keyring: &mut Keyring, node: u64, versions: &[MasterCheck], now: Millis) {
     for MasterCheck { number, check } in versions {
         if keyring.version(*number).is_none() {
@@ -361,7 +362,7 @@ fn report(keyring: &mut Keyring, node: u64, versions: &[MasterCheck], now: Milli
     }
 }
 
-/// Ascending numbers from 1 on.
+/// Requires positive version numbers in ascending order.
 fn check_versions(versions: &[MasterCheck]) -> Result<(), Refusal> {
     field::require(!versions.is_empty(), "/versions", "required")?;
     field::require(versions.len() <= MASTER_VERSIONS_MAX, "/versions", "too_many")?;

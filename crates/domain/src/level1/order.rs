@@ -170,7 +170,7 @@ struct JournalV1 {
     node_events: Vec<u16>,
 }
 
-/// Level 1 cannot tell `true` from the default.
+/// Stores `restock` as a plain `bool`: level 1 cannot tell `Some(true)` from `None`.
 mod restock {
     use serde::{Deserialize, Deserializer, Serializer};
 

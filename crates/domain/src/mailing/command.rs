@@ -21,13 +21,13 @@ pub struct MessageSend {
     pub target: PoolId,
     /// Who gets it.
     pub to: Audience,
-    /// One line.
+    /// The subject, a single line.
     pub subject: String,
     /// Plain text.
     pub text: String,
 }
 
-/// The leader moves the cursor of a mailing.
+/// Advances the cursor of a mailing. Proposed by the leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MailingStep {
     /// Which mailing.

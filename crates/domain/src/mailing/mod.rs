@@ -1,5 +1,5 @@
-//! Mailings: one walk over the people of a sale or a product, for messages, notices and calling a sale
-//! off.
+//! Mailings: one pass over the buyers and the waitlist of a sale or a product, for messages,
+//! notices and calling off a sale.
 //!
 //! A mailing is a row with a cursor. The leader moves it in bounded steps (`walk`): first it changes
 //! the orders, if the mailing does that, and then it queues one mail for each person, no faster than

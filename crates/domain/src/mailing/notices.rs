@@ -1,6 +1,8 @@
-//! Notices: whatever a decision has changed for people who wait or have bought starts a mailing.
+//! Notices: a mailing starts whenever a decision changes something for buyers or for customers on a
+//! waitlist.
 //!
-//! This compares the rows that were written with what they were, whichever rule wrote them.
+//! Changes are detected by comparing the written rows with their old values, whichever rule wrote
+//! them.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +30,8 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     }
     let mut due: BTreeMap<MessageId, Mailing> = BTreeMap::new();
     for (content, pool) in changes(draft) {
-        // Look at the line before this decision, which may have served it on the new terms.
+        // Check the waitlist as it was before this decision, which may already have served it on
+        // the new terms.
         let has_line = draft.base().get::<Pool>(pool).is_some_and(|pool| pool.waiting > 0);
         if let Some(target) = target_of(draft, &content, pool)
             && (has_line || content == Content::ShipsFrom)
@@ -43,7 +46,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     line_mails(draft);
 }
 
-/// What has changed for the people of each pool.
+/// The changes to announce, each with the pool whose customers it affects.
 fn changes<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
     let mut found = Vec::new();
     for (before, now) in changed::<V, Sale>(draft) {
@@ -78,7 +81,7 @@ fn changes<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
     found
 }
 
-/// The rows of a kind that were there before, and were written.
+/// The existing rows of a kind that this decision wrote, as they were and as they are.
 fn changed<'a, V: View, R: Declared>(
     draft: &'a Draft<'_, V>,
 ) -> impl Iterator<Item = (&'a R, &'a R)> {
@@ -107,8 +110,8 @@ fn of_product(view: &impl View, before: &Product, now: &Product) -> Vec<(Content
     found
 }
 
-/// What a notice for the people of a pool is about: the whole sale, or the product with its variants.
-/// `None` if it is no news for them, because their sale is over.
+/// The target of a notice about a pool: the whole sale, or the product with its variants. `None` if
+/// the notice is irrelevant, because the sale is over.
 fn target_of<V: View>(draft: &mut Draft<'_, V>, content: &Content, pool: PoolId) -> Option<PoolId> {
     let product = match pool {
         PoolId::Product(id) => id,
@@ -124,7 +127,8 @@ fn target_of<V: View>(draft: &mut Draft<'_, V>, content: &Content, pool: PoolId)
     Some(PoolId::Product(draft.get::<Product>(product)?.extra.parent.unwrap_or(product)))
 }
 
-/// Starts a notice in place of the last one of its kind, and takes over whom that has not reached.
+/// Starts a notice that replaces the last one of its kind, and takes over that one's pools if it
+/// was still sending.
 fn replace<V: View>(draft: &mut Draft<'_, V>, mut mailing: Mailing) {
     if let Some(last) = draft.get::<Mailing>(mailing.id).filter(|last| last.is_sending()) {
         mailing.pools.extend(&last.pools);
@@ -132,7 +136,7 @@ fn replace<V: View>(draft: &mut Draft<'_, V>, mut mailing: Mailing) {
             *rules = None;
         }
         if last.content == Content::Closed {
-            // The lines of variants may close in several log entries.
+            // The waitlists of variants may close over several log entries.
             mailing.since = last.since;
         }
     }
@@ -141,8 +145,8 @@ fn replace<V: View>(draft: &mut Draft<'_, V>, mut mailing: Mailing) {
     walk::start(draft, mailing);
 }
 
-/// The mails of the setting `line_mails`. Each goes to an entry once, so its mailing goes on behind
-/// those who have it.
+/// Starts the mailings that the setting `line_mails` enables. Each entry gets such a mail once, so
+/// the mailing resumes after the entries that already have it.
 fn line_mails<V: View>(draft: &mut Draft<'_, V>) {
     let is_sold_out = |it: &Pool| it.balances.available == 0 && it.balances.held == 0;
     let sold_out = changed::<V, Pool>(draft).filter(|(before, now)| {
@@ -164,7 +168,7 @@ fn line_mails<V: View>(draft: &mut Draft<'_, V>) {
         let mut mailing = Mailing::new(pool, content, vec![pool], draft.stamp());
         let is_entered = mailing.content == Content::Entered;
         mailing.next = match last {
-            // It looks at new entries anyway.
+            // The running mailing will reach new entries anyway.
             Some(last) if last.stage == Stage::Line && is_entered => continue,
             Some(last) if last.stage == Stage::Line => last.next,
             _ if is_entered => (draft.stamp().revision, 0),

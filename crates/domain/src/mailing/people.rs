@@ -1,4 +1,4 @@
-//! Who the people of a sale or a product are, and which of them a mailing concerns.
+//! The buyers and waitlist entries of a sale or a product, and which of them a mailing concerns.
 
 use std::sync::Arc;
 
@@ -14,8 +14,8 @@ use crate::stock::row::PoolId;
 use crate::view::View;
 use crate::waitlist::row::{EntriesByPool, EntryEnd, EntryStatus, WaitlistEntry};
 
-/// The pools that have the orders and lines of a sale, or of a product with all its variants and
-/// sales. `None` if there is no such sale or product.
+/// The pools that have the orders and waitlists of a sale, or of a product with all its variants
+/// and sales. `None` if there is no such sale or product.
 pub fn pools_of(view: &impl View, target: PoolId) -> Option<Vec<PoolId>> {
     let product = match target {
         PoolId::Sale(id) => {
@@ -48,7 +48,7 @@ pub fn orders(
     keys.into_iter().take(limit).map(|(_, ticket, id)| (ticket, id.get())).collect()
 }
 
-/// The same for its entries, whether they wait or have ended.
+/// The waitlist entries of a pool, waiting or ended, from a position on, up to a ticket.
 pub fn entries(
     view: &impl View,
     pool: PoolId,
@@ -68,7 +68,7 @@ pub const fn is_buyer(order: &Order) -> bool {
 }
 
 impl Mailing {
-    /// Whether it tells the customer of an order that has a line from this pool.
+    /// Whether the mailing goes to the customer of an order that has a line from this pool.
     pub(super) fn concerns_order(&self, order: &Order, pool: PoolId) -> bool {
         let has =
             |is_it: fn(&Line) -> bool| order.lines.iter().any(|it| it.pool == pool && is_it(it));
@@ -82,7 +82,8 @@ impl Mailing {
         }
     }
 
-    /// Whether it tells the customer of an entry. That may have ended since the mailing began.
+    /// Whether the mailing goes to the customer of an entry, which may have ended since the mailing
+    /// began.
     pub(super) fn concerns_entry(&self, view: &impl View, entry: &WaitlistEntry) -> bool {
         let has_waited = self.since.revision <= entry.row.updated.revision;
         let goes_on = entry.is_waiting() || (has_waited && entry.status == EntryStatus::Promoted);
@@ -102,7 +103,7 @@ impl Mailing {
     }
 }
 
-/// The product of a pool, and its sale if it is one's.
+/// The product of a pool, and its sale if the pool belongs to one.
 pub fn offer(view: &impl View, pool: PoolId) -> Option<(Arc<Product>, Option<Arc<Sale>>)> {
     match pool {
         PoolId::Product(id) => Some((view.get(id)?, None)),
@@ -130,7 +131,8 @@ pub fn terms_changed_at(view: &impl View, entry: &WaitlistEntry) -> Option<Milli
     notices.filter(is_news).map(|it| it.since.now).max()
 }
 
-/// What the parcel of an entry would cost; `None` if it has none, or if that cannot be sent.
+/// The shipping fee that an entry's order would have; `None` if nothing is shipped, or it cannot be
+/// shipped to the entry's address.
 pub fn fee(view: &impl View, profile: &Profile, entry: &WaitlistEntry) -> Option<Money> {
     let (product, sale) = offer(view, entry.pool)?;
     let price = sale.map_or(product.price, |sale| sale.price);

@@ -1,4 +1,5 @@
-//! The rows of mailings: each one's cursor, who has its mail, and how many mails all of them queued.
+//! The rows of mailings: each mailing's cursor and recipients, and the total number of mails
+//! queued.
 
 use std::collections::BTreeMap;
 
@@ -18,9 +19,9 @@ const HOUR_MS: i64 = 60 * 60 * 1_000;
 /// Who gets a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Audience {
-    /// Those whose order has not expired, failed, been canceled or returned.
+    /// Customers whose order has not expired, failed, been canceled or been returned.
     Buyers,
-    /// Those who wait.
+    /// Customers on the waitlist.
     Line,
     /// Both.
     All,
@@ -33,31 +34,32 @@ pub enum Content {
     Message {
         /// Who gets it.
         to: Audience,
-        /// One line.
+        /// The subject, a single line.
         subject: String,
         /// Plain text.
         text: String,
     },
     /// The sale is called off, for this reason.
     CalledOff(String),
-    /// The terms for which people wait have changed.
+    /// The terms have changed for customers on the waitlist.
     Terms,
-    /// The shipping rules are no longer these. `None` after a second change, when people may know either.
+    /// The shipping rules have changed; these are the old ones. `None` after a second change, when
+    /// customers may have seen either version.
     Shipping(Option<Vec<ShippingRule>>),
     /// The first day of shipping has changed.
     ShipsFrom,
-    /// What people wait for was withdrawn, or is on offer again.
+    /// The product was withdrawn, or is on offer again.
     Offer,
-    /// They have entered a draw.
+    /// The recipient has entered a draw.
     Entered,
-    /// All units are paid for, and they still wait.
+    /// All units are paid for, and the recipient is still waiting.
     SoldOut,
-    /// Their places ended with the sale.
+    /// The sale closed, which ended the recipient's waitlist entry.
     Closed,
 }
 
 impl Content {
-    /// The word on the wire. It goes into the ids of notices.
+    /// The name in the API. It is also hashed into the ids of notices.
     pub const fn as_str(&self) -> &'static str {
         match self {
             Self::Message { .. } => "message",
@@ -72,14 +74,15 @@ impl Content {
         }
     }
 
-    /// The id of this notice about a sale or a product: a newer one takes the row of the last.
+    /// The id of this kind of notice about a sale or a product. A newer notice overwrites the row
+    /// of the previous one.
     pub fn notice_id(&self, target: PoolId) -> MessageId {
         let hash = Sha256::new().chain_update(Key::of(&target).as_slice());
         let hash: [u8; 32] = hash.chain_update(self.as_str()).finalize().into();
         MessageId::new(u128::from_be_bytes(hash.first_chunk().copied().unwrap_or_default()))
     }
 
-    /// Whether a mailing with it goes through a stage.
+    /// Whether a mailing with this content goes through the stage.
     fn has(&self, stage: Stage) -> bool {
         let changes_orders = matches!(self, Self::CalledOff(_) | Self::ShipsFrom);
         let to = if let Self::Message { to, .. } = self { Some(*to) } else { None };
@@ -91,7 +94,7 @@ impl Content {
         }
     }
 
-    /// The first of its stages behind another one.
+    /// The next stage after `last` for this content.
     pub(super) fn stage_after(&self, last: Option<Stage>) -> Stage {
         let all = [Stage::Orders, Stage::Buyers, Stage::Line, Stage::Forget];
         all.into_iter().find(|it| Some(*it) > last && self.has(*it)).unwrap_or(Stage::Done)
@@ -101,11 +104,11 @@ impl Content {
 /// What a mailing does next.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Stage {
-    /// It changes orders. That waits for no mail server.
+    /// It updates orders. This stage does not wait for the mail server.
     Orders,
     /// It queues the mails of buyers.
     Buyers,
-    /// It queues those of people in line.
+    /// It queues the mails of customers on the waitlist.
     Line,
     /// It drops its [`Recipient`] rows.
     Forget,
@@ -125,9 +128,9 @@ pub struct Mailing {
     pub target: PoolId,
     /// What it says.
     pub content: Content,
-    /// The pools whose people it walks.
+    /// The pools whose orders and entries it visits.
     pub pools: Vec<PoolId>,
-    /// The log entry that asked for it. It concerns nobody who came later.
+    /// The log entry that started it. Later orders and entries are not included.
     pub since: Stamp,
     /// The cursor: the stage, ...
     pub stage: Stage,
@@ -152,9 +155,9 @@ impl Mailing {
         self.stage < Stage::Forget
     }
 
-    /// Whether a newer notice has taken the place of one of its mails.
+    /// Whether this notice supersedes a mail that an earlier notice queued.
     pub fn has_replaced(&self, mail: &MailingMail) -> bool {
-        // The other notices go to other people each time.
+        // The other kinds of notice have different recipients each time.
         matches!(
             self.content,
             Content::Terms | Content::Shipping(None) | Content::ShipsFrom | Content::Offer
@@ -168,31 +171,31 @@ impl Mailing {
 pub struct MailingMail {
     /// Its mailing.
     pub mailing: MessageId,
-    /// The log entry that had asked for that.
+    /// The log entry that started the mailing.
     pub since: Revision,
-    /// Where it found the person.
+    /// The pool in which the mailing found the recipient.
     pub pool: PoolId,
-    /// What they have there.
+    /// The recipient's order or entry in that pool.
     pub about: About,
 }
 
-/// What a person has in a pool.
+/// The order or entry that a mail is about.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum About {
     /// An order.
     Order(OrderId),
-    /// A place in line.
+    /// A waitlist entry.
     Entry(WaitlistEntryId),
 }
 
-/// Somebody whose mail a mailing has queued, so that it queues no second one.
+/// Marks a user whose mail a mailing has queued, so that they do not get a second one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Recipient {
     /// The mailing.
     pub mailing: MessageId,
     /// The person.
     pub user: UserId,
-    /// The log entry that had asked for the mailing.
+    /// The log entry that started the mailing.
     pub since: Revision,
 }
 

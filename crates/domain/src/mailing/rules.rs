@@ -1,4 +1,4 @@
-//! Starting a message, and taking a step.
+//! Starting a message, and advancing a mailing.
 
 use std::sync::Arc;
 
@@ -53,7 +53,7 @@ impl Rule for MailingStep {
         Needs::Node
     }
 
-    /// A repeated step takes the next one.
+    /// A duplicate command simply takes the next step.
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         if let Some(mailing) = draft.get::<Mailing>(self.id).filter(|it| it.stage != Stage::Done) {
             let mut mailing = Arc::unwrap_or_clone(mailing);
@@ -67,7 +67,7 @@ impl Rule for MailingStep {
     }
 }
 
-/// Mails about entering a draw end with its freeze.
+/// Whether it is too late for this mailing: confirmations of entering a draw stop at the freeze.
 pub fn is_too_late(view: &impl View, mailing: &Mailing) -> bool {
     let (Content::Entered, PoolId::Sale(id)) = (&mailing.content, mailing.target) else {
         return false;
@@ -75,7 +75,7 @@ pub fn is_too_late(view: &impl View, mailing: &Mailing) -> bool {
     view.get::<Sale>(id).is_none_or(|sale| sale.opened || sale.closed)
 }
 
-/// Has the orders of a sale undone, and its people told why.
+/// Starts the mailing that cancels a sale's orders and tells its customers why.
 pub(crate) fn call_off<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, reason: &str) {
     let (content, pools) =
         (Content::CalledOff(reason.into()), sale.sales_with_stock().map(PoolId::Sale));

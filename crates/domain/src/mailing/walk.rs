@@ -18,11 +18,11 @@ use crate::sweep;
 use crate::view::View;
 use crate::waitlist::row::WaitlistEntry;
 
-/// Mails of mailings in the outbox. While it has that many, no further one is queued.
+/// The most mails from mailings in the outbox. No more are queued while it is full.
 pub const OUTBOX_MAX: u32 = 1_000;
-/// Mails that one step queues, and orders that it changes.
+/// The most mails that one step queues, and the most orders that it changes.
 pub const STEP_MAX: u32 = 64;
-/// Rows that one step looks at.
+/// The most rows that one step examines.
 const LOOKED_AT_MAX: usize = 256;
 
 /// How many mails a step may queue now.
@@ -53,8 +53,8 @@ pub(super) fn step<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing, room: u3
     }
 }
 
-/// Stores a new mailing, and changes its first orders at once. The cursor stays at the start, because
-/// no index lists the orders that this decision has made.
+/// Stores a new mailing, and updates its first orders at once. The cursor stays at the start,
+/// because the indexes do not yet list the orders that this decision has placed.
 pub(super) fn start<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing) -> Arc<Mailing> {
     if mailing.stage == Stage::Orders {
         let mailing = mailing.clone();
@@ -63,7 +63,7 @@ pub(super) fn start<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing) -> Arc<
     draft.put(mailing)
 }
 
-/// A mailing, and what is left of one step.
+/// A mailing, and the remaining budget of the current step.
 struct Walk {
     mailing: Mailing,
     looks: usize,
@@ -72,7 +72,7 @@ struct Walk {
 }
 
 impl Walk {
-    /// Goes on with the stage. Answers whether that is over, and another follows.
+    /// Continues the current stage. Returns whether it is finished and another stage follows.
     fn stage<V: View>(&mut self, draft: &mut Draft<'_, V>) -> bool {
         let keys_of = match self.mailing.stage {
             Stage::Orders | Stage::Buyers => people::orders,
@@ -85,7 +85,7 @@ impl Walk {
             let Mailing { next, since, .. } = self.mailing;
             let until =
                 if self.mailing.content == Content::Entered { draft.stamp() } else { since };
-            // One more tells where to go on.
+            // Read one extra key, to know where to resume.
             let most = self.looks.saturating_add(1);
             for position in keys_of(draft.base(), pool, next, until.revision, most) {
                 self.mailing.next = position;
@@ -101,7 +101,8 @@ impl Walk {
         true
     }
 
-    /// Does what the stage does for one order or entry. Answers whether the step had room for that.
+    /// Processes one order or entry for the current stage. Returns `false` if the step's budget is
+    /// used up.
     fn visit<V: View>(
         &mut self,
         draft: &mut Draft<'_, V>,
@@ -131,7 +132,8 @@ impl Walk {
         true
     }
 
-    /// Queues a person's mail, unless they have it, or no address. Answers whether there was room.
+    /// Queues a user's mail, unless it is already queued or they have no e-mail address. Returns
+    /// `false` if the step's budget is used up.
     fn tell<V: View>(
         &mut self,
         draft: &mut Draft<'_, V>,
@@ -140,7 +142,7 @@ impl Walk {
         about: About,
     ) -> bool {
         let (mailing, since) = (self.mailing.id, self.mailing.since.revision);
-        // These walk one line, in which nobody waits twice.
+        // `Entered` and `SoldOut` cover a single waitlist, on which nobody waits twice.
         let may_repeat = !matches!(self.mailing.content, Content::Entered | Content::SoldOut);
         let has_it = may_repeat
             && draft.get::<Recipient>((mailing, user)).is_some_and(|told| told.since == since);
@@ -156,7 +158,7 @@ impl Walk {
         true
     }
 
-    /// Drops some recipients. Answers whether none is left.
+    /// Drops a batch of recipient rows. Returns whether none is left.
     fn forget<V: View>(&self, draft: &mut Draft<'_, V>) -> bool {
         let id = self.mailing.id;
         let stored = draft.rows_before::<Recipient>((id, UserId::new(0)), LOOKED_AT_MAX);

@@ -1,11 +1,11 @@
-//! The command: staff note something on an order.
+//! The command that adds a staff note to an order.
 
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::id::OrderId;
 use crate::kernel::version::Versioned;
 
-/// Notes something on an order, instead of what was noted before.
+/// Sets the note on an order, replacing any earlier note.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderAnnotate {
     /// The order.

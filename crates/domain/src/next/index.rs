@@ -1,4 +1,4 @@
-//! The indexes over orders: one that is kept up, one that only grows.
+//! Two indexes over orders: one that is updated in place, and one that is append-only.
 
 use std::collections::BTreeSet;
 

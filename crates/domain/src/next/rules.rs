@@ -1,4 +1,4 @@
-//! Noting something on an order.
+//! Adding a note to an order.
 
 use super::command::OrderAnnotate;
 use super::row::OrderNote;

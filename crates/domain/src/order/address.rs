@@ -1,4 +1,4 @@
-//! Giving an order its address, or another one, until it is shipped.
+//! Setting or changing the address of an order before it is shipped.
 
 use super::command::OrderAddressSet;
 use super::destination::{Destination, require_fits};
@@ -60,7 +60,8 @@ impl Rule for OrderAddressSet {
             follow_fee(draft, &mut order, &new, is_own)?;
         }
         order.address = Some(new.sealed);
-        // A buyer who changes an unpaid order sees its total, and the confirmation will have the address.
+        // No mail when buyers change their own unpaid order: they see the new total, and the
+        // confirmation will show the address.
         if order.status == Status::Paid || (!is_own && draft.has(Feature::Mailings)) {
             notify_of_change(draft, &order, OrderNotice::AddressChanged);
         }
@@ -69,8 +70,8 @@ impl Rule for OrderAddressSet {
     }
 }
 
-/// Gives an unpaid order the fee and the tax of its new address. A paid order keeps both: only staff may send
-/// it where the fee is another.
+/// Updates the shipping fee and the tax of an unpaid order for its new address. A paid order keeps
+/// both, and only staff may redirect it to an address with a different fee.
 fn follow_fee<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,

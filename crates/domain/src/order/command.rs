@@ -9,7 +9,7 @@ use crate::kernel::value::{CountryCode, Money, Sealed};
 use crate::kernel::version::{Level, Versioned};
 use crate::stock::row::PoolId;
 
-/// One wanted line; its target is a sale or a product.
+/// One requested line; its target is a sale or a product.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RequestedLine {
     /// The pool of the named sale or product.
@@ -25,7 +25,7 @@ pub enum ShipTo {
     Sent(Sealed),
     /// To one of the customer's saved addresses, as it is when the order is decided.
     Saved(AddressId),
-    /// To an address that follows before the payment. From level 2 on.
+    /// To an address that the buyer provides later, before paying. From level 2 on.
     Later,
     /// Like `Sent`, with the country of the address. From level 2 on.
     SentTo(Sealed, CountryCode),
@@ -45,7 +45,7 @@ impl ShipTo {
         Level::second_if(matches!(address, Some(Self::Later | Self::SentTo(..))))
     }
 
-    /// What the command itself brings.
+    /// The sealed address, if the command itself carries one.
     pub(crate) const fn sealed(&self) -> Option<&Sealed> {
         match self {
             Self::Sent(sealed) | Self::SentTo(sealed, _) => Some(sealed),
@@ -65,7 +65,7 @@ pub struct OrderCreate {
     pub address: Option<ShipTo>,
     /// The total the buyer saw, if they said.
     pub expected_total: Option<Money>,
-    /// What the buyer shows. From level 2 on.
+    /// The buyer's access code and identity claim. From level 2 on.
     pub pass: Pass,
 }
 
@@ -90,9 +90,9 @@ pub struct OrderCancel {
 pub struct OrderShip {
     /// Which order.
     pub id: OrderId,
-    /// The carrier's number, 1..=64 characters.
+    /// The tracking number, 1..=64 characters.
     pub tracking_no: Option<String>,
-    /// Who carries it, 1..=64 characters. From level 2 on.
+    /// The carrier, 1..=64 characters. From level 2 on.
     pub carrier: Option<String>,
 }
 
@@ -103,13 +103,13 @@ pub struct OrderDeliver {
     pub id: OrderId,
 }
 
-/// `POST /v1/admin/orders/{id}/refunds`: gives money back, with or without units. Without `amount`
-/// and `lines`, which came with level 2 as `reason` did, it gives back all that is left.
+/// `POST /v1/admin/orders/{id}/refunds`: refunds money, with or without units. Without `amount` and
+/// `lines`, it refunds all that is left. `amount`, `lines` and `reason` need level 2.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderRefund {
     /// Which order.
     pub id: OrderId,
-    /// Whether the units can be sold again or are scrapped; `None`: as the status suggests.
+    /// Whether the units are restocked or scrapped; `None` decides by the order's status.
     pub restock: Option<bool>,
     /// Minor units, in place of the price of `lines`.
     pub amount: Option<i64>,
@@ -131,12 +131,12 @@ impl OrderRefund {
 pub struct OrderAddressSet {
     /// Which order.
     pub id: OrderId,
-    /// Whose order it must be: the address is sealed or saved for them.
+    /// The customer that the order must belong to, because the address is sealed or saved for them.
     pub customer: UserId,
     /// Where it goes.
     pub address: ShipTo,
-    /// The address that the order had, with the country that the node found in it. An order keeps no
-    /// country in clear, so that erasure has none to remove.
+    /// The order's current address, with the country that the node read from it. An order stores no
+    /// country in plain text, so that erasure has none to remove.
     pub previous: Option<(Sealed, CountryCode)>,
 }
 
@@ -165,7 +165,7 @@ pub struct ReturnWithdraw {
     pub id: OrderId,
 }
 
-/// `POST /v1/orders/{id}/receptions` (the owner keeps it)
+/// `POST /v1/orders/{id}/receptions` (the buyer keeps the goods)
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderConfirm {
     /// Which order.
@@ -201,8 +201,8 @@ optional_fields! {
     }
 }
 
-/// An [`OrderCancel`] by staff who say what becomes of the units. Level 3 has this second command
-/// because it had no optional fields for commands; the same goes for [`OrderReturnLines`].
+/// An [`OrderCancel`] in which staff choose whether to restock the units. It is a separate command
+/// because the original has no optional fields at level 3; so is [`OrderReturnLines`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderCancelWithRestock {
     /// Which order.
@@ -227,7 +227,7 @@ pub struct OrderExchange {
     pub id: OrderId,
     /// The sale or the product of one of its lines.
     pub from: PoolId,
-    /// That of another variant.
+    /// The sale or the product of the variant to exchange for.
     pub to: PoolId,
     /// Units, 1..=100.
     pub quantity: u32,

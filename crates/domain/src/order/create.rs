@@ -1,4 +1,4 @@
-//! Creating an order: runs every check in order, then has it placed.
+//! Creating an order: runs every check in order, then places the order.
 
 use std::sync::Arc;
 
@@ -79,7 +79,7 @@ impl Rule for OrderCreateFor {
     }
 }
 
-/// Staff place no order for a customer who is blocked or erased.
+/// Refuses an order that staff place for a blocked or erased customer.
 pub(super) fn require_active<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -99,7 +99,7 @@ pub(crate) fn touches(lines: &[RequestedLine], hold: impl Fn(SaleId) -> Touch) -
     sales.flatten().chain(units).collect()
 }
 
-/// One wanted pool, with the rows that its checks look at.
+/// One requested pool, with the rows that its checks need.
 struct ResolvedLine {
     pool: PoolId,
     quantity: u32,
@@ -123,7 +123,7 @@ pub(crate) fn create<V: View>(
     create_at(draft, customer, command, source, None)
 }
 
-/// The same for a place of a draw.
+/// Like `create`, and records the place in a draw that won the order.
 pub(crate) fn create_at<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -161,7 +161,7 @@ pub(crate) fn create_at<V: View>(
     Ok(Done::Order(place(draft, placement)))
 }
 
-/// What a line keeps of its product's terms.
+/// The product's terms that an order line copies.
 pub(super) fn terms_of<V: View>(
     draft: &mut Draft<'_, V>,
     product: &Product,
@@ -230,8 +230,8 @@ pub(crate) fn target<V: View>(
     Ok((product, sale))
 }
 
-/// The common checks: fields, named rows, the address; then the lines summed per pool. Answers with
-/// the lines and the address to keep.
+/// Validates the fields, the targets and the address, then sums the lines per pool. Returns the
+/// lines and the address to store.
 fn resolve_lines<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -261,7 +261,7 @@ fn resolve_lines<V: View>(
     Ok((wanted, address))
 }
 
-/// The own checks, left to right; each covers all lines before the next.
+/// Runs the business checks in order. Each check covers all lines before the next one starts.
 fn check<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -289,12 +289,12 @@ fn check<V: View>(
     let is_exempt = source == Source::Waitlist && draft.has(Feature::KeptPlaces);
     check_customer(draft, buyer, (!is_exempt).then_some(settings.max_pending_orders), &sales)?;
     if source == Source::Waitlist {
-        // Its entry was let in.
+        // The code was checked when the entry joined the waitlist.
         terms.access_code = command.pass.access_code;
     } else {
         for (sale, _) in sales {
             let shown = command.pass.access_code;
-            // The buyer's own entry gives its use up for this order.
+            // If the buyer's own waitlist entry holds a use of this code, the order takes it over.
             let is_held = |entry: &Arc<WaitlistEntry>| {
                 entry.pool == PoolId::Sale(sale.id) && entry.access_code == shown
             };
@@ -306,14 +306,15 @@ fn check<V: View>(
     for line in wanted {
         let pool = pool_of(draft, line.pool);
         let mut available = seeded::available(pool.balances.available);
-        // Units are spoken for while somebody waits whom they would serve.
+        // Available units are reserved for the waitlist while they could serve one of its entries.
         let is_taken = source != Source::Waitlist
             && waitlist::is_spoken_for(draft, &pool, line.sale.as_deref());
         if is_taken && line.sale.as_ref().is_some_and(|sale| sale.extra.admission.is_managed()) {
-            // That may last for minutes, so the buyer is sent to the line.
+            // A draw or a pace can reserve the units for minutes, so the buyer is sent to the
+            // waitlist.
             available = 0;
         } else if is_taken && available >= u64::from(line.quantity) {
-            // The line is served over several log entries, and may leave some.
+            // The waitlist is being served over several log entries, and may leave some units.
             return Err(Refusal::Backlog);
         }
         if available < u64::from(line.quantity) {
@@ -329,8 +330,8 @@ fn check<V: View>(
     Ok(terms)
 }
 
-/// Whether all offers take orders now; each check covers all of them before the next.
-/// Every way to an order or a place in line leads through here.
+/// Refuses unless all offers take orders; each check covers all of them before the next. Every path
+/// to an order or a waitlist entry goes through here.
 pub(crate) fn require_open<'a, V: View>(
     draft: &mut Draft<'_, V>,
     offers: &(impl Iterator<Item = (&'a Product, Option<&'a Sale>)> + Clone),
@@ -343,7 +344,7 @@ pub(crate) fn require_open<'a, V: View>(
     if sales().any(|sale| sale.paused) {
         return Err(Refusal::SalePaused);
     }
-    // The window of a sale that was closed before it opened is over, not ahead.
+    // A sale that was closed before it opened is reported as closed, not as not yet open.
     if let Some(sale) = sales().find(|sale| now < sale.opens_at && !sale.is_over(now)) {
         return Err(Refusal::SaleNotOpen { opens_at: sale.opens_at });
     }
@@ -371,7 +372,7 @@ fn price(wanted: &[ResolvedLine], pay_within_ms: i64) -> Result<Terms, Refusal> 
         let own = line.sale.as_ref().and_then(|sale| sale.pay_within_ms);
         own.unwrap_or(pay_within_ms)
     });
-    // With several lines, the strictest pool says how long all of them may be held.
+    // With several lines, the shortest time to pay applies to the whole order.
     let pay_within_ms = holds.min().unwrap_or(pay_within_ms);
     Ok(Terms {
         total,
@@ -382,7 +383,7 @@ fn price(wanted: &[ResolvedLine], pay_within_ms: i64) -> Result<Terms, Refusal> 
     })
 }
 
-/// The limits of one customer; `sales` are those of the order, each with its quantity.
+/// Checks the customer's limits. `sales` are the order's sales, each with its quantity.
 pub(super) fn check_customer<'a, V: View>(
     draft: &mut Draft<'_, V>,
     buyer: Buyer,
@@ -414,8 +415,8 @@ pub(crate) fn require_no_hold<V: View>(
     Err(Refusal::AlreadyHolding { order: order.id, pay_by })
 }
 
-/// `limit_reached` if that many more units are too many for the buyer's account, or for one of their
-/// identities. It tells only what their own account has.
+/// Refuses with `limit_reached` if `quantity` more units would exceed the limit for the buyer's
+/// account or for one of their identities. The refusal reveals only the usage of their own account.
 pub(crate) fn require_within_limit<V: View>(
     draft: &mut Draft<'_, V>,
     buyer: Buyer,

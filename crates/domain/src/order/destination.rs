@@ -19,7 +19,7 @@ pub(crate) struct Destination {
 }
 
 impl Destination {
-    /// `None` if the command has no address, or one that follows.
+    /// `None` if the command has no address, or the address is to follow later.
     pub(crate) fn of<V: View>(
         draft: &mut Draft<'_, V>,
         customer: UserId,
@@ -54,7 +54,7 @@ impl Destination {
     }
 }
 
-/// Whether an address that was sent is small enough to keep.
+/// Refuses a sent address that is too large to store.
 pub(crate) fn require_fits(address: Option<&ShipTo>) -> Result<(), Refusal> {
     let sealed = address.and_then(ShipTo::sealed);
     let fits = sealed.is_none_or(|sealed| sealed.0.len() <= SEALED_BYTES_MAX);

@@ -48,7 +48,8 @@ impl Rule for OrderExchange {
         let old = old.ok_or_else(|| field::invalid("/from", "not_in_order"))?;
         field::require(quantity <= old.units_left(), "/quantity", "more_than_ordered")?;
         let new = Line { quantity, ..other_variant(draft, &old, self.to)? };
-        // The hold of an unpaid order belongs to its sale.
+        // The hold of an unpaid order is tied to its sale, so the new variant must be in the same
+        // sale.
         let stays = new.whole_sale() == old.whole_sale();
         field::require(stays || order.status == Status::Paid, "/to", "not_in_sale")?;
         if order.status == Status::Paid && order.extra.paid_lines.is_empty() {
@@ -61,7 +62,7 @@ impl Rule for OrderExchange {
         if source != new.pool {
             transfer(draft, (source, new.pool), Reason::Allot, units, cause.clone());
         }
-        // The order may have had such a line already.
+        // The order may already have had a line for the new variant.
         let joined = order.lines.iter().find(|line| line.pool == new.pool).unwrap_or(&new);
         shift(draft, new.pool, Reason::Hold, units, Cause::line(order.id, joined));
         if order.status == Status::Paid {
@@ -79,7 +80,8 @@ impl Rule for OrderExchange {
     }
 }
 
-/// A line like `old`, of the variant that `to` names: in the same sale if that has it.
+/// A copy of the line `old` for the variant that `to` names, from the same sale if that sale offers
+/// the variant.
 fn other_variant<V: View>(
     draft: &mut Draft<'_, V>,
     old: &Line,
@@ -128,7 +130,8 @@ fn price_now<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> Option<Money> {
     }
 }
 
-/// Takes the units of `new` out of the line `old`. An order has one line for each pool.
+/// Moves the quantity of `new` from the line `old` to the line for the new pool. An order has one
+/// line for each pool.
 fn replace(order: &mut Order, old: &Line, new: &Line) -> Result<(), Refusal> {
     if let Some(line) = order.lines.iter_mut().find(|line| line.pool == new.pool) {
         field::require(line.unit_price == new.unit_price, "/to", "other_price")?;
@@ -149,7 +152,8 @@ fn replace(order: &mut Order, old: &Line, new: &Line) -> Result<(), Refusal> {
     field::require(order.lines.len() <= LINES_MAX, "/to", "too_many_lines")
 }
 
-/// The pool that has these units free for a line. Units are spoken for while anybody waits.
+/// Returns the pool that can supply these units, or refuses. Available units are reserved while the
+/// pool has a waitlist.
 fn require_free<V: View>(
     draft: &mut Draft<'_, V>,
     pool: PoolId,

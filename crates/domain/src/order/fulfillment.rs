@@ -28,7 +28,7 @@ use crate::stock::movements::{Cause, free_units_of, shift};
 use crate::stock::row::Reason;
 use crate::view::View;
 
-/// Cancels an order, while it is unpaid or not shipped; what is left of its money goes back.
+/// Cancels an order that is unpaid or not yet shipped, and refunds what is left of its payment.
 impl Rule for OrderCancel {
     fn needs(&self) -> Needs {
         Needs::OwnerOr(Permission::OrdersAct)
@@ -168,7 +168,7 @@ impl Rule for OrderDeliver {
     }
 }
 
-/// The owner keeps it: no return any more.
+/// The buyer keeps the goods, and can no longer return them.
 impl Rule for OrderConfirm {
     fn needs(&self) -> Needs {
         Needs::AnyUser
@@ -203,7 +203,7 @@ fn correct_shipment<V: View>(
     order.extra.carrier.clone_from(&carrier);
     if order.status == Status::Shipping {
         if order.extra.is_assumed {
-            // Only now has somebody reported the shipment, so the time for delivery starts here.
+            // This is the first actual report of the shipment, so the delivery timer starts here.
             order.extra.is_assumed = false;
             order.due_at = stay_ms(draft, &order).map(|span_ms| draft.now().plus(span_ms));
         }

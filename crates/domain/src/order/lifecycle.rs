@@ -24,12 +24,12 @@ use crate::stock::row::{Reason, Usage};
 use crate::view::View;
 use crate::waitlist::queue as waitlist;
 
-/// How long the order stays in its status, if time ends it. Without a parcel, no timer ships
-/// it; one that staff have shipped still reaches a final status.
+/// How long the order stays in its status, if a timer ends that status. No timer ships an order
+/// without a parcel, but once staff have shipped it, it still reaches a final status.
 pub(super) fn stay_ms<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> Option<i64> {
     let is_parcel_step = order.status == Status::Paid
         || (order.status == Status::Shipping && !draft.has(Feature::TimersWithoutParcel));
-    // Orders of level 1 have no such mark, and keep their timers.
+    // Orders of level 1 have no `no_shipping` flag, and keep their timers.
     let has_no_parcel = order.lines_left().all(|line| line.extra.no_shipping);
     let promised = order.extra.return_window_ms.filter(|_| order.status == Status::Delivered);
     draft
@@ -46,14 +46,14 @@ pub(crate) fn expire<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc
     transition(draft, order, Status::Expired)
 }
 
-/// Gives a live order up because its payment was refused.
+/// Ends an unpaid order because its payment was refused.
 pub(crate) fn fail<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     order.reason = Some(EndReason::PaymentRefused);
     release_units(draft, &mut order, Reason::Release);
     transition(draft, order, Status::PaymentFailed)
 }
 
-/// Turns the hold of a live order into sold units.
+/// Turns the hold of an unpaid order into sold units.
 pub(crate) fn pay<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order> {
     for line in &order.lines {
         shift(draft, line.pool, Reason::Pay, u64::from(line.quantity), Cause::order(order.id));
@@ -132,7 +132,7 @@ pub(crate) fn transition<V: View>(
     enter(draft, order, to, false)
 }
 
-/// Like [`transition`]; `is_assumed` says that a timer claims what nobody reported.
+/// Like [`transition`]; `is_assumed` means that a timer set the status, and nobody reported it.
 pub(super) fn enter<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -179,7 +179,7 @@ pub(super) fn amend<V: View>(
     draft.put(order)
 }
 
-/// An order that the actor may act on, and whether it is their own. Staff reach all.
+/// An order that the actor may act on, and whether it is their own. Staff may act on any order.
 pub(super) fn reachable<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,
@@ -210,7 +210,7 @@ pub(crate) fn load_own<V: View>(
     find(draft, id, |owner| owner == customer)
 }
 
-/// An order, if the asker may see those of its owner. Any other is as absent as one that never was.
+/// An order, if `may_see` accepts its owner. Any other order is refused as if it did not exist.
 pub(crate) fn find<V: View>(
     draft: &mut Draft<'_, V>,
     id: OrderId,

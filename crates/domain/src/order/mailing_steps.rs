@@ -1,4 +1,5 @@
-//! What a mailing does to one order when a plan has changed. Doing it twice changes nothing.
+//! What a mailing does to one order when its sale is called off or its shipping day changes. Each
+//! step is idempotent.
 
 use super::lifecycle::{amend, release_units, transition};
 use super::refund::{self, PartialRefund, needless_fee, price_of, units_left};
@@ -13,7 +14,7 @@ use crate::stock::row::{PoolId, Reason};
 use crate::view::View;
 
 /// Cancels an unpaid order of a sale that is called off, or refunds the sale's units of a paid one.
-/// Answers whether there was anything to undo.
+/// Returns whether there was anything to undo.
 pub(crate) fn call_off<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
@@ -32,7 +33,7 @@ pub(crate) fn call_off<V: View>(
     let (left, movement) = (refundable(&order), Reason::Cancel);
     draft.quietly(|draft| {
         if order.status == Status::PaymentPending {
-            // Money that a provider is taking just now goes back like any that comes late.
+            // If a provider is capturing the money right now, it is refunded like any late payment.
             order.reason = Some(EndReason::ByStaff);
             release_units(draft, &mut order, Reason::Release);
             state::cancel(draft, &mut order);
@@ -51,8 +52,8 @@ pub(crate) fn call_off<V: View>(
     true
 }
 
-/// Gives the line of a pool its product's first day of shipping, unless the order is shipped. Answers
-/// whether that was another one.
+/// Updates the order's line from `pool` to its product's first shipping day, unless the order is
+/// shipped. Returns whether the day changed.
 pub(crate) fn follow_ships_from<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,

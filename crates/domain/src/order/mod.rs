@@ -1,4 +1,4 @@
-//! Orders: units set aside for one customer until paid for or run out of time.
+//! Orders: units set aside for one customer until they are paid for or the order expires.
 //!
 //! An unpaid order *is* the hold: there is no hold object. It leaves `payment_pending` exactly
 //! once and releases its units at most once (S9). Times are log time, so every node ends it at

@@ -1,9 +1,10 @@
 //! Order numbers: short names that people can read out, such as `K0F3QZ`.
 //!
-//! A number is a check letter and the order's ticket in Crockford base32. The further orders of one
-//! log entry, which come from a waitlist, add `-2`, `-3` and so on. So numbers need no counter and no
-//! index, and none is used twice: a restore moves revisions past all that were lost. The letter
-//! catches most typing errors, and keeps spreadsheets from reading a number as one of theirs.
+//! A number is a check letter and the order's ticket in Crockford base32. Further orders of the
+//! same log entry, which come from a waitlist, add `-2`, `-3` and so on. So numbers need no counter
+//! and no index, and none is used twice: a restore skips past all lost revisions. The letter
+//! catches most typing errors, and keeps spreadsheets from treating an order number as a numeric
+//! value.
 
 use std::fmt::{self, Write as _};
 use std::str::FromStr;
@@ -11,7 +12,7 @@ use std::str::FromStr;
 use crate::kernel::id::ALPHABET;
 use crate::kernel::value::Revision;
 
-/// 19 is prime, so that swapped neighbours change the letter too.
+/// 19 is prime, so that swapping adjacent digits changes the letter too.
 const CHECK_LETTERS: &[u8; 19] = b"BCDFGHJKMNPQRSTVWXZ";
 /// Tickets are padded to this length.
 const DIGITS_MIN: u32 = 5;
@@ -70,7 +71,7 @@ impl FromStr for OrderNumber {
         let position = ordinal.parse::<u16>().ok().and_then(|ordinal| ordinal.checked_sub(1));
         let (ticket, position) = ticket.zip(position).ok_or(InvalidNumber)?;
         let number = Self { ticket: Revision::new(ticket), position };
-        // That checks the letter and the length.
+        // The round trip verifies the check letter and the length.
         if number.to_string() == text { Ok(number) } else { Err(InvalidNumber) }
     }
 }

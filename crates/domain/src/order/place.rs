@@ -32,7 +32,7 @@ pub(super) struct Terms {
     pub(super) shipping: ShippingFee,
     pub(super) currency: Currency,
     pub(super) pay_within_ms: i64,
-    /// The code of which it takes a use.
+    /// The access code that the order uses.
     pub(super) access_code: Option<Digest>,
 }
 
@@ -58,7 +58,7 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
         if source != Source::Waitlist {
             waitlist::leave_by_buying(draft, customer, line.pool);
         }
-        // What was bought is no longer wished for.
+        // Remove what was bought from the wishlist.
         if draft.get::<WishlistItem>((customer, line.pool)).is_some() {
             draft.delete::<WishlistItem>((customer, line.pool));
         }
@@ -100,7 +100,8 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
         },
     });
     let order = pay_if_free(draft, order);
-    // Who pays by transfer needs the instructions at their bank. The mail of a turn has them already.
+    // A buyer who pays by bank transfer needs the instructions by mail. The promotion mail already
+    // includes them.
     let (status, is_direct) = (order.status, source != Source::Waitlist);
     let has_instructions = |shop: Arc<Shop>| shop.profile.payment_instructions.is_some();
     if is_direct && status == Status::PaymentPending && draft.get(()).is_some_and(has_instructions)

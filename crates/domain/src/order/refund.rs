@@ -76,7 +76,8 @@ fn refund<V: View>(
     command: &OrderRefund,
 ) -> Result<Arc<Order>, Refusal> {
     let (status, left) = (order.status, refundable(&order));
-    // A part of an order that was refunded in full is more than is left, not a wrong step.
+    // A partial refund of a fully refunded order is refused for its amount, not for the order's
+    // status.
     let asks_too_much = is_partial(command) && !order.payment.captures.is_empty();
     if !status.is_sold() && left == 0 && !asks_too_much {
         return Err(Refusal::WrongStatus { status });
@@ -84,16 +85,18 @@ fn refund<V: View>(
     let is_exact_refund = draft.has(Feature::ExactRefunds);
     let (units, amount) = requested(&order, command, is_exact_refund)?;
     let moves_units = units.iter().any(|quantity| *quantity > 0);
-    // Otherwise staff would believe that units are on sale again.
+    // Refuse `restock` without units, or staff would believe that units are on sale again.
     field::require(moves_units || command.restock != Some(true), "/restock", "no_units")?;
     let provider = order.payment.capture(0).and_then(|capture| capture.provider);
     let is_exact = provider.is_none_or(|it| it.has_precision_for(amount, order.currency));
     field::require(is_exact || amount == left, "/amount", "too_precise")?;
-    // A refund of units adds to what failed refunds still owe; any other makes up for that first.
+    // A refund of units comes on top of what failed refunds still owe; any other refund covers that
+    // shortfall first.
     let owed = if moves_units { order.payment.shortfall(0) } else { 0 };
     require_within_limit(draft, actor, &order, amount.saturating_add(owed).min(left))?;
     let ends = moves_units && status != Status::Confirmed && units == units_left(&order);
-    // A refund of all the rest is never refused for their number: that money would be stuck.
+    // The limit on the number of refunds never blocks a refund of the whole remainder, or that
+    // money would be stuck.
     if amount > 0 && amount < left && order.payment.extra.refunds.len() >= REFUNDS_MAX {
         return Err(Refusal::TooManyRefunds);
     }
@@ -125,7 +128,7 @@ fn refund<V: View>(
     Ok(draft.put(order))
 }
 
-/// The units of each line and the money that the command gives back.
+/// The units of each line and the amount that the command refunds.
 fn requested(
     order: &Order,
     command: &OrderRefund,
@@ -135,7 +138,7 @@ fn requested(
     let units = if is_partial(command) { named_units(order, &command.lines)? } else { all.clone() };
     let is_last = units == all;
     let has_units = units.iter().any(|quantity| *quantity > 0);
-    // What a failed refund left behind is promised already, and pays for no further units.
+    // The amount of a failed refund is still owed, so it cannot also cover further units.
     let promised = if has_units && !is_last { order.payment.shortfall(0) } else { 0 };
     let free = left.saturating_sub(promised);
     let amount = command.amount.unwrap_or_else(|| {
@@ -150,10 +153,10 @@ fn requested(
     }
     if order.status == Status::Paid && amount > 0 && amount == free && !(is_exact && has_units) {
         if promised > 0 {
-            // Ending the order would give back more than staff named.
+            // Ending the order would refund more than staff asked for.
             return Err(Refusal::PaymentUnderReview { review: Review::RefundFailed });
         }
-        // Nobody ships what is no longer paid for.
+        // All the money is refunded, so take back all units too: the order must not ship.
         return Ok((all, left));
     }
     Ok((units, amount))
@@ -173,7 +176,8 @@ pub(super) fn units_left(order: &Order) -> Vec<u32> {
     order.lines.iter().map(left).collect()
 }
 
-/// Sums what is asked for each line. A product also names the only line that has it from a sale.
+/// Sums the requested units for each line. A product id also matches a line from a sale, if that is
+/// the product's only line.
 pub(super) fn named_units(order: &Order, asked: &[RequestedLine]) -> Result<Vec<u32>, Refusal> {
     let mut units = vec![0_u32; order.lines.len()];
     for (at, RequestedLine { target, quantity }) in asked.iter().enumerate() {
@@ -200,7 +204,7 @@ pub(super) fn price_of(order: &Order, units: &[u32]) -> i64 {
     prices.fold(0, i64::saturating_add)
 }
 
-/// Cancels an order that has not arrived, or takes back one that has, and gives `amount` back.
+/// Cancels an order that has not arrived, or marks one that has as returned, and refunds `amount`.
 pub(super) fn end<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -224,9 +228,9 @@ pub(super) fn end<V: View>(
     transition(draft, order, to)
 }
 
-/// A refund that neither cancels its order nor takes it back.
+/// A refund that neither cancels nor returns its order.
 pub(super) struct PartialRefund {
-    /// For each line.
+    /// The units refunded from each line.
     pub(super) units: Vec<u32>,
     pub(super) amount: i64,
     pub(super) movement: Reason,
@@ -265,7 +269,8 @@ impl PartialRefund {
     }
 }
 
-/// Level 1 refunds whole orders that are not on their way, and limits their total.
+/// At level 1, only whole orders that are not in transit are refunded, and the limit applies to
+/// their total.
 fn refund_at_level_1<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,
@@ -285,8 +290,8 @@ fn refund_at_level_1<V: View>(
     Ok(done(end(draft, order, total, movement, None)))
 }
 
-/// `refund_limit_exceeded` if staff may not give back this much more of the order. From level 2 on,
-/// every command of staff that gives money back asks.
+/// Refuses with `refund_limit_exceeded` if refunding `amount` more would exceed the actor's limit.
+/// From level 2 on, every staff command that refunds money calls this.
 pub(super) fn require_within_limit<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,

@@ -1,4 +1,4 @@
-//! Reinstating an expired order, for a transfer that arrives late.
+//! Reinstating an expired order, for a bank transfer that arrives late.
 //!
 //! The expired order stays as it is (S9). A new, unpaid order gets its lines, prices and address, if
 //! the units are free and nobody waits for them. The sale may be over by then: its units are taken
@@ -62,10 +62,10 @@ impl Rule for OrderReinstate {
                 transfer(draft, (source, line.pool), Reason::Allot, line.quantity.into(), cause);
             }
             if expired.number().is_none() {
-                // Level 1 kept no terms.
+                // Orders of level 1 store no terms.
                 line.extra = terms_of(draft, &offer.0, offer.1.as_deref());
             } else if draft.has(Feature::Mailings) {
-                // It may have slipped while the order was expired.
+                // The shipping day may have changed while the order was expired.
                 (line.extra.ships_from, line.extra.ordered_ships_from) =
                     (offer.0.extra.ships_from, None);
                 line.extra.is_from_exchange = false;
@@ -98,7 +98,7 @@ impl Rule for OrderReinstate {
     }
 }
 
-/// The rows behind a line.
+/// The product and the sale of an order line.
 type Offer = (Arc<Product>, Option<Arc<Sale>>);
 
 /// What a new order of the same lines touches.
@@ -120,7 +120,7 @@ fn source_of(line: &Line, (product, sale): &Offer) -> PoolId {
     }
 }
 
-/// The checks of any order, but for the window of its sales.
+/// Runs the checks of a new order, except that its sales may have closed.
 fn check<V: View>(
     draft: &mut Draft<'_, V>,
     expired: &Order,
@@ -143,7 +143,7 @@ fn check<V: View>(
     }
     for (pool, need) in needs {
         let row = pool_of(draft, pool);
-        // Free units are spoken for while anybody waits.
+        // Available units are reserved while the pool has a waitlist.
         let available = if row.waiting > 0 { 0 } else { row.balances.available };
         if available < need {
             return Err(Refusal::SoldOut {

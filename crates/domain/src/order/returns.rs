@@ -27,8 +27,8 @@ use crate::rule::{Rule, Touch};
 use crate::stock::row::Reason;
 use crate::view::View;
 
-/// The owner sends it back, from its shipment until the return window ends. At level 1, only once it
-/// is delivered.
+/// The buyer requests a return, between shipment and the end of the return window. At level 1, only
+/// after delivery.
 impl Rule for OrderReturn {
     fn needs(&self) -> Needs {
         Needs::AnyUser
@@ -61,7 +61,7 @@ impl Rule for OrderReturnLines {
     }
 }
 
-/// Requests the return of these units, or without any, of all that are returnable.
+/// Requests the return of these units, or of all returnable units if `lines` is empty.
 fn request<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,
@@ -160,8 +160,8 @@ impl Rule for ReturnWithdraw {
     }
 }
 
-/// Takes an order back. If the buyer keeps a part, the rest is refunded. The order is then confirmed,
-/// unless more of it can still be returned.
+/// Accepts a return. If the buyer keeps a part, only the rest is refunded, and the order is then
+/// confirmed unless more of it can still be returned.
 pub(super) fn accept<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -186,7 +186,7 @@ pub(super) fn accept<V: View>(
     transition(draft, order, Status::Returned)
 }
 
-/// The units of each line that a return gives back, and their money; `None` if that is everything.
+/// The units of each line in a partial return, and their refund; `None` if everything is returned.
 fn returned_part(order: &Order) -> Option<(Vec<u32>, i64)> {
     order.lines.iter().any(|line| line.returning_units() < line.units_left()).then(|| {
         let units: Vec<u32> = order.lines.iter().map(Line::returning_units).collect();
@@ -195,10 +195,10 @@ fn returned_part(order: &Order) -> Option<(Vec<u32>, i64)> {
     })
 }
 
-/// Puts the order back where it was before its return was requested, with the deadline that it had.
+/// Restores the status and the deadline that the order had before its return was requested.
 fn undo_request<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) -> Result<(), Refusal> {
     require_status(order, Status::ReturnRequested)?;
-    // Level 1 kept no deadline. It cannot have been later than this.
+    // Level 1 does not store the earlier deadline, so assume the latest possible one.
     let before = order.extra.before_return.take().unwrap_or_else(|| BeforeReturn {
         status: Status::Delivered,
         entered_at: order.entered_at,

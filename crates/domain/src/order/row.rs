@@ -1,4 +1,4 @@
-//! An order: units set aside for one customer until paid for or run out of time.
+//! An order: units set aside for one customer until they are paid for or the order expires.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +15,7 @@ use crate::product::row::Options;
 use crate::seeded::values as seeded;
 use crate::stock::row::PoolId;
 
-/// Where an order is in its life.
+/// The status of an order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Status {
     /// Holds its units until `pay_by`.
@@ -26,17 +26,17 @@ pub enum Status {
     Shipping,
     /// Arrived; may be returned for a while.
     Delivered,
-    /// The customer sends it back.
+    /// The customer has requested a return.
     ReturnRequested,
     /// Terminal: declined for good.
     PaymentFailed,
     /// Terminal: unpaid at `pay_by`.
     Expired,
-    /// Terminal: kept.
+    /// Terminal: the customer keeps the goods.
     Confirmed,
-    /// Terminal: canceled before shipping.
+    /// Terminal: canceled before delivery.
     Canceled,
-    /// Terminal: came back.
+    /// Terminal: the goods came back.
     Returned,
 }
 
@@ -55,7 +55,7 @@ impl Status {
         Self::Returned,
     ];
 
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::PaymentPending => "payment_pending",
@@ -109,7 +109,7 @@ impl Status {
 pub struct Line {
     /// Where the units come from.
     pub pool: PoolId,
-    /// What they are units of.
+    /// The product.
     pub product: ProductId,
     /// The product's name.
     pub name: String,
@@ -136,15 +136,16 @@ optional_fields! {
         pub sku: Option<String>,
         /// The tax rate that its price includes.
         pub tax_basis_points: u16,
-        /// Of a variant: its options.
+        /// For a variant: its options.
         pub options: Options,
-        /// Of a variant: its parent.
+        /// For a variant: its parent product.
         pub parent_product: Option<ProductId>,
-        /// Of a variant in a sale over variants: that sale.
+        /// For a variant in a parent sale: that sale.
         pub parent_sale: Option<SaleId>,
-        /// From then on, the buyer cannot cancel the paid order. From level 3 on, as are the next.
+        /// When the buyer loses the right to cancel the paid order. This and the later fields are
+        /// set from level 3 on.
         pub cancel_until: Option<Millis>,
-        /// What `ships_from` was when it was ordered, once that has changed.
+        /// The value of `ships_from` at the time of ordering, if it has changed since.
         pub ordered_ships_from: Option<Option<Date>>,
         /// It was canceled or refunded because its sale was called off.
         pub is_called_off: bool,
@@ -152,15 +153,15 @@ optional_fields! {
         pub kept_quantity: u32,
         /// An exchange added it to the order.
         pub is_from_exchange: bool,
-        /// The place that won it, in a draw that has an outcome.
+        /// The place that won it, in a draw that has a report.
         pub draw_place: Option<u32>,
-        /// Its own tax rate, while it has that of a shipping rule.
+        /// The line's own tax rate, kept while a shipping rule's rate overrides it.
         pub own_tax_basis_points: Option<u16>,
     }
 }
 
 impl Line {
-    /// The sale whose limit per customer its units count for.
+    /// The sale whose limit per customer its units count towards.
     pub fn whole_sale(&self) -> Option<SaleId> {
         let PoolId::Sale(sale) = self.pool else { return None };
         Some(seeded::parent_sale(self.extra.parent_sale).unwrap_or(sale))
@@ -197,27 +198,27 @@ impl Line {
     }
 }
 
-/// Where an order was when its return was requested.
+/// The state of an order just before its return was requested.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct BeforeReturn {
     /// `Shipping` or `Delivered`.
     pub status: Status,
-    /// Since when.
+    /// When it entered that status.
     pub entered_at: Millis,
-    /// Until when.
+    /// When its timer was due.
     pub due_at: Option<Millis>,
     /// See [`OrderExtra::is_assumed`].
     pub is_assumed: bool,
 }
 
-/// How the order came to be.
+/// How the order was placed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Source {
     /// The customer named the lines.
     Direct,
     /// The lines are all that was on the customer's wishlist.
     Wishlist,
-    /// The customer waited for the units.
+    /// A waitlist entry was promoted.
     Waitlist,
 }
 
@@ -230,7 +231,7 @@ pub enum EndReason {
     ByCustomer,
     /// Canceled by staff.
     ByStaff,
-    /// The payment was declined for good, or of another amount.
+    /// The payment was declined for good, or had the wrong amount.
     PaymentRefused,
 }
 
@@ -249,27 +250,27 @@ pub struct Order {
     pub currency: Currency,
     /// Where it goes; absent when every product is `no_shipping`, or while the address is to follow.
     pub address: Option<Sealed>,
-    /// How it came to be.
+    /// How it was placed.
     pub source: Source,
-    /// Where it is in its life.
+    /// Its status.
     pub status: Status,
     /// Log time of the entry that set the status.
     pub entered_at: Millis,
     /// First instant at which the unpaid order no longer holds its units.
     pub pay_by: Option<Millis>,
-    /// The latest that attempts to pay can extend `pay_by` to, once there was one.
+    /// The furthest that payment attempts can extend `pay_by`. Set by the first attempt.
     pub pay_by_max: Option<Millis>,
-    /// The last extension of many holds at once that it got.
+    /// The revision of the last bulk extension that was applied to it.
     pub extended: Option<Revision>,
-    /// When the row wants to be looked at; none when terminal.
+    /// When its next timer is due; `None` once it is terminal.
     pub due_at: Option<Millis>,
     /// Its one payment.
     pub payment: Payment,
-    /// The carrier's number.
+    /// The tracking number.
     pub tracking_no: Option<String>,
     /// Why it ended early.
     pub reason: Option<EndReason>,
-    /// The log entry that placed it: its place in the line.
+    /// The log entry that placed it, which fixes its position among all orders.
     pub ticket: Stamp,
     /// Version and stamps.
     pub row: RowStamp,
@@ -282,17 +283,18 @@ optional_fields! {
     pub struct OrderExtra {
         /// When the last attempt to pay began.
         pub confirmed_at: Option<Millis>,
-        /// The end of the hold, if it was moved only to see whether the buyer authorised the payment.
+        /// The end of the hold, if it was extended only to check whether the buyer authorised the
+        /// payment.
         pub final_lookup_until: Option<Millis>,
         /// Its position among the orders of its ticket, from 0. Orders of level 1 have none.
         pub position: Option<u16>,
         /// When it was paid. Read it with [`Order::paid_at`].
         pub paid_at: Option<Millis>,
-        /// Who carries the parcel.
+        /// The carrier.
         pub carrier: Option<String>,
         /// A timer set `Shipping` or `Delivered`: nobody reported it.
         pub is_assumed: bool,
-        /// What a rejected or withdrawn return goes back to.
+        /// The state to restore if the return is rejected or withdrawn.
         pub before_return: Option<BeforeReturn>,
         /// Why staff rejected its last return.
         pub return_rejection: Option<String>,
@@ -302,15 +304,17 @@ optional_fields! {
         pub reinstated_as: Option<OrderId>,
         /// The shipping fee, which is part of the total.
         pub shipping: ShippingFee,
-        /// The access code of which it has a use, or had one while it was unpaid.
+        /// The access code that it uses, or used while it was unpaid.
         pub access_code: Option<Digest>,
-        /// The return window that its buyer was told. From level 3 on, as are the next.
+        /// The return window promised to its buyer. This and the later fields are set from level 3
+        /// on.
         pub return_window_ms: Option<i64>,
         /// The units of each pool that exchanges took back.
         pub exchanged: Vec<(PoolId, u32)>,
         /// Its lines as they were paid for, once an exchange has changed them.
         pub paid_lines: Vec<Line>,
-        /// Its shipping fee has the tax rates of the goods that ship, unless they are free.
+        /// Its shipping fee is split across the tax rates of the shipped goods, unless they are
+        /// free.
         pub is_fee_split: bool,
         /// When something was last noted on it.
         #[cfg(feature = "next")]
@@ -344,7 +348,8 @@ impl Order {
         self.lines.iter().filter(move |line| has_none || line.units_left() > 0)
     }
 
-    /// Whether anything that is left of it goes by parcel. Level 1 kept only whether it has an address.
+    /// Whether any of its remaining units are shipped. For orders of level 1, whether it has an
+    /// address.
     pub fn needs_shipping(&self) -> bool {
         match self.extra.position {
             Some(_) => self.lines_left().any(|line| !line.extra.no_shipping),
@@ -352,7 +357,7 @@ impl Order {
         }
     }
 
-    /// Whether it goes on, and was neither shipped nor handed over.
+    /// Whether it is open, and was neither shipped nor handed over.
     pub const fn is_unshipped(&self) -> bool {
         matches!(self.status, Status::PaymentPending | Status::Paid)
     }
@@ -365,8 +370,8 @@ impl Order {
         !self.lines_left().any(|line| is_final(&line.extra))
     }
 
-    /// Whether somebody reported that it arrived, or it has no parcel that could be lost. Level 1 did
-    /// not record who said so.
+    /// Whether somebody reported that it arrived, or it has no parcel that could be lost. Orders of
+    /// level 1 do not record whether a delivery was reported.
     pub fn has_arrived(&self) -> bool {
         let before = self.extra.before_return.map(|it| (it.status, it.is_assumed));
         let (status, is_assumed) = before.unwrap_or((self.status, self.extra.is_assumed));
@@ -395,7 +400,7 @@ impl Order {
             || (self.status.is_terminal() && self.payment.status == PaymentStatus::Confirming)
     }
 
-    /// Whether it was paid with play money.
+    /// Whether it was paid through the sandbox provider.
     pub fn is_test(&self) -> bool {
         self.payment.captures.first().is_some_and(|it| it.provider == Some(Provider::Sandbox))
     }
@@ -411,7 +416,7 @@ impl Order {
     }
 }
 
-/// Its place in [`Status::ALL`].
+/// Encoded as its position in [`Status::ALL`].
 impl KeyPart for Status {
     const WIDTH: usize = 1;
 
@@ -435,14 +440,15 @@ indexes! {
     /// Orders with a line on a pool, by ticket.
     OrdersByPool(1032, "orders_by_pool", IndexKind::Appended { term_bytes: 17 }):
         (PoolId, Revision, OrderId);
-    /// The same for lines that an exchange added: their keys cannot be appended.
+    /// Orders with a line on a pool that an exchange added, by ticket. These keys arrive out of
+    /// order, so they cannot be appended.
     ExchangedOrdersByPool(1122, "exchanged_orders_by_pool", IndexKind::Stored):
         (PoolId, Revision, OrderId);
-    /// Orders that go on, by status and ticket.
+    /// Open orders, by status and ticket.
     LiveOrders(1033, "live_orders", IndexKind::Live): (Status, Revision, OrderId);
     /// Orders that ended, by status and ticket.
     EndedOrders(1034, "ended_orders", IndexKind::Stored): (Status, Revision, OrderId);
-    /// Orders on a pool that go on, by status and ticket.
+    /// Open orders on a pool, by status and ticket.
     LiveOrdersByPool(1035, "live_orders_by_pool", IndexKind::Live):
         (PoolId, Status, Revision, OrderId);
     /// Orders on a pool that ended, by status and ticket.
@@ -452,22 +458,23 @@ indexes! {
     HoldsDue(1037, "holds_due", IndexKind::Live): (PoolId, Millis, OrderId);
     /// A customer's unpaid orders.
     UnpaidOrders(1038, "unpaid_orders", IndexKind::Live): (UserId, Revision, OrderId);
-    /// A customer's orders that are paid and go on.
+    /// A customer's open orders that are paid.
     PaidOrders(1039, "paid_orders", IndexKind::Live): (UserId, Revision, OrderId);
-    /// Orders that go on: those that a start reads.
+    /// Open orders, which a node reads at startup.
     OngoingOrders(1040, "ongoing_orders", IndexKind::Appended { term_bytes: 0 }):
         (Revision, OrderId);
-    /// Orders with money that has to go back and is not confirmed back, by ticket.
+    /// Orders with money that is owed to the customer and not confirmed as refunded, by ticket.
     OrdersOwed(1102, "orders_owed", IndexKind::Stored): (Revision, OrderId);
     /// Orders whose payment is under review, by ticket.
     OrdersToReview(1103, "orders_to_review", IndexKind::Stored): (Revision, OrderId);
-    /// Orders by [`charge_key`] of what Stripe took: its refunds and disputes name nothing of ours.
+    /// Orders by the [`charge_key`] of their Stripe captures, because Stripe's refunds and disputes
+    /// carry none of our ids.
     OrdersByCharge(1104, "orders_by_charge", IndexKind::Stored): (u128, OrderId);
     /// A customer's orders for which the shop owes money, or will if their provider took it.
     OwedByCustomer(1105, "owed_by_customer", IndexKind::Stored): (UserId, OrderId);
 }
 
-/// The last 16 bytes of a provider's name for a capture. Two names may share them.
+/// The last 16 bytes of a provider's id for a capture. Two ids may share them.
 pub fn charge_key(provider_ref: &str) -> u128 {
     provider_ref.bytes().fold(0, |key, byte| key.wrapping_shl(8) | u128::from(byte))
 }

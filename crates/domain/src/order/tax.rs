@@ -1,7 +1,8 @@
 //! The tax that an order's total includes, and the part of it that each refund gives back.
 //!
-//! Both follow from the order as it is. A refund's tax is what it adds to the tax of all refunds so far,
-//! rate by rate, so rounding never gives back more than was charged, or less after the last one.
+//! Both are computed from the order's current state. A refund's tax is what it adds to the tax of
+//! all refunds so far, rate by rate. So rounding never refunds more tax than was charged, and
+//! refunding everything refunds all of the tax.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -29,7 +30,8 @@ pub struct TaxShare {
 }
 
 impl Line {
-    /// Gives it the rate of the shipping rule for its new address, or else its own again.
+    /// Applies the tax rate of the shipping rule for the new address, or restores the line's own
+    /// rate.
     pub(super) fn follow_shipping_tax(&mut self, rate: Option<u16>) {
         let extra = &mut self.extra;
         let own = extra.own_tax_basis_points.unwrap_or(extra.tax_basis_points);
@@ -66,7 +68,8 @@ impl Order {
         tax_free(&self.gross())
     }
 
-    /// The same for one of its refunds; `None` for that of a late or duplicate payment.
+    /// The tax-free part of one of its refunds; `None` for the refund of a late or duplicate
+    /// payment.
     pub fn refund_tax_free(&self, refund: RefundId) -> Option<i64> {
         self.refund_taxes().into_iter().find(|it| it.0 == refund).map(|it| it.3)
     }
@@ -78,7 +81,7 @@ impl Order {
         confirmed.map(|it| it.2).fold(0, i64::saturating_add)
     }
 
-    /// The tax that it has brought in and not given back: none if it was never paid.
+    /// The tax collected, less the tax refunded; 0 if it was never paid.
     pub fn net_tax(&self) -> i64 {
         self.paid_at().map_or(0, |_| self.tax().saturating_sub(self.refunded_tax()))
     }
@@ -113,7 +116,7 @@ impl Order {
         let refunds = extra.refunds.iter().filter(|it| it.capture == 0 && self.paid_at().is_some());
         let (mut given, mut failed, mut taxes) = (ByRate::new(), ByRate::new(), Vec::new());
         for refund in refunds {
-            // A refund that names no units first makes up for those whose refund failed.
+            // A refund without units first covers the units whose refund failed.
             let named =
                 extra.refunded_units.iter().find(|it| it.0 == refund.id).map(|it| it.1.clone());
             let named = named.unwrap_or_else(|| mem::take(&mut failed));

@@ -19,12 +19,12 @@ use crate::view::View;
 /// How long the shipping timer is put off, each time it finds the payment under review.
 const REVIEW_WAIT_MS: i64 = 60 * 60 * 1_000;
 
-/// Does what the order's timer asks for.
+/// Runs the order's timer.
 pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
     catch_up(draft, id);
     let Some(order) = draft.get::<Order>(id).map(|row| (*row).clone()) else { return };
     if order.due_at.is_some_and(|at| draft.now() < at) {
-        return; // It had got more time.
+        return; // Its hold was extended.
     }
     match order.status {
         Status::Paid | Status::Shipping | Status::ReturnRequested
@@ -58,8 +58,8 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
     }
 }
 
-/// The timer ships neither an order whose payment is under review, nor a pre-order before the day that
-/// its products name now.
+/// When the shipping timer should run again, if the order must not ship yet: its payment is under
+/// review, or it is a pre-order whose products' current shipping day has not come.
 fn shipping_put_off_until<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> Option<Millis> {
     let now = draft.now();
     let review = order.payment.extra.review.map(|_| now.plus(REVIEW_WAIT_MS));

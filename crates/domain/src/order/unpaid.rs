@@ -23,7 +23,8 @@ pub(crate) fn overdue<V: View>(draft: &Draft<'_, V>, pool: PoolId, limit: usize)
 /// Whether rows that are due by `now` may give units to `pool`.
 pub(crate) fn may_be_refilled(view: &impl View, pool: PoolId, now: Millis) -> bool {
     if matches!(pool, PoolId::Product(_)) {
-        // A sale that closes hands on what is left of it, and so do orders on one that did.
+        // A closing sale returns its leftover to the product, and so do expiring orders of a closed
+        // sale.
         return true;
     }
     let held = (pool, Millis::new(i64::MIN), OrderId::new(0));
@@ -35,10 +36,10 @@ pub(crate) fn may_be_refilled(view: &impl View, pool: PoolId, now: Millis) -> bo
     !held.is_empty() || !view.scan::<LiveOrdersByPool>(first, last, 1).is_empty()
 }
 
-/// Orders that are looked at: more than can have ended ahead of the command that asks.
+/// The most orders scanned: more than the sweep and the catch-up can end before a command.
 const OPEN_MAX: usize = 2_000;
 
-/// Whether a customer has an order that goes on.
+/// Whether a customer has an open order.
 pub(crate) fn has_open<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> bool {
     let first = (customer, REVISIONS.0, OrderId::new(0));
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
@@ -48,7 +49,8 @@ pub(crate) fn has_open<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> b
     orders.any(|id| draft.get::<Order>(id).is_some_and(|order| !order.status.is_terminal()))
 }
 
-/// Whether the shop owes a customer money, also by what this decision did ahead of its command.
+/// Whether the shop owes a customer money, counting the orders that this decision has already
+/// written.
 pub(crate) fn is_owed<V: View>(draft: &Draft<'_, V>, customer: UserId) -> bool {
     let (first, last) = ((customer, OrderId::new(0)), (customer, OrderId::new(u128::MAX)));
     let mut written = draft.written::<Order>().map(|(_, order)| order);
@@ -56,7 +58,8 @@ pub(crate) fn is_owed<V: View>(draft: &Draft<'_, V>, customer: UserId) -> bool {
         || written.any(|order| order.customer == customer && order.may_owe_money())
 }
 
-/// Whether a customer has this many unpaid orders. From level 3 on, those from a line do not count.
+/// Whether a customer has this many unpaid orders. From level 3 on, orders from a waitlist do not
+/// count.
 pub(crate) fn has_at_least<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -69,7 +72,8 @@ pub(crate) fn has_at_least<V: View>(
     }
     let first = (customer, REVISIONS.0, OrderId::new(0));
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
-    // What this decision has placed so far came from a line.
+    // Any order that this decision has placed so far came from a waitlist, so the stored index is
+    // enough.
     let keys = draft.base().scan::<UnpaidOrders>(first, last, OPEN_MAX);
     let orders = keys.into_iter().filter_map(|(.., id)| draft.get::<Order>(id));
     let counts = |it: &Order| it.status == Status::PaymentPending && it.source != Source::Waitlist;

@@ -1,4 +1,4 @@
-//! The order archive: finished orders and old ledger rows leave the state for files.
+//! The order archive: finished orders and old ledger rows move out of the state into files.
 //!
 //! The leader [selects](select) rows and has a majority store them as a file. Then one log entry
 //! records the file, removes exactly those rows, and carries their sums forward. If one of them has

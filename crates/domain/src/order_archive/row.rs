@@ -11,7 +11,7 @@ use crate::kernel::value::{Millis, Revision, Stamp};
 use crate::kernel::version::Versioned;
 use crate::stock::row::{Balances, PoolId};
 
-/// Names a file by its content, so that two leaders cannot overwrite each other's.
+/// Identifies a file by its content, so that two leaders cannot overwrite each other's files.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct FileId {
     /// Counts from 1, without gaps.

@@ -11,11 +11,12 @@ use crate::order::row::{Order, OrdersByTicket};
 use crate::payment::row::RefundState;
 use crate::view::View;
 
-/// Order lines in one file. Each takes up to four changes to remove, and purchases wait for them.
+/// The most order lines in one file. Each takes up to four changes to remove, and purchases wait
+/// meanwhile.
 pub const LINES_MAX: usize = 250;
 /// Movements in one file, unless a single log entry made more.
 pub const MOVEMENTS_MAX: usize = 500;
-/// Orders that one step of a search looks at.
+/// The most orders that one step of a search examines.
 const LOOKED_AT_MAX: usize = 1_000;
 /// Cutoffs move once an hour, so that a quiet shop does not get a file for each order.
 const CUTOFF_STEP_MS: i64 = 60 * 60 * 1_000;
@@ -25,7 +26,7 @@ const CUTOFF_STEP_MS: i64 = 60 * 60 * 1_000;
 pub struct Contents {
     /// By ticket.
     pub orders: Vec<Arc<Order>>,
-    /// By revision. They have nothing left but movements.
+    /// Sorted by revision. These rows hold only movements.
     pub journal: Vec<Arc<Journal>>,
 }
 
@@ -57,7 +58,7 @@ impl Contents {
     }
 }
 
-/// How far a search for old rows is. It passes over the orders once for each cutoff.
+/// The progress of a search for old rows. It scans the orders once for each cutoff.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Search {
     cutoff: Option<Millis>,
@@ -102,7 +103,7 @@ impl Search {
     }
 }
 
-/// Whether an order has ended, has no open question of money, and has not changed since the cutoff.
+/// Whether an order has ended, has no unsettled payment, and has not changed since the cutoff.
 pub(super) fn is_finished(order: &Order, cutoff: Millis) -> bool {
     order.status.is_terminal()
         && order.payment.next_call().is_none()
@@ -116,7 +117,7 @@ pub(super) fn is_finished(order: &Order, cutoff: Millis) -> bool {
 pub(super) fn old_journal(view: &impl View, now: Millis) -> Vec<Arc<Journal>> {
     let Some(retention_ms) = view.settings().ledger_retention_ms else { return Vec::new() };
     let (cutoff, marks) = (cutoff(view, now, retention_ms), view.retention());
-    // Behind both marks, a row never changes again.
+    // Once both retention marks have passed a row, it never changes again.
     let is_old = |row: &Arc<Journal>| {
         row.stamp.now < cutoff && row.stamp.revision <= marks.receipts.min(marks.events)
     };
@@ -133,12 +134,13 @@ pub(super) fn old_journal(view: &impl View, now: Millis) -> Vec<Arc<Journal>> {
     found
 }
 
-/// `None` if orders are kept.
+/// The cutoff for archiving orders; `None` if orders are kept forever.
 pub(super) fn order_cutoff(view: &impl View, now: Millis) -> Option<Millis> {
     Some(cutoff(view, now, view.settings().order_retention_ms?))
 }
 
-/// Events and receipts refer to orders and movements, so these stay at least as long.
+/// The cutoff for a retention period. Orders and movements stay at least as long as the events and
+/// receipts that refer to them.
 fn cutoff(view: &impl View, now: Millis, retention_ms: i64) -> Millis {
     let settings = view.settings();
     let age_ms = retention_ms.max(settings.event_retention_ms).max(settings.receipt_retention_ms);

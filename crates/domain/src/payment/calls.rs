@@ -12,10 +12,11 @@ use crate::view::View;
 /// A confirmation starts at least this long before the hold of its order ends, so that most calls are
 /// over by then.
 pub const LAST_START_MS: i64 = 25_000;
-/// How long after a provider said that something is open it is first asked again.
+/// The delay before the first poll, after a provider reports that something is pending.
 const FIRST_POLL_MS: i64 = 5_000;
 
-/// Keeps the effects of all payments that a decision has written in step with them.
+/// Updates the effect of each payment that this decision wrote, to match the call that it needs
+/// next.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     let mut changed = Vec::new();
     for (before, now) in draft.written::<Order>() {
@@ -37,10 +38,11 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
             continue;
         };
         let is_level_1 = draft.level() < Level::SECOND;
-        // Only nodes of release 0.1.0 read it: a hold may be extended after the call was decided.
+        // Only nodes of release 0.1.0 read `not_after`, because a hold may be extended after the
+        // call was decided.
         let confirms = is_level_1 && matches!(call, Call::Confirm { .. });
         let not_after = pay_by.filter(|_| confirms).map(|end| end.plus(-LAST_START_MS));
-        // A look-up has to know since when the call that it is about may have happened.
+        // A lookup needs to know when the call that it investigates was started.
         let begun_at = if call == Call::Lookup { effect::begun_at(draft, payment) } else { None };
         let provider = provider.filter(|_| !is_level_1);
         let wait_ms = if matches!(call, Call::Poll { .. }) { FIRST_POLL_MS } else { 0 };

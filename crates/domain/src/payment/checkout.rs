@@ -46,7 +46,7 @@ impl Rule for PaymentBegin {
     }
 }
 
-/// Notes how the buyer pays. They may change their mind until they confirm.
+/// Records the buyer's payment method. They may change it until they confirm.
 fn select<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -64,13 +64,14 @@ fn select<V: View>(
     }
     if let Some(old) = payment.method.take() {
         if old.provider == provider && old.two_phase && two_phase {
-            // The provider's object is still good.
+            // The payment object at the provider can be reused.
             payment.method = Some(old);
             return Ok(Done::Order(draft.put(order)));
         }
         if old.two_phase && old.reference.is_some() {
             if payment.to_void.is_some() {
-                // One at a time: the provider is about to release the one before.
+                // Only one void can be pending, and the provider has yet to void the previous
+                // method.
                 return Err(Refusal::PaymentInProgress);
             }
             payment.to_void = Some(Box::new(old));
@@ -81,8 +82,9 @@ fn select<V: View>(
     Ok(Done::Order(draft.put(order)))
 }
 
-/// The fence before money moves: only while the order holds its units, and for its exact total. The
-/// hold is extended, once and by a limited time, so that it outlasts the provider's answer.
+/// The last check before money moves: the order must still hold its units, and the amount must be
+/// its exact total. The hold is extended, once and by a limited time, so that it outlasts the
+/// provider's response.
 fn begin<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -110,7 +112,7 @@ fn begin<V: View>(
         field::require(command.reference.is_some(), "/payment_key", "required")?;
         method.reference.clone_from(&command.reference);
     } else {
-        // Nobody pays with an object of somebody else's payment.
+        // Refuse a reference from the client, so that nobody can pay with another payment's object.
         field::require(command.reference.is_none(), "/payment_key", "invalid")?;
     }
     if method.reference.is_none() {
@@ -121,7 +123,7 @@ fn begin<V: View>(
     Ok(Done::Order(draft.put(order)))
 }
 
-/// Has the provider asked for the money.
+/// Starts a payment attempt, which makes the leader ask the provider for the money.
 pub(super) fn start_attempt<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     if draft.level() >= Level::SECOND {
         order.extra.confirmed_at = Some(draft.now());
@@ -137,7 +139,7 @@ pub(super) fn start_attempt<V: View>(draft: &mut Draft<'_, V>, order: &mut Order
     publish(draft, order, PaymentEvent::Confirming, order.total, None);
 }
 
-/// The order, if it waits for money.
+/// Returns the order if it awaits payment, and refuses otherwise.
 fn unpaid(order: Order) -> Result<Order, Refusal> {
     if order.status != Status::PaymentPending {
         let refusal = Refusal::OrderNotPayable { status: order.status };

@@ -29,30 +29,31 @@ pub struct PaymentBegin {
     pub order: OrderId,
     /// What the buyer saw, in minor units; must be the order's total.
     pub amount: i64,
-    /// What the provider calls the payment, if only the browser knows; 1..=200 characters.
+    /// The provider's id for the payment, if only the browser knows it; 1..=200 characters.
     pub reference: Option<String>,
 }
 
 /// What became of a payment.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Settlement {
-    /// Staff took the money outside: counts as captured in full, only while the order is live.
+    /// Staff received the money outside any provider. Counts as a full capture, and is accepted
+    /// only while the order is unpaid.
     PaidOutside {
         /// What staff wrote about it; 1..=200 characters.
         reference: Option<String>,
     },
     /// The provider took the money, whichever attempt it was.
     Captured {
-        /// Who.
+        /// The provider.
         provider: Provider,
-        /// What the provider calls it.
+        /// The provider's id for the capture.
         provider_ref: String,
         /// Minor units.
         amount: i64,
     },
     /// The provider refused.
     Declined {
-        /// Which attempt; another one than the current changes nothing.
+        /// Which attempt. A report about any but the current attempt changes nothing.
         attempt: u32,
         /// Why.
         code: String,
@@ -66,16 +67,16 @@ pub enum Settlement {
     },
     /// The provider has an object for the payment now.
     Created {
-        /// What it calls the payment; 1..=200 characters.
+        /// The provider's id for the payment; 1..=200 characters.
         reference: String,
         /// What the buyer's browser needs.
         client_secret: Option<Sealed>,
     },
-    /// A look at the provider showed nothing that is not known here.
+    /// A lookup at the provider found nothing new.
     NoNews,
-    /// Money that was set aside is released, or there was none.
+    /// The authorisation was released, or there was none.
     Voided,
-    /// The provider gave a capture back.
+    /// The provider refunded a capture.
     Refunded {
         /// Which one.
         provider_ref: String,
@@ -91,29 +92,29 @@ pub struct PaymentSettle {
     pub settlement: Settlement,
 }
 
-/// `POST /v1/webhooks/{provider}`, `POST /v1/admin/payments/{id}/lookups`: has the leader ask the
-/// provider what became of a payment.
+/// `POST /v1/webhooks/{provider}`, `POST /v1/admin/payments/{id}/lookups`: makes the leader look up
+/// the payment at its provider.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PaymentLook {
     /// The payment's order.
     pub order: OrderId,
-    /// Why staff ask; absent when the provider itself says that there is news.
+    /// The reason that staff gave; absent when the provider's callback triggered the lookup.
     pub reason: Option<Sealed>,
 }
 
-/// How staff close what nobody can tell.
+/// How staff resolve a payment whose result cannot be determined automatically.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Resolution {
     /// The provider's transaction list shows that it took the money.
     Captured {
-        /// What the provider calls it; 1..=200 characters.
+        /// The provider's id for the capture; 1..=200 characters.
         provider_ref: String,
         /// Minor units.
         amount: i64,
     },
-    /// It shows that it did not.
+    /// The transaction list shows that the provider did not take the money.
     NotCaptured,
-    /// All money that was to go back went back.
+    /// All money that was owed has been refunded.
     Refunded,
 }
 
@@ -122,50 +123,50 @@ pub enum Resolution {
 pub struct PaymentResolve {
     /// The payment's order.
     pub order: OrderId,
-    /// What is known.
+    /// What staff found.
     pub resolution: Resolution,
-    /// Where staff know it from.
+    /// How they found out.
     pub reason: Sealed,
 }
 
 /// What a provider said about a payment, beyond a [`Settlement`].
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ProviderReport {
-    /// It called back: there may be news.
+    /// The provider sent a callback, so the payment may have changed.
     News,
-    /// The buyer had the money set aside.
+    /// The buyer authorised the payment.
     Authorized {
-        /// What the provider calls the payment.
+        /// The provider's id for the payment.
         reference: String,
     },
-    /// The order ended before the provider was asked for the money. Nobody declined.
+    /// The order ended before the provider was asked for the money. This is not a decline.
     NotAttempted {
         /// Which attempt.
         attempt: u32,
     },
-    /// It will never take this payment.
+    /// The provider will never accept this payment.
     Unpayable(Unpayable),
-    /// It refused to make a refund.
+    /// The provider refused to make a refund.
     RefundRefused {
         /// Which one.
         refund: RefundId,
         /// Why.
         code: String,
     },
-    /// Some of the money that it took, and what became of it.
+    /// Some of the payment's charges, with their refunds and disputes.
     Charges(Vec<Charge>),
-    /// Everything that it has of the payment.
+    /// The provider's complete record of the payment.
     Checked {
-        /// The news that the check was for, if any.
+        /// The log entry that requested the check, if any.
         news: Option<Revision>,
-        /// The money that it took.
+        /// All charges.
         charges: Vec<Charge>,
         /// Whether an attempt may still take money.
         is_open: bool,
     },
-    /// It has canceled its object for the payment, so the buyer needs a new one.
+    /// The provider canceled its object for the payment, so the buyer needs a new one.
     Canceled {
-        /// What it called that object.
+        /// The provider's id for that object.
         reference: String,
     },
 }
@@ -190,7 +191,7 @@ pub struct RefundRetry {
     pub reason: Sealed,
 }
 
-/// `POST /v1/admin/payments/{id}/reviews`: staff have looked, and the order may go on.
+/// `POST /v1/admin/payments/{id}/reviews`: closes the review, so that the order can proceed.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PaymentReview {
     /// The payment's order.

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::kernel::id::RefundId;
 use crate::kernel::value::Millis;
 
-/// Money that goes back, or went back, or was meant to.
+/// One refund: pending, succeeded or failed.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RefundEntry {
     /// `rfd_...`; also its idempotency key at the provider.
@@ -14,17 +14,17 @@ pub struct RefundEntry {
     pub capture: u32,
     /// Minor units, in the order's currency.
     pub amount: i64,
-    /// How far it is.
+    /// Its status.
     pub status: RefundStatus,
     /// Why the money goes back.
     pub reason: RefundReason,
     /// What staff told the customer about it.
     pub note: Option<String>,
-    /// What the provider calls it, once the provider has it.
+    /// The provider's id for it, once the provider has received it.
     pub provider_ref: Option<String>,
     /// Why it failed.
     pub failure_code: Option<String>,
-    /// When it was requested here, or first heard of.
+    /// When it was requested here, or first reported by the provider.
     pub created_at: Millis,
 }
 
@@ -35,7 +35,8 @@ impl RefundEntry {
     }
 }
 
-/// How far a refund is. It only moves forward, in this order: one that succeeded may still fail.
+/// The status of a refund. It only moves forward, in this order: a refund that succeeded may still
+/// fail.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum RefundStatus {
     /// Nobody has confirmed it yet.
@@ -47,7 +48,7 @@ pub enum RefundStatus {
 }
 
 impl RefundStatus {
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Pending => "pending",
@@ -64,16 +65,16 @@ pub enum RefundReason {
     Canceled,
     /// The goods came back.
     Returned,
-    /// The money paid for nothing: it came late, twice, or in another amount.
+    /// The payment was not accepted: it was late, a duplicate, or of the wrong amount.
     Unwanted,
     /// Somebody made the refund at the provider.
     AtProvider,
-    /// Staff gave money back without cancelling the order or taking it back.
+    /// Staff refunded money without canceling or returning the order.
     Granted,
 }
 
 impl RefundReason {
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Canceled => "order_canceled",
@@ -88,15 +89,15 @@ impl RefundReason {
 /// The buyer's bank asks for the money back.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Dispute {
-    /// What the provider calls it.
+    /// The provider's id for it.
     pub provider_ref: String,
-    /// How it stands.
+    /// Its status.
     pub status: DisputeStatus,
     /// Minor units, in the order's currency.
     pub amount: i64,
 }
 
-/// How a dispute stands, for the shop.
+/// The status of a dispute, from the shop's point of view.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum DisputeStatus {
     /// Undecided.
@@ -108,7 +109,7 @@ pub enum DisputeStatus {
 }
 
 impl DisputeStatus {
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Open => "open",
@@ -118,19 +119,19 @@ impl DisputeStatus {
     }
 }
 
-/// Why staff have to look at a payment before its order is shipped, least serious first.
+/// Why staff must review a payment before its order is shipped, least serious first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Review {
     /// A refund failed.
     RefundFailed,
-    /// Money for an order that goes on was refunded at the provider.
+    /// Money for an order that is still sold was refunded directly at the provider.
     RefundedAtProvider,
     /// A dispute was opened, or lost.
     Disputed,
 }
 
 impl Review {
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::RefundFailed => "refund_failed",
@@ -147,12 +148,12 @@ pub enum Unpayable {
     AmountTooSmall,
     /// Above its maximum.
     AmountTooLarge,
-    /// It lacks the currency.
+    /// It does not support the currency.
     CurrencyNotSupported,
 }
 
 impl Unpayable {
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::AmountTooSmall => "amount_too_small",
@@ -165,33 +166,33 @@ impl Unpayable {
 /// Money that a provider took for a payment, and what became of it there.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Charge {
-    /// What the provider calls it.
+    /// The provider's id for it.
     pub provider_ref: String,
     /// Minor units that were taken, in the order's currency.
     pub amount: i64,
-    /// Refunds that the provider has. One that is left out is not thereby undone.
+    /// Refunds that the provider reports. Omitting a known refund does not undo it.
     pub refunds: Vec<ChargeRefund>,
     /// The latest dispute.
     pub dispute: Option<Dispute>,
 }
 
-/// A refund as its provider has it.
+/// A refund as its provider reports it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ChargeRefund {
-    /// What the provider calls it.
+    /// The provider's id for it.
     pub provider_ref: String,
     /// Our id, if it was requested here.
     pub id: Option<RefundId>,
     /// Minor units.
     pub amount: i64,
-    /// How far it is.
+    /// Its status.
     pub status: RefundStatus,
     /// Why it failed.
     pub failure_code: Option<String>,
 }
 
 impl Charge {
-    /// What was taken, less what is going back or went back.
+    /// The amount charged, less pending and completed refunds.
     pub fn kept(&self) -> i64 {
         let refunds = self.refunds.iter().filter(|refund| refund.status != RefundStatus::Failed);
         refunds.fold(self.amount, |kept, refund| kept.saturating_sub(refund.amount))

@@ -1,7 +1,7 @@
-//! What is wrong between the shop and its payment providers.
+//! Incidents at payment providers.
 //!
-//! One node sees a refused key or an unreadable event. It records that here, so that every node
-//! raises the alarm, also after a restart. No rule reads it.
+//! When one node sees a rejected key or an unreadable event, it records that here, so that every
+//! node raises the alarm, even after a restart. No rule reads it.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +14,7 @@ use crate::kernel::version::Versioned;
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Incidents(pub Vec<(Millis, IncidentReport)>);
 
-/// A node has seen something fail, or work again.
+/// Reports that something at a provider failed, or works again.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct IncidentReport {
     /// At which provider.

@@ -12,7 +12,7 @@ use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::view::View;
 
-/// More than all providers have subjects.
+/// More than the number of subjects of all providers together.
 const INCIDENTS_MAX: usize = 64;
 
 impl Rule for IncidentReport {

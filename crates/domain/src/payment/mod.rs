@@ -1,17 +1,17 @@
 //! Payments: checkout, capture, refunds and disputes.
 //!
-//! A buyer says how they pay ([`checkout`]), and confirms: from then on the order waits for the
-//! provider, and the leader asks it to take the money. Every report of a provider (browser return,
-//! callback, lookup) and every word of staff ends in [`settle`], so there is one path and one
-//! winner. Money that arrives without units to sell for it is given back, and the payment says so:
-//! `refund_pending`. Reports may come twice, late, or in any order; a report that was heard before
-//! changes nothing.
+//! A buyer selects a payment method ([`checkout`]) and confirms. From then on the order waits for
+//! the provider, and the leader asks the provider to take the money. Every report from a provider
+//! (browser return, callback, lookup) or from staff ends in [`settle`], so there is one path and
+//! one winner. Money that arrives when no units can be sold for it is refunded, which the payment
+//! shows as `refund_pending`. Reports may come twice, late, or in any order; a duplicate changes
+//! nothing.
 //!
-//! From level 2 on, refunds and disputes are facts of their own ([`facts`], [`refunds`]). The leader
-//! brings them from the provider ([`report`]), and staff decide what follows ([`review`]).
+//! From level 2 on, refunds and disputes are recorded individually ([`facts`], [`refunds`]). The
+//! leader fetches them from the provider ([`report`]), and staff decide what follows ([`review`]).
 //!
-//! What a provider has to be asked next follows from the payment's row ([`Payment::next_call`]), and
-//! each decision keeps an effect for it ([`calls`]): no rule has to remember to ask.
+//! The next call to a provider is derived from the payment's row ([`Payment::next_call`]), and each
+//! decision keeps an effect in step with it ([`calls`]), so no rule has to remember to queue one.
 
 pub mod calls;
 pub(crate) mod checkout;

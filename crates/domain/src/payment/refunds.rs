@@ -2,7 +2,7 @@
 //! and the status of the payment follow.
 //!
 //! Invariant: the refunds of a capture that have not failed add up to no more than the capture.
-//! Level 1 kept only the state of each capture; [`listed`] shows that as a list too.
+//! Level 1 stores only the state of each capture; [`listed`] shows that as a list too.
 
 use std::borrow::Cow;
 
@@ -14,9 +14,9 @@ use crate::kernel::id::RefundId;
 use crate::order::row::{EndReason, Order, Status};
 use crate::view::View;
 
-/// Refunds that can be requested here for one order.
+/// The most refunds that the shop can request for one order.
 pub const REFUNDS_MAX: usize = 20;
-/// Refunds that a provider reports for one charge, and that one order records.
+/// The most refunds that a provider may report for one charge, and that one order records.
 pub const REPORTED_MAX: usize = 100;
 
 /// Every refund of an order, oldest first.
@@ -45,7 +45,7 @@ pub fn listed(order: &Order) -> Cow<'_, [RefundEntry]> {
     all
 }
 
-/// The money that is confirmed back.
+/// The amount that is confirmed as refunded.
 pub fn refunded(order: &Order) -> i64 {
     let refunds = listed(order);
     let refunds = refunds.iter().filter(|refund| refund.status == RefundStatus::Succeeded);
@@ -63,7 +63,7 @@ pub fn next_to_send(order: &Order) -> Option<RefundId> {
     unsent(order, capture).map(|refund| refund.id)
 }
 
-/// Writes down the refunds of level 1, before the list is changed.
+/// Adds the implicit refunds of level 1 to the stored list. Call this before changing the list.
 pub(crate) fn adopt(order: &mut Order) {
     order.payment.extra.refunds = listed(order).into_owned();
 }
@@ -82,7 +82,7 @@ pub(crate) struct NewRefund {
     pub(crate) note: Option<String>,
 }
 
-/// Requests a refund, unless it is of nothing. The caller sees to it that the capture covers it.
+/// Requests a refund, unless its amount is 0. The caller must ensure that the capture covers it.
 pub(crate) fn request<V: View>(draft: &mut Draft<'_, V>, payment: &mut Payment, new: NewRefund) {
     let NewRefund { capture, amount, reason, note } = new;
     if amount > 0 {
@@ -100,7 +100,7 @@ pub(crate) fn request<V: View>(draft: &mut Draft<'_, V>, payment: &mut Payment, 
     }
 }
 
-/// Requests a new refund for what failed ones left behind of a capture, and returns the amount.
+/// Requests a new refund for what failed refunds of a capture still owe, and returns the amount.
 pub(super) fn request_shortfall<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,
@@ -116,14 +116,14 @@ pub(super) fn request_shortfall<V: View>(
     amount
 }
 
-/// The captures of which some money has to go back and has no refund: it failed.
+/// The captures with money that is still owed because a refund failed.
 pub(crate) fn to_retry(order: &Order) -> Vec<u32> {
     let payment = &order.payment;
     let positions = (0u32..).zip(&payment.captures).map(|(position, _)| position);
     positions.filter(|it| !payment.is_unlisted(*it) && payment.shortfall(*it) > 0).collect()
 }
 
-/// Why a capture that has to go back does so.
+/// Why a capture is being refunded.
 pub(crate) fn reason_for(order: &Order, capture: u32) -> RefundReason {
     let was_paid = order.reason != Some(EndReason::PaymentRefused)
         && order.payment.captures.first().is_some_and(|first| first.amount == order.total);
@@ -135,7 +135,8 @@ pub(crate) fn reason_for(order: &Order, capture: u32) -> RefundReason {
     }
 }
 
-/// Records that all that was owed of these captures went back, and returns how much that adds.
+/// Records that everything owed on these captures was refunded, and returns the newly confirmed
+/// amount.
 pub(crate) fn confirm<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,
@@ -171,7 +172,8 @@ pub(crate) fn refuse<V: View>(
     announce(draft, order, &before);
 }
 
-/// Records the refunds that a provider has for a capture. Those of level 1 must be [adopted](adopt).
+/// Merges the refunds that a provider reports for a capture. Refunds of level 1 must be
+/// [adopted](adopt) first.
 pub(crate) fn merge<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,
@@ -180,7 +182,8 @@ pub(crate) fn merge<V: View>(
 ) {
     let before = order.payment.extra.refunds.clone();
     let is_kept = order.payment.capture(capture).is_some_and(|it| it.refund == RefundState::None);
-    // Those that name their entry get it first, and a failed one takes none that another fits.
+    // Match refunds that carry our id first. Failed ones go last, so that they do not take an entry
+    // that another refund fits.
     let mut reported: Vec<&ChargeRefund> = charge.refunds.iter().collect();
     reported.sort_by_key(|refund| (refund.id.is_none(), refund.status == RefundStatus::Failed));
     for theirs in reported {
@@ -221,10 +224,10 @@ pub(crate) fn merge<V: View>(
     announce(draft, order, &before);
 }
 
-/// Which entry a provider's refund is. Without a name in common, it is one of the same amount that
-/// has no name at the provider: level 1 or staff recorded that refund, or somebody made it there before
-/// we did. While a part of the capture is kept, an unsent refund is still made: two partial refunds may
-/// well have the same amount.
+/// Finds our entry for a refund that the provider reports. Without a shared id, it matches an entry
+/// of the same amount that has no provider id: level 1 or staff recorded that refund, or somebody
+/// made it at the provider before we did. While part of the capture is kept, an unsent entry is not
+/// matched by amount and is still sent, because two partial refunds may well have the same amount.
 fn position_of(
     refunds: &[RefundEntry],
     capture: u32,
@@ -245,7 +248,7 @@ fn position_of(
         .or_else(|| find(&|ours| is_unnamed(ours) && is_alike(ours)))
 }
 
-/// Keeps the invariant: what the provider has refunded reduces what is still to be refunded.
+/// Restores the module's invariant: refunds made at the provider reduce those still to be sent.
 fn trim(payment: &mut Payment, capture: u32) {
     let mut excess =
         payment.refunded_or_pending(capture).saturating_sub(payment.amount_of(capture)).max(0);
@@ -265,7 +268,7 @@ fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[Refu
     update(order);
     let payment = order.payment_id();
     for refund in order.payment.extra.refunds.clone() {
-        // One that has grown is news again.
+        // A refund whose amount grew is announced again.
         let was = before.iter().find(|it| it.id == refund.id && it.amount >= refund.amount);
         let was = was.map(|was| was.status);
         if was == Some(refund.status) {
@@ -294,7 +297,7 @@ fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[Refu
     }
 }
 
-/// A failed refund needs no decision once other refunds make up for it.
+/// Closes the review of a failed refund once other refunds make up for it.
 pub(crate) fn end_failure_review(order: &mut Order) {
     if to_retry(order).is_empty() {
         order.payment.extra.review.take_if(|review| *review == Review::RefundFailed);
@@ -304,7 +307,7 @@ pub(crate) fn end_failure_review(order: &mut Order) {
 pub(super) fn update(order: &mut Order) {
     let (payment, is_sold) = (&mut order.payment, order.status.is_sold());
     if !is_sold && payment.extra.granted >= payment.amount_of(0) {
-        // Nothing is kept.
+        // The whole capture is refunded, so this is no longer a partial refund.
         payment.extra.granted = 0;
     }
     derive_states(payment, is_sold);

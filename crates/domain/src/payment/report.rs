@@ -23,7 +23,7 @@ use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 use crate::view::View;
 
-/// Charges in one report: one for each attempt, and as many that staff recorded.
+/// The most charges in one report: one for each attempt, and as many again that staff recorded.
 const CHARGES_MAX: usize = 20;
 
 impl Rule for PaymentReport {
@@ -137,7 +137,7 @@ fn require_fields(report: &ProviderReport) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// The buyer had the money set aside. That is their confirmation, if the order still waits for it.
+/// Treats the buyer's authorisation as their confirmation, if the order still awaits one.
 fn authorized<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     if (order.status, order.payment.status) == (Status::PaymentPending, PaymentStatus::Pending) {
         start_attempt(draft, order);
@@ -152,7 +152,7 @@ fn record_all<V: View>(
     charges: &[Charge],
 ) -> Result<Order, Refusal> {
     for charge in charges {
-        // Money that is back before we heard of it pays for nothing.
+        // A charge that was fully refunded before we heard of it does not pay for the order.
         if order.payment.position_of(&charge.provider_ref).is_none() && charge.kept() > 0 {
             let id = order.id;
             capture(draft, order, Some(provider), &charge.provider_ref, charge.amount);
@@ -166,7 +166,7 @@ fn record_all<V: View>(
         }
         refunds::merge(draft, &mut order, position, charge);
         if was_covered && !refunds::to_retry(&order).is_empty() {
-            // For whatever reason, money is owed that nothing is giving back.
+            // Money is owed, and no refund covers it, whatever the cause.
             order.payment.extra.review.get_or_insert(Review::RefundFailed);
         }
     }
@@ -181,7 +181,7 @@ fn record_dispute<V: View>(
 ) {
     let ours = order.payment.extra.dispute.as_ref().map(|(_, ours)| ours);
     let was = ours.filter(|ours| ours.provider_ref == theirs.provider_ref).map(|ours| ours.status);
-    // A dispute that was decided does not open again: that report is older.
+    // A decided dispute never reopens: a report that shows it as open is stale.
     if was.is_some_and(|was| was == theirs.status || theirs.status == DisputeStatus::Open) {
         return;
     }
@@ -198,8 +198,8 @@ fn record_dispute<V: View>(
     }
 }
 
-/// Ends the check that the report answers, and returns whether there was one. News that came during
-/// the call leaves a check of its own.
+/// Ends the check that the report answers, and returns whether there was one. A check requested
+/// during the call stays pending.
 fn end_check(order: &mut Order, provider: Provider, news: Option<Revision>, is_open: bool) -> bool {
     let payment = &mut order.payment;
     if payment.method.as_ref().is_some_and(|method| method.provider == provider) {
@@ -216,7 +216,7 @@ fn end_check(order: &mut Order, provider: Provider, news: Option<Revision>, is_o
     extra.checks.len() < checks
 }
 
-/// Whether the order holds its units only for the look that has just found nothing.
+/// Whether the order's hold was extended only for the final lookup, which has just found nothing.
 fn is_final_lookup(order: &Order) -> bool {
     (order.status, order.payment.status) == (Status::PaymentPending, PaymentStatus::Pending)
         && order.payment.extra.checks.is_empty()

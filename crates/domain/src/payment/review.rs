@@ -1,4 +1,4 @@
-//! Manual review of a payment: staff retry its refund, or let the order go on.
+//! Manual review of a payment: staff retry its refund, or let the order proceed.
 
 use super::command::{PaymentReview, RefundRetry};
 use super::refunds::{self, REFUNDS_MAX};
@@ -64,7 +64,7 @@ impl Rule for PaymentReview {
     }
 }
 
-/// Makes a new refund for the money that failed refunds left behind.
+/// Requests new refunds for the money that failed refunds still owe.
 pub(crate) fn retry<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,

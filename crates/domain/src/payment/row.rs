@@ -9,23 +9,23 @@ use crate::kernel::extra::optional_fields;
 use crate::kernel::id::RefundId;
 use crate::kernel::value::{Currency, Revision, Sealed};
 
-/// Where a payment stands.
+/// The status of a payment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub enum PaymentStatus {
     /// No money has moved, and none is being taken.
     #[default]
     Pending,
-    /// The provider is asked to take the money, or was and did not say what became of it.
+    /// The provider is being asked to take the money, or was asked and has not reported the result.
     Confirming,
-    /// Captured, amount equal.
+    /// The order's exact total was captured.
     Paid,
     /// Declined for good.
     Failed,
     /// The order ended before money moved.
     Canceled,
-    /// Money is being given back.
+    /// A refund is in progress.
     RefundPending,
-    /// Money was given back.
+    /// The money was refunded.
     Refunded,
 }
 
@@ -53,7 +53,7 @@ impl Provider {
         }
     }
 
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Sandbox => "sandbox",
@@ -62,7 +62,8 @@ impl Provider {
         }
     }
 
-    /// Whether it could call a capture this: Stripe has several names for the same money.
+    /// Whether this can be the provider's id for a capture. Stripe has several ids for the same
+    /// money, and only the payment intent's is accepted.
     pub fn may_name(self, provider_ref: &str) -> bool {
         self != Self::Stripe || provider_ref.starts_with("pi_")
     }
@@ -72,15 +73,15 @@ impl Provider {
         let has_currency = match self {
             Self::Sandbox => true,
             Self::Toss => currency.as_str() == "KRW",
-            // Stripe counts these in other units than ISO 4217: it would take a hundred times as much,
-            // or a hundredth.
+            // Stripe's minor units for these currencies differ from ISO 4217: it would charge a
+            // hundred times as much, or a hundredth.
             Self::Stripe => !matches!(currency.as_str(), "ISK" | "MGA" | "UGX"),
         };
         has_currency && self.has_precision_for(amount, currency)
     }
 
-    /// Whether it can charge or refund this amount without rounding. Of three decimals, Stripe takes
-    /// two (<https://docs.stripe.com/currencies>).
+    /// Whether it can charge or refund this amount without rounding. For currencies with three
+    /// decimals, Stripe supports only two (<https://docs.stripe.com/currencies>).
     pub(crate) fn has_precision_for(self, amount: i64, currency: Currency) -> bool {
         let has_three = matches!(currency.as_str(), "BHD" | "JOD" | "KWD" | "OMR" | "TND");
         self != Self::Stripe || !has_three || amount.checked_rem(10) == Some(0)
@@ -92,53 +93,54 @@ impl Provider {
 pub struct Method {
     /// Who takes the money.
     pub provider: Provider,
-    /// Whether the provider has an object for the payment before the buyer confirms it. Money that
-    /// it set aside for one that is not wanted any more has to be released.
+    /// Whether the provider creates an object for the payment before the buyer confirms. If that
+    /// object is abandoned, its authorisation must be released.
     pub two_phase: bool,
-    /// What the provider calls the payment, once that is known; of the sandbox, its token.
+    /// The provider's id for the payment, once it is known. For the sandbox, its token.
     pub reference: Option<String>,
     /// What the buyer's browser needs to talk to the provider.
     pub client_secret: Option<Sealed>,
 }
 
-/// How far the giving back of one capture is.
+/// The refund state of one capture.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum RefundState {
     /// Kept.
     None,
-    /// Being given back.
+    /// Being refunded.
     Pending,
-    /// Given back.
+    /// Refunded.
     Done,
 }
 
 /// Money that was taken for a payment.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Capture {
-    /// Who took it; `None`: it was paid outside, and staff give it back.
+    /// The provider that took it; `None` if it was paid outside any provider, so staff must refund
+    /// it themselves.
     pub provider: Option<Provider>,
-    /// What the provider calls it; 1..=200 characters.
+    /// The provider's id for it; 1..=200 characters.
     pub provider_ref: String,
     /// Minor units, in the order's currency.
     pub amount: i64,
-    /// Whether it goes back.
+    /// Whether it is refunded.
     pub refund: RefundState,
 }
 
 /// The one payment of an order; lives inside the order's row.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Payment {
-    /// Where it stands.
+    /// Its status.
     pub status: PaymentStatus,
-    /// What the buyer pays with, once they said.
+    /// The payment method, once the buyer has selected one.
     pub method: Option<Method>,
     /// How often a provider was asked to take the money.
     pub attempt: u32,
-    /// Nobody knows what became of the current attempt.
+    /// The result of the current attempt is unknown.
     pub is_unknown: bool,
-    /// There may be news at the provider: somebody said so.
+    /// A callback or a member of staff has requested a lookup at the provider.
     pub has_news: bool,
-    /// A payment at a provider that is not wanted any more: money that it set aside is released.
+    /// An abandoned payment method whose authorisation must be released.
     pub to_void: Option<Box<Method>>,
     /// What was taken.
     pub captures: Vec<Capture>,
@@ -156,55 +158,56 @@ optional_fields! {
         pub is_unconfirmed: bool,
         /// Its refunds, oldest first. Read them with [`listed`](super::refunds::listed).
         pub refunds: Vec<RefundEntry>,
-        /// The latest dispute, behind the position of its capture.
+        /// The position of the disputed capture, and the latest dispute.
         pub dispute: Option<(u32, Dispute)>,
-        /// Why staff have to look before the order is shipped.
+        /// Why staff must review the payment before the order is shipped.
         pub review: Option<Review>,
-        /// Providers that may have news, each with the log entry that last said so.
+        /// Providers to check for updates, each with the log entry that last requested the check.
         pub checks: Vec<(Provider, Revision)>,
-        /// Providers at which an attempt that is over here may still take money.
+        /// Providers at which an attempt may still take money, although it has ended here.
         pub open_at: Vec<Provider>,
         /// Providers that will never take this payment.
         pub refusals: Vec<(Provider, Unpayable)>,
-        /// Minor units that have to go back of the first capture, while the rest of it is kept. Once
-        /// staff have granted anything, refunds made at the provider are part of it. Zero again when
-        /// the order has ended and all of the capture has to go back.
+        /// How much of the first capture must be refunded, in minor units, while the rest is kept.
+        /// Once staff have granted anything, this includes refunds made at the provider. Reset to 0
+        /// when the order has ended and the whole capture must be refunded.
         pub granted: i64,
         /// The price of the units that a refund was for, by tax rate. From level 3 on.
         pub refunded_units: Vec<(RefundId, BTreeMap<u16, i64>)>,
     }
 }
 
-/// What a provider is to be asked.
+/// A call to a payment provider.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Call {
-    /// To create its object for the payment.
+    /// Create the provider's object for the payment.
     Create,
-    /// To take the money.
+    /// Take the money.
     Confirm {
-        /// The how manieth time.
+        /// The number of the attempt.
         attempt: u32,
     },
-    /// What became of the payment.
+    /// Look up the result of the payment.
     Lookup,
-    /// To release money that it set aside.
+    /// Release an authorisation.
     Void,
-    /// To give money back.
+    /// Refund money.
     Refund {
-        /// Which capture: its place in the list.
+        /// The position of the capture in the list.
         capture: u32,
     },
-    /// For everything that it has of the payment, because there may be news. From level 2 on.
+    /// Fetch the provider's complete record of the payment, because it may have changed. From level
+    /// 2 on.
     Check {
-        /// Who.
+        /// The provider.
         provider: Provider,
-        /// The log entry that said so.
+        /// The log entry that requested the check.
         news: Revision,
     },
-    /// The same, again and again, while a refund, a dispute or an attempt is open there. From level 2
-    /// on.
+    /// Like `Check`, but repeated while a refund, a dispute or an attempt is open at the provider.
+    /// From level 2 on.
     Poll {
-        /// Who.
+        /// The provider.
         provider: Provider,
     },
 }
@@ -218,11 +221,11 @@ pub enum CallKind {
     Create,
     /// Finding out whether the money was taken.
     Lookup,
-    /// Giving money back.
+    /// Refunding money.
     Refund,
-    /// Releasing money that was set aside.
+    /// Releasing an authorisation.
     Void,
-    /// Asking for news.
+    /// Checking for updates.
     Check,
 }
 
@@ -245,7 +248,7 @@ impl CallKind {
 }
 
 impl Call {
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Create => "create",
@@ -270,8 +273,8 @@ impl Call {
 }
 
 impl Payment {
-    /// What a provider must be asked next. It follows from the payment alone, so nothing that is
-    /// owed can be forgotten.
+    /// The next call to make to a provider. It is derived from the payment alone, so nothing that
+    /// is owed can be forgotten.
     pub fn next_call(&self) -> Option<Call> {
         if let (PaymentStatus::Confirming, false) = (self.status, self.is_unknown) {
             return Some(Call::Confirm { attempt: self.attempt });
@@ -295,7 +298,7 @@ impl Payment {
         self.provider_to_poll().map(|provider| Call::Poll { provider })
     }
 
-    /// Whom a call is for.
+    /// The provider that a call goes to.
     pub fn provider_of(&self, call: Call) -> Option<Provider> {
         match call {
             Call::Create | Call::Confirm { .. } | Call::Lookup => {
@@ -312,7 +315,7 @@ impl Payment {
         self.captures.get(usize::try_from(position).ok()?)
     }
 
-    /// The position of the capture that a provider calls this.
+    /// The position of the capture with this provider id.
     pub fn position_of(&self, provider_ref: &str) -> Option<u32> {
         let mut captures = (0u32..).zip(&self.captures);
         captures.find(|(_, it)| it.provider_ref == provider_ref).map(|(position, _)| position)
@@ -323,7 +326,8 @@ impl Payment {
         self.captures.iter().map(|capture| capture.amount).fold(0, i64::saturating_add)
     }
 
-    /// The money that has to go back and is not confirmed back. What a lost dispute took is not owed.
+    /// The money that must be refunded and is not yet confirmed as refunded. What a lost dispute
+    /// took is not owed.
     pub fn owed(&self) -> i64 {
         let owed = (0u32..).zip(&self.captures).map(|(position, _)| self.owed_of(position));
         owed.fold(0, i64::saturating_add)
@@ -334,13 +338,13 @@ impl Payment {
         self.due_back(capture).saturating_sub(gone).max(0)
     }
 
-    /// What has to go back of a capture and has no refund, because one failed.
+    /// The amount of a capture that is owed but has no refund under way, because one failed.
     pub(crate) fn shortfall(&self, capture: u32) -> i64 {
         let gone = self.refunded_or_pending(capture).saturating_add(self.charged_back(capture));
         self.due_back(capture).saturating_sub(gone).max(0)
     }
 
-    /// How much of a capture has to go back in all, unless all of it is back.
+    /// The total that must be refunded of a capture; 0 once it is fully refunded.
     fn due_back(&self, position: u32) -> i64 {
         self.capture(position).map_or(0, |capture| match capture.refund {
             RefundState::Pending => capture.amount,
@@ -380,14 +384,14 @@ impl Payment {
         lost.map_or(0, |(_, dispute)| dispute.amount)
     }
 
-    /// Has a provider asked for news. Only from level 2 on.
+    /// Schedules a check for updates at a provider. Only from level 2 on.
     pub(crate) fn check(&mut self, provider: Provider, news: Revision) {
         self.extra.checks.retain(|(it, _)| *it != provider);
         self.extra.checks.push((provider, news));
     }
 
-    /// Whether level 1 gave a capture back, or began to, and level 2 has not touched it: then its refund
-    /// has no entry.
+    /// Whether a capture's refund has no entry in the list, because it was started at level 1 and
+    /// has not been touched since.
     pub(crate) fn is_unlisted(&self, position: u32) -> bool {
         self.capture(position).is_some_and(|capture| capture.refund != RefundState::None)
             && self.extra.refunds.iter().all(|refund| refund.capture != position)

@@ -113,10 +113,10 @@ impl Rule for PaymentResolve {
     }
 }
 
-/// A provider's code for a decline or a failure.
+/// The most characters in a provider's code for a decline or a failure.
 pub(super) const CODE_CHARS_MAX: usize = 64;
 
-/// What a decline is called that staff found in the provider's transaction list.
+/// The decline code for an attempt that staff resolved from the provider's transaction list.
 const RESOLVED: &str = "resolved_by_staff";
 
 /// Records what became of a payment.
@@ -153,7 +153,7 @@ fn settle<V: View>(draft: &mut Draft<'_, V>, command: &PaymentSettle) -> Result<
                 method.client_secret.clone_from(client_secret);
             }
             if order.status.is_terminal() {
-                // It ended while the provider was creating it.
+                // The order ended while the provider was creating the object.
                 release(&mut order.payment);
             }
         }
@@ -167,7 +167,7 @@ fn settle<V: View>(draft: &mut Draft<'_, V>, command: &PaymentSettle) -> Result<
     Ok(order::done(put_if_changed(draft, order)))
 }
 
-/// A report that was heard before writes nothing.
+/// Writes the order only if it changed, so that a duplicate report writes nothing.
 pub(super) fn put_if_changed<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order> {
     match draft.get::<Order>(order.id) {
         Some(known) if *known == order => known,
@@ -196,8 +196,8 @@ fn require_fields(settlement: &Settlement) -> Result<(), Refusal> {
     }
 }
 
-/// Money was taken. Only the first capture of a live order with the exact amount pays; all other
-/// money goes back.
+/// Records a capture. Only the first capture of an unpaid order, for the exact total, pays for it;
+/// all other money is refunded.
 pub(super) fn capture<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -207,7 +207,7 @@ pub(super) fn capture<V: View>(
 ) -> Done {
     let is_known = order.payment.captures.iter().any(|known| known.provider_ref == provider_ref);
     if is_known && !seeded::settles_twice() {
-        // Nothing new. After a new capture there may be another one.
+        // Only a known capture ends the lookup: after a new capture, there may be yet another.
         order.payment.has_news = false;
         return order::done(put_if_changed(draft, order));
     }
@@ -243,8 +243,8 @@ pub(super) fn capture<V: View>(
     if live { order::done(order::fail(draft, order)) } else { order::done(draft.put(order)) }
 }
 
-/// If other money came first, the provider that the buyer chose may still take its own, or have it set
-/// aside.
+/// If the money came from elsewhere, follows up with the provider that the buyer selected, which
+/// may still capture its own payment or hold an authorisation.
 fn follow_up_unless_named<V: View>(draft: &Draft<'_, V>, order: &mut Order, provider_ref: &str) {
     let payment = &mut order.payment;
     let method = payment.method.as_ref().filter(|method| method.provider != Provider::Sandbox);
@@ -258,8 +258,8 @@ fn follow_up_unless_named<V: View>(draft: &Draft<'_, V>, order: &mut Order, prov
     }
 }
 
-/// The provider refused. The buyer may try again while the order holds its units, a few times.
-/// Once the payment has an outcome, or another attempt has begun, this changes nothing.
+/// Records a decline. The buyer may try again a few times while the order holds its units. Once the
+/// payment has a result, or another attempt has begun, this changes nothing.
 fn decline<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -268,12 +268,12 @@ fn decline<V: View>(
     is_final: bool,
 ) -> Done {
     let status = order.payment.status;
-    // Before the first attempt, only a final no counts.
+    // While no attempt is in progress, only a final decline counts.
     let counts =
         status == PaymentStatus::Confirming || (status == PaymentStatus::Pending && is_final);
     if !counts || attempt != order.payment.attempt {
         if status != PaymentStatus::Confirming {
-            // A look at the provider showed nothing new.
+            // The lookup at the provider found nothing new.
             order.payment.has_news = false;
         }
         return order::done(put_if_changed(draft, order));
@@ -293,7 +293,7 @@ fn decline<V: View>(
     order::done(if live { order::fail(draft, order) } else { draft.put(order) })
 }
 
-/// Records money that went back. The payment is refunded when nothing is owed any more.
+/// Records completed refunds. The payment counts as refunded once nothing more is owed.
 fn record_refunded<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,
@@ -328,7 +328,7 @@ fn record_refunded<V: View>(
     publish(draft, order, PaymentEvent::Refunded, amount, None);
 }
 
-/// Closes by hand what nobody can tell. It cannot undo what is known.
+/// Lets staff resolve a payment whose result is unknown. It cannot undo a known result.
 fn resolve<V: View>(draft: &mut Draft<'_, V>, command: &PaymentResolve) -> Result<Done, Refusal> {
     require_reason(&command.reason)?;
     let mut order = order::load(draft, command.order)?;
@@ -338,7 +338,8 @@ fn resolve<V: View>(draft: &mut Draft<'_, V>, command: &PaymentResolve) -> Resul
             field::text("/provider_ref", provider_ref, PROVIDER_REF_CHARS_MAX)?;
             field::check().amount(Some(*amount)).refuse()?;
             let provider = order.payment.method.as_ref().map(|method| method.provider);
-            // Under another name, the provider's own report of this money would be a second payment.
+            // Under a different id, the provider's own report of this money would count as a second
+            // payment.
             let is_name = provider.is_none_or(|provider| provider.may_name(provider_ref));
             field::require(is_name, "/provider_ref", "invalid")?;
             require_address(&order)?;
@@ -348,7 +349,7 @@ fn resolve<V: View>(draft: &mut Draft<'_, V>, command: &PaymentResolve) -> Resul
             let attempt = order.payment.attempt;
             let provider = order.payment.method.as_ref().map(|method| method.provider);
             if let Some(provider) = provider.filter(|_| draft.level() >= Level::SECOND) {
-                // It has not said so itself.
+                // The provider has not confirmed this, so check with it.
                 order.payment.check(provider, draft.stamp().revision);
             }
             Ok(decline(draft, order, attempt, RESOLVED, false))

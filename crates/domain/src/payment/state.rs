@@ -1,4 +1,5 @@
-//! Cancels, voids or refunds a payment: when its order ends, or in part while it goes on.
+//! Cancels, voids or refunds a payment: in full when its order ends, or in part while the order
+//! stays open.
 
 use crate::draft::Draft;
 use crate::journal::event::{Event, PaymentEvent};
@@ -10,11 +11,11 @@ use crate::payment::refunds::{self, NewRefund, adopt, derive_states, request};
 use crate::payment::row::{Payment, PaymentStatus, RefundState};
 use crate::view::View;
 
-/// Characters of a provider's name for a payment or a capture.
+/// The most characters in a provider's id for a payment or a capture.
 pub(crate) const PROVIDER_REF_CHARS_MAX: usize = 200;
 
-/// The order ended before money moved. A payment that a provider is taking stays as it is until
-/// there is news.
+/// Cancels the payment of an order that ended before money moved. An attempt in progress is left as
+/// it is until the provider reports.
 pub(crate) fn cancel<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     if order.payment.status == PaymentStatus::Pending {
         order.payment.status = PaymentStatus::Canceled;
@@ -23,7 +24,7 @@ pub(crate) fn cancel<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     }
 }
 
-/// Has the provider release money that it may have set aside.
+/// Schedules a void, to release any authorisation that the provider holds.
 pub(crate) fn release(payment: &mut Payment) {
     let is_wanted = payment.to_void.is_none();
     let method = payment.method.as_ref();
@@ -33,8 +34,9 @@ pub(crate) fn release(payment: &mut Payment) {
     }
 }
 
-/// The total has changed: the buyer chooses again how to pay, and the provider releases what it has
-/// for the old total. Refuses while the provider is creating or releasing an object.
+/// Discards the payment method because the total has changed: the buyer selects again, and the
+/// provider voids its object for the old total. Refuses while the provider is creating or voiding
+/// an object.
 pub(crate) fn discard_method(payment: &mut Payment) -> Result<(), Refusal> {
     let method = payment.method.as_ref().filter(|method| method.two_phase);
     if method.is_some_and(|method| method.reference.is_none() || payment.to_void.is_some()) {
@@ -46,7 +48,7 @@ pub(crate) fn discard_method(payment: &mut Payment) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// The order of a paid payment ended: what was kept goes back.
+/// Refunds what is left of the payment of a paid order that has ended.
 pub(crate) fn refund<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,
@@ -60,12 +62,12 @@ pub(crate) fn refund<V: View>(
         request(draft, &mut order.payment, NewRefund { capture: 0, amount, reason, note });
         derive_states(&mut order.payment, false);
         if order.payment.captures.is_empty() {
-            // It was free.
+            // The order cost nothing.
             order.payment.status = PaymentStatus::Canceled;
         }
         refunds::end_failure_review(order);
         if order.reason == Some(EndReason::ByStaff) {
-            // That is their decision.
+            // By ending the order, staff have settled any review except that of a failed refund.
             order.payment.extra.review.take_if(|review| *review != Review::RefundFailed);
         }
         if amount > 0 {
@@ -83,8 +85,8 @@ pub(crate) fn refund<V: View>(
     publish(draft, order, PaymentEvent::RefundRequested, amount, None);
 }
 
-/// Gives back a part of an order's payment, and keeps the rest. A refund that is not for units counts
-/// towards what failed refunds left behind: staff are trying again.
+/// Refunds part of an order's payment, and keeps the rest. A refund without units counts towards
+/// what failed refunds still owe, because staff are trying again.
 pub(crate) fn grant<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,

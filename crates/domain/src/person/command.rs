@@ -6,7 +6,7 @@ use crate::kernel::id::UserId;
 use crate::kernel::identity::Digest;
 use crate::kernel::version::Versioned;
 
-/// The leader gives accounts the hash of their mailbox, if they were made without it.
+/// Adds the mailbox hash to accounts that were created without it. Proposed by the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MailboxesFill {
     /// Each user with the hash.

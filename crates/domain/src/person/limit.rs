@@ -16,15 +16,15 @@ use crate::view::View;
 /// Rows of each kind that a closed sale drops in one step.
 const FORGOTTEN_MAX: usize = 32;
 
-/// Who buys.
+/// A buyer, as the limits see them.
 #[derive(Clone, Copy)]
 pub(crate) struct Buyer {
     pub(crate) id: UserId,
-    /// From their token, if this command has one.
+    /// The identity claim from their token, if this command has one.
     pub(crate) claim: Option<Digest>,
 }
 
-/// What a sale has counted for each identity of a buyer that it limits by. Empty for most sales.
+/// The usage of each of the buyer's identities that the sale limits by. Empty for most sales.
 pub(crate) fn usages<V: View>(
     draft: &mut Draft<'_, V>,
     sale: &Sale,
@@ -45,7 +45,7 @@ pub(crate) fn usages<V: View>(
     mailbox.into_iter().chain(claim).map(usage).collect()
 }
 
-/// Keeps the claim of a buyer's token, for orders that are made without one.
+/// Stores the claim from a buyer's token, for later orders that are placed without a token.
 pub(crate) fn keep_claim<V: View>(draft: &mut Draft<'_, V>, buyer: Buyer) {
     let Some(claim) = buyer.claim else { return };
     let user = draft.get::<User>(buyer.id);
@@ -73,7 +73,8 @@ pub(crate) fn charge<V: View>(
     }
 }
 
-/// Takes units off the identities that an order was counted for, whatever its customer has now.
+/// Subtracts units from the identities that an order was counted for, even if the customer's
+/// identities have changed since.
 pub(crate) fn give_back<V: View>(
     draft: &mut Draft<'_, V>,
     sale: SaleId,
@@ -88,7 +89,7 @@ pub(crate) fn give_back<V: View>(
     }
 }
 
-/// Drops some of what a closed sale knows of people; answers whether nothing is left.
+/// Drops a batch of a closed sale's per-person rows. Returns whether none is left.
 pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, has_room: bool) -> bool {
     let is_gone = [
         drop_rows::<V, PersonUsage, _>(draft, (sale, [0; 16]), has_room),

@@ -16,11 +16,11 @@ pub struct PersonUsage {
     pub identity: Digest,
     /// Units in held or sold.
     pub used: u64,
-    /// The account that last entered the line of the sale's draw.
+    /// The account that last joined the waitlist of a sale with a draw.
     pub entrant: Option<UserId>,
 }
 
-/// The identities that the units of an order were counted for, and go back to.
+/// The identities that an order's units were counted for, and are subtracted from on release.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PersonCharge {
     /// The whole sale.

@@ -20,7 +20,7 @@ impl Rule for MailboxesFill {
         Needs::Node
     }
 
-    /// Passes over users who were erased meanwhile, or have a new address with its own hash.
+    /// Skips users who were erased in the meantime, or whose new address already has its hash.
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         field::require(self.users.len() <= Self::ROWS_MAX, "/users", "too_long")?;
         for (id, mailbox) in &self.users {

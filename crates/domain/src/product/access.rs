@@ -16,7 +16,7 @@ pub(super) fn load<V: View>(draft: &mut Draft<'_, V>, id: ProductId) -> Result<P
     draft.get::<Product>(id).map(|row| (*row).clone()).ok_or(Refusal::NotFound(Kind::Product))
 }
 
-/// Writes a new product or variant with its pool and its first units.
+/// Writes a new product or variant with its pool and its initial stock.
 pub(super) fn insert<V: View>(draft: &mut Draft<'_, V>, product: Product, stock: u64) -> Done {
     let product = draft.put(product);
     publish(draft, &product, ProductEvent::Created);

@@ -25,11 +25,11 @@ pub struct ProductCreate {
     pub no_shipping: bool,
     /// Price of one unit.
     pub price: Money,
-    /// First units, 0..=10^9.
+    /// Initial stock, 0..=10^9.
     pub stock: u64,
-    /// Whether customers may queue.
+    /// Whether customers may join a waitlist.
     pub waitlist: bool,
-    /// Its optional fields, but for those of parents and variants.
+    /// Its optional fields, except those that link parents and variants.
     pub extra: ProductExtra,
 }
 
@@ -50,7 +50,7 @@ pub struct ProductUpdate {
     pub no_shipping: Option<bool>,
     /// New price, same currency.
     pub price: Option<Money>,
-    /// Whether customers may queue.
+    /// Whether customers may join a waitlist.
     pub waitlist: Option<bool>,
     /// Changes of its optional fields.
     pub extra: ProductChanges,
@@ -73,12 +73,12 @@ optional_fields! {
         pub images: Option<Vec<ProductImage>>,
         /// New tax rate; `Some(None)`: the shop's.
         pub tax_basis_points: Option<Option<u16>>,
-        /// Of a variant: all its options.
+        /// For a variant: all its options.
         pub options: Option<Options>,
-        /// New end of cancellations by buyers; `Some(None)` removes it.
+        /// New deadline for cancellations by buyers; `Some(None)` removes it.
         #[since(CancellationTerms)]
         pub cancel_until: Option<Option<Millis>>,
-        /// Of a parent: all its variants, in a new order.
+        /// For a parent: all its variants, in a new order.
         #[since(VariantOrder)]
         pub variants: Option<Vec<ProductId>>,
     }
@@ -122,7 +122,7 @@ impl ProductUpdate {
         extra.has_own_price |= extra.parent.is_some() && self.price.is_some();
     }
 
-    /// The fields that a variant has from its parent, and whether it names each.
+    /// The fields that a variant inherits from its parent, each with whether this update sets it.
     pub(super) fn inherited(&self) -> impl IntoIterator<Item = (&'static str, bool)> {
         [
             ("/name", self.name.is_some()),
@@ -152,9 +152,9 @@ pub struct VariantCreate {
     pub options: Options,
     /// 1..=64 characters.
     pub sku: Option<String>,
-    /// Price of one unit; `None`: the parent's, whatever that becomes.
+    /// Price of one unit; `None` follows the parent's price.
     pub price: Option<Money>,
-    /// First units, 0..=10^9.
+    /// Initial stock, 0..=10^9.
     pub stock: u64,
 }
 

@@ -93,7 +93,8 @@ pub(super) fn images<V: View>(
     Ok(())
 }
 
-/// `sku_taken` if another product than `owner` has it. Nothing ahead of a command changes one.
+/// Refuses with `sku_taken` if a product other than `owner` has this SKU. Neither the sweep nor the
+/// catch-up changes SKUs.
 pub(super) fn sku<V: View>(
     draft: &Draft<'_, V>,
     sku: Option<&String>,

@@ -30,9 +30,9 @@ pub struct Product {
     pub price: Money,
     /// No new orders on the product and its sales.
     pub discontinued: bool,
-    /// Whether customers may queue behind sold-out stock.
+    /// Whether customers may join a waitlist when it is sold out.
     pub waitlist: bool,
-    /// When the row wants to be looked at.
+    /// When the next promotion from its waitlist is due.
     pub due_at: Option<Millis>,
     /// Version and stamps.
     pub row: RowStamp,
@@ -45,9 +45,9 @@ optional_fields! {
     pub struct ProductExtra {
         /// Buyers cannot return it.
         pub is_final_sale: bool,
-        /// Of a pre-order: no timer ships it before this day.
+        /// For a pre-order: no timer ships it before this day.
         pub ships_from: Option<Date>,
-        /// The shop's own name for it; no two products have the same.
+        /// Its stock keeping unit, unique among all products.
         pub sku: Option<String>,
         /// Only staff see it and its sales.
         pub is_draft: bool,
@@ -57,15 +57,15 @@ optional_fields! {
         pub images: Vec<ProductImage>,
         /// Its tax rate, in place of the shop's.
         pub tax_basis_points: Option<u16>,
-        /// Of a parent: its variants, oldest first unless staff have sorted them.
+        /// For a parent: its variants, oldest first unless staff have sorted them.
         pub variants: Vec<ProductId>,
-        /// Of a variant: the product that it copies its name, text, pictures and flags from.
+        /// For a variant: the product that it copies its name, text, pictures and flags from.
         pub parent: Option<ProductId>,
-        /// Of a variant: what sets it apart.
+        /// For a variant: its options, such as size and colour.
         pub options: Options,
-        /// Of a variant: its price does not follow the parent's.
+        /// For a variant: its price does not follow the parent's.
         pub has_own_price: bool,
-        /// Of a variant: it stays discontinued when the parent is offered again.
+        /// For a variant: it stays discontinued when the parent is offered again.
         pub is_discontinued_alone: bool,
         /// From then on, buyers cannot cancel a paid order.
         #[since(CancellationTerms)]
@@ -114,14 +114,13 @@ indexes! {
         (Revision, ProductId);
     /// Products that are not discontinued.
     ProductsOffered(1011, "products_offered", IndexKind::Stored): (Revision, ProductId);
-    /// Every ending of every word of a product's name, so that a part of a word is the beginning of
-    /// a key.
+    /// Every suffix of every word in a product's name, so that a substring search is a prefix scan.
     ProductsByName(1012, "products_by_name", IndexKind::Stored): (NamePart, Revision, ProductId);
     /// Products by [`sku_key`].
     ProductsBySku(1110, "products_by_sku", IndexKind::Stored): (u128, ProductId);
 }
 
-/// A part of a word of a name: lower case, cut to 22 bytes, filled up with zeros.
+/// A part of a word of a name: lower case, cut to 22 bytes, padded with zeros.
 pub type NamePart = [u8; 22];
 
 /// The first bytes of a text as a [`NamePart`].
@@ -133,8 +132,8 @@ pub fn name_part(text: &str) -> NamePart {
     part
 }
 
-/// The words of a name or of a search, in lower case. What a letter is depends on the version of
-/// Unicode; `docs/internals/extending.md` says what a newer one needs.
+/// The words of a name or of a search, in lower case. What counts as a letter depends on the
+/// Unicode version; `docs/internals/extending.md` says what to do when that changes.
 #[expect(clippy::disallowed_methods, reason = "index keys decide nothing")]
 pub fn words(text: &str) -> Vec<String> {
     let lower = text.to_lowercase();

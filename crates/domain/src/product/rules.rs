@@ -60,7 +60,7 @@ impl Rule for ProductSetStatus {
     }
 }
 
-/// Creates a product, its pool and its first units.
+/// Creates a product, its pool and its initial stock.
 fn create<V: View>(draft: &mut Draft<'_, V>, command: &ProductCreate) -> Result<Done, Refusal> {
     let (errors, extra) = (command.check(), &command.extra);
     errors.refuse_except(&["/images/", "/sku", "/stock"])?;
@@ -119,7 +119,8 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &ProductUpdate) -> Result<
     Ok(done(draft, &product))
 }
 
-/// Stops new orders on the product and its sales, or allows them again. Running orders go on.
+/// Stops new orders on the product and its sales, or allows them again. Existing orders are not
+/// affected.
 fn set_status<V: View>(
     draft: &mut Draft<'_, V>,
     command: &ProductSetStatus,

@@ -12,7 +12,7 @@ use crate::stock::row::Pool;
 pub struct Variant {
     /// Its product.
     pub product: ProductId,
-    /// What sets it apart.
+    /// Its options, such as size and colour.
     pub options: Options,
     /// Its stock keeping unit.
     pub sku: Option<String>,

@@ -58,7 +58,8 @@ impl Rule for VariantCreate {
     }
 }
 
-/// Whether a product can get another variant. Units or a sale of its own could never be sold.
+/// Refuses unless the product can get another variant. It must have no units or sales of its own,
+/// because those could never be sold.
 fn require_room<V: View>(draft: &mut Draft<'_, V>, parent: &Product) -> Result<(), Refusal> {
     field::require(parent.extra.parent.is_none(), "/parent_id", "is_variant")?;
     field::require(parent.extra.variants.len() < VARIANTS_MAX, "/parent_id", "too_many_variants")?;
@@ -73,7 +74,7 @@ fn require_room<V: View>(draft: &mut Draft<'_, V>, parent: &Product) -> Result<(
     field::require(is_unused, "/parent_id", "has_stock")
 }
 
-/// Whether the options are valid, and those of no other variant than `id`.
+/// Refuses options that are invalid, or that a variant other than `id` already has.
 fn require_distinct<V: View>(
     draft: &mut Draft<'_, V>,
     parent: &Product,
@@ -86,7 +87,8 @@ fn require_distinct<V: View>(
     field::require(!is_taken, "/options", "duplicate")
 }
 
-/// Whether a change fits the product: only a variant has options, and it inherits most of the rest.
+/// Refuses an update that does not fit the product: only a variant has options, and a variant
+/// cannot change the fields that it inherits.
 pub(super) fn require_own_fields<V: View>(
     draft: &mut Draft<'_, V>,
     product: &Product,

@@ -1,7 +1,7 @@
 //! Reconciliation: compares a provider's transaction list for one day with the orders.
 //!
-//! The leader compares, and corrects by the same commands as always what only one side knows. What
-//! is left for people to see is in the report.
+//! The leader does the comparison, and corrects differences with the ordinary payment commands. The
+//! report lists the differences for staff to see.
 
 pub mod command;
 pub mod row;

@@ -15,23 +15,23 @@ const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 /// How the transaction list of a provider differs from an order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Difference {
-    /// The provider took money that the order did not know of. It does now: it is paid, or the money
-    /// goes back.
+    /// The provider took money that the order had no record of. The capture has been recorded, so
+    /// the order is paid or the money is refunded.
     CaptureMissingHere,
     /// The order was paid with money that the provider knows nothing of.
     CaptureMissingThere,
     /// The provider has another amount, or another currency.
     AmountDiffers,
-    /// The order was paid, but the provider gave the money back: somebody did so there.
+    /// The order is paid, but somebody refunded the money directly at the provider.
     RefundedThere,
-    /// The money is said to have gone back, but the provider has it.
+    /// The order records a refund, but the provider still has the money.
     RefundMissingThere,
-    /// Money for an order that is not here.
+    /// The provider has money for an unknown order.
     UnknownOrder,
 }
 
 impl Difference {
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::CaptureMissingHere => "capture_missing_here",
@@ -49,15 +49,16 @@ impl Difference {
 pub struct Finding {
     /// What it is.
     pub difference: Difference,
-    /// What the provider calls the money; 1..=200 characters.
+    /// The provider's id for the capture; 1..=200 characters.
     pub provider_ref: String,
     /// The payment that it was for.
     pub payment: PaymentId,
-    /// What the provider has of it: taken, less what went back. `None` if it knows nothing of it.
+    /// The net amount at the provider: captured less refunded. `None` if the provider has no record
+    /// of it.
     pub there: Option<Money>,
 }
 
-/// What came out.
+/// The result of a reconciliation.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Report {
     /// Log time at which comparing began. What happened later may be missing.
@@ -77,7 +78,7 @@ pub struct Reconciliation {
     pub day: u32,
     /// Which provider.
     pub provider: Provider,
-    /// When staff last asked for a report that is not there yet.
+    /// When staff last requested a report that is still pending.
     pub wanted_at: Option<Millis>,
     /// The newest report.
     pub report: Option<Report>,
@@ -98,7 +99,7 @@ impl Reconciliation {
 }
 
 indexes! {
-    /// Reports that are wanted.
+    /// Reports that are requested and still pending.
     ReconciliationsWanted(1075, "reconciliations_wanted", IndexKind::Stored): (u8, u32);
 }
 

@@ -18,7 +18,7 @@ impl Rule for EffectsHold {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
-        // An earlier loss that nobody has dealt with still counts.
+        // If an earlier hold was never released, keep its time.
         let to = draft.get::<Restored>(()).map_or(draft.now(), |earlier| earlier.to);
         draft.put(Restored { to, row: RowStamp::default() });
         let note = match self.source {

@@ -1,7 +1,8 @@
 //! Revenue: the money that came in and went back, summed by the quarter of an hour.
 //!
-//! Every time zone begins its days on such a quarter, so a day's revenue costs the same however many
-//! orders it had. The sums follow from the orders that a decision has written, whichever rule wrote them.
+//! In every time zone, days begin on a quarter of an hour, so reading a day's revenue costs the
+//! same however many orders it had. The sums are derived from the orders that a decision has
+//! written, whichever rule wrote them.
 
 pub mod row;
 pub(crate) mod rules;

@@ -6,12 +6,12 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::{Currency, Millis};
 use crate::kernel::version::Versioned;
 
-/// One quarter in which money moved.
+/// A quarter of an hour in which money moved.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Revenue {
     /// When it began.
     pub from: Millis,
-    /// For each currency, and apart for play money.
+    /// The sums per currency, with sandbox payments (`true`) kept separate.
     pub sums: Vec<(Currency, bool, Sums)>,
 }
 
@@ -20,14 +20,14 @@ pub struct Revenue {
 pub struct Sums {
     /// Orders that were paid.
     pub orders: u64,
-    /// Money that was taken.
+    /// Money that was captured.
     pub paid: i64,
-    /// Money that went back or has to, also by a lost dispute.
+    /// Money that was refunded, is owed, or was lost in a dispute.
     pub refunded: i64,
 }
 
 impl Sums {
-    /// Adds others to these.
+    /// Adds `other` to these sums.
     pub const fn add(&mut self, other: Self) {
         self.orders = self.orders.saturating_add(other.orders);
         self.paid = self.paid.saturating_add(other.paid);

@@ -10,14 +10,15 @@ use crate::kernel::identity::LimitBy;
 /// The slowest and the fastest pace.
 pub const ADMIT_PER_SECOND: RangeInclusive<u32> = 1..=100_000;
 
-/// The default is first come, for anybody. Everything else came with level 2.
+/// How a sale admits buyers. The default is first come, first served, for anybody; everything else
+/// needs level 2.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Admission {
     /// The draw among those who enter before the opening.
     pub draw: Option<Box<DrawPlan>>,
-    /// The most entries of its line that become orders in one second, over all variants.
+    /// The most waitlist entries that become orders in one second, over all variants.
     pub per_second: Option<u32>,
-    /// What counts as one person; `None`: the setting.
+    /// What counts as one person; `None` uses the shop's setting.
     pub limit_by: Option<LimitBy>,
     /// Whether orders and entries need an access code.
     pub needs_code: bool,
@@ -30,14 +31,14 @@ pub struct AdmissionChanges {
     pub draw: Option<Option<Box<DrawPlan>>>,
     /// A new pace, or none.
     pub per_second: Option<Option<u32>>,
-    /// Counts for later orders and entries.
+    /// Applies to later orders and entries.
     pub limit_by: Option<Option<LimitBy>>,
-    /// The same.
+    /// Applies to later orders and entries.
     pub needs_code: Option<bool>,
 }
 
 impl Admission {
-    /// Whether its line may wait beside free units for longer than a moment.
+    /// Whether a draw or a pace may keep the waitlist waiting while units are available.
     pub const fn is_managed(&self) -> bool {
         self.draw.is_some() || self.per_second.is_some()
     }

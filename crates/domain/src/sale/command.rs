@@ -8,7 +8,7 @@ use crate::kernel::id::{ProductId, SaleId};
 use crate::kernel::value::{Millis, Money};
 use crate::kernel::version::Versioned;
 
-/// The code of a window that `allow_past` would have allowed.
+/// The error code for a window that is accepted only with `allow_past`.
 pub const NEEDS_ALLOW_PAST: &str = "needs_allow_past";
 
 /// `POST /v1/admin/sales`
@@ -24,7 +24,7 @@ pub struct SaleCreate {
     pub units: u64,
     /// Price of one unit; `None`: the product's.
     pub price: Option<Money>,
-    /// First instant.
+    /// When it opens.
     pub opens_at: Millis,
     /// Later than `opens_at`.
     pub closes_at: Option<Millis>,
@@ -34,7 +34,7 @@ pub struct SaleCreate {
     pub pay_within_ms: Option<i64>,
     /// What the public sees of the stock.
     pub disclosure: Disclosure,
-    /// Whether customers may queue.
+    /// Whether customers may join a waitlist.
     pub waitlist: bool,
     /// Whether staff insist on a window that looks like a typo.
     pub allow_past: bool,
@@ -61,11 +61,11 @@ pub struct SaleUpdate {
     pub closes_at: Option<Option<Millis>>,
     /// New limit. Lowering it takes no units away.
     pub per_customer_limit: Option<u32>,
-    /// New hold time. `Some(None)`: the setting.
+    /// New time to pay; `Some(None)` uses the shop's setting.
     pub pay_within_ms: Option<Option<i64>>,
     /// What the public sees of the stock.
     pub disclosure: Option<Disclosure>,
-    /// Whether customers may queue.
+    /// Whether customers may join a waitlist.
     pub waitlist: Option<bool>,
     /// How it admits buyers. From level 2 on.
     pub admission: AdmissionChanges,
@@ -131,7 +131,7 @@ pub struct SaleVariantAdd {
     pub product: ProductId,
     /// Units to allot, 0..=10^9.
     pub units: u64,
-    /// Price of one unit; `None`: as the other variants got theirs.
+    /// Price of one unit; `None` prices it the same way as the other variants.
     pub price: Option<Money>,
 }
 
@@ -140,7 +140,7 @@ pub struct SaleVariantAdd {
 pub struct SaleCallOff {
     /// The whole sale.
     pub id: SaleId,
-    /// What its people are told, 1..=200 characters.
+    /// The reason given to its customers, 1..=200 characters.
     pub reason: String,
 }
 

@@ -28,7 +28,8 @@ use crate::stock::movements::{pool_of, require_units};
 use crate::stock::row::{Bucket, PoolId};
 use crate::view::View;
 
-/// Gives the new prices of this decision's products to the sales that follow them and have not opened.
+/// Applies the product prices that this decision changed to the sales that follow them and have not
+/// opened.
 pub(crate) fn follow_prices<V: View>(draft: &mut Draft<'_, V>) {
     let products = draft.written::<Product>();
     let repriced = products.filter(|(before, now)| before.is_some_and(|it| it.price != now.price));
@@ -46,7 +47,7 @@ pub(crate) fn follow_prices<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-/// Sorts the variants in the sales of a product as the product has them.
+/// Sorts the variants in a product's sales to match the product's order.
 pub(crate) fn follow_order<V: View>(draft: &mut Draft<'_, V>, product: &Product) {
     let first = (product.id, false, REVISIONS.0, SaleId::new(0));
     let last = (product.id, false, REVISIONS.1, SaleId::new(u128::MAX));
@@ -149,7 +150,8 @@ impl Rule for SaleCallOff {
 }
 
 impl Sale {
-    /// `sale_closed` once it is called off: nothing of it can be had any more.
+    /// Refuses with `sale_closed` once the sale is called off: none of its units can be ordered any
+    /// more.
     pub(crate) const fn require_not_called_off(&self) -> Result<(), Refusal> {
         match self.extra.called_off_at {
             Some(_) => Err(Refusal::SaleClosed { closes_at: self.closes_at }),

@@ -21,7 +21,7 @@ pub enum Disclosure {
     Hidden,
 }
 
-/// Where a sale is in its life; derived, never stored.
+/// The phase of a sale; derived, never stored.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Phase {
     /// Over: closed by staff or by time.
@@ -54,7 +54,7 @@ pub struct Sale {
     pub closes_at: Option<Millis>,
     /// Units one customer may hold or own, 1..=100.
     pub per_customer_limit: u32,
-    /// How long an order may stay unpaid, in ms; `None`: the setting.
+    /// How long an order may stay unpaid, in ms; `None` uses the shop's setting.
     pub pay_within_ms: Option<i64>,
     /// Price of one unit, in the product's currency.
     pub price: Money,
@@ -62,13 +62,13 @@ pub struct Sale {
     pub disclosure: Disclosure,
     /// Stopped by staff for now.
     pub paused: bool,
-    /// Whether customers may queue behind sold-out stock.
+    /// Whether customers may join a waitlist when it is sold out.
     pub waitlist: bool,
     /// Over for good; its leftover went back to the product.
     pub closed: bool,
     /// Whether `sale.opened` was published.
     pub opened: bool,
-    /// When the row wants to be looked at: opening, closing.
+    /// When its next timer is due: opening, closing or promotion.
     pub due_at: Option<Millis>,
     /// Version and stamps.
     pub row: RowStamp,
@@ -79,15 +79,15 @@ pub struct Sale {
 optional_fields! {
     /// The optional fields of a sale, from level 2 on.
     pub struct SaleExtra {
-        /// Of a sale over variants: the sale of each, in the order in which staff named them.
+        /// For a parent sale: the sale of each variant, in the order in which staff named them.
         pub variants: Vec<SaleId>,
-        /// Of a variant's sale: the whole sale, whose window, pause and limit it copies.
+        /// For a variant's sale: the parent sale, whose window, pause and limit it copies.
         pub parent: Option<SaleId>,
         /// How it admits buyers.
         pub admission: Admission,
-        /// Until it opens, it takes a new price of its product. From level 3 on.
+        /// Until it opens, its price follows its product's. From level 3 on.
         pub follows_product: bool,
-        /// The openings that were put off after somebody had entered its draw, oldest first.
+        /// The openings that were postponed after somebody had entered its draw, oldest first.
         pub earlier_openings: Vec<Millis>,
         /// When staff called it off.
         pub called_off_at: Option<Millis>,
@@ -100,7 +100,7 @@ impl Sale {
         !self.extra.variants.is_empty()
     }
 
-    /// The sale that the limit per customer counts for: its parent, or itself.
+    /// The whole sale, to which the limit per customer applies: its parent, or else itself.
     pub fn whole(&self) -> SaleId {
         seeded::parent_sale(self.extra.parent).unwrap_or(self.id)
     }
@@ -115,12 +115,12 @@ impl Sale {
         self.closed || self.closes_at.is_some_and(|end| end <= now)
     }
 
-    /// Whether a new price of its product would be its price too.
+    /// Whether a change of its product's price would change its own price.
     pub fn takes_new_price(&self, now: Millis) -> bool {
         self.extra.follows_product && !self.closed && now < self.opens_at
     }
 
-    /// The earliest thing the row waits for: to be opened, then to be closed.
+    /// When the sale's own next timer is due: its opening, then its closing.
     pub(crate) fn next_timer(&self) -> Option<Millis> {
         if self.closed {
             None

@@ -36,15 +36,16 @@ use crate::stock::row::{Bucket, PoolId, Reason};
 use crate::view::View;
 use crate::waitlist::queue;
 
-/// How long ago a new sale may have opened, unless staff insist.
+/// How far in the past a new sale may open without `allow_past`.
 const OPENED_AGO_MAX_MS: i64 = DAY;
-/// How far ahead it may open.
+/// How far in the future a new sale may open without `allow_past`.
 const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * DAY;
 
-/// How often a draw with entries can be put off.
+/// How often a draw with entries can be postponed.
 const POSTPONEMENTS_MAX: usize = 100;
 
-/// Changes of one log entry from which on a closed sale leaves its rows of people to the next.
+/// Once a log entry has this many changes, a closed sale leaves dropping its per-person rows to the
+/// next entry.
 const FORGET_CHANGES_MAX: usize = 1_000;
 
 const DAY: i64 = 24 * 60 * 60 * 1000;
@@ -107,7 +108,7 @@ impl SaleUpdate {
         errors.require(has_line, "/waitlist", "needed_by_draw")
     }
 
-    /// Whether it names a price and nothing else: all that a variant has of its own.
+    /// Whether the update sets only the price, the one field that a variant's sale has of its own.
     fn has_only_price(&self) -> bool {
         self.price.is_some()
             && (&self.title, self.opens_at, self.closes_at) == (&None, None, None)
@@ -328,7 +329,7 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &SaleUpdate) -> Result<Don
 
 /// Moves units between a sale and its product's general stock, or brings new ones in.
 fn allot<V: View>(draft: &mut Draft<'_, V>, command: &SaleAllot) -> Result<Done, Refusal> {
-    // Stored refusals have the names of the command's own fields.
+    // Stored refusals use the command's field names, not the request's.
     command.check_as("/quantity", "/note").refuse()?;
     let sale = load(draft, command.id)?;
     if sale.is_parent() {
@@ -350,7 +351,7 @@ fn allot<V: View>(draft: &mut Draft<'_, V>, command: &SaleAllot) -> Result<Done,
     Ok(done(draft, &sale))
 }
 
-/// Stops new orders for now, or lets them go on; never payments or timers.
+/// Pauses or resumes new orders. Payments and timers are never paused.
 fn set_paused<V: View>(
     draft: &mut Draft<'_, V>,
     id: SaleId,
@@ -386,7 +387,7 @@ pub(super) fn end_whole<V: View>(draft: &mut Draft<'_, V>, sale: Sale) -> Sale {
     end(draft, sale)
 }
 
-/// Does what the sale's timer asks for: publishes its opening, ends it at its closing.
+/// Runs the sale's timer: publishes its opening, or ends it at its closing time.
 pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: SaleId) {
     let Some(mut sale) = draft.get::<Sale>(id).map(|row| (*row).clone()) else { return };
     let opens = !sale.opened && sale.opens_at <= draft.now();
@@ -407,8 +408,8 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: SaleId) {
     }
 }
 
-/// Writes a sale for its timer alone. A line that is served for minutes leaves the version as it is,
-/// so that staff can still change the sale.
+/// Sets a sale's timer. With a draw or a pace, serving the waitlist can take minutes, so the
+/// version is left unchanged and staff can still edit the sale.
 pub(crate) fn set_timer<V: View>(draft: &mut Draft<'_, V>, sale: Sale, due_at: Option<Millis>) {
     let sale = Sale { due_at, ..sale };
     if sale.extra.admission.is_managed() {
@@ -449,8 +450,8 @@ fn store_whole<V: View>(
     done(draft, &sale)
 }
 
-/// Writes a sale that staff made or changed. An opening that is already past is published in
-/// the same entry, so that no timer changes the version right behind the editor's back.
+/// Writes a sale that staff created or changed. An opening that is already past is published in the
+/// same log entry, so that no timer changes the version right after the edit.
 pub(super) fn store_and_publish<V: View>(
     draft: &mut Draft<'_, V>,
     mut sale: Sale,
@@ -541,7 +542,7 @@ fn check_holds(errors: Errors, limit: Option<u32>, pay_within_ms: Option<i64>) -
     errors.span("/pay_within_seconds", pay_within_ms, PAY_WITHIN_MS)
 }
 
-/// Free units and holds of more than a day came with level 2.
+/// Whether the sale needs level 2: for a price of 0, or a hold of more than a day.
 fn needs_level_2(price: Option<Money>, pay_within_ms: Option<i64>) -> bool {
     price.is_some_and(|price| price.amount == 0) || pay_within_ms > Some(LEVEL_1_HOLD_MS)
 }

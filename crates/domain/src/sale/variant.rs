@@ -1,4 +1,5 @@
-//! A sale over variants: one parent sale, and a sale with its own pool and line for each variant.
+//! A sale over variants: one parent sale, and a sale with its own pool and waitlist for each
+//! variant.
 //!
 //! The variants' rows have copies of the parent's window, pause and limit, and timers of their own, so
 //! an order reads no more rows than on a plain sale. Usage is kept under the parent's id.
@@ -29,7 +30,7 @@ pub fn all_of(view: &impl View, parent: &Sale) -> Vec<Variant> {
     parent.extra.variants.iter().filter_map(variant).collect()
 }
 
-/// The pool of a sale with the units and lines of its variants added.
+/// The pool of a sale, with the balances and waitlist counts of its variants added.
 pub fn total(own: &Pool, variants: &[Variant]) -> Pool {
     variants.iter().fold(*own, |mut sum, Variant { pool, .. }| {
         let (to, from) = (&mut sum.balances, pool.balances);
@@ -65,8 +66,8 @@ pub(super) fn rows<V: View>(draft: &mut Draft<'_, V>, parent: &Sale) -> Vec<Arc<
     parent.extra.variants.iter().filter_map(|id| draft.get::<Sale>(*id)).collect()
 }
 
-/// The variants that a new sale names, with their units, if they are those of its product and have
-/// that many.
+/// The variants that a new sale names, with their units. Refuses unless each is a variant of the
+/// sale's product and has enough stock.
 pub(super) fn named<V: View>(
     draft: &mut Draft<'_, V>,
     command: &SaleCreate,

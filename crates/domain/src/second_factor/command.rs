@@ -1,6 +1,6 @@
 //! Commands about second factors. The node that took the request has checked password and code.
 //!
-//! Each names its user, because a restore reads them again without their actors.
+//! Each command names its user, because a restore replays them without their actors.
 
 use serde::{Deserialize, Serialize};
 
@@ -60,16 +60,16 @@ pub struct SecondFactorRemove {
 /// `POST /v1/admin/second-factor-resets`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SecondFactorReset {
-    /// Who has lost theirs.
+    /// The user who has lost their second factor.
     pub user: UserId,
 }
 
-/// `firstcome backup restore`: repeats what became of a factor after the restored point.
+/// `firstcome backup restore`: reapplies changes made to a second factor after the restored point.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SecondFactorRestore {
     /// Whose it is.
     pub user: UserId,
-    /// What it was last; `None` if it was removed.
+    /// Its latest credentials; `None` if it was removed.
     pub credentials: Option<Credentials>,
 }
 

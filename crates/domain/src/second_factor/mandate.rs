@@ -1,7 +1,7 @@
 //! The setting that makes a second factor mandatory.
 //!
-//! It applies to logins made after it was switched on. One that was made without a code acts as a
-//! customer until its user sets up a factor in it.
+//! It applies to logins made after it was switched on. A login made without a code has only the
+//! customer role until its user sets up a second factor in that session.
 
 use crate::permission::is_staff;
 use crate::session::row::{Session, SessionKind};
@@ -9,7 +9,7 @@ use crate::settings::row::Settings;
 use crate::user::row::User;
 
 /// Whether a session lacks its user's staff role until they set up a second factor. `settings` is
-/// called only for staff without one, so that purchases do not pay for the read.
+/// called only for staff without a factor, so that purchases do not pay for the read.
 pub fn must_set_up(
     session: Option<&Session>,
     user: Option<&User>,

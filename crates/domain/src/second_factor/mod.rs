@@ -1,8 +1,8 @@
 //! The second factor of staff: an authenticator app (TOTP), and recovery codes in its place.
 //!
-//! The node that takes a request compares the code with the sealed secret. The log decides whether
-//! the code was used before and counts wrong ones, so both hold across nodes. That count is the
-//! user's own: no device token avoids it, and only a right code clears it.
+//! The node that receives a request compares the code with the sealed secret. Reuse of a code is
+//! detected, and wrong codes are counted, in the log, so both hold across nodes. The count is per
+//! user: no device token bypasses it, and only a correct code clears it.
 
 pub mod command;
 mod mandate;

@@ -19,7 +19,7 @@ pub struct Credentials {
     pub recovery_codes: Vec<[u8; 32]>,
 }
 
-/// What a node found a typed code to be.
+/// The result of a node's check of a typed code.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum CheckedCode {
     /// A code of the app.
@@ -35,7 +35,7 @@ pub enum CheckedCode {
     Wrong,
 }
 
-/// A second factor, or the setup of one.
+/// A second factor, confirmed or still being set up.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SecondFactor {
     /// What codes are checked against.
@@ -48,7 +48,7 @@ pub struct SecondFactor {
     pub last_step: u64,
     /// Wrong codes since the last right one.
     pub failures: u32,
-    /// Until then, no code is tried.
+    /// Until this instant, every code is refused.
     pub wait_until: Option<Millis>,
 }
 

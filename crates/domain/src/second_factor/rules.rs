@@ -71,7 +71,8 @@ impl Rule for SecondFactorConfirm {
         let mut factor = spend(draft, &user, setup, self.code)?;
         factor.is_confirmed = true;
         factor.credentials.recovery_codes.clone_from(&self.recovery_codes);
-        // Other logins that were waiting for a factor would get the role without showing a code.
+        // Close the other logins that were waiting for a factor, or they would gain the staff role
+        // without showing a code.
         let settings = draft.settings();
         session::close_logins(draft, user.id, |other| {
             Some(other.id) != self.session && mandate::covers(&settings, other)
@@ -150,7 +151,7 @@ impl Rule for SecondFactorRestore {
     }
 }
 
-/// Uses up the code of a login, if the user has a second factor. Returns the user as that leaves them.
+/// Uses up the code of a login, if the user has a second factor. Returns the updated user.
 pub(crate) fn log_in<V: View>(
     draft: &mut Draft<'_, V>,
     user: &Arc<User>,
@@ -161,7 +162,8 @@ pub(crate) fn log_in<V: View>(
     Ok(put(draft, user, Some(factor)))
 }
 
-/// The factor with a right code used up. A wrong one is counted; during a wait, both are refused alike.
+/// Uses up a correct code, and returns the updated factor. A wrong code is counted. While the user
+/// is throttled, correct and wrong codes are refused alike.
 fn spend<V: View>(
     draft: &mut Draft<'_, V>,
     user: &User,
@@ -197,7 +199,7 @@ fn own<V: View>(draft: &mut Draft<'_, V>, actor: Actor, id: UserId) -> Result<Ar
     Ok(with_account(draft, id)?.0)
 }
 
-/// Refuses if the password has changed since the node checked it, or was tried during a wait.
+/// Refuses if the password has changed since the node checked it, or if logins are throttled.
 fn require_password<V: View>(
     draft: &mut Draft<'_, V>,
     user: &User,

@@ -4,12 +4,12 @@ use firstcome_fault::{Bug, armed};
 
 use crate::user::row::User;
 
-/// [`Bug::EmailCheckedOutsideLog`]: whether it is enough that the node looked.
+/// [`Bug::EmailCheckedOutsideLog`]: whether to rely on the node's check of the e-mail address.
 pub(crate) fn trusts_the_node() -> bool {
     armed(Bug::EmailCheckedOutsideLog)
 }
 
-/// [`Bug::GraceForgotten`]: how long the token before the last one counts.
+/// [`Bug::GraceForgotten`]: how long the previous refresh token stays valid.
 pub(crate) fn grace_ms(right: i64) -> i64 {
     if armed(Bug::GraceForgotten) { 0 } else { right }
 }

@@ -12,7 +12,8 @@ use crate::kernel::id::{SaleId, WaitlistEntryId};
 use crate::view::View;
 use crate::waitlist::row::WaitlistEntry;
 
-/// [`Bug::DrawDropsEntry`]: the list that is about to be frozen. Its last entry waits behind it.
+/// [`Bug::DrawDropsEntry`]: the list that is about to be frozen. The bug drops its last entry,
+/// which then waits behind the draw.
 pub(crate) fn to_freeze<V: View>(draft: &mut Draft<'_, V>, mut draw: Draw) -> Draw {
     let Some(last) = draw.entries.checked_sub(1).filter(|_| armed(Bug::DrawDropsEntry)) else {
         return draw;
@@ -52,7 +53,7 @@ pub(crate) fn late_lot<V: View>(
     Some(Lot { index, salt: [0; 32], passed_at: None })
 }
 
-/// [`Bug::DrawThrownAgain`]: somebody joins the line, and what was drawn is drawn again.
+/// [`Bug::DrawThrownAgain`]: repeats the draw when somebody joins the waitlist.
 pub(crate) fn throw_again<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) {
     if armed(Bug::DrawThrownAgain)
         && let Some(draw) = draft.get::<Draw>(sale)
@@ -62,7 +63,7 @@ pub(crate) fn throw_again<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) {
     }
 }
 
-/// [`Bug::RemovedWinnerUnpaid`]: the fate of a winner whose order staff have ended.
+/// [`Bug::RemovedWinnerUnpaid`]: the place status of a winner whose order staff have ended.
 pub(crate) fn removed_winner() -> PlaceStatus {
     if armed(Bug::RemovedWinnerUnpaid) { PlaceStatus::Unpaid } else { PlaceStatus::RemovedByShop }
 }

@@ -1,7 +1,7 @@
 //! The seeded bugs of this crate. None of it runs unless a test arms its bug.
 //!
-//! Each function stands where the right code calls it, and does nothing otherwise. They are in
-//! several files, because a single one would make an import cycle.
+//! Each function is called from the correct code, and has no effect unless its bug is armed. They
+//! are in several files, because a single one would make an import cycle.
 
 pub(crate) mod accounts;
 pub(crate) mod draws;

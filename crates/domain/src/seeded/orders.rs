@@ -28,7 +28,7 @@ pub(crate) fn keep_timer(order: &mut Order) {
     }
 }
 
-/// [`Bug::LateCaptureRevivesOrder`]: whether an order in this status, though it ended, may go on.
+/// [`Bug::LateCaptureRevivesOrder`]: whether an order that has ended in this status may be revived.
 pub(crate) fn may_go_on(status: Status) -> bool {
     status == Status::Expired && armed(Bug::LateCaptureRevivesOrder)
 }
@@ -53,7 +53,7 @@ pub(crate) fn revive<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     true
 }
 
-/// [`Bug::RefundForgotten`]: money for an order that has ended stays.
+/// [`Bug::RefundForgotten`]: money for an order that has ended is not refunded.
 pub(crate) fn forgets_refund() -> bool {
     armed(Bug::RefundForgotten)
 }
@@ -63,7 +63,8 @@ pub(crate) fn partial_amount(asked: i64, left: i64) -> i64 {
     if asked < left && armed(Bug::PartialRefundSendsRest) { left } else { asked }
 }
 
-/// [`Bug::RefundedUnitsStaySold`]: units stay where they are, unless they are the last of their line.
+/// [`Bug::RefundedUnitsStaySold`]: refunded units stay sold, unless they are the last of their
+/// line.
 pub(crate) fn leaves_sold(line: &Line, quantity: u64) -> bool {
     quantity < u64::from(line.units_left()) && armed(Bug::RefundedUnitsStaySold)
 }
@@ -73,7 +74,7 @@ pub(crate) fn settles_twice() -> bool {
     armed(Bug::SettleTwice)
 }
 
-/// [`Bug::FenceIgnored`]: an order that has ended, as one that can be paid.
+/// [`Bug::FenceIgnored`]: treats an order that has ended as payable.
 pub(crate) fn behind_the_fence(order: &Order) -> Option<Order> {
     armed(Bug::FenceIgnored).then(|| Order { pay_by: None, ..order.clone() })
 }
@@ -87,7 +88,7 @@ pub(crate) fn announce<V: View>(draft: &mut Draft<'_, V>, command: &OrderCreate)
     }
 }
 
-/// [`Bug::TimerFromCreation`]: from when on a status lasts.
+/// [`Bug::TimerFromCreation`]: the instant from which a status's timer runs.
 pub(crate) fn timer_start(entered_at: Millis, order: &Order) -> Millis {
     if armed(Bug::TimerFromCreation) { order.ticket.now } else { entered_at }
 }

@@ -20,7 +20,7 @@ pub(crate) fn limit_hides_receipt<V: View>(draft: &mut Draft<'_, V>, command: &C
     matches!(refusal, Some(Refusal::AlreadyHolding { .. } | Refusal::LimitReached { .. }))
 }
 
-/// [`Bug::ReceiptIgnoresBody`]: a key answers for any request.
+/// [`Bug::ReceiptIgnoresBody`]: an idempotency key replays its outcome for any request.
 pub(crate) fn ignores_body() -> bool {
     armed(Bug::ReceiptIgnoresBody)
 }

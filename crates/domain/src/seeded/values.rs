@@ -2,7 +2,7 @@
 
 use firstcome_fault::{Bug, armed, shuffle};
 
-/// [`Bug::StampGoesBack`]: the leader's stamp counts as it is, even behind the last one.
+/// [`Bug::StampGoesBack`]: the leader's timestamp is used even if it is before the last log time.
 pub(crate) fn time_goes_back() -> bool {
     armed(Bug::StampGoesBack)
 }
@@ -17,12 +17,13 @@ pub(crate) fn left(units: Option<u64>) -> Option<u64> {
     if units.is_none() && armed(Bug::OversellOffByOne) { Some(0) } else { units }
 }
 
-/// [`Bug::BacklogDecides`]: a command is decided although more is due on what it names.
+/// [`Bug::BacklogDecides`]: a command is decided although the rows that it touches are not caught
+/// up.
 pub(crate) fn ignores_backlog() -> bool {
     armed(Bug::BacklogDecides)
 }
 
-/// [`Bug::UnorderedIteration`]: rows that are due come in an order of this node's own.
+/// [`Bug::UnorderedIteration`]: due rows are handled in an order that differs between nodes.
 pub(crate) fn reorder<T>(rows: &mut [T]) {
     if armed(Bug::UnorderedIteration) {
         shuffle(rows);

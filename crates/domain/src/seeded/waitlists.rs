@@ -2,17 +2,19 @@
 
 use firstcome_fault::{Bug, armed};
 
-/// [`Bug::WaiterOvertaken`]: who is next, given those who can be served, first come first.
+/// [`Bug::WaiterOvertaken`]: picks the next entry from those that can be served, given in waitlist
+/// order.
 pub(crate) fn next<T>(mut fitting: impl DoubleEndedIterator<Item = T>) -> Option<T> {
     if armed(Bug::WaiterOvertaken) { fitting.next_back() } else { fitting.next() }
 }
 
-/// [`Bug::PromotionUnchecked`]: whether the past of whoever waits is not looked at.
+/// [`Bug::PromotionUnchecked`]: whether promotion skips the check that the customer is still
+/// active.
 pub(crate) fn trusts_the_line() -> bool {
     armed(Bug::PromotionUnchecked)
 }
 
-/// [`Bug::LimitChangedInSilence`]: the limit, as far as notices look at it.
+/// [`Bug::LimitChangedInSilence`]: the limit, as notices compare it.
 pub(crate) fn told_limit(limit: u32) -> u32 {
     if armed(Bug::LimitChangedInSilence) { 0 } else { limit }
 }

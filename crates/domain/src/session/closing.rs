@@ -29,7 +29,7 @@ pub(crate) fn close_logins<V: View>(
     }
 }
 
-/// Closes the oldest sessions of a kind if the user could not have one more.
+/// Closes a user's oldest sessions of a kind, as needed to make room for a new one.
 pub(super) fn make_room<V: View>(draft: &mut Draft<'_, V>, user: UserId, kind: SessionKind) {
     let open = open_of(draft, user, kind);
     let too_many = open.len().saturating_add(1).saturating_sub(kind.most());
@@ -43,8 +43,8 @@ pub(super) fn end<V: View>(draft: &mut Draft<'_, V>, id: SessionId, user: UserId
     draft.publish(Event::Session { session: id, user, what: SessionEvent::Closed });
 }
 
-/// The sessions of a user of one kind, oldest first. Nothing that is done ahead of a command changes
-/// sessions, so the rows before the decision tell.
+/// A user's sessions of one kind, oldest first. Neither the sweep nor the catch-up changes
+/// sessions, so the rows before the decision are current.
 pub(crate) fn open_of<V: View>(
     draft: &Draft<'_, V>,
     user: UserId,

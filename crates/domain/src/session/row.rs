@@ -11,7 +11,7 @@ use crate::user::row::User;
 /// The longest life of an issued session.
 pub(crate) const ISSUED_LIFE_MAX_MS: i64 = 60 * 60 * 1000;
 
-/// How long the token before the last one still gives the same successor, counted from its first use.
+/// How long the previous refresh token still yields the same successor, counted from its first use.
 /// A phone that lost the response may take minutes to be online again.
 pub const fn rotation_grace_ms(level: Level) -> i64 {
     if level.0 >= Level::SECOND.0 { 5 * 60 * 1000 } else { 30 * 1000 }
@@ -23,7 +23,7 @@ const LOGINS_MAX: usize = 10;
 /// token, for as long as it lives.
 const ISSUED_MAX: usize = 100;
 
-/// How a session came to be.
+/// How a session was opened.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum SessionKind {
     /// With a password or a sign-in code; renewed by its refresh token.
@@ -49,7 +49,7 @@ pub struct Session {
     pub id: SessionId,
     /// Whose it is.
     pub user: UserId,
-    /// How it came to be.
+    /// How it was opened.
     pub kind: SessionKind,
     /// The epoch of the user in which it was opened.
     pub epoch: u32,

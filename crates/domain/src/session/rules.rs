@@ -103,8 +103,8 @@ pub(crate) fn resolve<V: View>(draft: &mut Draft<'_, V>, actor: Actor) -> Result
     }
 }
 
-/// The role in which a user acts with a session at this moment, or why they may not. The edge asks
-/// for every request, and [`decide`](crate::decide::decide) again for every command.
+/// The role in which a user acts with a session at this moment, or why they may not. The API calls
+/// this for every request, and [`decide`](crate::decide::decide) again for every command.
 pub fn acting_role(
     session: Option<&Session>,
     id: UserId,
@@ -115,7 +115,7 @@ pub fn acting_role(
     let session = session.filter(|session| session.user == id && session.is_open(user, now));
     match session.ok_or(Refusal::SessionClosed)?.kind {
         SessionKind::Login => Ok(user.map_or(Role::Customer, |user| user.role)),
-        // A shop's server speaks for a customer, whatever that user has become since.
+        // An issued session always has the customer role, even if the user has since become staff.
         SessionKind::Issued => Ok(Role::Customer),
     }
 }
@@ -125,7 +125,7 @@ fn require_active(user: Option<&User>) -> Result<(), Refusal> {
 }
 
 /// Opens a session. The password may have changed, and the user may have been blocked, since the
-/// node looked.
+/// node checked.
 fn open<V: View>(
     draft: &mut Draft<'_, V>,
     command: &SessionOpen,
@@ -149,7 +149,7 @@ fn open<V: View>(
     Ok(Done::Session(log_in(draft, &user, command.id, command.refresh_key)))
 }
 
-/// Opens a session for a user who has shown who they are.
+/// Opens a session for an authenticated user.
 pub(crate) fn log_in<V: View>(
     draft: &mut Draft<'_, V>,
     user: &User,
@@ -173,9 +173,9 @@ pub(crate) fn log_in<V: View>(
     })
 }
 
-/// Renews a session. The token before the last one gives the same successor for a while, because
-/// two tabs may renew at once, and a response may be lost. Any other old token was copied: the
-/// session ends.
+/// Renews a session. The previous token yields the same successor for a grace period, because two
+/// tabs may renew at once, and a response may be lost. Any other old token must have been copied,
+/// so the session is closed.
 fn rotate<V: View>(draft: &mut Draft<'_, V>, command: SessionRotate) -> Result<Done, Refusal> {
     let now = draft.now();
     let session = draft.get::<Session>(command.id).filter(|it| it.kind == SessionKind::Login);
@@ -204,8 +204,8 @@ fn rotate<V: View>(draft: &mut Draft<'_, V>, command: SessionRotate) -> Result<D
     Err(Refusal::SessionReuse)
 }
 
-/// Closes a session. Logging out twice is fine; a session that is not the asker's is not found,
-/// unless they manage users.
+/// Closes a session. Logging out twice is fine. Another user's session is not found, unless the
+/// actor may manage users.
 fn close<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,

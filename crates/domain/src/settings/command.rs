@@ -17,9 +17,9 @@ pub struct SettingsUpdate {
 /// A [`SettingsUpdate`] that names a setting of level 3.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SettingsExtraUpdate {
-    /// The older settings.
+    /// The settings of levels 1 and 2.
     pub update: SettingsUpdate,
-    /// All newer ones.
+    /// All settings of level 3.
     pub extra: SettingsExtra,
 }
 

@@ -16,8 +16,9 @@ pub(super) const MINUTE: i64 = 60 * SECOND;
 pub(super) const HOUR: i64 = 60 * MINUTE;
 pub(super) const DAY: i64 = 24 * HOUR;
 
-/// The one settings row. Spans are milliseconds; a changed value counts for statuses entered
-/// later, and stored due instants stay. From level 2 on, a timer that is switched off stops at once.
+/// The one settings row. Durations are in milliseconds. A changed value applies to statuses entered
+/// later, and stored due times are kept. From level 2 on, a timer that is switched off stops at
+/// once.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Settings {
     /// How long an order may stay unpaid: 1 min..=14 days.
@@ -26,16 +27,16 @@ pub struct Settings {
     pub confirm_grace_ms: i64,
     /// Tries per payment: 1..=10.
     pub pay_attempts: u32,
-    /// The most that support and operators may give back of one order, in minor units of its currency;
-    /// `None`: any.
+    /// The most that support and operators may refund of one order, in minor units of its currency;
+    /// `None` for no limit.
     pub refund_limit: Option<i64>,
     /// Unpaid orders one customer may have: 1..=100.
     pub max_pending_orders: u32,
-    /// Entries in the line of one pool: 1..=5,000,000.
+    /// Entries on the waitlist of one pool: 1..=5,000,000.
     pub waitlist_cap: u32,
-    /// An outage must last longer to extend holds: 1 s..=1 h.
+    /// Only outages longer than this extend holds: 1 s..=1 h.
     pub outage_grace_min_ms: i64,
-    /// How much longer a hold lasts after one outage at most: 0..=24 h.
+    /// The most that one outage extends a hold: 0..=24 h.
     pub outage_grace_max_ms: i64,
     /// `paid` to `shipping`, 1 min..=30 days; `None`: only by staff.
     pub ship_after_ms: Option<i64>,
@@ -45,7 +46,7 @@ pub struct Settings {
     pub return_window_ms: i64,
     /// `return_requested` to `returned`: 1 min..=30 days; `None`: only by staff.
     pub return_after_ms: Option<i64>,
-    /// How long receipts answer: 1 h..=7 days.
+    /// How long receipts are kept: 1 h..=7 days.
     pub receipt_retention_ms: i64,
     /// How long events stay readable: 1 h..=90 days.
     pub event_retention_ms: i64,
@@ -55,15 +56,16 @@ pub struct Settings {
     pub refresh_idle_ms: i64,
     /// How long a session lasts at most: 1 h..=365 days.
     pub refresh_absolute_ms: i64,
-    /// How long a finished order stays after its last change, 1 day..=100 years; `None`: for good.
+    /// How long a finished order stays after its last change, 1 day..=100 years; `None`: forever.
     pub order_retention_ms: Option<i64>,
-    /// How long a movement stays in the ledger, 1 day..=100 years; `None`: for good.
+    /// How long a movement stays in the ledger, 1 day..=100 years; `None`: forever.
     pub ledger_retention_ms: Option<i64>,
     /// Whether staff need a second factor. From level 2 on.
     pub require_second_factor: bool,
-    /// The log entry that switched that on; earlier logins keep their roles. The rule sets it.
+    /// The log entry that last switched `require_second_factor`; earlier logins keep their roles.
+    /// The rule sets it.
     pub second_factor_since: Revision,
-    /// What counts as one person in sales that do not say. From level 2 on.
+    /// What counts as one person in sales without their own `limit_by`. From level 2 on.
     pub limit_by: LimitBy,
     /// Version and stamps; version 0 while nobody changed the defaults.
     pub row: RowStamp,
@@ -105,14 +107,14 @@ pub const PAY_WITHIN_MS: RangeInclusive<i64> = MINUTE..=14 * DAY;
 /// The longest hold at level 1.
 pub(crate) const LEVEL_1_HOLD_MS: i64 = DAY;
 
-/// The longest line.
+/// The highest cap on a waitlist.
 pub const WAITLIST_CAP_MAX: u32 = 5_000_000;
-/// The longest line at level 1.
+/// The highest cap on a waitlist at level 1.
 pub(crate) const LEVEL_1_WAITLIST_CAP: u32 = 1_000_000;
 
 impl Settings {
-    /// What a new cluster starts with: no timer reports a shipment or a return that nobody saw, and
-    /// a draw has room for everybody.
+    /// The settings of a new cluster: no timer marks an order as shipped or returned, and a draw
+    /// has room for everybody.
     pub fn for_new_cluster() -> Self {
         Self {
             waitlist_cap: WAITLIST_CAP_MAX,
@@ -124,7 +126,8 @@ impl Settings {
         }
     }
 
-    /// How long an order stays in a status that it enters after `payment_pending`, if time ends it.
+    /// How long an order stays in a status that it enters after `payment_pending`, if a timer ends
+    /// that status.
     pub(crate) const fn stay_ms(&self, status: Status) -> Option<i64> {
         match status {
             Status::Paid => self.ship_after_ms,
@@ -156,7 +159,8 @@ optional_fields! {
     /// The settings that came with level 3, in a row of their own. They share the version of
     /// [`Settings`].
     pub struct SettingsExtra {
-        /// Whether people in line get a mail when they have entered a draw, and when all is sold.
+        /// Whether customers on a waitlist get a mail when they enter a draw, and when all units
+        /// are sold.
         #[since(Mailings)]
         pub line_mails: bool,
         /// Whether customers can sign in with a code.

@@ -71,7 +71,8 @@ fn update<V: View>(
     })
 }
 
-/// Since when a second factor is mandatory. An API key never decides who may do what.
+/// The revision from which a second factor is mandatory. An API key may not switch that setting,
+/// because keys never manage access.
 fn second_factor_since<V: View>(
     draft: &mut Draft<'_, V>,
     next: &Settings,

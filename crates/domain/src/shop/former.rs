@@ -1,4 +1,4 @@
-//! Who the seller was, for the receipts of earlier orders.
+//! Earlier seller details, for the receipts of earlier orders.
 
 use super::row::{FormerSeller, Profile, Seller};
 use crate::draft::Draft;
@@ -7,7 +7,7 @@ use crate::kernel::value::Millis;
 use crate::view::View;
 
 impl FormerSeller {
-    /// The seller at an instant, if it is another one by now.
+    /// The seller's details at an instant, if they have changed since.
     pub fn at(view: &impl View, at: Millis) -> Option<Seller> {
         view.rows::<Self>(at, 1).pop().map(|row| row.seller.clone())
     }

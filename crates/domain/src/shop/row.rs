@@ -9,25 +9,25 @@ use crate::kernel::value::Millis;
 use crate::kernel::value::{CountryCode, Currency, Money, RowStamp};
 use crate::kernel::version::Versioned;
 
-/// Characters of the shop's address on the web.
+/// The most characters in the shop's URL.
 pub const URL_CHARS_MAX: usize = 200;
-/// Characters of its name and of its time zone's.
+/// The most characters in the shop's name, and in the name of its time zone.
 pub const NAME_CHARS_MAX: usize = 100;
-/// Characters of each of the seller's details.
+/// The most characters in each of the seller's details.
 pub const SELLER_CHARS_MAX: usize = 500;
-/// Characters of its introduction, and of its payment instructions.
+/// The most characters in the introduction, and in the payment instructions.
 pub const TEXT_CHARS_MAX: usize = 1_000;
-/// Characters of each legal page.
+/// The most characters in each legal page.
 pub const PAGE_CHARS_MAX: usize = 50_000;
-/// Shipping rules: at most.
+/// The most shipping rules.
 pub const SHIPPING_RULES_MAX: usize = 50;
-/// Countries of one shipping rule: at most.
+/// The most countries in one shipping rule.
 pub const RULE_COUNTRIES_MAX: usize = 300;
 
 /// The one row, from level 2 on. While it is absent, the profile is empty.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Shop {
-    /// What it says.
+    /// The profile.
     pub profile: Profile,
     /// The number of the newest [`Terms`](super::Terms); 0 if there never were any.
     pub last_terms: u64,
@@ -36,13 +36,13 @@ pub struct Shop {
 }
 
 optional_fields! {
-    /// What the shop says of itself.
+    /// The shop's public profile.
     pub struct Profile {
         /// Where buyers reach the storefront, without a slash at the end. Mails link to it.
         pub url: Option<String>,
-        /// What pages and mails call it.
+        /// The shop's name on pages and in mails.
         pub name: Option<String>,
-        /// A name of the IANA database. No rule reads it.
+        /// An IANA time zone name. No rule reads it.
         pub time_zone: Option<String>,
         /// The currency of prices that are typed without one.
         pub currency: Option<Currency>,
@@ -60,13 +60,14 @@ optional_fields! {
         pub shipping: Vec<ShippingRule>,
         /// The tax rate of products without their own.
         pub tax_basis_points: Option<u16>,
-        /// For each shipping rule, the rate of all that it ships, if it has one; empty if none has.
+        /// For each shipping rule, an optional tax rate for everything shipped under it. Empty if
+        /// no rule has one.
         #[since(ExactTax)]
         pub shipping_tax: Vec<Option<u16>>,
         /// A few lines for the front page.
         #[since(ProfileTexts)]
         pub intro: Option<String>,
-        /// How to pay by transfer.
+        /// How to pay by bank transfer.
         #[since(ProfileTexts)]
         pub payment_instructions: Option<String>,
     }
@@ -77,13 +78,13 @@ optional_fields! {
     pub struct Seller {
         /// The name of the company or person.
         pub legal_name: Option<String>,
-        /// The postal address, in lines.
+        /// The postal address; may have several lines.
         pub address: Option<String>,
         /// Where buyers write to.
         pub email: Option<String>,
         /// Where buyers call.
         pub phone: Option<String>,
-        /// Register and tax numbers, in lines.
+        /// Company register and tax numbers; may have several lines.
         pub registration: Option<String>,
     }
 }
@@ -107,12 +108,12 @@ pub struct ShippingRule {
     pub countries: Vec<Option<CountryCode>>,
     /// The fee for one order.
     pub fee: Money,
-    /// The subtotal from which on there is no fee, in the currency of `fee`.
+    /// The subtotal at or above which shipping is free, in the currency of `fee`.
     pub free_from: Option<i64>,
 }
 
 impl ShippingRule {
-    /// The fee for goods of this value; `None` if there is one, in another currency.
+    /// The fee for goods of this value; `None` if the rule charges a fee in another currency.
     pub fn fee_for(&self, subtotal: Money) -> Option<i64> {
         if self.fee.currency != subtotal.currency {
             return (self.fee.amount == 0).then_some(0);
@@ -159,12 +160,12 @@ impl Row for Shop {
     stamped!(row);
 }
 
-/// The seller until staff changed the profile.
+/// The seller's details before a change of the profile.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct FormerSeller {
-    /// The last instant at which it held.
+    /// The last instant at which these details applied.
     pub until: Millis,
-    /// What the profile said. Without a legal name, that is the shop's name.
+    /// The details. If the profile had no legal name, the shop's name is stored in its place.
     pub seller: Seller,
 }
 

@@ -18,7 +18,7 @@ pub struct SignInCode {
 }
 
 impl SignInCode {
-    /// What stands for an address in the row of the code.
+    /// The mailbox hash, zero-padded to take the place of the address in the key of the code's row.
     pub fn row_index(mailbox: Digest) -> EmailIndex {
         let mut index = [0; 32];
         index.iter_mut().zip(mailbox).for_each(|(to, from)| *to = from);
@@ -50,15 +50,16 @@ pub struct SignIn {
     pub refresh_key: u32,
     /// Fresh id, in case the address has no account.
     pub user: UserId,
-    /// Their own key, in that case.
+    /// The new user's data key, in case the address has no account.
     pub data_key: Sealed,
-    /// The account that they get then. Its `email_index` finds the one that they have.
+    /// The account to create if the address has none. Its `email_index` is also used to find an
+    /// existing account.
     pub account: Account,
     /// The version of the shop's terms that a new account records.
     pub terms_version: Option<u64>,
 }
 
-/// A customer shows a code for their own address, where others show their password.
+/// Re-authenticates a customer with a code sent to their own address, in place of a password.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SignInConfirm {
     /// What was typed.

@@ -85,8 +85,8 @@ impl Rule for SignIn {
 }
 
 impl SignIn {
-    /// Whether the code is right and the address has no account. Wrong codes all get the same answer, so
-    /// they do not show who has one.
+    /// Whether the code is correct and the address has no account. All wrong codes get the same
+    /// answer, so they do not reveal which addresses have an account.
     pub(crate) fn creates_account(&self, view: &impl View) -> bool {
         let sent_for = (CodePurpose::SignIn, SignInCode::row_index(self.code.mailbox));
         let code = view.get::<EmailCode>(EmailCode::key_of(sent_for));
@@ -133,7 +133,7 @@ fn require_code<V: View>(
     if is_allowed { Ok(row) } else { Err(Refusal::CodeInvalid) }
 }
 
-/// The row stays, because it counts the codes of its mailbox.
+/// Expires the code. Its row stays, because it counts the codes sent to the mailbox.
 fn use_up<V: View>(draft: &mut Draft<'_, V>, code: &EmailCode) {
     if !seeded::keeps_code() {
         draft.put(EmailCode { expires_at: draft.now(), ..code.clone() });

@@ -20,7 +20,7 @@ pub(crate) struct Cause {
     pub(crate) order: Option<OrderId>,
     /// What staff wrote about it.
     pub(crate) note: Option<String>,
-    /// For the outcome of a draw.
+    /// Whose units move, for the report of a draw.
     pub(crate) party: Party,
 }
 
@@ -39,8 +39,8 @@ impl Cause {
     }
 }
 
-/// Moves units inside a pool, or in from outside. Units that become available in a closed sale
-/// go on to its product at once (S12). The caller has checked that the source covers it.
+/// Moves units inside a pool, or in from outside. Units that become available in a closed sale go
+/// on to its product at once (S12). The caller has checked that the source has enough units.
 pub(crate) fn shift<V: View>(
     draft: &mut Draft<'_, V>,
     pool: PoolId,
@@ -60,7 +60,7 @@ pub(crate) fn shift<V: View>(
     }
 }
 
-/// Moves available units from one pool to another: two rows that name each other.
+/// Moves available units from one pool to another, as two ledger rows that refer to each other.
 pub(crate) fn transfer<V: View>(
     draft: &mut Draft<'_, V>,
     (from, to): (PoolId, PoolId),
@@ -89,7 +89,7 @@ fn write<V: View>(
     );
     draft.put(pool);
     let Cause { order, note, .. } = cause;
-    // The draft says who moved them.
+    // The draft sets `by_node`.
     draft.record_movement(LedgerEntry { pool: id, movement, order, peer, by_node: false, note });
 }
 
@@ -98,7 +98,8 @@ pub(crate) fn pool_of<V: View>(draft: &mut Draft<'_, V>, id: PoolId) -> Arc<Pool
     draft.get::<Pool>(id).expect("a pool is created with its product or sale, and stays")
 }
 
-/// Where the free units of a pool are: those of a closed sale went to its product.
+/// The pool that holds a pool's free units: itself, or the product's pool if it belongs to a closed
+/// sale.
 pub(crate) fn free_units_of<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> PoolId {
     let PoolId::Sale(id) = pool else { return pool };
     draft.get::<Sale>(id).filter(|sale| sale.closed).map_or(pool, |it| PoolId::Product(it.product))

@@ -80,7 +80,7 @@ pub struct Pool {
     pub id: PoolId,
     /// Where its units stand.
     pub balances: Balances,
-    /// Entries in the line behind it.
+    /// Entries on its waitlist.
     pub waiting: u32,
     /// Version and stamps.
     pub row: RowStamp,
@@ -124,15 +124,15 @@ pub enum Reason {
     Release,
     /// sold -> available: canceled while paid.
     Cancel,
-    /// sold -> available: returned in good state.
+    /// sold -> available: returned in good condition.
     Restock,
     /// sold -> scrapped: returned broken.
     ReturnScrap,
 }
 
 impl Reason {
-    /// Where units come from and go to; paired reasons have one way in each pool, and this is
-    /// the way out of the giving one.
+    /// The source and destination buckets. For a transfer between two pools, those of the pool that
+    /// the units leave.
     pub const fn buckets(self) -> (Bucket, Bucket) {
         match self {
             Self::StockIn => (Bucket::Outside, Bucket::Available),

@@ -12,8 +12,8 @@ pub struct ClockAdvance {
 }
 
 impl ClockAdvance {
-    /// `DELETE /v1/cluster/alarms/test_clock`, from feature level 2 on: nodes stamp by their own
-    /// clocks again. Log time stands still until those have caught up.
+    /// `DELETE /v1/cluster/alarms/test_clock`, from feature level 2 on: nodes stamp entries with
+    /// their own clocks again. Log time stands still until the clocks have caught up with it.
     pub const RESET: Self = Self { by_ms: 0 };
 }
 

@@ -1,5 +1,5 @@
-//! The test clock: log time that is moved forward by command, so that deadlines of days are tried in
-//! milliseconds. Only nodes that were started for it take the command.
+//! The test clock: a command moves log time forward, so that deadlines of days can be tested in
+//! milliseconds. Only nodes started with the test clock enabled accept the command.
 
 pub mod command;
 pub mod row;

@@ -1,4 +1,4 @@
-//! Moving log time. What becomes due by it is done by the commands that follow, like after a pause.
+//! Moving log time. Later commands handle whatever becomes due, as they do after a pause.
 
 use super::command::ClockAdvance;
 use super::row::TestClock;

@@ -1,8 +1,8 @@
 //! Login throttling: from the sixth wrong password for an e-mail address on, the next attempt has
 //! to wait.
 //!
-//! They are counted in the log, so all nodes have one count, and the same way whether or not the
-//! address has an account, so that nobody learns which ones do.
+//! Failures are counted in the log, so all nodes share one count. They are counted whether or not
+//! the address has an account, so that throttling does not reveal which addresses have one.
 
 pub mod command;
 pub mod row;

@@ -9,29 +9,29 @@ use crate::kernel::version::Versioned;
 /// Where a password is typed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Device {
-    /// Anywhere.
+    /// Any device that is not known.
     Unknown,
-    /// Where somebody logged in with this address before. Its wrong passwords are counted apart, so
-    /// that strangers cannot lock an owner out.
+    /// A device on which this address has logged in before. Its failures are counted separately, so
+    /// that strangers cannot lock the owner out.
     Known,
 }
 
-/// Rows that there can be for either kind of device: strangers may invent addresses, and must not fill
-/// the disk. Addresses in the same slot wait for each other's failures, which is rare and costs their
-/// owners some minutes.
+/// The number of rows for each kind of device. It is fixed so that invented addresses cannot fill
+/// the disk. Addresses that share a slot are throttled together, which is rare and delays their
+/// owners by minutes.
 pub const SLOTS: u32 = 1 << 18;
 
 /// Wrong passwords since the last right one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LoginFailures {
-    /// Follows from the address and the device.
+    /// Derived from the address and the device.
     pub slot: u32,
-    /// The address; `None` once there was another one in the slot. A right password then clears
-    /// nothing, so that nobody can clear the failures of others.
+    /// The address; `None` once a second address has failed in this slot. A correct password then
+    /// clears nothing, so that nobody can clear the failures of others.
     pub email: Option<EmailIndex>,
     /// How many.
     pub count: u32,
-    /// Until then, no password is tried.
+    /// Until this instant, every password is refused.
     pub wait_until: Option<Millis>,
     /// When they are forgotten.
     pub ends_at: Millis,

@@ -10,14 +10,14 @@ use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::view::View;
 
-/// Wrong passwords before the next one has to wait.
+/// How many wrong passwords are allowed before throttling starts.
 const FREE_FAILURES: u32 = 5;
 /// The first wait; each further failure doubles it.
 const FIRST_WAIT_MS: i64 = 1_000;
 /// The longest wait.
 const LONGEST_WAIT_MS: i64 = 15 * 60 * 1000;
-/// How long after the last failure all are forgotten: in that time, 96 tries fit between the longest
-/// waits, so that nobody gains by pausing.
+/// How long after the last failure the count is reset. Even at the longest wait, 96 attempts fit
+/// into that time, so an attacker gains nothing by pausing.
 const LIFE_MS: i64 = 24 * 60 * 60 * 1000;
 
 impl Rule for LoginFail {
@@ -30,8 +30,8 @@ impl Rule for LoginFail {
     }
 }
 
-/// Counts a wrong password. What was tried at the same time as the one that began a wait is refused
-/// like everything during it, and does not count.
+/// Counts a wrong password. Attempts that raced with the one that started a wait are refused, like
+/// any during the wait, and are not counted.
 fn fail<V: View>(draft: &mut Draft<'_, V>, command: LoginFail) -> Result<Done, Refusal> {
     let LoginFail { email, device } = command;
     require_no_wait(draft, email, device)?;
@@ -48,7 +48,7 @@ fn fail<V: View>(draft: &mut Draft<'_, V>, command: LoginFail) -> Result<Done, R
     Ok(Done::Accepted)
 }
 
-/// Refuses a password, right or wrong, while the address has to wait on such a device.
+/// Refuses a password, right or wrong, while the address is throttled for this kind of device.
 pub(crate) fn require_no_wait<V: View>(
     draft: &mut Draft<'_, V>,
     email: EmailIndex,
@@ -59,7 +59,7 @@ pub(crate) fn require_no_wait<V: View>(
     wait.map_or(Ok(()), |until| Err(Refusal::LoginThrottled { until }))
 }
 
-/// Forgets the failures of an address: its owner has shown who they are.
+/// Clears the failures of an address, after its owner has authenticated.
 pub(crate) fn clear<V: View>(draft: &mut Draft<'_, V>, email: EmailIndex, device: Device) {
     let slot = LoginFailures::slot_of(email, device);
     if draft.get::<LoginFailures>(slot).is_some_and(|row| row.email == Some(email)) {

@@ -1,5 +1,5 @@
-//! Commands about users. What they carry of a person is sealed, and passwords are hashed, by the
-//! node that took the request.
+//! Commands about users. The node that received the request has sealed their personal data and
+//! hashed their passwords.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,15 +11,15 @@ use crate::kernel::identity::Digest;
 use crate::kernel::value::{EmailIndex, Sealed};
 use crate::kernel::version::Versioned;
 
-/// What a command leaves behind of a customer of whom nothing was kept so far: their first order or
-/// address. It is decided together with that.
+/// The user data stored for a customer who has none yet. It accompanies their first order or
+/// address, and is decided together with that command.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NewCustomer {
     /// Who.
     pub id: UserId,
-    /// Their own key, under which the command's personal data is sealed.
+    /// Their data key, under which the command's personal data is sealed.
     pub data_key: Sealed,
-    /// How a shop's own user is called there.
+    /// The user's identity at the shop's own token issuer.
     pub external: Option<Sealed>,
 }
 
@@ -28,7 +28,7 @@ pub struct NewCustomer {
 pub struct UserSignUp {
     /// Fresh id.
     pub id: UserId,
-    /// Their own key.
+    /// Their data key.
     pub data_key: Sealed,
     /// The new account.
     pub account: Account,
@@ -47,7 +47,7 @@ pub struct UserSignUp {
 pub struct AdminBootstrap {
     /// Fresh id.
     pub id: UserId,
-    /// Their own key.
+    /// Their data key.
     pub data_key: Sealed,
     /// The new account.
     pub account: Account,
@@ -58,7 +58,7 @@ pub struct AdminBootstrap {
 /// `PATCH /v1/me`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UserUpdate {
-    /// The version whose profile was changed: another change in between must not be lost.
+    /// The version that was edited, so that a concurrent change is not lost.
     pub if_version: u64,
     /// Name and phone number as a whole.
     pub profile: Sealed,
@@ -71,7 +71,7 @@ pub struct PasswordChange {
     pub password_version: u32,
     /// The hash of the new one.
     pub password: Sealed,
-    /// The session that goes on; all others end.
+    /// The session that stays open; all others are closed.
     pub session: Option<SessionId>,
 }
 
@@ -94,7 +94,7 @@ pub struct EmailChangeRequest {
     /// The new address.
     pub email: EmailIndex,
     /// The MAC of the code. It covers the user, their address and the version of their password, so
-    /// the code is good for no other account, and not after either has changed.
+    /// the code works for no other account, and not after the address or the password has changed.
     pub mac: [u8; 32],
     /// Fresh id of the mail.
     pub effect: EffectId,

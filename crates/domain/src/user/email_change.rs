@@ -1,5 +1,5 @@
-//! Changing the e-mail address of an account: the password gets a code sent to the new address, and
-//! the code makes the change.
+//! Changing the e-mail address of an account: the user enters their password to get a code at the
+//! new address, then enters the code to make the change.
 
 use super::command::{EmailChangeConfirm, EmailChangeRequest};
 use super::find::by_email;
@@ -24,7 +24,7 @@ use crate::throttle::row::Device;
 use crate::throttle::rules as throttle;
 use crate::view::View;
 
-/// How long the notice to the old address is tried: a day, like other notices.
+/// How long the notice to the old address is retried: a day, like other notices.
 const NOTICE_LIFE_MS: i64 = 24 * 60 * 60 * 1000;
 
 impl Rule for EmailChangeRequest {
@@ -80,13 +80,15 @@ impl Rule for EmailChangeConfirm {
             return Err(Refusal::IdInUse);
         }
         email_code::require_code(draft, (CodePurpose::EmailChange, email_index), &self.mac)?;
-        // After the code, so that only the reader of that address could learn it.
+        // Checked after the code, so that only the owner of that address can learn that it is
+        // taken.
         if by_email(draft.base(), email_index).is_some() {
             return Err(Refusal::EmailTaken);
         }
         for purpose in CodePurpose::ALL {
             email_code::revoke(draft, (purpose, old_index));
-            // An earlier owner's reset link must not open this account, nor a proof make a second one.
+            // An earlier owner's reset link must not open this account, and an old proof must not
+            // create a second account.
             email_code::revoke(draft, (purpose, email_index));
         }
         for device in [Device::Unknown, Device::Known] {

@@ -1,8 +1,8 @@
 //! Users: accounts, roles, blocking and erasure.
 //!
-//! A user without a row is an active customer without an account: a shop's own user, or one whose
-//! token a tool made. What identifies a person is sealed under the user's own data key, so rules
-//! never see it; an e-mail address is found by its keyed hash.
+//! A user without a row is an active customer without an account: a user of the shop's own token
+//! issuer, or one whose token a tool made. Personal data is sealed under the user's data key, so
+//! rules never see it; an e-mail address is looked up by its keyed hash.
 
 pub mod command;
 mod email_change;

@@ -25,7 +25,7 @@ pub enum UserStatus {
 /// What a person signs in with. Everything sealed is sealed under the user's data key.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Account {
-    /// Finds the account; no two users have the same.
+    /// The keyed hash of the e-mail address, by which the account is looked up. Unique among users.
     pub email_index: EmailIndex,
     /// The number of the key that `email_index` is made with.
     pub email_key: u32,
@@ -35,9 +35,9 @@ pub struct Account {
     pub profile: Sealed,
     /// The hash of the password.
     pub password: Sealed,
-    /// Counts passwords from 1; 0 while it has none.
+    /// The version of the password, from 1; 0 if the account has no password.
     pub password_version: u32,
-    /// What mails to the user are written in.
+    /// The language of mails to the user.
     pub language: Language,
 }
 
@@ -52,19 +52,19 @@ pub struct User {
     pub status: UserStatus,
     /// Sessions of an earlier epoch are closed.
     pub token_epoch: u32,
-    /// When the epoch last rose; tokens of a shop's own issuer from before that are refused.
+    /// When the epoch was last incremented. Older tokens from a shop's own issuer are refused.
     pub epoch_at: Option<Millis>,
-    /// The user's own key, wrapped by a version of the master key. All personal data of theirs is
-    /// sealed under it, their addresses included; there is none before there is any.
+    /// The user's data key, wrapped by a version of the master key. All their personal data is
+    /// sealed under it, including addresses. `None` until they have any personal data.
     pub data_key: Option<Sealed>,
     /// What they sign in with; none for a shop's own users.
     pub account: Option<Account>,
-    /// How a shop's own user is called there: issuer and subject. Their id is a hash of both, so no
-    /// index has to find it.
+    /// The user's identity at a shop's own token issuer: issuer and subject. Their id is a hash of
+    /// both, so no index is needed.
     pub external: Option<Sealed>,
     /// Version and stamps.
     pub row: RowStamp,
-    /// What level 2 adds.
+    /// Its optional fields, from level 2 on.
     pub extra: UserExtra,
 }
 
@@ -75,11 +75,11 @@ optional_fields! {
         pub terms_version: Option<u64>,
         /// Their second factor, or its setup.
         pub second_factor: Option<Box<SecondFactor>>,
-        /// What all spellings of their e-mail address have in common.
+        /// The hash of their mailbox, which is the same for all spellings of their e-mail address.
         pub mailbox: Option<Digest>,
-        /// The identity claim of the token with which they last ordered or entered a line.
+        /// The identity claim of the token with which they last ordered or joined a waitlist.
         pub claim: Option<Digest>,
-        /// Their last logins that a sign-in code opened. From level 3 on.
+        /// Their recent logins that were opened with a sign-in code. From level 3 on.
         pub code_sessions: Vec<SessionId>,
     }
 }
@@ -116,7 +116,7 @@ impl User {
         self.account.as_ref().is_some_and(|account| account.password_version > 0)
     }
 
-    /// Whether a sign-in code is enough for them.
+    /// Whether they may sign in with a code alone.
     pub fn takes_codes(&self) -> bool {
         self.is_active() && self.role == Role::Customer && self.second_factor().is_none()
     }
@@ -137,11 +137,11 @@ indexes! {
     UsersByEmail(1050, "users_by_email", IndexKind::Stored): (u128, UserId);
     /// Users by the entry that created them.
     UsersByTicket(1051, "users_by_ticket", IndexKind::Stored): (Revision, UserId);
-    /// Staff by role (its place in [`Role`]) and by the entry that created them.
+    /// Staff by role (its position in [`Role`]) and by the entry that created them.
     StaffByRole(1052, "staff_by_role", IndexKind::Stored): (u8, Revision, UserId);
     /// Admins who can sign in.
     ActiveAdmins(1053, "active_admins", IndexKind::Stored): UserId;
-    /// Users by the version of the master key that wraps their own.
+    /// Users by the version of the master key that wraps their data key.
     UsersByMaster(1067, "users_by_master", IndexKind::Stored): (u32, UserId);
     /// Users by the number of the key that their e-mail address is hashed with.
     UsersByEmailKey(1068, "users_by_email_key", IndexKind::Stored): (u32, UserId);

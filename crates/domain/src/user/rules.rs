@@ -128,7 +128,8 @@ impl Rule for UserErase {
     }
 }
 
-/// Creates a customer, if their proof of the e-mail address is still good and nobody has it.
+/// Creates a customer, if their proof of the e-mail address is still valid and no account has that
+/// address.
 fn sign_up<V: View>(draft: &mut Draft<'_, V>, command: &UserSignUp) -> Result<Done, Refusal> {
     require_fits(&command.data_key, &command.account)?;
     require_email_key(draft, &command.account)?;
@@ -201,7 +202,7 @@ pub(crate) fn insert<V: View>(
     data_key: &Sealed,
     account: Account,
 ) -> Arc<User> {
-    // No other account can move to this address now. Level 1 has no such codes.
+    // Revoke any pending change of another account to this address. Level 1 has no such codes.
     email_code::revoke(draft, (CodePurpose::EmailChange, account.email_index));
     let data_key = Some(data_key.clone());
     let user = draft.put(User { data_key, account: Some(account), ..user });
@@ -265,7 +266,7 @@ fn reset_password<V: View>(
     Ok(Done::User(command.user))
 }
 
-/// The account with a new password. Wrong tries of the old one no longer count.
+/// The account with a new password. Also clears its failed logins.
 fn with_password<V: View>(
     draft: &mut Draft<'_, V>,
     account: &Account,
@@ -320,7 +321,8 @@ fn manage<V: View>(
     };
     let lacks_factor = draft.settings().require_second_factor && user.second_factor().is_none();
     if lacks_factor && role > user.role {
-        // Logins from before the mandate keep the role that they had, and gain none.
+        // Logins from before the second factor became mandatory must not gain the higher role, so
+        // close them.
         session::close_all(draft, command.id, None);
     }
     if is_staff {
@@ -337,14 +339,14 @@ fn manage<V: View>(
     Ok(Done::User(command.id))
 }
 
-/// Whether what is sealed for a newcomer can be opened later. Another of their commands may have been
-/// first, with another key.
+/// Whether the command's data key is the one that the new customer will keep. Another of their
+/// commands may have stored a different key first.
 pub(crate) fn has_their_key<V: View>(draft: &mut Draft<'_, V>, new: &NewCustomer) -> bool {
     let user = draft.get::<User>(new.id);
     user.and_then(|user| user.data_key.clone()).is_none_or(|key| key == new.data_key)
 }
 
-/// Keeps what a command that was done says of a newcomer.
+/// Stores a new customer's data key and external identity, after their command has succeeded.
 pub(crate) fn keep<V: View>(draft: &mut Draft<'_, V>, new: &NewCustomer) {
     let user = draft.get::<User>(new.id);
     let user = user.map_or_else(|| User::unknown(new.id), |user| (*user).clone());
@@ -382,13 +384,13 @@ fn erase<V: View>(
     Ok(Done::User(command.id))
 }
 
-/// Whether nothing in these rows speaks against erasing a user.
+/// Whether these rows allow a user to be erased.
 pub fn may_be_erased(rows: &impl View, id: UserId) -> bool {
     let mut draft = Draft::new(rows, Stamp::default());
     draft.get::<User>(id).is_none_or(|user| require_erasable(&mut draft, &user).is_ok())
 }
 
-/// Refuses while the shop still needs the user, or the user the shop.
+/// Refuses to erase the last admin, or a user who has open orders or is owed money.
 fn require_erasable<V: View>(draft: &mut Draft<'_, V>, user: &User) -> Result<(), Refusal> {
     if is_last_admin(draft, user) {
         return Err(Refusal::LastAdmin);
@@ -404,14 +406,14 @@ fn is_last_admin<V: View>(draft: &Draft<'_, V>, user: &User) -> bool {
     user.is_active_admin() && active_admins(draft).len() < 2
 }
 
-/// The same user in the next epoch: no session and no token from before counts.
+/// The user with the epoch incremented, which invalidates all earlier sessions and tokens.
 fn next_epoch<V: View>(user: &User, draft: &Draft<'_, V>) -> User {
     let token_epoch = user.token_epoch.saturating_add(1);
     User { token_epoch, epoch_at: Some(draft.now()), ..user.clone() }
 }
 
-/// The first two admins who can sign in. Nothing that is done ahead of a command changes users, so
-/// the rows before the decision tell.
+/// The first two admins who can sign in. Neither the sweep nor the catch-up changes users, so the
+/// rows before the decision are current.
 fn active_admins<V: View>(draft: &Draft<'_, V>) -> Vec<UserId> {
     draft.base().scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 2)
 }

@@ -19,9 +19,9 @@ pub struct WaitlistJoin {
     pub quantity: u32,
     /// Where the order will go.
     pub address: Option<ShipTo>,
-    /// What the buyer shows. From level 2 on.
+    /// The buyer's access code and identity claim. From level 2 on.
     pub pass: Pass,
-    /// Fresh bytes for the leaf, in case the sale has a draw. From level 2 on.
+    /// Random salt for the leaf, in case the sale has a draw. From level 2 on.
     pub salt: Option<[u8; 32]>,
 }
 
@@ -37,7 +37,7 @@ pub struct WaitlistLeave {
 pub struct WaitlistLower {
     /// Which entry.
     pub id: WaitlistEntryId,
-    /// Units, no more than it wants now.
+    /// The new quantity, at most the current one.
     pub quantity: u32,
 }
 

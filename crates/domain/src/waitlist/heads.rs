@@ -1,4 +1,4 @@
-//! The first entry of each quantity in a line.
+//! The first entry of each quantity on a waitlist.
 
 use std::iter::successors;
 
@@ -34,7 +34,8 @@ pub(crate) fn head<V: View>(
     }
     let first = (pool, small, REVISIONS.0, WaitlistEntryId::new(0));
     let last = (pool, large, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
-    // The index does not know what this decision wrote. Level 2 looks only at those that a draw passed.
+    // The index does not include this decision's writes, so check the written entries too. At level
+    // 2, only those that a draw has passed count.
     let written = || draft.written::<WaitlistEntry>().map(|(_, entry)| entry);
     let keys = draft.base().scan::<WaitingBySize>(first, last, written().count().saturating_add(1));
     let mut heads = keys.into_iter().map(|(_, size, rank, id)| Head { size, rank, id });
@@ -57,7 +58,8 @@ pub(crate) fn each<V: View>(
     successors(from(0), move |head| from(head.size.saturating_add(1)))
 }
 
-/// The largest quantity that the available units serve. Nobody gets more than the limit.
+/// The largest requested quantity that the available units can serve. Nobody gets more than the
+/// limit per customer, so that many units can serve any entry.
 pub(crate) fn size_max<V: View>(draft: &Draft<'_, V>, pool: &Pool, sale: Option<&Sale>) -> u8 {
     let available = pool.balances.available;
     let serves_any = sale.is_some_and(|sale| available >= sale.per_customer_limit.into())

@@ -1,9 +1,10 @@
 //! Waitlists: the queue behind a sold-out pool.
 //!
-//! An entry is one customer's place. Entries are served in the order of the log, after those
-//! of a [draw](crate::draw), and only size may be passed over: units must not idle while somebody is waiting for fewer. The decision that frees
-//! units also hands them out ([`promotion`]): the entry becomes an unpaid order. While an entry that
-//! fits is waiting, nobody else gets the units.
+//! An entry is one customer's place. Entries are served in log order, after those of a
+//! [draw](crate::draw). An entry that wants more than is available is passed over, because units
+//! must not sit idle while somebody is waiting for fewer. The decision that frees units also hands
+//! them out ([`promotion`]): the entry becomes an unpaid order. While an entry that fits is
+//! waiting, nobody else gets the units.
 
 pub mod command;
 pub(crate) mod heads;

@@ -1,4 +1,4 @@
-//! Pacing: a line that is served no faster than its sale says.
+//! Pacing: limits how fast a sale's waitlist is served.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,8 +7,9 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
 
-/// How late a turn may be without delaying the next, in microseconds: two periods of the leader's timer.
-/// Turns are spaced out by as much, so that no second has more than its number.
+/// How late a turn may be without delaying the next, in microseconds: two periods of the leader's
+/// timer. A second's turns are spread over a second plus this slack, so that no second exceeds the
+/// rate.
 const SLACK_US: u64 = 40_000;
 
 /// The pace of one sale, over all its variants.
@@ -18,7 +19,7 @@ pub struct Pace {
     pub sale: SaleId,
     /// When the next turn is, in microseconds of log time.
     pub next_us: u64,
-    /// The line that had the last turn: the lines of variants take turns.
+    /// The sale whose waitlist had the last turn: the waitlists of variants take turns.
     pub line: SaleId,
 }
 
@@ -28,7 +29,7 @@ impl Pace {
         Millis::new(i64::try_from(self.next_us.div_ceil(1_000)).unwrap_or(i64::MAX))
     }
 
-    /// The pace after a turn of this line at `now`.
+    /// The pace after the waitlist of the sale `line` has had a turn at `now`.
     pub(crate) fn after_turn(self, line: SaleId, now: Millis, per_second: u32) -> Self {
         let now_us = u64::try_from(now.get()).unwrap_or(0).saturating_mul(1_000);
         let interval_us = (1_000_000 + SLACK_US).div_ceil(per_second.max(1).into());

@@ -1,4 +1,4 @@
-//! The position of an entry in its queue.
+//! The position of an entry on its waitlist.
 //!
 //! A position never grows: a newcomer gets a later ticket, and nobody moves.
 
@@ -10,23 +10,23 @@ use crate::kernel::value::Revision;
 use crate::stock::row::Pool;
 use crate::view::View;
 
-/// The entries of the same line with an earlier ticket, counted up to `most`; `None` if the entry has
-/// ended.
+/// The number of entries on the same waitlist with an earlier ticket, counted up to `most`; `None`
+/// if the entry has ended.
 pub fn position(view: &impl View, entry: &WaitlistEntry, most: usize) -> Option<u32> {
     entry.is_waiting().then(|| before(view, entry, entry.rank(), most))
 }
 
-/// How many are ahead in a line with a draw.
+/// How many entries are ahead on a waitlist with a draw.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Ahead {
-    /// No more than these.
+    /// An upper bound.
     pub at_most: u32,
-    /// Whether it is just these.
+    /// Whether the bound is exact.
     pub is_exact: bool,
 }
 
-/// The same in a line with a draw, looking at `most` entries; `place` is the entry's own, once it is
-/// drawn. `None` if the entry has ended, or has a lot and no place yet.
+/// Counts the entries ahead on a waitlist with a draw, scanning at most `most`. `place` is the
+/// entry's place, once it is drawn. `None` if the entry has ended, or has a lot but no place yet.
 pub fn ahead_in_draw(
     view: &impl View,
     draw: &Draw,
@@ -46,17 +46,17 @@ pub fn ahead_in_draw(
     let Some(place) = place else {
         return Some(Ahead { at_most: listed.saturating_add(unreached), is_exact: true });
     };
-    // Which of the places in between were given up shows only when the cursor gets there.
+    // Which of the places in between were given up is only known when the cursor reaches them.
     let between = place.saturating_sub(draw.cursor).min(unreached.saturating_sub(1));
     let is_exact = between == 0 || unreached == draw.entries.saturating_sub(draw.cursor);
     Some(Ahead { at_most: listed.saturating_add(between), is_exact })
 }
 
-/// The entries of the line that are listed before this rank, counted up to `most`.
+/// The number of entries on the waitlist that are listed before this rank, counted up to `most`.
 fn before(view: &impl View, entry: &WaitlistEntry, rank: Revision, most: usize) -> u32 {
     let first = (entry.pool, REVISIONS.0, WaitlistEntryId::new(0));
     let own = (entry.pool, rank, entry.id);
-    // With the entry itself, which comes last.
+    // Scan one more key for the entry itself, which comes last.
     let keys = view.scan::<WaitingByTicket>(first, own, most.saturating_add(1));
     u32::try_from(keys.iter().filter(|key| **key != own).count()).unwrap_or(u32::MAX)
 }

@@ -1,7 +1,7 @@
-//! Promotion: available units go to those who wait for them, in the decision that frees the units.
+//! Promotion: available units go to the waitlist, in the decision that frees them.
 //!
 //! It runs over the pools that a decision changed, whatever changed them: a cancelled, expired or
-//! returned order, added stock, an allotment, a sale that goes on. So no rule can forget it.
+//! returned order, added stock, an allotment, a resumed sale. So no rule can forget it.
 
 use std::iter::once;
 use std::sync::Arc;
@@ -39,15 +39,15 @@ use crate::sweep;
 use crate::user::row::User;
 use crate::view::View;
 
-/// Entries that are served in one log entry.
+/// The most entries served in one log entry.
 const SERVED_MAX: usize = 64;
-/// Places of a draw that are looked at in one log entry.
+/// The most places of a draw visited in one log entry.
 const PLACES_MAX: u32 = 128;
-/// Open sales that are looked at when their product is offered again.
+/// The most open sales checked when their product is offered again.
 const SALES_MAX: usize = 1_000;
 
-/// Serves the lines of all pools that this decision changed. What does not fit into one log entry
-/// stays due.
+/// Serves the waitlists of all pools that this decision changed. Work that does not fit into one
+/// log entry is scheduled for the next.
 pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>) {
     let mut pools = changed(draft);
     pools.sort_by_cached_key(|pool| had_its_turn(draft, *pool));
@@ -58,8 +58,9 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-/// Has the lines served whose pools got units while the shop was closed. It marks all of them, however
-/// many: this happens once, and a line that is left out would wait beside free units.
+/// Schedules promotion for the waitlists whose pools got units while the shop was closed. The work
+/// is unbounded: it happens once, and a skipped waitlist would keep waiting although units are
+/// available.
 pub(crate) fn wake_all<V: View>(draft: &mut Draft<'_, V>) {
     let removed = draft.base().rows::<RemovedAhead>(SaleId::new(0), usize::MAX);
     for pool in
@@ -78,18 +79,18 @@ fn may_be_served<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
     has_line && row.balances.available > 0 && is_orderable(draft, pool)
 }
 
-/// The pools with a line that may have got units, or may be ordered from again.
+/// The pools whose waitlist may be servable, because they got units or take orders again.
 fn changed<V: View>(draft: &mut Draft<'_, V>) -> Vec<PoolId> {
     let has_line = |pool: &Pool| pool.waiting > 0 && pool.balances.available > 0;
     let pools = draft.written::<Pool>().map(|(_, pool)| pool);
     let mut pools: Vec<_> = pools.filter(|pool| has_line(pool)).map(|pool| pool.id).collect();
     pools.extend(draft.written::<Sale>().map(|(_, sale)| PoolId::Sale(sale.id)));
     pools.extend(draft.written::<Draw>().map(|(_, draw)| PoolId::Sale(draw.sale)));
-    // Its line may be empty but for entries that staff removed.
+    // A draw's waitlist may be empty except for entries that staff removed.
     pools.extend(draft.written::<DrawReport>().map(|(_, it)| PoolId::Sale(it.sale)));
     pools.extend(draft.written::<RemovedAhead>().map(|(_, it)| PoolId::Sale(it.sale)));
     if draft.has(Feature::KeptPlaces) {
-        // It may want less now, or be passed over no more.
+        // A rewritten entry may have a lower quantity, or no longer be passed over.
         let rewritten = draft.written::<WaitlistEntry>().filter(|(before, _)| before.is_some());
         pools.extend(rewritten.filter(|(_, it)| it.is_waiting()).map(|(_, entry)| entry.pool));
     }
@@ -119,7 +120,7 @@ fn is_orderable<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
     })
 }
 
-/// Who is next in a line.
+/// Who is next on a waitlist.
 enum Turn {
     /// The first listed entry that fits.
     Listed(Head),
@@ -127,7 +128,7 @@ enum Turn {
     Drawn(Arc<Draw>),
 }
 
-/// Serves one line: the first entry whose quantity is available, again and again.
+/// Serves one waitlist: repeatedly promotes the first entry whose quantity is available.
 fn serve<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) {
     let sale = if let PoolId::Sale(id) = pool { draft.get::<Sale>(id) } else { None };
     let mut shuffle = None;
@@ -160,7 +161,8 @@ fn serve<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) {
     }
 }
 
-/// Entries that a draw has passed come first, then the rest of the draw, then those who came later.
+/// Picks the next turn. Entries that a draw has passed come first, then the rest of the draw, then
+/// entries that joined later.
 fn next_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, sale: Option<&Sale>) -> Option<Turn> {
     let draw = sale.and_then(|sale| draw::of(draft, sale));
     if draw.as_ref().is_some_and(|draw| draw.randomness.is_none()) {
@@ -187,8 +189,8 @@ fn next_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, sale: Option<&Sale
     head.map(Turn::Listed)
 }
 
-/// Moves the cursor by one place, and answers its entry if that waits and fits. One that wants more
-/// than is free keeps its place.
+/// Advances the cursor by one place, and returns that place's entry if it is waiting and can be
+/// served. An entry that wants more than is available keeps its place.
 fn advance<V: View>(
     draft: &mut Draft<'_, V>,
     sale: Option<&Sale>,
@@ -213,17 +215,18 @@ fn advance<V: View>(
     draft.get::<WaitlistEntry>(entry.id).filter(|_| is_served)
 }
 
-/// Whether the customer of an entry has an unpaid order of its sale. That will pass.
+/// Whether the entry's customer has an unpaid order on its sale. That is temporary, so the entry
+/// keeps its place.
 fn must_wait<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
     let sale = queue::sale_of(draft, entry).filter(|_| draft.has(Feature::KeptPlaces));
     sale.is_some_and(|sale| create::require_no_hold(draft, entry.customer, &sale).is_err())
 }
 
-/// What an entry gets: what it wants, as far as the limit allows that now.
+/// The quantity to order for an entry: what it wants, capped by the customer's remaining allowance.
 fn quantity<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> u32 {
     let sale = queue::sale_of(draft, entry).filter(|_| draft.has(Feature::KeptPlaces));
     let buyer = Buyer { id: entry.customer, claim: None };
-    // If it allows nothing, the order is refused for that.
+    // With no allowance left, order one unit, so that the order is refused for the limit.
     sale.map_or(entry.quantity, |sale| {
         create::allowance(draft, buyer, &sale).clamp(1, entry.quantity)
     })
@@ -236,7 +239,7 @@ fn has_walked_enough<V: View>(draft: &Draft<'_, V>) -> bool {
     draft.written::<Draw>().map(walked).fold(0, u32::saturating_add) >= PLACES_MAX
 }
 
-/// Whether the other variants of a paced sale come before this one.
+/// Whether this variant of a paced sale has had its turn, so that the other variants go first.
 fn had_its_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
     let PoolId::Sale(id) = pool else { return false };
     let pace = draft.get::<Sale>(id).and_then(|sale| pace_of(draft, &sale));
@@ -252,8 +255,8 @@ fn pace_of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Option<(Pace, u32)
     ))
 }
 
-/// Makes an entry an order, by the rules of any other order as they are now. If one says no for
-/// good, the entry ends. Answers whether there is an order.
+/// Turns an entry into an order, under the current rules for any order. If a rule refuses for good,
+/// the entry ends. Returns whether an order was placed.
 fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
     let user = draft.get::<User>(entry.customer);
     if user.as_ref().is_some_and(|user| !user.is_active()) && !seeded::trusts_the_line() {
@@ -276,7 +279,8 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
     let mut created = create::create_at(draft, entry.customer, &command, Source::Waitlist, place);
     let is_not_served = matches!(created, Err(Refusal::CountryNotServed { .. }));
     if is_not_served || matches!(created, Err(Refusal::Backlog)) {
-        // The shipping rules have changed, or the country is not known yet: the buyer names an address.
+        // The shipping rules have changed, or the country is not known yet: the buyer provides an
+        // address later.
         command.address = Some(ShipTo::Later);
         created = create::create_at(draft, entry.customer, &command, Source::Waitlist, place);
     }
@@ -286,7 +290,7 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
             if is_not_served {
                 places::mark_order_blocked(draft, &order);
             }
-            // A free order is paid at once, and has its confirmation.
+            // A free order is paid at once, and gets its confirmation mail instead.
             let waits = order.status == Status::PaymentPending;
             if waits && user.is_some_and(|user| user.account.is_some()) {
                 notify(draft, &order);
@@ -301,7 +305,8 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
     }
 }
 
-/// The saved address as it is now, or else the entry's own copy, or else one that follows.
+/// The address for an entry's order: the current saved address, or else the entry's own copy, or
+/// else one to be provided later.
 fn ship_to<V: View>(draft: &Draft<'_, V>, entry: &WaitlistEntry) -> Option<ShipTo> {
     let copy = || entry.address.clone().map(|sealed| ShipTo::sent(sealed, entry.country));
     let known = entry.saved_address.map(ShipTo::Saved).or_else(copy);
@@ -324,7 +329,7 @@ fn reason(refusal: &Refusal) -> EntryEnd {
     }
 }
 
-/// Has the first log entry from this instant on go on with the line (S8).
+/// Schedules the next promotion for the first log entry at or after `at` (S8).
 fn keep_due<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, at: Millis) {
     match pool {
         PoolId::Product(id) => {
@@ -334,7 +339,7 @@ fn keep_due<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, at: Millis) {
         }
         PoolId::Sale(id) => {
             if let Some(sale) = draft.get::<Sale>(id) {
-                // A sale that closes before the next turn must not wait for it.
+                // The sale's own timer may be earlier: closing must not wait for the next turn.
                 let at = sale.next_timer().map_or(at, |own| own.max(draft.now()).min(at));
                 set_timer(draft, Arc::unwrap_or_clone(sale), Some(at));
             }

@@ -1,6 +1,6 @@
-//! The queue of one pool: which entry is next, and how an entry ends.
+//! The waitlist of one pool: which entry is next, and how an entry ends.
 //!
-//! `Pool::waiting` counts the entries, so that nobody looks for a line that is not there.
+//! `Pool::waiting` counts the entries, so that an empty waitlist costs no index scan.
 
 use super::heads::head;
 use super::heads::size_max;
@@ -28,13 +28,13 @@ use crate::stock::movements::pool_of;
 use crate::stock::row::{Pool, PoolId};
 use crate::view::View;
 
-/// Entries of a closed sale that end in one log entry.
+/// The most entries of a closed sale that are ended in one log entry.
 pub(crate) const CLOSED_MAX: usize = 256;
-/// Ended entries that go with an erased user at once. They hold nothing personal, and the rest is
-/// dropped when its time is over.
+/// The most ended entries that are deleted at once when a user is erased. They hold no personal
+/// data, and the rest are dropped when they expire.
 const FORGOTTEN_MAX: usize = 1_000;
 
-/// Whether the available units wait for a draw, or could serve somebody in line.
+/// Whether the available units are reserved for a draw, or could serve an entry on the waitlist.
 pub(crate) fn is_spoken_for<V: View>(
     draft: &mut Draft<'_, V>,
     pool: &Pool,
@@ -50,7 +50,7 @@ pub(crate) fn is_spoken_for<V: View>(
         || (pool.waiting > 0 && head(draft, pool.id, 0, fits).is_some())
 }
 
-/// The pools that have a line.
+/// The pools whose waitlist has entries.
 pub(crate) fn pools<V: View>(draft: &Draft<'_, V>) -> Vec<PoolId> {
     let end_of = |pool| (pool, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
     let last = end_of(PoolId::Sale(SaleId::new(u128::MAX)));
@@ -68,10 +68,10 @@ pub(crate) fn own<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<Ar
     rows.filter(|entry| entry.is_waiting()).collect()
 }
 
-/// Leaves the entries that name a saved address its last version, because it is being removed.
+/// Copies a saved address that is being removed into the entries that refer to it.
 ///
-/// Below level 3, [`head`] then passes over them in this decision. That serves nobody out of turn: a removal frees no
-/// units, and promotion has run before it.
+/// Below level 3, [`head`] then skips these entries in this decision. Nobody is served out of turn:
+/// a removal frees no units, and promotion has already run.
 pub(crate) fn keep_copy<V: View>(draft: &mut Draft<'_, V>, saved: &Address) {
     for entry in own(draft, saved.customer) {
         if entry.saved_address == Some(saved.id) {
@@ -98,7 +98,7 @@ pub(crate) fn end<V: View>(
         | EntryEnd::RemovedByShop => EntryStatus::Closed,
     };
     places::end_entry(draft, entry, reason);
-    // The notice of a closed sale goes to its whole line at once.
+    // When a sale closes, one notice goes to its whole waitlist instead.
     let is_news = status == EntryStatus::Closed && reason != EntryEnd::SaleClosed;
     if is_news && draft.has(Feature::Mailings) {
         notify_customer(draft, entry.customer, Notice::PlaceEnded(entry.id));
@@ -123,7 +123,8 @@ fn finish<V: View>(
     if entry.is_unreached() && entry.is_ready() {
         draw::count(draft, entry.pool, entry.quantity, -1);
     }
-    // Its order has taken a use of its own.
+    // Return the entry's use of its access code. If it was promoted, its order has taken a use of
+    // its own.
     uses::count(draft, entry.access_code, -1);
     if let Some(sale) = entry.access_code.and_then(|_| sale_of(draft, entry)) {
         uses::keep(draft, &sale, entry.customer, entry.access_code, 1);
@@ -153,7 +154,7 @@ pub(crate) fn publish<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) 
     });
 }
 
-/// The sale that an entry waits for, if it is one.
+/// The sale that an entry waits for; `None` if it waits for general stock.
 pub(super) fn sale_of<V: View>(
     draft: &mut Draft<'_, V>,
     entry: &WaitlistEntry,
@@ -161,7 +162,7 @@ pub(super) fn sale_of<V: View>(
     if let PoolId::Sale(id) = entry.pool { draft.get::<Sale>(id) } else { None }
 }
 
-/// Writes an entry that stays in line, and keeps the count of its draw.
+/// Writes an entry that stays on the waitlist, and updates the counts of its draw.
 pub(super) fn rewrite<V: View>(
     draft: &mut Draft<'_, V>,
     before: &WaitlistEntry,
@@ -172,7 +173,7 @@ pub(super) fn rewrite<V: View>(
             draw::count(draft, entry.pool, entry.quantity, change);
         }
     }
-    // Only a new quantity shows.
+    // Only a new quantity is visible to clients, so only that changes the version.
     if before.quantity == now.quantity {
         draft.put_unstamped(now);
     } else {
@@ -180,8 +181,8 @@ pub(super) fn rewrite<V: View>(
     }
 }
 
-/// A customer has got an unpaid order of a line, or no longer has it. Their entries for the other
-/// variants of that sale are passed over meanwhile.
+/// Updates a customer's entries when their unpaid order for `line` begins or ends. While it lasts,
+/// their entries for the other variants of that sale are passed over.
 pub(crate) fn follow_hold<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -191,7 +192,8 @@ pub(crate) fn follow_hold<V: View>(
     let Some(whole) = line.extra.parent_sale.filter(|_| draft.has(Feature::KeptPlaces)) else {
         return;
     };
-    // Other lines find out at the entry's turn. A draw must know before, or units would wait for it.
+    // Without a draw, this is checked at the entry's turn. A draw must know earlier, or units would
+    // be held back for the entry.
     if is_holding && draft.get::<Sale>(whole).is_some_and(|it| it.extra.admission.draw.is_none()) {
         return;
     }
@@ -217,7 +219,8 @@ pub(crate) fn leave_by_buying<V: View>(draft: &mut Draft<'_, V>, customer: UserI
     }
 }
 
-/// Ends the line of a closed sale, as far as one log entry may; answers whether it is empty.
+/// Ends as many entries of a closed sale as fit into one log entry. Returns whether the waitlist is
+/// empty.
 pub(crate) fn close<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
     if pool_of(draft, pool).waiting == 0 {
         return true;
@@ -225,7 +228,7 @@ pub(crate) fn close<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
     let written = draft.written::<WaitlistEntry>().count();
     let first = (pool, REVISIONS.0, WaitlistEntryId::new(0));
     let last = (pool, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
-    // With those that were written, because they may be in this line.
+    // Scan the full limit, because entries that this decision wrote may be among the keys.
     let keys = draft.base().scan::<WaitingByTicket>(first, last, CLOSED_MAX);
     let room = CLOSED_MAX.saturating_sub(written);
     let ids = keys.into_iter().map(|(.., id)| id);
@@ -239,7 +242,7 @@ pub(crate) fn close<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
     pool_of(draft, pool).waiting == 0
 }
 
-/// Removes the entries of a user who is erased; those that wait leave their line first.
+/// Removes the entries of a user who is erased. Waiting entries leave their waitlist first.
 pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
     for entry in own(draft, customer) {
         end(draft, &entry, EntryEnd::ByCustomer);

@@ -10,11 +10,11 @@ use crate::kernel::value::{CountryCode, Millis, Revision, RowStamp, Sealed};
 use crate::kernel::version::Versioned;
 use crate::stock::row::PoolId;
 
-/// Where an entry is in its life. It leaves `Waiting` for good, unless it enters a draw again before
-/// the opening.
+/// The status of an entry. An entry that has ended never waits again, unless it re-enters a draw
+/// before the opening.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum EntryStatus {
-    /// In line.
+    /// On the waitlist.
     Waiting,
     /// It became an order.
     Promoted,
@@ -22,13 +22,13 @@ pub enum EntryStatus {
     Left,
     /// The shop ended it: [`EntryEnd`] says why.
     Closed,
-    /// In line, but not served while its customer has another unpaid order of the sale. From level 3
-    /// on.
+    /// On the waitlist, but not served while its customer has another unpaid order of the sale.
+    /// From level 3 on.
     PassedOver,
 }
 
 impl EntryStatus {
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Waiting | Self::PassedOver => "waiting",
@@ -54,7 +54,7 @@ pub enum EntryEnd {
     AlreadyHolding,
     /// The customer had too many unpaid orders when it was their turn.
     TooManyPendingOrders,
-    /// The customer's limit did not allow it any more when it was their turn.
+    /// The customer had reached their limit when it was their turn.
     LimitReached,
     /// The order could not be made for another reason, such as a missing address.
     NotOrderable,
@@ -63,7 +63,7 @@ pub enum EntryEnd {
 }
 
 impl EntryEnd {
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::ByCustomer => "by_customer",
@@ -94,25 +94,25 @@ pub struct WaitlistEntry {
     pub address: Option<Sealed>,
     /// The country in `address`, from level 2 on.
     pub country: Option<CountryCode>,
-    /// Where it is in its life.
+    /// Its status.
     pub status: EntryStatus,
     /// The order that it became.
     pub order: Option<OrderId>,
     /// Why it ended without one.
     pub reason: Option<EntryEnd>,
-    /// The saved address that `address` is a copy of, from level 2 on and while it exists. The order
-    /// gets it as it is then.
+    /// The saved address that `address` is a copy of, from level 2 on and while it exists. The
+    /// order uses that address as it is at promotion.
     pub saved_address: Option<AddressId>,
-    /// What it has in the sale's draw, if it entered before the opening.
+    /// Its lot in the sale's draw, if it entered before the opening.
     pub lot: Option<Lot>,
-    /// The access code of which it has a use while it waits.
+    /// The access code that it uses while it waits.
     pub access_code: Option<Digest>,
     /// Version and stamps.
     pub row: RowStamp,
 }
 
 impl WaitlistEntry {
-    /// Whether it is in line.
+    /// Whether it is on the waitlist.
     pub fn is_waiting(&self) -> bool {
         matches!(self.status, EntryStatus::Waiting | EntryStatus::PassedOver)
     }
@@ -122,20 +122,20 @@ impl WaitlistEntry {
         self.status == EntryStatus::Waiting
     }
 
-    /// Whether it waits for the cursor of a draw.
+    /// Whether it is waiting in a draw, and the cursor has not reached it.
     pub fn is_unreached(&self) -> bool {
         self.is_waiting() && self.lot.is_some_and(|lot| lot.passed_at.is_none())
     }
 
-    /// What orders it in the indexes of its line: its ticket, or else the place at which a draw passed
-    /// it. Each leaf took a log entry, so every place is below the tickets of those who came later.
-    /// Entries that the cursor has not reached have no order yet, and are listed last.
+    /// Its sort key in the waitlist's indexes: its ticket, or else the place at which a draw passed
+    /// it. Each leaf took a log entry, so every place is below the tickets of later entries.
+    /// Entries that the cursor has not reached have no rank yet, and are listed last.
     pub fn rank(&self) -> Revision {
         let Some(lot) = self.lot else { return self.row.created.revision };
         lot.passed_at.map_or(REVISIONS.1, |place| Revision::new(place.into()))
     }
 
-    /// Its quantity in [`WaitingBySize`]; rules let in 1 to 100 units.
+    /// Its quantity as a key of [`WaitingBySize`]; the rules allow 1 to 100 units.
     pub(super) fn size(&self) -> u8 {
         u8::try_from(self.quantity).unwrap_or(u8::MAX)
     }
@@ -145,8 +145,9 @@ indexes! {
     /// Waiting entries of a pool, by [rank](WaitlistEntry::rank).
     WaitingByTicket(1080, "waiting_by_ticket", IndexKind::Stored):
         (PoolId, Revision, WaitlistEntryId);
-    /// Waiting entries of a pool, by quantity and rank: the first of each quantity is found at
-    /// once. Without those that wait for the cursor of a draw, or are passed over.
+    /// Waiting entries of a pool, by quantity and rank, so that the first of each quantity is found
+    /// at once. Excludes entries that a draw's cursor has not reached, and those that are passed
+    /// over.
     WaitingBySize(1081, "waiting_by_size", IndexKind::Stored):
         (PoolId, u8, Revision, WaitlistEntryId);
     /// A customer's entries: those that wait, then those that have ended.
@@ -154,9 +155,10 @@ indexes! {
         (UserId, bool, Revision, WaitlistEntryId);
     /// Ended entries, by the instant at which they ended.
     WaitlistEnded(1083, "waitlist_ended", IndexKind::Stored): (Millis, WaitlistEntryId);
-    /// Waiting entries whose country is known only to those who can open their address.
+    /// Waiting entries whose country is stored only inside their sealed address.
     WaitingWithoutCountry(1112, "waiting_without_country", IndexKind::Stored): WaitlistEntryId;
-    /// All entries of a pool, by ticket. No key moves, so a mailing meets each once.
+    /// All entries of a pool, by ticket. These keys never change, so a mailing visits each entry
+    /// once.
     EntriesByPool(1121, "entries_by_pool", IndexKind::Appended { term_bytes: 17 }):
         (PoolId, Revision, WaitlistEntryId);
 }
@@ -190,7 +192,7 @@ impl Row for WaitlistEntry {
     }
 }
 
-/// Why staff removed an entry. It goes with the entry.
+/// Why staff removed an entry. Deleted together with the entry.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EntryRemoval {
     /// The entry.
@@ -211,12 +213,12 @@ impl Row for EntryRemoval {
     }
 }
 
-/// The last wait of one line.
+/// The latest period for which a draw's free units were held back.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UnitsWait {
-    /// The sale of the line.
+    /// The draw's sale.
     pub sale: SaleId,
-    /// When it is over.
+    /// When the period ends.
     pub until: Millis,
 }
 

@@ -48,7 +48,7 @@ impl Rule for WaitlistJoin {
         Needs::AnyUser
     }
 
-    /// What an order would touch: who could buy does not wait.
+    /// Touches what an order would, because a customer who could buy must not join the waitlist.
     fn touches(&self) -> Vec<Touch> {
         let line = RequestedLine { target: self.target, quantity: self.quantity };
         create::touches(&[line], Touch::OwnHold)
@@ -125,8 +125,8 @@ impl Rule for WaitlistRemove {
     }
 }
 
-/// Enters a draw before its opening. Otherwise takes the last place in the line, if the customer could
-/// order but for the stock.
+/// Enters a draw before its opening. Otherwise joins the end of the waitlist, if only a lack of
+/// stock keeps the customer from ordering.
 fn join<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -182,7 +182,7 @@ fn join<V: View>(
         return Err(Refusal::EntryRemoved);
     }
     let cap = draft.settings().waitlist_cap;
-    // A leaf stays when its entry is given up.
+    // A draw counts its leaves, which stay when their entries leave.
     let taken = collecting.as_ref().map_or(pool.waiting, |draw| draw.entries);
     if taken >= cap && known.is_none() {
         return Err(Refusal::WaitlistFull { limit: cap });
@@ -240,7 +240,8 @@ fn join<V: View>(
     Ok(Done::WaitlistEntry { entry, position })
 }
 
-/// Whether the line takes entries now: while its draw collects, or else while it takes orders.
+/// Refuses unless the waitlist takes entries: while its draw is collecting, or else while the pool
+/// takes orders.
 fn require_open<V: View>(
     draft: &mut Draft<'_, V>,
     product: &Product,
@@ -263,8 +264,8 @@ fn is_part_of<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, sale: &S
     queue::sale_of(draft, entry).is_some_and(|own| own.whole() == sale.whole())
 }
 
-/// `limit_reached` if another account of the same person has entered the draw, or after the opening
-/// still waits in its line.
+/// Refuses with `limit_reached` if another account of the same person has entered the draw or,
+/// after the opening, is still on the waitlist.
 fn require_one_chance<V: View>(
     draft: &mut Draft<'_, V>,
     sale: &Sale,
@@ -280,7 +281,7 @@ fn require_one_chance<V: View>(
     Ok(())
 }
 
-/// Gives a place up. Doing so twice changes nothing.
+/// Leaves a waitlist. Doing so twice changes nothing.
 fn leave<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,

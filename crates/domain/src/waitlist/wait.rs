@@ -1,6 +1,6 @@
-//! Free units that wait for an entry of the draw that wants more than there is.
+//! Holding back free units for an entry of the draw that wants more than is available.
 //!
-//! They wait once, for the sale's time to pay, ahead of later entries and direct orders.
+//! The units are held back once, for the sale's time to pay, from later entries and direct orders.
 
 use super::heads;
 use super::row::UnitsWait;
@@ -13,14 +13,14 @@ use crate::sale::row::Sale;
 use crate::stock::row::{Bucket, Pool, PoolId};
 use crate::view::View;
 
-/// Until when the free units of a line wait, if they do.
+/// Until when a draw's free units are held back, if they are.
 pub(crate) fn until<V: View>(draft: &mut Draft<'_, V>, draw: &Draw) -> Option<Millis> {
     let wait = draft.has(Feature::WaitingUnits).then(|| draft.get::<UnitsWait>(draw.sale))??;
     (draft.now() < wait.until && has_entries(draft, draw)).then_some(wait.until)
 }
 
-/// The same for free units that serve no entry of the draw. Starts the wait if they have just come
-/// free, and have not waited before.
+/// Like `until`, for free units that are too few for any entry of the draw. Starts holding them
+/// back if they were just freed, and were not held back before.
 pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, draw: &Draw) -> Option<Millis> {
     if !draft.has(Feature::WaitingUnits) || !has_entries(draft, draw) {
         return None;
@@ -38,8 +38,8 @@ fn has_entries<V: View>(draft: &Draft<'_, V>, draw: &Draw) -> bool {
     !draw.unreached.is_empty() || heads.any(|head| draw.has_passed(head.rank))
 }
 
-/// Whether this decision freed the first units, and these are not the ones that have waited: those
-/// went to orders that were placed after the wait.
+/// Whether this decision freed units in an empty pool, and they were not held back before. Units
+/// that were held back come from orders placed after that period ended.
 fn are_new<V: View>(draft: &mut Draft<'_, V>, last: UnitsWait) -> bool {
     let pool = PoolId::Sale(last.sale);
     let freed = draft.movements().iter();

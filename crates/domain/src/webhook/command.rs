@@ -17,7 +17,7 @@ pub struct WebhookCreate {
     pub url: String,
     /// The names of the events that are sent; empty for all.
     pub events: Vec<String>,
-    /// Signs; sealed for the webhook.
+    /// The signing secret, sealed for the webhook.
     pub secret: Sealed,
 }
 
@@ -28,9 +28,9 @@ pub struct WebhookUpdate {
     pub id: WebhookId,
     /// The version the editor saw.
     pub if_version: u64,
-    /// Another address.
+    /// A new URL.
     pub url: Option<String>,
-    /// Other events.
+    /// A new list of events.
     pub events: Option<Vec<String>>,
     /// Whether events are sent from now on.
     pub enabled: Option<bool>,
@@ -50,7 +50,7 @@ pub struct WebhookRotate {
     pub id: WebhookId,
     /// The new secret, sealed for the webhook.
     pub secret: Sealed,
-    /// How long the old one signs as well.
+    /// How long deliveries are also signed with the old secret.
     pub overlap_ms: i64,
 }
 
@@ -66,31 +66,32 @@ pub struct WebhookTest {
 pub struct WebhookReplay {
     /// Which webhook.
     pub id: WebhookId,
-    /// Events behind this place are sent, whether they were sent before or not.
+    /// Events after this position are sent, whether they were sent before or not.
     pub after: EventPosition,
 }
 
-/// How far the leader came with a webhook.
+/// Reports the leader's progress in delivering a webhook's events.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WebhookReport {
     /// Which webhook.
     pub id: WebhookId,
-    /// The version of the progress that it went on from. A second report for it changes nothing.
+    /// The version of the progress row that the round started from. A second report for that
+    /// version changes nothing.
     pub if_version: u64,
     /// Everything up to here was delivered, or is not wanted.
     pub after: EventPosition,
     /// Events between the last position and this revision were removed before they could be sent.
     pub missed_until: Option<Revision>,
-    /// The attempts, oldest first; of many, the last ones.
+    /// The attempts, oldest first; only the last ones if there were many.
     pub deliveries: Vec<Delivery>,
-    /// How it ended.
+    /// How the round ended.
     pub end: RoundEnd,
 }
 
-/// How the leader's work for a webhook ended for now.
+/// How a round of deliveries ended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum RoundEnd {
-    /// It may go on at once.
+    /// The next round may start at once.
     Fine,
     /// The last attempt failed.
     Failed {

@@ -1,8 +1,8 @@
 //! Webhooks: the leader delivers events, in order, to endpoints of the shop's own server.
 //!
-//! An endpoint has a position in the events instead of a row per event that is to be sent. The leader
-//! sends what is behind the position and reports how far it came. After a crash, the next leader sends
-//! again what was not reported, with the same ids, so a receiver can tell.
+//! An endpoint has a cursor into the events instead of a row per pending event. The leader sends
+//! the events after the cursor and reports its progress. After a crash, the next leader resends
+//! whatever was not reported, with the same ids, so a receiver can detect duplicates.
 
 pub mod command;
 pub mod row;

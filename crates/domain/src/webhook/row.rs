@@ -1,6 +1,7 @@
 //! The rows of a webhook: its configuration, and its delivery progress.
 //!
-//! They are apart because the second one changes all the time, and staff edit versions of the first.
+//! They are separate rows because progress changes all the time, which would invalidate the version
+//! that staff are editing.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +13,7 @@ use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
 /// Attempts that are kept of each webhook: this many that succeeded, and this many that failed.
 pub const DELIVERIES_MAX: usize = 20;
 
-/// An endpoint that is told of events.
+/// An endpoint that receives events.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Webhook {
     /// Its id.
@@ -25,7 +26,7 @@ pub struct Webhook {
     pub disabled: Option<DisabledBy>,
     /// Signs what is sent; sealed for the webhook.
     pub secret: Sealed,
-    /// The secret before it, which signs as well until this instant.
+    /// The previous secret, and the instant until which it also signs.
     pub old_secret: Option<(Sealed, Millis)>,
     /// Version and stamps.
     pub row: RowStamp,
@@ -34,7 +35,7 @@ pub struct Webhook {
 /// Why nothing is sent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum DisabledBy {
-    /// Staff said so.
+    /// Staff disabled it.
     Staff,
     /// No attempt succeeded for days.
     Failures,
@@ -43,7 +44,7 @@ pub enum DisabledBy {
 }
 
 impl DisabledBy {
-    /// The word on the wire.
+    /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Staff => "staff",
@@ -54,7 +55,7 @@ impl DisabledBy {
 }
 
 impl Webhook {
-    /// Whether it is told of events with this name.
+    /// Whether it subscribes to events with this name.
     pub fn wants(&self, event: &str) -> bool {
         self.events.is_empty() || self.events.iter().any(|wanted| wanted == event)
     }
@@ -72,7 +73,7 @@ impl Row for Webhook {
     stamped!(row);
 }
 
-/// How far the deliveries of a webhook are.
+/// The delivery progress of a webhook.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WebhookProgress {
     /// Of which webhook.
@@ -83,7 +84,7 @@ pub struct WebhookProgress {
     pub failures: u32,
     /// When the first of them failed.
     pub failing_since: Option<Millis>,
-    /// Nothing is sent before.
+    /// The earliest time for the next delivery.
     pub next_at: Millis,
     /// Events that were never sent.
     pub missed: Option<Missed>,
@@ -93,12 +94,12 @@ pub struct WebhookProgress {
     pub row: RowStamp,
 }
 
-/// Events that were removed by retention before they could be sent; of several times, the last.
+/// Events that retention removed before they could be sent. Only the latest gap is kept.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Missed {
-    /// Those behind this place are missing,
+    /// The gap starts after this position.
     pub after: EventPosition,
-    /// up to this revision.
+    /// The gap ends at this revision.
     pub until: Revision,
 }
 
@@ -107,7 +108,7 @@ pub struct Missed {
 pub struct Delivery {
     /// Which event.
     pub event: EventId,
-    /// Its place.
+    /// The event's position.
     pub place: EventPosition,
     /// When the attempt began, in log time.
     pub at: Millis,

@@ -21,9 +21,9 @@ use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::view::View;
 
-/// Events that one webhook names; there are fewer kinds.
+/// The most event names in one webhook; more than there are kinds of event.
 const EVENTS_MAX: usize = 100;
-/// Characters of the name of an event, and of the reason of a failure.
+/// The most characters in an event name, and in a failure code.
 const WORD_CHARS_MAX: usize = 64;
 /// Without a success for this long, a webhook is disabled. Events are kept for a week by default, so
 /// staff have time to repair it before any is lost.
@@ -96,7 +96,7 @@ impl Rule for WebhookUpdate {
             disabled,
             ..(*webhook).clone()
         });
-        // Whatever was wrong may be mended: it is tried at once.
+        // The update may have fixed the cause of the failures, so retry at once.
         let after = progress.after;
         Ok(Done::Webhook(webhook, restart(draft, &progress, after)))
     }
@@ -178,8 +178,8 @@ impl Rule for WebhookReport {
     }
 }
 
-/// Takes note of how far the leader came. What it says of a progress that has changed since, because
-/// staff had events sent again or another node was first, changes nothing.
+/// Records the leader's progress. The report is ignored if the progress row has changed since,
+/// because staff requested a replay or another node reported first.
 fn report<V: View>(draft: &mut Draft<'_, V>, command: &WebhookReport) -> Result<Done, Refusal> {
     field::require(command.deliveries.len() <= DELIVERIES_MAX, "/deliveries", "too_many")?;
     for code in command.deliveries.iter().filter_map(|delivery| delivery.code.as_ref()) {
@@ -250,7 +250,7 @@ fn existing<V: View>(
     rows.ok_or(Refusal::NotFound(Kind::Webhook))
 }
 
-/// Goes on behind a place at once, as if nothing had failed.
+/// Resumes delivery after the given position at once, and clears the failures.
 fn restart<V: View>(
     draft: &mut Draft<'_, V>,
     progress: &WebhookProgress,
@@ -266,14 +266,15 @@ fn restart<V: View>(
     })
 }
 
-/// The edge takes the address apart; here it only must be one.
+/// The API parses the URL; this checks only its length, characters and scheme.
 fn check_url(url: &str) -> Result<(), Refusal> {
     field::text("/url", url, WEBHOOK_URL_CHARS_MAX)?;
     let is_web = url.starts_with("https://") || url.starts_with("http://");
     field::require(is_web, "/url", "invalid")
 }
 
-/// The edge knows the names; another release may know more.
+/// The API validates the event names. The rule does not, because another release may know more of
+/// them.
 fn check_events(events: &[String]) -> Result<(), Refusal> {
     field::require(events.len() <= EVENTS_MAX, "/events", "too_many")?;
     events.iter().try_for_each(|event| field::text("/events", event, WORD_CHARS_MAX))

@@ -39,7 +39,7 @@ pub struct WishlistOrder {
     pub address: Option<ShipTo>,
     /// The total the buyer saw, if they said.
     pub expected_total: Option<Money>,
-    /// What the buyer shows. From level 2 on.
+    /// The buyer's access code and identity claim. From level 2 on.
     pub pass: Pass,
 }
 

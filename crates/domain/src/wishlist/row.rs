@@ -23,7 +23,7 @@ pub struct WishlistItem {
     pub row: RowStamp,
 }
 
-/// An item with what it costs now, and whether it can be had.
+/// An item with its current price and availability.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Wish {
     /// The item.

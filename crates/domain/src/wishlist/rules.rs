@@ -1,5 +1,5 @@
-//! Editing and ordering a customer's own wishlist. Nobody else reaches it: commands name targets,
-//! never whose list.
+//! Editing and ordering a customer's own wishlist. Nobody else can access it: commands name
+//! targets, never a list's owner.
 
 use super::command::{WishlistClear, WishlistOrder, WishlistRemove, WishlistSet};
 use super::row::{Wish, WishlistByCustomer, WishlistItem};
@@ -131,8 +131,8 @@ fn order<V: View>(
     create::create(draft, customer, &command, Source::Wishlist)
 }
 
-/// What an order of the whole list asks for, in the order in which it was put there: at most one
-/// line more than an order may have. Drafts are left out, as they are from the list that is shown.
+/// The lines for an order of the whole list, in the order in which they were added, and at most one
+/// more than an order may have. Draft products are left out, as they are when the list is shown.
 pub(crate) fn lines<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<RequestedLine> {
     let targets = targets(draft, customer, WISHLIST_ITEMS_MAX).into_iter();
     let shown =
@@ -143,8 +143,8 @@ pub(crate) fn lines<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<
     items.map(|item| RequestedLine { target: item.target, quantity: item.quantity }).collect()
 }
 
-/// The targets on the list, in the order in which they were put there. Nothing that is done ahead
-/// of a command changes a wishlist, so the rows before the decision tell.
+/// The targets on the list, in the order in which they were added. Neither the sweep nor the
+/// catch-up changes wishlists, so the rows before the decision are current.
 fn targets<V: View>(draft: &Draft<'_, V>, customer: UserId, limit: usize) -> Vec<PoolId> {
     let first = (customer, REVISIONS.0, PoolId::Product(ProductId::new(0)));
     let last = (customer, REVISIONS.1, PoolId::Sale(SaleId::new(u128::MAX)));

@@ -1,4 +1,4 @@
-//! Reads and writes the rows of an outcome within a decision.
+//! Reads and writes the rows of a draw report within a decision.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::sale::row::Sale;
 use crate::view::View;
 
 impl DrawTerms {
-    /// Those of a sale, as they are now.
+    /// The current terms of a sale.
     pub(super) fn of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Self {
         let Sale { opens_at, price, per_customer_limit, pay_within_ms, .. } = *sale;
         let pay_within_ms = pay_within_ms.unwrap_or_else(|| draft.settings().pay_within_ms);
@@ -19,12 +19,12 @@ impl DrawTerms {
 }
 
 impl DrawReport {
-    /// The outcome of a line, if it has one.
+    /// The report of a sale's draw, if there is one.
     pub(super) fn of<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) -> Option<Self> {
         draft.has(Feature::DrawReports).then(|| draft.get(sale))?.map(Arc::unwrap_or_clone)
     }
 
-    /// Writes it, as changed by this decision.
+    /// Writes the report with this decision's revision.
     pub(super) fn store<V: View>(self, draft: &mut Draft<'_, V>) {
         draft.put(Self { revision: draft.stamp().revision, ..self });
     }

@@ -1,9 +1,10 @@
-//! The outcome of a draw: what became of its units ([`units`]), of each place that the cursor has
+//! The report of a draw: what became of its units ([`units`]), of each place that the cursor has
 //! reached ([`places`]), and of its terms ([`terms`]).
 //!
-//! It begins at the freeze. The functions through which every rule moves units, ends an entry or ends an
-//! order keep it, so no rule can leave a gap. Its rows name nobody, and refer to no entry and no order:
-//! they outlast erasure and retention. `docs/sell/fairness.md` defines each number.
+//! A report starts at the freeze. It is updated by the functions that every rule uses to move
+//! units, end an entry or end an order, so no rule can leave a gap. Its rows refer to no user,
+//! entry or order, so they outlast erasure and retention. `docs/sell/fairness.md` defines each
+//! number.
 
 mod access;
 pub(crate) mod places;

@@ -1,4 +1,4 @@
-//! The fate of each place, from its entry to the end of its order.
+//! The status of each place in a draw, from its entry to the end of its order.
 
 use std::collections::BTreeMap;
 
@@ -14,8 +14,8 @@ use crate::stock::row::PoolId;
 use crate::view::View;
 use crate::waitlist::row::{EntryEnd, WaitlistEntry};
 
-/// Whether the cursor moves for this many units: an entry that it has not reached fits them, or would
-/// if staff had not removed it.
+/// Whether the cursor should advance, given this many units: they are enough for an entry that it
+/// has not reached, even one that staff have removed.
 pub(crate) fn has_fitting<V: View>(draft: &mut Draft<'_, V>, draw: &Draw, units: u8) -> bool {
     let fits = |least: u32| least <= units.into() && draw.cursor < draw.entries;
     draw.has_fitting(units) || least_removed(draft, draw.sale).is_some_and(fits)
@@ -34,7 +34,7 @@ pub(crate) fn is_removed<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, lot: L
         .is_some_and(|it| it.fate == PlaceStatus::RemovedByShop)
 }
 
-/// Gives the place at the cursor its first fate. Answers whether the draw has an outcome.
+/// Records the first status of the place at the cursor. Returns whether the draw has a report.
 pub(crate) fn reach<V: View>(
     draft: &mut Draft<'_, V>,
     draw: &Draw,
@@ -65,7 +65,7 @@ pub(crate) fn reach<V: View>(
     true
 }
 
-/// The place of an entry that the cursor has reached, if its draw has an outcome.
+/// The place of an entry that the cursor has reached, if its draw has a report.
 pub(crate) fn of_entry<V: View>(
     draft: &mut Draft<'_, V>,
     entry: &WaitlistEntry,
@@ -73,7 +73,7 @@ pub(crate) fn of_entry<V: View>(
     get(draft, entry.pool, entry.lot?.passed_at)
 }
 
-/// An entry ends without an order.
+/// Records that an entry ended without an order.
 pub(crate) fn end_entry<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, why: EntryEnd) {
     let fate = match why {
         EntryEnd::SaleClosed => return,
@@ -92,7 +92,8 @@ pub(crate) fn end_entry<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry
     note(draft, entry, fate);
 }
 
-/// Staff have ordered another variant for an entrant, who is passed over while that is unpaid.
+/// Records that staff ordered another variant for an entrant, whose entry is passed over while that
+/// order is unpaid.
 pub(crate) fn mark_entry_blocked<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
     note(
         draft,
@@ -101,14 +102,14 @@ pub(crate) fn mark_entry_blocked<V: View>(draft: &mut Draft<'_, V>, entry: &Wait
     );
 }
 
-/// An entry that has kept its place asks for fewer units.
+/// Records the lower quantity of an entry that has kept its place.
 pub(crate) fn lower<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, quantity: u32) {
     if let Some(place) = of_entry(draft, entry) {
         store(draft, DrawPlace { quantity, ..place });
     }
 }
 
-/// A line of a new order holds its units.
+/// Records that a line of a new order holds its units.
 pub(crate) fn hold<V: View>(draft: &mut Draft<'_, V>, line: &Line) {
     if let Some(place) = of_line(draft, line) {
         let (quantity, fate) = (line.quantity, PlaceStatus::Holding);
@@ -116,14 +117,15 @@ pub(crate) fn hold<V: View>(draft: &mut Draft<'_, V>, line: &Line) {
     }
 }
 
-/// A line is paid for, or loses units.
+/// Sets the status of the place behind an order line that was paid for or lost units.
 pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, line: &Line, fate: PlaceStatus) {
     if let Some(place) = of_line(draft, line) {
         advance(draft, place, fate);
     }
 }
 
-/// An order gives units of a line back. Once it is shipped, that changes no fate.
+/// Records that an order line released units. Once the order is shipped, the place keeps its
+/// status.
 pub(crate) fn release<V: View>(draft: &mut Draft<'_, V>, order: &Order, line: &Line) {
     let fate = match order.reason {
         _ if !order.is_unshipped() => return,
@@ -138,7 +140,7 @@ pub(crate) fn release<V: View>(draft: &mut Draft<'_, V>, order: &Order, line: &L
     settle(draft, line, fate);
 }
 
-/// Staff keep a winner from paying.
+/// Records that staff prevent a winner from paying for this order.
 pub(crate) fn mark_order_blocked<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
     for line in order.lines.iter().filter(|_| order.status == Status::PaymentPending) {
         if let Some(place) = of_line(draft, line) {
@@ -147,7 +149,7 @@ pub(crate) fn mark_order_blocked<V: View>(draft: &mut Draft<'_, V>, order: &Orde
     }
 }
 
-/// A customer is blocked, and cannot pay what they have won.
+/// Records that a blocked customer cannot pay for the orders that they won.
 pub(crate) fn mark_customer_blocked<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
     let first = (customer, REVISIONS.0, OrderId::new(0));
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
@@ -170,7 +172,8 @@ fn get<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, place: Option<u32>) -> O
     draft.get::<DrawPlace>((sale, place)).map(|row| *row)
 }
 
-/// Records what happens to an entry: at its place, or for when the cursor gets there.
+/// Records an entry's new status: in its place if the cursor has reached it, otherwise as an early
+/// status.
 fn note<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, fate: PlaceStatus) {
     let (PoolId::Sale(sale), Some(lot)) = (entry.pool, entry.lot) else { return };
     let is_collecting = draft.get::<Draw>(sale).is_some_and(|draw| draw.root.is_none());
@@ -201,7 +204,7 @@ fn count_removed<V: View>(draft: &mut Draft<'_, V>, early: &EarlyStatus, change:
     }
 }
 
-/// Gives a place its next fate. Only a new order makes up for what the shop has taken.
+/// Sets a place's next status. `RemovedByShop` is kept: only a new order replaces it.
 fn advance<V: View>(draft: &mut Draft<'_, V>, place: DrawPlace, fate: PlaceStatus) {
     let is_by_shop =
         place.is_blocked_by_staff && matches!(fate, PlaceStatus::Unpaid | PlaceStatus::OverLimit);

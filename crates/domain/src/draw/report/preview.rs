@@ -1,7 +1,7 @@
-//! What buyers would see of a command: staff are warned before an intervention.
+//! Previews a command's effect on draw reports, to warn staff before they intervene in a draw.
 //!
-//! The command is decided on one node's rows, and the decision is thrown away. So the warning follows
-//! from the rules themselves, and no route has to know which of its uses count.
+//! The command is decided on one node's rows, and the decision is discarded. So the warning comes
+//! from the rules themselves, and no route has to know which requests count as interventions.
 
 use std::collections::BTreeSet;
 
@@ -20,8 +20,8 @@ use crate::waitlist::queue;
 
 const REMOVED: &str = PlaceStatus::RemovedByShop.as_str();
 
-/// The interventions that a command would add, at once or at somebody's turn: each line with the field
-/// of its outcome that would grow.
+/// The interventions that a command would add, at once or at an entrant's turn: each affected sale,
+/// with the field of its report that would grow.
 pub fn interventions(
     view: &impl View,
     command: &Command,
@@ -31,7 +31,8 @@ pub fn interventions(
     let mut found = BTreeSet::new();
     for (before, now) in written::<DrawReport>(&changes) {
         let grows = |count: fn(&DrawReport) -> u64| before.map_or(0, count) < count(now);
-        // Calling off takes many log entries.
+        // Calling off a sale cancels its orders over many log entries, so this decision may not
+        // show them.
         let undoes_orders = grows(|it| (it.state == ReportState::CalledOff).into())
             && (now.count(PlaceStatus::Holding), now.count(PlaceStatus::Paid)) != (0, 0);
         let fields = [

@@ -1,4 +1,5 @@
-//! The rows of an outcome: its sums, its places, and what happened to places before their turn.
+//! The rows of a draw report: its totals, its places, and what happened to places before their
+//! turn.
 
 use std::collections::BTreeMap;
 
@@ -9,33 +10,34 @@ use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Money, Revision};
 use crate::kernel::version::Versioned;
 
-/// Items of [`DrawReport::changes`] and of [`DrawReport::earlier_draws`]: each winner rewrites the row.
+/// The most items in [`DrawReport::changes`] and in [`DrawReport::earlier_draws`]. They are capped
+/// because the row is rewritten for each winner.
 pub const LISTED_MAX: usize = 1_000;
 
-/// The outcome of one line.
+/// The report of one draw.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DrawReport {
-    /// The sale of the line.
+    /// The draw's sale.
     pub sale: SaleId,
-    /// What it offers.
+    /// The sale's product.
     pub product: ProductId,
-    /// Where that sale is.
+    /// The state of the sale.
     pub state: ReportState,
     /// The log entry that last changed it, or one of its places.
     pub revision: Revision,
-    /// At the freeze.
+    /// The terms at the freeze.
     pub terms: DrawTerms,
-    /// Since then, while entrants waited.
+    /// Changes to the terms since the freeze, while entrants were waiting.
     pub changes: Vec<TermsChange>,
-    /// Those of the product that have [`Units::past_entrants`].
+    /// Earlier draws of the same product that have [`Units::past_entrants`].
     pub earlier_draws: Vec<SaleId>,
     /// What became of the units.
     pub units: Units,
-    /// How many places have each of [`PlaceStatus::ALL`].
+    /// How many places have each status, in the order of [`PlaceStatus::ALL`].
     pub fates: [u32; 7],
 }
 
-/// Where the sale of an outcome is.
+/// The state of a report's sale.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ReportState {
     /// Places may still get their turn.
@@ -46,16 +48,16 @@ pub enum ReportState {
     CalledOff,
 }
 
-/// What entrants wait for.
+/// The terms on which entrants wait.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DrawTerms {
     /// When the list was frozen.
     pub opens_at: Millis,
-    /// Of one unit.
+    /// The price of one unit.
     pub price: Money,
-    /// Units.
+    /// The most units per customer.
     pub per_customer_limit: u32,
-    /// The sale's own, or else the setting.
+    /// The time to pay: the sale's own, or else the shop's setting.
     pub pay_within_ms: i64,
 }
 
@@ -83,10 +85,10 @@ pub enum Term {
     Shipping,
 }
 
-/// The units of a line since its freeze.
+/// What became of a draw's units since its freeze.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Units {
-    /// Available then.
+    /// Available at the freeze.
     pub at_freeze: u64,
     /// Put in by staff.
     pub added: u64,
@@ -94,9 +96,10 @@ pub struct Units {
     pub withdrawn: u64,
     /// Ordered by places of the draw, and not back in stock.
     pub to_the_draw: u64,
-    /// The same of all other orders.
+    /// Ordered by all other buyers, and not back in stock.
     pub to_others: u64,
-    /// Withdrawn, given to others or free at the closing, while an entry of the draw would have fitted.
+    /// Withdrawn, given to others or left over at the closing, although an entry of the draw could
+    /// have been served.
     pub past_entrants: u64,
 }
 
@@ -121,14 +124,14 @@ pub enum PlaceStatus {
     Left,
     /// Its buyer had reached the limit.
     OverLimit,
-    /// It was passed, and kept its place.
+    /// The cursor passed it, and it is still waiting.
     Waiting,
-    /// Staff or a setting took its turn, or some of its units.
+    /// Staff or a setting took away its turn, or some of its units.
     RemovedByShop,
 }
 
 impl PlaceStatus {
-    /// Every fate, in the order of the declaration.
+    /// Every status, in the order of the declaration.
     pub const ALL: [Self; 7] = [
         Self::Holding,
         Self::Paid,
@@ -139,7 +142,7 @@ impl PlaceStatus {
         Self::RemovedByShop,
     ];
 
-    /// The word on the wire. It goes into the root of the places.
+    /// The name in the API. It is also hashed into the Merkle root of the places.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Holding => "holding",
@@ -154,7 +157,7 @@ impl PlaceStatus {
 }
 
 impl DrawReport {
-    /// How many places have a fate.
+    /// How many places have this status.
     pub fn count(&self, fate: PlaceStatus) -> u32 {
         PlaceStatus::ALL.iter().zip(self.fates).find(|it| *it.0 == fate).map_or(0, |it| it.1)
     }
@@ -168,7 +171,7 @@ impl DrawReport {
 /// A place that the cursor has reached.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DrawPlace {
-    /// The sale of its line.
+    /// The draw's sale.
     pub sale: SaleId,
     /// From 0.
     pub place: u32,
@@ -176,29 +179,29 @@ pub struct DrawPlace {
     pub quantity: u32,
     /// What became of it.
     pub fate: PlaceStatus,
-    /// Staff have obstructed it, so if it ends without a purchase, it counts as removed by the shop.
-    #[serde(rename = "is_hindered")] // As dumps show it.
+    /// Staff have blocked it, so if it ends without a purchase, it counts as removed by the shop.
+    #[serde(rename = "is_hindered")] // The field's name in dumps.
     pub is_blocked_by_staff: bool,
 }
 
 /// What happened to a place before the cursor reached it. Its entry may be gone by then.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EarlyStatus {
-    /// The sale of its line.
+    /// The draw's sale.
     pub sale: SaleId,
     /// The index of its leaf.
     pub index: u32,
-    /// What it asked for.
+    /// The quantity that its entry asked for.
     pub quantity: u32,
     /// `Left` or `RemovedByShop`; `Waiting` if it is only [blocked](DrawPlace::is_blocked_by_staff).
     pub fate: PlaceStatus,
 }
 
-/// The entries of a line that staff removed before their turn. The cursor moves for them as if they
-/// waited, or else removing the rest of a draw would never show.
+/// The entries of a draw that staff removed before their turn. The cursor advances as if they were
+/// still waiting; otherwise, removing all remaining entries would never show in the report.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RemovedAhead {
-    /// The sale of the line.
+    /// The draw's sale.
     pub sale: SaleId,
     /// How many, by their quantity. Never empty.
     pub entries: BTreeMap<u32, u32>,

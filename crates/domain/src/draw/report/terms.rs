@@ -14,7 +14,7 @@ use crate::view::View;
 use crate::waitlist::queue;
 use crate::waitlist::row::WaitingByTicket;
 
-/// Lists what this decision has changed for the entrants of frozen draws.
+/// Records the terms that this decision changed in the reports of frozen draws.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     if draft.changes() == 0 || !draft.has(Feature::DrawReports) {
         return;
@@ -54,7 +54,8 @@ fn compare<V: View>(draft: &mut Draft<'_, V>, id: SaleId, has_new_shipping: bool
     }
 }
 
-/// Whether an entry of the draw waited before this decision, which may have served it on the new terms.
+/// Whether an entry of the draw was waiting before this decision. The decision itself may already
+/// have served it on the new terms.
 fn had_entrants(view: &impl View, sale: SaleId) -> bool {
     let (pool, draw) = (PoolId::Sale(sale), view.get::<Draw>(sale));
     let last = (pool, REVISIONS.1, WaitlistEntryId::new(u128::MAX));

@@ -30,7 +30,7 @@ impl Party {
     }
 }
 
-/// Begins the outcome of a line whose list is being frozen.
+/// Starts the report of a draw whose list is being frozen.
 pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
     if !draft.has(Feature::DrawReports) {
         return;
@@ -77,7 +77,8 @@ pub(crate) fn count<V: View>(
     if is_taken && (party == Party::Shop || (party == Party::Other && reason == Reason::Hold)) {
         pass(draft, &mut outcome, (&sale, pool), quantity);
     }
-    // A closed sale fetches units from its product, where its own free ones went.
+    // A closed sale returned its free units to its product, so taking them back does not count as
+    // adding units.
     let own = if sale.closed && reason == Reason::Allot { outcome.units.free() } else { 0 };
     let Units { added, withdrawn, to_the_draw, to_others, .. } = &mut outcome.units;
     match (party, is_taken) {
@@ -91,7 +92,7 @@ pub(crate) fn count<V: View>(
     outcome.store(draft);
 }
 
-/// A sale is closed or called off. Its line has not been ended yet.
+/// Records that a sale was closed or called off. Must run before its waitlist is closed.
 pub(crate) fn close<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, pool: &Pool) {
     let outcome = DrawReport::of(draft, sale.id).filter(|it| it.state != state_of(sale));
     if let Some(mut outcome) = outcome {
@@ -108,7 +109,8 @@ const fn state_of(sale: &Sale) -> ReportState {
     }
 }
 
-/// Free units leave the draw. They go past its entrants if one of them could be served.
+/// Records that free units leave the draw. They count as `past_entrants` if an entrant could have
+/// been served.
 fn pass<V: View>(
     draft: &mut Draft<'_, V>,
     outcome: &mut DrawReport,
@@ -128,7 +130,7 @@ fn pass<V: View>(
     }
 }
 
-/// Names a sale in the draws of its product that opened after it, and have their outcome already.
+/// Adds a sale to `earlier_draws` in the existing reports of its product's later draws.
 fn tell_later_draws<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
     let first = (sale.product, false, REVISIONS.0, SaleId::new(0));
     let last = (sale.product, true, REVISIONS.1, SaleId::new(u128::MAX));
