@@ -17,7 +17,7 @@ use crate::support::process::{Running, code, firstcome, run, stderr, stdout};
 use crate::support::serve::{SERVE, development_node, serving, terminate};
 
 /// The level that an upgrade leads to.
-pub(crate) const NEWEST: u64 = 3;
+pub(crate) const NEWEST: u64 = firstcome_domain::kernel::version::Level::NEWEST.0 as u64;
 
 /// The unpacked files, and the node that runs on them.
 pub(crate) struct Shop {

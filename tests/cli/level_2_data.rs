@@ -12,7 +12,7 @@ use crate::support::process::{code, stderr, stdout};
 use crate::support::serve::terminate;
 
 impl Shop {
-    fn sale(&self, name: &str) -> &str {
+    pub(crate) fn sale(&self, name: &str) -> &str {
         text(&self.facts["sales"][name])
     }
 

@@ -24,6 +24,7 @@ mod init;
 mod keys;
 mod level_1_data;
 mod level_2_data;
+mod level_3_data;
 mod maintenance;
 mod monitoring;
 mod node;

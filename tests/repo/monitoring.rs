@@ -44,7 +44,10 @@ fn every_alert_links_to_a_page() {
     let links: Vec<_> = links.collect();
     assert_eq!(links.len(), alerts.matches("- alert: ").count(), "each alert has a page");
     for link in links {
-        let target = link.split_once("/blob/main/").expect("a page of this repository").1;
+        let target = link
+            .split_once(concat!("/blob/v", env!("CARGO_PKG_VERSION"), "/"))
+            .expect("a page of this release")
+            .1;
         let (page, anchor) = target.split_once('#').unwrap_or((target, ""));
         let page = read(page);
         let headings = page.lines().filter(|line| line.starts_with('#'));

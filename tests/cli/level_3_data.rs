@@ -1,0 +1,64 @@
+//! What the last release at feature level 3 stored (`tests/fixtures/level-3`), opened by this one.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use crate::level_1_data::{NEWEST, Shop};
+use crate::support::cluster::until;
+use crate::support::serve::terminate;
+
+#[test]
+fn the_old_log_leads_to_the_old_state_hash() {
+    Shop::unpack(3).replays_its_log();
+}
+
+#[test]
+fn the_old_backup_and_the_log_after_it_lead_to_the_old_state_hash() {
+    let mut shop = Shop::unpack(3);
+    let point = format!("--archive=logs --to-revision={}", shop.facts["revision"]);
+    let restored = shop.run(&format!("backup restore shop.backup {point} --data-dir=new --json"));
+    let restored: Value = serde_json::from_str(&restored).expect("JSON");
+    assert_eq!(restored["hash"], shop.facts["hash"]);
+
+    fs::remove_dir_all(shop.here.path().join("data")).expect("the directory");
+    shop.run("backup restore shop.backup");
+    let node = shop.start();
+    assert_eq!(shop.level(), 3);
+    shop.has_its_archive();
+    assert_eq!(shop.order("scrapped")["status"], "canceled");
+    assert_eq!(terminate(node), 0);
+    shop.run("inspect check");
+}
+
+#[test]
+fn the_old_directory_shows_what_it_did_and_its_shop_goes_on() {
+    let mut shop = Shop::unpack(3);
+    let node = shop.start();
+    assert_eq!(shop.level(), 3);
+    shop.shows_what_it_did("nothing is left out");
+    shop.run("upgrade finalize");
+    assert_eq!(shop.level(), NEWEST);
+    shop.shows_what_it_did("audit-log");
+    shop.has_its_archive();
+    assert_eq!(shop.get("/v1/admin/revenue")["days"], shop.facts["revenue"]["days"]);
+    shop.run(&format!("verify draw {}", shop.sale("drawn")));
+
+    // One of three units comes back.
+    shop.act(&shop.admin, "returning_one", "return-receipts", &json!({"restock": true}));
+    until("the unit is refunded", || {
+        (shop.order("returning_one")["payment"]["refunded"]["amount"] == 15_000).then_some(())
+    });
+
+    // A receipt of the old release holds for a draw by this one.
+    let sale = shop.sale("collecting");
+    shop.run("clock advance 49h");
+    until("it is drawn", || {
+        (shop.get(&format!("/v1/sales/{sale}/draw"))["state"] == "drawn").then_some(())
+    });
+    fs::write(shop.here.path().join("receipt.json"), shop.facts["receipt"].to_string())
+        .expect("a file");
+    shop.run(&format!("verify draw {sale} --strict --receipt receipt.json"));
+    assert_eq!(terminate(node), 0);
+    shop.run("inspect check");
+}
