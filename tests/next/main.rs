@@ -14,6 +14,7 @@ use serde_json::json;
 use crate::support::cluster::{Cluster, one_unit, until};
 use crate::support::http::{Request, Response};
 use crate::support::process::{OWN, code, program, stderr, stdout};
+use firstcome_domain::kernel::version::RELEASE;
 
 const LONG_AGO: &str = "2026-01-01T00:00:00Z";
 
@@ -129,7 +130,7 @@ impl Shop {
 
 #[test]
 fn the_version_names_the_build() {
-    assert!(version(OWN).starts_with("firstcome 0.3.0-next ("), "{}", version(OWN));
+    assert!(version(OWN).starts_with(&format!("firstcome {RELEASE} (")), "{}", version(OWN));
 }
 
 #[test]
@@ -173,7 +174,7 @@ fn both_releases_agree_until_the_level_is_raised() {
         let (code, log) = shop.ended(at);
         let last = log.lines().last().unwrap_or_default();
         assert_eq!(code, Some(76), "{last}");
-        assert!(last.contains("0.3.0-next"), "{last}");
+        assert!(last.contains(RELEASE), "{last}");
         assert!(last.contains(concat!("release ", env!("CARGO_PKG_VERSION"))), "{last}");
         shop.cluster.nodes[at].program = OWN.to_owned();
     }

@@ -42,8 +42,8 @@ const AHEAD_CHANGES_MAX: usize = 1_000;
 pub const HOUSEKEEPING_ROWS_MAX: usize = 250;
 /// The most changes that one due row can cause. An order of 20 lines on closed sales writes itself,
 /// a mail and a provider call, and per line two pools, a usage, the release, and two movements that
-/// return the units to the product. Identities and an access code add up to 41 more; the margin of
-/// [`BACKGROUND_CHANGES_MAX`] covers those, because level 1 fixes this number.
+/// return the units to the product. Identities and an access code add up to 41 more, and level 3 a
+/// few; the margin of [`BACKGROUND_CHANGES_MAX`] covers those, because level 1 fixes this number.
 pub const STEP_CHANGES_MAX: usize = 123;
 
 /// Sweeps due rows, and nothing else.

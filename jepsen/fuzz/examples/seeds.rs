@@ -21,14 +21,14 @@ use firstcome_domain::command::{
     PaymentBegin, PaymentLook, PaymentReport, PaymentResolve, PaymentReview, PaymentSelect,
     Permission, ProductChanges, ProductSetStatus, ProductUpdate, ProviderReport,
     ReconciliationReport, ReconciliationRequest, RefundRetry, RekeyedUser, RequestedLine,
-    Resolution, RestoreSource, ReturnReceive, ReturnReject, ReturnWithdraw, Role, RoundEnd,
-    SaleCreate, SaleUpdate, Scopes, SecondFactorBegin, SecondFactorConfirm, SecondFactorRemove,
-    SecondFactorRenew, SecondFactorReset, SecondFactorRestore, SessionClose, SessionIssue,
-    SessionOpen, SessionOpenWithCode, SessionRotate, SettingsUpdate, Settlement, ShipTo,
-    ShopUpdate, Tick, UserErase, UserManage, UserReveal, UserSignUp, UserUpdate, UsersRekey,
-    VariantCreate, WaitlistJoin, WaitlistLeave, WebhookCreate, WebhookRemove, WebhookReplay,
-    WebhookReport, WebhookRotate, WebhookTest, WebhookUpdate, WishlistClear, WishlistOrder,
-    WishlistRemove, WishlistSet,
+    Resolution, RestoreSource, ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw,
+    Role, RoundEnd, SaleCreate, SaleUpdate, Scopes, SecondFactorBegin, SecondFactorConfirm,
+    SecondFactorRemove, SecondFactorRenew, SecondFactorReset, SecondFactorRestore, SessionClose,
+    SessionIssue, SessionOpen, SessionOpenWithCode, SessionRotate, SettingsUpdate, Settlement,
+    ShipTo, ShopUpdate, Tick, UserErase, UserManage, UserReveal, UserSignUp, UserUpdate,
+    UsersRekey, VariantCreate, WaitlistJoin, WaitlistLeave, WebhookCreate, WebhookRemove,
+    WebhookReplay, WebhookReport, WebhookRotate, WebhookTest, WebhookUpdate, WishlistClear,
+    WishlistOrder, WishlistRemove, WishlistSet,
 };
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::event::EventPosition;

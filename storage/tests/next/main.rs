@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::{BufMut, BytesMut};
-use firstcome_domain::command::OrderAnnotate;
+use firstcome_domain::command::{OrderAnnotate, ReturnReceive, ReturnReceiveExtra};
 use firstcome_domain::id::OrderId;
 use firstcome_domain::kernel::row::Row as _;
 use firstcome_domain::kernel::version::Level;
@@ -21,7 +21,9 @@ use firstcome_domain::next::row::OrderNote;
 use firstcome_domain::order::row::{Order, OrdersByTicket};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::Revision;
-use firstcome_domain::{Action, Command, Done, Outcome, ProductId, Refusal, UserId, View as _};
+use firstcome_domain::{
+    Action, Command, Done, Outcome, ProductId, Refusal, UserId, View as _, unavailable,
+};
 use firstcome_storage::codec;
 use firstcome_storage::inspect::Inspection;
 use firstcome_storage::log::Entry;
@@ -35,7 +37,7 @@ use crate::recorded::{
 use crate::shop::{buy, by_staff, committed, done, product, raise, tick};
 
 /// The level of notes.
-const NOTES: Level = Level(4);
+const NOTES: Level = Level::KNOWN;
 
 fn annotate(order: OrderId) -> Command {
     let text = "called, wants it on Monday".to_owned();
@@ -321,4 +323,28 @@ fn a_node_at_level_4_is_recorded() {
     node.apply(&committed(2, 1_000, Some(raise(Level::THIRD)))).unwrap();
     assert_eq!(outcome(&node, raise(NOTES)), Outcome::Done(Done::FeatureLevel(4)));
     record(&home, node, "level-4");
+}
+
+#[test]
+fn a_command_gains_a_field_without_changing_its_old_bytes() {
+    let receive = |note: Option<&str>| {
+        let extra = ReturnReceiveExtra { note: note.map(Into::into) };
+        by_staff(Action::ReturnReceive(ReturnReceive { id: OrderId::new(7), restock: true, extra }))
+    };
+    let (plain, noted) = (receive(None), receive(Some("worn")));
+    let [old, new] = [&plain, &noted].map(|it| codec::encode_command(it, NOTES));
+    // Tag and version, then the fields; the last two bytes are the id and `restock`.
+    assert_eq!((&old[..3], &old[old.len() - 2..]), (&[17, 0, 1][..], &[7, 1][..]));
+    assert_eq!(new[2], 2, "a release without the field knows no such version");
+    assert!(new[3..].starts_with(&old[3..]));
+    assert_eq!(
+        [&old, &new].map(|it| codec::decode_command(it).unwrap()),
+        [plain.clone(), noted.clone()]
+    );
+    assert!(!codec::is_known_command(&[17, 0, 3]));
+
+    assert_eq!(unavailable(&plain.action, Level::FIRST), None);
+    let refusal = Refusal::FeatureUnavailable { level: NOTES.0 };
+    assert_eq!(unavailable(&noted.action, Level::NEWEST), Some(refusal));
+    assert_eq!(unavailable(&noted.action, NOTES), None);
 }

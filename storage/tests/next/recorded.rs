@@ -33,9 +33,9 @@ pub(crate) fn updating() -> bool {
     std::env::var_os("UPDATE_GOLDENFILES").is_some()
 }
 
-/// What a recorded text file holds, or held before it was rewritten just now. Levels 1 and 2 are released.
+/// What a recorded text file holds, or held before it was rewritten just now. Levels 1 to 3 are released.
 pub(crate) fn recorded(name: &str, now: &str) -> String {
-    if updating() && !["v1/", "v2/"].iter().any(|released| name.starts_with(released)) {
+    if updating() && !["v1/", "v2/", "v3/"].iter().any(|released| name.starts_with(released)) {
         std::fs::create_dir_all(golden(name).parent().unwrap()).unwrap();
         std::fs::write(golden(name), now).unwrap();
     }

@@ -8,7 +8,7 @@ use firstcome_storage::{Error, codec};
 
 use crate::recorded::{FILES, Home, Node, further, golden, unhex, unlogged};
 
-/// What the other release calls itself.
+/// What the build that recorded the files called itself.
 const NEXT: &str = "0.3.0-next";
 
 /// Asserts that it is of another release, and that both are named.

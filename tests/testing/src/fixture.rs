@@ -1,12 +1,14 @@
 //! The product and the sale that tests begin with. A test overrides the fields that it is about.
 
 use firstcome_domain::command::{AccessCodesAdd, DrawThrow};
+use firstcome_domain::command::{Action, FeatureLevelRaise};
 use firstcome_domain::command::{ImageAdd, ImageChunkPut};
 use firstcome_domain::draw::{DrawPlan, Randomness};
 use firstcome_domain::image::{ChunkBytes, ImageChunk, ImageFormat};
 use firstcome_domain::kernel::id::ImageId;
 use firstcome_domain::kernel::id::{ProductId, SaleId};
 use firstcome_domain::kernel::value::{Currency, Millis, Money};
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::product::ProductExtra;
 use firstcome_domain::product::command::ProductCreate;
 use firstcome_domain::sale::Admission;
@@ -77,4 +79,10 @@ pub fn throw(sale: SaleId) -> DrawThrow {
 /// One access code with one use, whose hash is all `byte`.
 pub fn access_code(sale: SaleId, byte: u8) -> AccessCodesAdd {
     AccessCodesAdd { sale, batch: [1; 16], hashes: vec![[byte; 16]], uses: 1 }
+}
+
+/// The commands that take a cluster from level 1 to this level.
+pub fn raises(to: Level) -> impl Iterator<Item = Action> {
+    (2..=to.0)
+        .map(|to| Action::FeatureLevelRaise(FeatureLevelRaise { to, release: format!("0.{to}.0") }))
 }

@@ -1,7 +1,7 @@
 //! Commands of every kind, and the values in them, each field different from its neighbours.
 //!
-//! Storage's golden files record their bytes by position. [`actions`] is released and stays as it
-//! is, and so do the lists of level 2; a new command goes at the end of [`level_3_actions`].
+//! Storage's golden files record their bytes by position. The lists of released levels stay as
+//! they are; a new command goes into a list for its level, and so into [`all_actions`].
 
 #![allow(missing_docs, reason = "a sample is named after its type")]
 #![allow(clippy::wildcard_imports, reason = "every command is used")]

@@ -14,9 +14,9 @@ fn reveal(id: u128, bytes: usize) -> Action {
     Action::OrderReveal(OrderReveal { id: oid(id), reason: Sealed(vec![9; bytes]) })
 }
 
-/// Who did what to what, oldest first.
+/// Who did what to what since the level was raised, oldest first.
 fn log(shop: &Shop) -> Vec<(u128, String, String)> {
-    let entries = shop.memory.all::<AuditEntry>();
+    let entries = shop.memory.all::<AuditEntry>().skip_while(|it| it.action == "FeatureLevelRaise");
     entries.map(|row| (row.actor.get(), row.action.clone(), row.target.clone())).collect()
 }
 
@@ -105,7 +105,7 @@ fn a_repeat_with_its_key_is_one_entry() {
     assert_eq!(log(&shop).len(), 3);
 }
 
-/// Four entries.
+/// A chain of several entries.
 fn busy() -> Memory {
     let mut shop = Shop::with_sale(3);
     shop.done(STAFF, pause(SALE));
@@ -127,6 +127,7 @@ fn entry(memory: &Memory, seq: u64) -> AuditEntry {
 #[test]
 fn audit_chain_detects_edit() {
     assert!(!broken(|_| ()));
+    let last = busy().all::<AuditEntry>().count() as u64;
     let edits: [fn(&mut AuditEntry); 8] = [
         |entry| entry.actor = UserId::new(1),
         |entry| entry.action = "SaleClose".to_owned(),
@@ -146,9 +147,9 @@ fn audit_chain_detects_edit() {
             }
         };
         assert!(broken(changed(2)), "edit {at}");
-        assert!(broken(changed(4)), "edit {at} of the last entry");
+        assert!(broken(changed(last)), "edit {at} of the last entry");
         // One who computes the hash of the changed entry anew breaks the next one, or the head.
-        for seq in [2, 4] {
+        for seq in [2, last] {
             let consistent = move |memory: &mut Memory| {
                 let mut entry = entry(memory, seq);
                 edit(&mut entry);

@@ -103,7 +103,7 @@ fn steps(count: std::ops::Range<usize>, is_open: bool) -> impl Strategy<Value = 
 }
 
 pub(crate) fn shop(has_draw: bool) -> Shop {
-    let mut shop = Shop::at_level_3();
+    let mut shop = Shop::empty();
     (1..=PEOPLE).for_each(|number| shop.sign_up(number));
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 0)));
     for size in SIZES {

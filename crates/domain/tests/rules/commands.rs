@@ -246,7 +246,7 @@ fn every_command_survives_being_encoded() {
 #[test]
 fn level_2_refuses_the_commands_and_values_of_level_3() {
     let refusal = Refusal::FeatureUnavailable { level: 3 };
-    let mut shop = Shop::at_level_2();
+    let mut shop = Shop::at(Level::SECOND);
     for action in samples::level_3_actions() {
         assert_eq!(unavailable(&action, Level::SECOND).as_ref(), Some(&refusal), "{action:?}");
         assert_eq!(unavailable(&action, Level::THIRD), None, "{action:?}");
@@ -263,7 +263,7 @@ fn level_1_refuses_the_commands_and_values_of_level_2() {
         assert_eq!(unavailable(&action, Level::FIRST), None, "{action:?}");
     }
     let refusal = Refusal::FeatureUnavailable { level: 2 };
-    let mut shop = Shop::with_sale(2);
+    let mut shop = Shop::at(Level::FIRST).and_sale(2);
     shop.order(1, S, 1);
     shop.pay(1);
     for action in new.into_iter().chain(with_values_of_level_2()) {

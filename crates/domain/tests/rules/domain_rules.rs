@@ -450,8 +450,7 @@ fn work_is_bounded() {
 #[test]
 fn returns_by_timer_fit_their_bound() {
     for final_lines in [0, 1] {
-        let mut shop = Shop::empty();
-        crate::payment_facts::finalize(&mut shop);
+        let mut shop = Shop::at(Level::SECOND);
         let user = UserId::new(1);
         shop.memory.put(User { account: Some(account(1)), ..User::unknown(user) });
         let mut lines = Vec::new();

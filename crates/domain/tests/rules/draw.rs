@@ -22,7 +22,10 @@ use crate::shop::*;
 
 /// A sale that opens after a minute.
 fn shop_with(units: u64, admission: Admission) -> Shop {
-    let mut shop = Shop::at_level_2();
+    with_draw(Shop::empty(), units, admission)
+}
+
+fn with_draw(mut shop: Shop, units: u64, admission: Admission) -> Shop {
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 1_000)));
     let (opens_at, per_customer_limit) = (Millis::new(MINUTE), 3);
     let sale = SaleCreate { admission, opens_at, per_customer_limit, ..sale_of(SALE, units) };
@@ -159,8 +162,8 @@ fn only_the_announced_randomness_draws_and_only_once() {
 }
 
 #[test]
-fn the_first_entry_fixes_the_draw_and_its_opening() {
-    let mut shop = shop_with(1, fixture::local_draw());
+fn at_level_2_the_first_entry_fixes_the_draw_and_its_opening() {
+    let mut shop = with_draw(Shop::at(Level::SECOND), 1, fixture::local_draw());
     let put_off = |version, at| {
         Action::SaleUpdate(SaleUpdate {
             opens_at: Some(Millis::new(at)),
@@ -202,7 +205,7 @@ fn a_paced_line_has_no_second_with_more_turns_and_keeps_its_version() {
 
 #[test]
 fn the_variants_of_a_paced_sale_take_turns() {
-    let mut shop = Shop::at_level_2();
+    let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 0)));
     let variants = [41, 42].map(|size| {
         shop.done(STAFF, variant_of(size, 3));
@@ -268,13 +271,14 @@ fn a_missing_leaf_and_a_wrong_count_are_found() {
 }
 
 /// The model is a list in the drawn order, from which the first entry that fits is taken.
+/// From level 3 on, units wait for a larger entry instead; `kept_places` checks that.
 #[test]
 fn random_draws_are_served_like_a_sorted_list() {
     let entrants = prop::collection::vec((1..=3_u32, prop::bool::weighted(0.2)), 1..14);
     let steps = prop::collection::vec((0..4_u8, 0..20_usize, 1..=3_u32), 0..14);
     let mut runner = TestRunner::new(Config { cases: 40, ..config() });
     let result = runner.run(&(0..6_u64, entrants, steps), |(units, entrants, steps)| {
-        let mut shop = shop_with(units, fixture::local_draw());
+        let mut shop = with_draw(Shop::at(Level::SECOND), units, fixture::local_draw());
         let mut line = Vec::new();
         for (id, (quantity, leaves)) in (1..).zip(entrants) {
             enters(&mut shop, id, quantity);

@@ -96,12 +96,12 @@ impl Drop {
     }
 
     fn drawn(units: u64, entrants: u8) -> Self {
-        Self::collecting(Shop::at_level_3(), units, entrants).throw()
+        Self::collecting(Shop::empty(), units, entrants).throw()
     }
 
     /// Staff know the order, and nobody is served yet.
     fn paused(units: u64, entrants: u8) -> Self {
-        let mut drop = Self::collecting(Shop::at_level_3(), units, entrants);
+        let mut drop = Self::collecting(Shop::empty(), units, entrants);
         drop.honest(pause(SALE));
         drop.throw()
     }
@@ -209,7 +209,7 @@ fn a_winner_who_is_kept_from_paying_was_removed() {
     drop.wait(PAY_WITHIN);
     drop.shows(&[RemovedByShop, Paid, Holding], 1);
 
-    let mut drop = Drop::collecting(Shop::at_level_3(), 1, 1);
+    let mut drop = Drop::collecting(Shop::empty(), 1, 1);
     let rule =
         ShippingRule { countries: vec![CountryCode::new("KR")], fee: won(0), free_from: None };
     let profile = Profile { shipping: vec![rule], ..Profile::default() };
@@ -298,7 +298,7 @@ fn each_change_of_terms_is_listed_while_entrants_wait() {
 
 #[test]
 fn a_removed_entrant_cannot_enter_again_and_the_outcome_outlasts_the_entries() {
-    let mut drop = Drop::collecting(Shop::at_level_3(), 2, 2);
+    let mut drop = Drop::collecting(Shop::empty(), 2, 2);
     assert_eq!(drop.shop.code(customer(1), remove(2)), "permission_denied");
     drop.shop.done(SUPPORT, remove(1));
     assert_eq!(drop.shop.code(SUPPORT, remove(1)), "not_waiting");
@@ -317,14 +317,14 @@ fn a_removed_entrant_cannot_enter_again_and_the_outcome_outlasts_the_entries() {
 
 #[test]
 fn only_a_list_that_is_frozen_at_level_3_has_an_outcome() {
-    let mut old = Drop::collecting(Shop::at_level_2(), 1, 3).throw();
+    let mut old = Drop::collecting(Shop::at(Level::SECOND), 1, 3).throw();
     old.shop.done(ADMIN, raise_to(3));
     old.honest(remove(old.order[1]));
     old.wait(PAY_WITHIN);
     assert_eq!(old.won(2).lines[0].extra.draw_place, None);
     assert_eq!(old.shop.memory.all::<DrawReport>().count(), 0);
 
-    let mut drop = Drop::collecting(Shop::at_level_2(), 2, 2);
+    let mut drop = Drop::collecting(Shop::at(Level::SECOND), 2, 2);
     drop.shop.done(customer(1), leave(1));
     drop.shop.done(ADMIN, raise_to(3));
     drop.shop.done(customer(1), enter(11, S, 1, Pass::default()));

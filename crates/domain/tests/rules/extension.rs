@@ -27,14 +27,14 @@ fn pay_by(shop: &Shop, id: u128) -> i64 {
 }
 
 #[test]
-fn an_order_gets_more_time_within_a_day_from_now() {
+fn an_order_gets_more_time_within_fourteen_days_from_now() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     let target = ExtensionTarget::Order(oid(1));
     let order = order_in(shop.done(SUPPORT, extend(target, ExtensionLength::Add(5 * MINUTE))));
     assert_eq!(order.pay_by, Some(Millis::new(PAY_WITHIN + 5 * MINUTE)));
     assert_eq!(order.due_at, order.pay_by);
-    for wrong in [PAY_WITHIN, DAY + 1] {
+    for wrong in [PAY_WITHIN, 14 * DAY + 1] {
         let ask = extend(target, ExtensionLength::Until(Millis::new(wrong)));
         assert_eq!(shop.code(SUPPORT, ask), "invalid_field", "{wrong}");
     }

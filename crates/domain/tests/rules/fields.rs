@@ -16,7 +16,6 @@ use firstcome_domain::{Millis, ProductId, Refusal, SaleId, UserId};
 use serde::Deserialize;
 use serde::de::value::{Error, SeqDeserializer};
 
-use crate::payment_facts::finalize;
 use crate::shop::*;
 
 /// What is wrong with a text, and such texts; none of a letter that takes one byte.
@@ -130,7 +129,6 @@ fn texts_of_a_product_are_bounded() {
 #[test]
 fn prices_and_stock_of_a_product_are_bounded() {
     let mut shop = Shop::with_product();
-    finalize(&mut shop);
     let never = Some(Date::of(Millis::new(Millis::MAX.get() + DAY)));
     invalid(&mut shop, product(|p| p.extra.ships_from = never), "/ships_from", "out_of_range");
     let update = product_update(|p| p.extra.ships_from = Some(never));
@@ -165,7 +163,6 @@ fn nothing_moves_where_there_is_nothing_to_move() {
 #[test]
 fn fields_of_a_sale_are_bounded() {
     let mut shop = with_scheduled_sale();
-    finalize(&mut shop);
     for (code, text) in bad_texts(TITLE_CHARS_MAX) {
         invalid(&mut shop, sale(|s| s.title = text.clone()), "/title", code);
         invalid(&mut shop, sale_update(|s| s.title = Some(text)), "/title", code);
@@ -213,12 +210,11 @@ fn fields_of_a_sale_are_bounded() {
 }
 
 #[test]
-fn an_open_sale_keeps_each_of_its_terms() {
+fn an_open_sale_keeps_its_price_and_its_opening() {
     let mut shop = Shop::with_sale(1);
     for update in [
         sale_update(|s| s.price = Some(won(1))),
         sale_update(|s| s.opens_at = Some(Millis::new(MINUTE))),
-        sale_update(|s| s.pay_within_ms = Some(None)),
     ] {
         assert_eq!(shop.code(STAFF, update.clone()), "sale_open", "{update:?}");
     }
@@ -261,7 +257,6 @@ fn notes_and_references_are_bounded() {
 #[test]
 fn fields_of_refunds_and_corrections_are_bounded() {
     let mut shop = Shop::with_sale(2);
-    finalize(&mut shop);
     shop.order(1, S, 1);
     shop.pay(1);
     let (id, whole) = (oid(1), OrderRefund::whole(oid(1)));
@@ -306,7 +301,6 @@ fn fields_of_refunds_and_corrections_are_bounded() {
 #[test]
 fn the_profile_of_the_shop_is_bounded_and_versioned() {
     let mut shop = Shop::empty();
-    finalize(&mut shop);
     let at = |url| {
         Action::ShopUpdate(ShopUpdate {
             if_version: 0,
@@ -394,7 +388,6 @@ fn settings_are_bounded() {
             assert_eq!(settings.check().0, [wrong], "{name} may not be {value}");
             let update = Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings });
             let mut shop = Shop::empty();
-            finalize(&mut shop);
             let refusal = shop.refused(ADMIN, update);
             let pointer = format!("/{name}");
             assert_eq!(refusal, Refusal::InvalidField { pointer, code: "out_of_range".into() });

@@ -280,7 +280,6 @@ fn a_line_behind_a_closed_sale_is_found() {
 #[test]
 fn refunds_beyond_their_capture_are_found() {
     let mut shop = Shop::with_sale(1);
-    crate::payment_facts::finalize(&mut shop);
     shop.order(1, S, 1);
     shop.pay(1);
     shop.cancel(1);

@@ -17,7 +17,7 @@ const CODE: Pass = Pass { access_code: Some([8; 16]), claim: None };
 
 /// A draw that opens after a minute, with a limit of 3.
 fn draw_of(units: u64, needs_code: bool) -> Shop {
-    let mut shop = Shop::at_level_3();
+    let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 10)));
     let sale = SaleCreate {
         admission: Admission { needs_code, ..fixture::local_draw() },
@@ -127,7 +127,7 @@ fn units_wait_neither_for_an_entry_that_has_left_nor_ahead_of_a_smaller_one_of_t
 
 #[test]
 fn an_entry_whose_owner_has_an_unpaid_order_of_the_sale_is_passed_over_and_keeps_its_place() {
-    let mut shop = Shop::at_level_3();
+    let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 0)));
     shop.done(STAFF, variant_of(41, 5));
     shop.done(STAFF, variant_of(42, 5));
@@ -148,7 +148,7 @@ fn an_entry_whose_owner_has_an_unpaid_order_of_the_sale_is_passed_over_and_keeps
 
 #[test]
 fn orders_from_a_line_do_not_count_as_pending() {
-    let mut shop = Shop::at_level_3();
+    let mut shop = Shop::empty();
     let settings = Settings { max_pending_orders: 1, ..Settings::default() };
     shop.done(ADMIN, Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings }));
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 10)));

@@ -26,7 +26,7 @@ fn quickly(shop: &mut Shop, actor: Actor, action: Action) {
 
 /// A shop whose customers from 1 on have accounts.
 fn shop_of(people: u32, sale: SaleCreate) -> Shop {
-    let mut shop = Shop::at_level_3();
+    let mut shop = Shop::empty();
     shop.sign_up(1);
     let first = (*shop.memory.get::<User>(UserId::new(1)).unwrap()).clone();
     for number in 2..=people {

@@ -206,7 +206,6 @@ fn a_wrong_carry_forward_is_found() {
 #[test]
 fn an_archived_order_keeps_its_number_and_only_the_units_that_were_not_refunded() {
     let mut shop = Shop::with_product();
-    crate::payment_facts::finalize(&mut shop);
     shop.done(STAFF, Action::SaleCreate(SaleCreate { per_customer_limit: 3, ..sale_of(SALE, 8) }));
     let number = shop.order(1, S, 3).number().unwrap();
     shop.deliver(1);

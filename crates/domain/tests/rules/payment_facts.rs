@@ -1,4 +1,4 @@
-//! Payments at level 2: holds that wait for a provider, and refunds and disputes as facts.
+//! Holds that wait for a provider, and refunds and disputes as facts.
 
 use firstcome_domain::command::*;
 use firstcome_domain::order::{Order, PaymentStatus, RefundState, Status};
@@ -15,15 +15,9 @@ use crate::shop::*;
 
 const HOUR: i64 = 60 * MINUTE;
 
-pub(crate) fn finalize(shop: &mut Shop) {
-    let raise = FeatureLevelRaise { to: 2, release: "0.2.0".into() };
-    shop.done(ADMIN, Action::FeatureLevelRaise(raise));
-}
-
 /// Order 1, whose buyer has chosen a provider; Stripe has `pi_1` for it.
 fn chosen(provider: Provider) -> Shop {
     let mut shop = Shop::with_sale(2);
-    finalize(&mut shop);
     shop.order(1, S, 1);
     shop.done(customer(1), pay_with(1, provider));
     let created = Settlement::Created { reference: "pi_1".into(), client_secret: None };
@@ -306,7 +300,7 @@ fn a_dispute_holds_back_shipping_and_a_lost_one_leaves_nothing_owed() {
 
 #[test]
 fn a_refund_of_level_1_keeps_its_id_and_can_fail_after_the_upgrade() {
-    let mut shop = Shop::with_sale(2);
+    let mut shop = Shop::at(Level::FIRST).and_sale(2);
     shop.order(1, S, 1);
     shop.captured(1, "pi_1", PRICE);
     shop.cancel(1);
@@ -314,7 +308,7 @@ fn a_refund_of_level_1_keeps_its_id_and_can_fail_after_the_upgrade() {
     shop.done(Actor::Node, said(1, Settlement::Refunded { provider_ref: "pi_1".into() }));
     let before = refunds::listed(&shop.row(1)).into_owned();
     assert_eq!(refunds_of(&shop.row(1)), [(PRICE, Succeeded)]);
-    finalize(&mut shop);
+    shop.done(ADMIN, raise_to(2));
     let order = hear(&mut shop, &[("re_1", PRICE, Failed)]);
     assert_eq!(refunds_of(&order), [(PRICE, Failed)]);
     assert_eq!((refunds::listed(&order)[0].id, order.payment.owed()), (before[0].id, PRICE));

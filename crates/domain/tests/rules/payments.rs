@@ -12,7 +12,12 @@ use crate::shop::*;
 
 /// A shop with one unpaid order of one unit, whose buyer has said how they pay.
 fn shop_with(provider: Provider) -> Shop {
-    let mut shop = Shop::with_sale(2);
+    shop_at(Level::NEWEST, provider)
+}
+
+/// The tests of level 1 have their counterparts in `payment_facts`.
+fn shop_at(level: Level, provider: Provider) -> Shop {
+    let mut shop = Shop::at(level).and_sale(2);
     shop.order(1, S, 1);
     shop.done(customer(1), pay_with(1, provider));
     shop
@@ -64,7 +69,7 @@ fn fence_refuses_after_pay_by() {
 
 #[test]
 fn fence_extends_at_most_120_s() {
-    let mut shop = shop_with(Provider::Sandbox);
+    let mut shop = shop_at(Level::FIRST, Provider::Sandbox);
     shop.done(customer(1), begin(1, PRICE));
     assert_eq!(shop.row(1).pay_by, Some(Millis::new(PAY_WITHIN)), "there is time enough");
     for (attempt, at) in [(1, PAY_WITHIN - 1), (2, PAY_WITHIN + MINUTE)] {
@@ -81,7 +86,7 @@ fn fence_extends_at_most_120_s() {
 
 #[test]
 fn money_is_not_asked_for_shortly_before_the_hold_ends() {
-    let mut shop = shop_with(Provider::Sandbox);
+    let mut shop = shop_at(Level::FIRST, Provider::Sandbox);
     shop.now = PAY_WITHIN - 1;
     shop.done(customer(1), begin(1, PRICE));
     let [PaymentCall { not_after: Some(not_after), .. }] = calls(&shop)[..] else { panic!() };
@@ -173,7 +178,7 @@ fn refund_never_exceeds_capture() {
 
 #[test]
 fn void_after_expired_authorisation() {
-    let mut shop = shop_with(Provider::Stripe);
+    let mut shop = shop_at(Level::FIRST, Provider::Stripe);
     assert_eq!(calls(&shop)[0].call, Call::Create);
     let created =
         Settlement::Created { reference: "pi_1".into(), client_secret: Some(Sealed(vec![7; 3])) };
@@ -186,7 +191,7 @@ fn void_after_expired_authorisation() {
     assert_eq!(calls(&shop), []);
 
     // The order may also end while the provider creates its object.
-    let mut shop = shop_with(Provider::Stripe);
+    let mut shop = shop_at(Level::FIRST, Provider::Stripe);
     shop.cancel(1);
     assert_eq!(calls(&shop), []);
     shop.done(Actor::Node, said(1, created));
@@ -207,7 +212,7 @@ fn a_change_of_mind_releases_the_money_that_was_set_aside() {
 
 #[test]
 fn news_of_a_provider_only_leads_to_a_lookup() {
-    let mut shop = shop_with(Provider::Toss);
+    let mut shop = shop_at(Level::FIRST, Provider::Toss);
     let before = shop.row(1);
     for _ in 0..3 {
         shop.done(Actor::Node, Action::PaymentLook(PaymentLook { order: oid(1), reason: None }));
@@ -225,7 +230,7 @@ fn news_of_a_provider_only_leads_to_a_lookup() {
 #[test]
 fn a_look_ends_with_whatever_the_provider_says() {
     for is_final in [true, false] {
-        let mut shop = shop_with(Provider::Toss);
+        let mut shop = shop_at(Level::FIRST, Provider::Toss);
         shop.cancel(1);
         shop.done(Actor::Node, Action::PaymentLook(PaymentLook { order: oid(1), reason: None }));
         assert_eq!(calls(&shop)[0].call, Call::Lookup);

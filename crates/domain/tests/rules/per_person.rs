@@ -19,7 +19,7 @@ const fn person(byte: u8) -> Pass {
 }
 
 fn shop_with(opens_at: i64, admission: Admission) -> Shop {
-    let mut shop = Shop::at_level_2();
+    let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 102)));
     let sale = SaleCreate { admission, opens_at: Millis::new(opens_at), ..sale_of(SALE, 100) };
     shop.done(STAFF, Action::SaleCreate(sale));
@@ -65,14 +65,15 @@ fn erasure_gives_no_second_entry_and_closing_forgets_everybody() {
 }
 
 #[test]
-fn the_use_of_a_code_passes_from_entry_to_order_and_comes_back_unpaid() {
+fn the_use_of_a_code_passes_from_entry_to_order_and_comes_back_when_that_ends() {
     let mut shop = shop_with(MINUTE, Admission { needs_code: true, ..fixture::local_draw() });
     assert_eq!(shop.code(customer(1), enter(1, S, 1, CODE)), "access_code_invalid");
     shop.done(STAFF, Action::AccessCodesAdd(fixture::access_code(SALE, 1)));
     shop.done(customer(1), enter(1, S, 1, CODE));
     assert_eq!(shop.code(customer(2), enter(2, S, 1, CODE)), "access_code_invalid");
     shop.done(customer(1), leave(1));
-    shop.done(customer(2), enter(2, S, 1, CODE));
+    assert_eq!(shop.code(customer(2), enter(2, S, 1, CODE)), "access_code_invalid", "reserved");
+    shop.done(customer(1), enter(2, S, 1, CODE));
     shop.now = MINUTE;
     shop.done(Actor::Node, Action::DrawThrow(fixture::throw(SALE)));
     assert_eq!(shop.units(S)[1], 1);
@@ -81,8 +82,9 @@ fn the_use_of_a_code_passes_from_entry_to_order_and_comes_back_unpaid() {
     assert_eq!(shop.code(customer(3), order_with(3, Pass::default())), "access_code_invalid");
     shop.done(customer(3), order_with(3, CODE));
     shop.pay(3);
-    shop.cancel(3);
     assert_eq!(shop.code(customer(4), order_with(4, CODE)), "access_code_invalid");
+    shop.cancel(3);
+    shop.done(customer(4), order_with(4, CODE));
 }
 
 #[test]

@@ -34,6 +34,7 @@ const PLAIN: &[(&str, &str, &str)] = &[
     ("mailing", "text", "what staff tell all people of a sale or product"),
     ("order", "carrier", "names a company"),
     ("order", "name", "the name of a product"),
+    ("order", "note", "what staff note about the goods, in the `next` build"),
     ("order", "reason", "what staff tell the buyer about goods or money"),
     ("order", "return_rejection", "what staff tell the buyer about the goods"),
     ("order", "sku", "names a product"),
@@ -122,7 +123,7 @@ fn collect(directory: &Path, found: &mut BTreeSet<(String, String)>) {
     for entry in fs::read_dir(directory).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_stem().unwrap().to_str().unwrap().to_owned();
-        if path.is_dir() && !["level1", "next", "testing"].contains(&name.as_str()) {
+        if path.is_dir() && !["level1", "next"].contains(&name.as_str()) {
             collect(&path, found);
         } else if path.is_file() {
             let folder = path.parent().unwrap().file_name().unwrap().to_str().unwrap();

@@ -17,6 +17,7 @@ use firstcome_domain::{Millis, Outcome, ProductId, Refusal, SaleId, Stamp, decid
 use firstcome_testing::memory::{Lookups as _, Memory};
 
 use crate::shop::*;
+use firstcome_domain::cluster::FeatureLevel;
 
 fn cancel(id: u128) -> Action {
     Action::OrderCancel(OrderCancel { id: oid(id) })
@@ -164,6 +165,7 @@ fn restart_keeps_holds() {
     let mut copy = Memory::new();
     let decision = shop.ask_with_key(customer(1), key(1, 1), order_of(1, &[(S, 1)]));
     // The rows are all there is: a state rebuilt from them decides alike.
+    shop.memory.all::<FeatureLevel>().for_each(|row| copy.put(row.clone()));
     shop.memory.products().for_each(|row| copy.put(row.clone()));
     shop.memory.sales().for_each(|row| copy.put(row.clone()));
     shop.memory.pools().for_each(|row| copy.put(*row));

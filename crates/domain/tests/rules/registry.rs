@@ -7,7 +7,6 @@ use firstcome_domain::ImageId;
 use firstcome_domain::ProductId;
 use firstcome_domain::WaitlistEntryId;
 use firstcome_domain::access_code::row::KeptUse;
-use firstcome_domain::cluster::FeatureLevel;
 use firstcome_domain::command::ProductCreate;
 use firstcome_domain::command::ShipTo;
 use firstcome_domain::command::WaitlistJoin;
@@ -88,7 +87,6 @@ fn one_of_each() -> Memory {
     let settings = Settings::default();
     shop.done(ADMIN, Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings }));
     let row = RowStamp::first(Stamp { revision: Revision::new(50), now: Millis::new(0) });
-    shop.memory.put(FeatureLevel { level: 2, release: "0.2.0".into(), row });
     let pages = Pages { terms: Some("Terms".into()), ..Pages::default() };
     let profile = Profile { pages, ..Profile::default() };
     shop.done(ADMIN, Action::ShopUpdate(ShopUpdate { if_version: 0, profile }));
@@ -184,7 +182,6 @@ fn one_of_each() -> Memory {
 }
 
 fn add_rows_of_level_3(shop: &mut Shop) {
-    shop.done(ADMIN, raise_to(3));
     shop.done(STAFF, message(1, S, Audience::All));
     let mut order = shop.row(82);
     order.lines[0].extra.is_from_exchange = true;

@@ -11,14 +11,9 @@ const RESTORE: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin 
 const HOLD: Action = Action::EffectsHold(EffectsHold { source: RestoreSource::Backup });
 const RELEASE: Action = Action::EffectsRelease(EffectsRelease { is_forced: true });
 
-fn at_level_2(mut shop: Shop) -> Shop {
-    shop.done(ADMIN, Action::FeatureLevelRaise(FeatureLevelRaise { to: 2, release: "0.2".into() }));
-    shop
-}
-
 #[test]
 fn units_of_a_sale_that_closes_are_not_sold_before_the_release() {
-    let mut shop = at_level_2(Shop::with_sale(10));
+    let mut shop = Shop::with_sale(10);
     shop.done(RESTORE, HOLD);
     assert_eq!(shop.code(customer(1), order_of(1, &[(S, 1)])), "shop_closed");
     shop.done(STAFF, Action::SaleClose(SaleClose { id: SALE, if_version: None }));
@@ -33,7 +28,7 @@ fn units_of_a_sale_that_closes_are_not_sold_before_the_release() {
 
 #[test]
 fn holds_that_expire_go_to_the_line_only_at_the_release() {
-    let mut shop = at_level_2(sold_out(2));
+    let mut shop = sold_out(2);
     shop.done(customer(10), join(10, S, 1));
     // They are due already when the shop is restored.
     shop.now = PAY_WITHIN;
@@ -52,7 +47,7 @@ fn holds_that_expire_go_to_the_line_only_at_the_release() {
 
 #[test]
 fn at_level_1_the_hold_does_not_close_the_shop() {
-    let mut shop = Shop::with_sale(10);
+    let mut shop = Shop::at(Level::FIRST).and_sale(10);
     shop.done(RESTORE, HOLD);
     shop.order(1, S, 1);
 }

@@ -1,19 +1,35 @@
 //! Every script in `tests/scripts`, run against memory. `UPDATE_GOLDENFILES=1` rewrites them.
+//!
+//! The folders `level-N` hold what released levels decided, so nothing may change in them.
 
+use std::fs;
 use std::path::Path;
 
 use firstcome_testing::memory::Memory;
 use firstcome_testing::script::Script;
 
+/// The path and the text of each script in a folder.
+fn scripts(folder: &str) -> Vec<(String, String)> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scripts").join(folder);
+    let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    let read = |path: &Path| (path.display().to_string(), fs::read_to_string(path).unwrap());
+    let all: Vec<_> = paths.filter(|path| path.is_file()).map(|path| read(&path)).collect();
+    assert!(all.len() >= 15, "scripts are missing");
+    all
+}
+
 #[test]
 fn scripts_run_as_recorded() {
-    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scripts");
-    let mut paths: Vec<_> =
-        std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()).collect();
-    paths.sort();
-    assert!(paths.len() >= 15, "scripts are missing");
-    for path in paths {
+    for (path, _) in scripts("") {
         goldenscript::run(&mut Script::new(Memory::new()), &path)
-            .unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+            .unwrap_or_else(|error| panic!("{path}: {error}"));
+    }
+}
+
+#[test]
+fn old_levels_decide_as_their_releases_did() {
+    for (path, recorded) in [scripts("level-1"), scripts("level-2")].concat() {
+        let now = goldenscript::generate(&mut Script::at_level_1(Memory::new()), &recorded);
+        assert_eq!(now.unwrap(), recorded, "{path}");
     }
 }

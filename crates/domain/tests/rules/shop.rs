@@ -9,6 +9,7 @@ use firstcome_domain::event::Event;
 use firstcome_domain::journal::Journal;
 use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::row::{Index, Row};
+pub(crate) use firstcome_domain::kernel::version::Level;
 use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::mailing::Audience;
 use firstcome_domain::order::Order;
@@ -316,22 +317,17 @@ pub(crate) struct Shop {
 }
 
 impl Shop {
-    /// Nothing yet, at time 0.
+    /// Nothing yet, at time 0, at the newest level. The settings are `Settings::default()`.
     pub(crate) fn empty() -> Self {
-        Self { memory: Memory::new(), now: 0 }
+        Self::at(Level::NEWEST)
     }
 
-    /// Nothing yet, at feature level 2.
-    pub(crate) fn at_level_2() -> Self {
-        let mut shop = Self::empty();
-        shop.done(ADMIN, raise_to(2));
-        shop
-    }
-
-    /// Nothing yet, in a cluster that was upgraded to feature level 3.
-    pub(crate) fn at_level_3() -> Self {
-        let mut shop = Self::at_level_2();
-        shop.done(ADMIN, raise_to(3));
+    /// The same for a test of old rules.
+    pub(crate) fn at(level: Level) -> Self {
+        let mut shop = Self { memory: Memory::new(), now: 0 };
+        for raise in fixture::raises(level) {
+            shop.done(ADMIN, raise);
+        }
         shop
     }
 
@@ -345,14 +341,21 @@ impl Shop {
 
     /// A product with 10 units.
     pub(crate) fn with_product() -> Self {
-        let mut shop = Self::empty();
-        shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 10)));
-        shop
+        Self::empty().and_product()
     }
 
     /// The same, with an open sale of so many of its units.
     pub(crate) fn with_sale(units: u64) -> Self {
-        let mut shop = Self::with_product();
+        Self::empty().and_sale(units)
+    }
+
+    pub(crate) fn and_product(mut self) -> Self {
+        self.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 10)));
+        self
+    }
+
+    pub(crate) fn and_sale(self, units: u64) -> Self {
+        let mut shop = self.and_product();
         shop.done(STAFF, Action::SaleCreate(sale_of(SALE, units)));
         shop
     }

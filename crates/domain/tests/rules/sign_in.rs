@@ -13,7 +13,7 @@ const fn code_of(number: u8, mac: u8) -> SignInCode {
 
 #[test]
 fn only_a_right_code_for_a_new_account_waits_for_disk_space() {
-    let mut shop = Shop::at_level_3();
+    let mut shop = Shop::empty();
     let settings = shop.memory.settings();
     let update = SettingsUpdate { if_version: settings.row.version, settings };
     let extra = SettingsExtra { code_login: true, ..SettingsExtra::default() };

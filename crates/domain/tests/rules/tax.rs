@@ -67,7 +67,7 @@ fn set_rules(shop: &mut Shop, rate: impl Fn(Option<u16>) -> Option<u16>) {
 }
 
 fn ordered(goods: Goods, country: usize) -> Shop {
-    let mut shop = Shop::at_level_3();
+    let mut shop = Shop::empty();
     set_rules(&mut shop, |rate| rate);
     for (id, (price, rate, _)) in (1..).zip(goods) {
         let mut product = product_of(ProductId::new(id), if id == 1 { 0 } else { 10 });
@@ -246,7 +246,7 @@ fn a_unit_gives_back_its_own_rate_and_an_amount_all_that_are_left() {
 
 #[test]
 fn a_failed_refund_gives_no_tax_back_and_its_retry_does_once() {
-    let mut shop = Shop::at_level_3();
+    let mut shop = Shop::empty();
     let mut product = product_of(PRODUCT, 1);
     product.extra.tax_basis_points = Some(2_500);
     shop.done(STAFF, Action::ProductCreate(product));

@@ -110,7 +110,8 @@ impl Case {
     }
 
     fn shop(&self) -> Shop {
-        let mut shop = Shop::at_level_2();
+        // The fee has the shop's rate here. `tax` checks how level 3 divides it.
+        let mut shop = Shop::at(Level::SECOND);
         let rules = self.rules.iter().enumerate().map(|(at, rule)| ShippingRule {
             countries: (0..=WORLD)
                 .filter(|it| self.named_by[*it] == Some(at))

@@ -1,7 +1,6 @@
 //! Users, e-mail codes, sessions and mails.
 
 use firstcome_domain::audit::AuditEntry;
-use firstcome_domain::cluster::FeatureLevel;
 use firstcome_domain::command::*;
 use firstcome_domain::effect::{Effect, Mail, Notice, Work};
 use firstcome_domain::email_code::{CodePurpose, EmailCode};
@@ -9,7 +8,7 @@ use firstcome_domain::outcome::{Done, Kind};
 use firstcome_domain::session::Session;
 use firstcome_domain::throttle::{Device, LoginFailures};
 use firstcome_domain::user::{Account, User, UserStatus};
-use firstcome_domain::value::{RowStamp, SEALED_BYTES_MAX, Sealed};
+use firstcome_domain::value::{SEALED_BYTES_MAX, Sealed};
 use firstcome_domain::{
     AddressId, EffectId, Millis, Outcome, Refusal, SessionId, UserId, View as _,
 };
@@ -77,7 +76,11 @@ fn in_session(session: u8, number: u8) -> Actor {
 
 /// A shop with user 1, who has an account, and their session 1.
 fn with_user() -> Shop {
-    let mut shop = Shop::with_product();
+    with_user_at(Level::NEWEST)
+}
+
+fn with_user_at(level: Level) -> Shop {
+    let mut shop = Shop::at(level).and_product();
     join(&mut shop, 1);
     shop.done(Actor::Anyone, log_in(1, 1));
     shop
@@ -363,16 +366,9 @@ fn tabs_that_renew_at_once_get_the_same_successor() {
     assert_eq!(generation(shop.done(Actor::Anyone, rotate(1, 1))), 2);
 }
 
-/// [`with_user`] at feature level 2.
-fn at_level_2() -> Shop {
-    let mut shop = with_user();
-    shop.memory.put(FeatureLevel { level: 2, release: String::new(), row: RowStamp::default() });
-    shop
-}
-
 #[test]
 fn a_lost_refresh_is_repeated_for_five_minutes_while_its_successor_is_unused() {
-    let mut shop = at_level_2();
+    let mut shop = with_user();
     shop.done(Actor::Anyone, rotate(1, 0));
     for now in [45 * SECOND, 5 * MINUTE - 1] {
         shop.now = now;
@@ -407,7 +403,7 @@ fn move_to(number: u8, mac: u8, if_version: u64) -> Action {
 
 #[test]
 fn a_code_for_a_new_address_needs_the_password_that_was_checked() {
-    let (mut shop, me) = (at_level_2(), in_session(1, 1));
+    let (mut shop, me) = (with_user(), in_session(1, 1));
     assert_eq!(shop.refused(me, ask_to_move(2, 5, 2)), Refusal::LoginRefused);
     assert_eq!(
         shop.code(Actor::Anyone, send_code(CodePurpose::EmailChange, 2, 5)),
@@ -425,7 +421,7 @@ fn a_code_for_a_new_address_needs_the_password_that_was_checked() {
 
 #[test]
 fn a_change_of_address_voids_what_was_sent_to_either_address() {
-    let (mut shop, me) = (at_level_2(), in_session(1, 1));
+    let (mut shop, me) = (with_user(), in_session(1, 1));
     // An earlier owner of the new address has a reset link, and somebody a proof for a sign-up.
     join(&mut shop, 2);
     shop.done(Actor::Anyone, send_code(CodePurpose::PasswordReset, 2, 6));
@@ -448,7 +444,7 @@ fn a_change_of_address_voids_what_was_sent_to_either_address() {
 
 #[test]
 fn erasure_waits_for_owed_money_from_level_2_on() {
-    for (mut shop, code) in [(with_user(), "done"), (at_level_2(), "orders_open")] {
+    for (mut shop, code) in [(with_user_at(Level::FIRST), "done"), (with_user(), "orders_open")] {
         shop.done(in_session(1, 1), order_of(1, &[(P, 1)]));
         shop.pay(1);
         shop.cancel(1);
@@ -459,7 +455,7 @@ fn erasure_waits_for_owed_money_from_level_2_on() {
 
 #[test]
 fn refresh_reuse_closes_session() {
-    for (generation, after) in [(0, 30 * SECOND), (7, 0), (u32::MAX, 0)] {
+    for (generation, after) in [(0, 5 * MINUTE), (7, 0), (u32::MAX, 0)] {
         let mut shop = with_user();
         shop.done(Actor::Anyone, rotate(1, 0));
         shop.now = after;
@@ -917,11 +913,13 @@ fn a_mail_is_tried_until_it_is_sent_or_its_time_is_over() {
     assert_eq!(effect(&sent), None);
     // A code is of no use after ten minutes, so neither is another attempt.
     shop.done(Actor::Node, report(1, retry(10 * MINUTE)));
+    assert!(effect(&shop).unwrap().failed);
+    shop.now = 10 * MINUTE;
+    shop.tick();
     let row = effect(&shop).unwrap();
-    assert!(row.failed);
     let kept = matches!(&row.work, Work::Mail(Mail::Letter { sealed, .. }) if sealed.0.is_empty());
     assert!(kept, "a letter that nobody sends is not kept");
-    shop.now = 7 * DAY;
+    shop.now += 7 * DAY;
     shop.tick();
     assert_eq!(effect(&shop), None);
 }
@@ -929,7 +927,6 @@ fn a_mail_is_tried_until_it_is_sent_or_its_time_is_over() {
 #[test]
 fn a_failed_code_keeps_its_content_until_it_expires() {
     let mut shop = Shop::empty();
-    shop.memory.put(FeatureLevel { level: 2, release: String::new(), row: RowStamp::default() });
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
     let (id, attempt) = (EffectId::new(5), Attempt::Failed { code: "smtp_refused".into() });
     shop.done(Actor::Node, Action::EffectReport(EffectReport { id, attempts: 0, attempt }));
@@ -1018,6 +1015,8 @@ fn an_erased_user_leaves_nothing_but_the_facts_of_their_orders() {
     shop.pay(1);
     assert_eq!(shop.refused(in_session(1, 1), erase(1, None)), Refusal::OrdersOpen, "paid");
     shop.cancel(1);
+    let refunded = Settlement::Refunded { provider_ref: "cap".into() };
+    shop.done(Actor::Node, said(1, refunded));
     let stale = Refusal::VersionMismatch { current: 1 };
     assert_eq!(shop.refused(ADMIN, erase(1, Some(7))), stale);
     let step = shop.ask(in_session(1, 1), erase(1, None));

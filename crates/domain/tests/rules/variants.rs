@@ -83,7 +83,7 @@ struct Run {
 
 impl Run {
     fn new(limit: u32) -> Self {
-        let mut shop = Shop::at_level_2();
+        let mut shop = Shop::empty();
         retain(&mut shop, Some(DAY), Some(DAY));
         shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 0)));
         for (size, _) in SIZES {

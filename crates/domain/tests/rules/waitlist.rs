@@ -67,15 +67,13 @@ fn promotion_rechecks_everything() {
     add(&mut shop, S, 2);
     assert_eq!(ended(&shop, 10), (EntryStatus::Closed, Some(EntryEnd::UserBlocked)));
     assert_eq!(ended(&shop, 11), (EntryStatus::Promoted, None));
-    // One unit was left by then, so size passed over the one who wanted two.
-    assert_eq!(ended(&shop, 12), (EntryStatus::Waiting, None));
-    assert_eq!(ended(&shop, 13), (EntryStatus::Promoted, None));
+    assert_eq!(order_from(&shop, 12).lines[0].quantity, 1, "as many as the limit allows");
+    assert_eq!(ended(&shop, 13), (EntryStatus::Waiting, None));
     let order = order_from(&shop, 11);
     assert_eq!((order.status, order.source), (Status::PaymentPending, Source::Waitlist));
     assert_eq!(order.pay_by, Some(Millis::new(5_000 + PAY_WITHIN)), "a whole hold from now on");
     assert!(order.ticket.revision > entry(&shop, 11).row.created.revision);
-    add(&mut shop, S, 2);
-    assert_eq!(ended(&shop, 12), (EntryStatus::Closed, Some(EntryEnd::LimitReached)));
+    add(&mut shop, S, 3);
     assert_eq!(
         (ended(&shop, 14).0, ended(&shop, 15).0),
         (EntryStatus::Promoted, EntryStatus::Promoted)

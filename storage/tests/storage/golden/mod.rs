@@ -3,8 +3,9 @@
 //!
 //! `golden/v1` is what feature level 1 stores: `values.hex` holds one encoded value per line,
 //! `snapshot.hex` a snapshot, `node/` a whole directory, and `further.txt` the state hashes of a
-//! history that continues from it. `golden/v2` has the same for level 2. Both are released, so nothing
-//! rewrites them. `UPDATE_GOLDENFILES=1 cargo test --workspace --test storage golden` rewrites `golden/v3`.
+//! history that continues from it. `golden/v2` has the same for level 2. `golden/v3` has the values of
+//! level 3. All are released, so nothing rewrites them. For a level that is not released,
+//! `UPDATE_GOLDENFILES=1 cargo test --workspace --test storage golden` writes its folder.
 
 mod values;
 

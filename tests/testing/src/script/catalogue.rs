@@ -3,7 +3,7 @@
 use firstcome_domain::command::{
     Action, Adjustment, Allotment, FeatureLevelRaise, ProductChanges, ProductCreate,
     ProductSetStatus, ProductUpdate, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume,
-    SaleUpdate, SettingsUpdate, StockAdjust, Tick,
+    SaleUpdate, SettingsUpdate, StockAdjust, Tick, VariantCreate,
 };
 use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::kernel::date::Date;
@@ -17,6 +17,7 @@ use goldenscript::ArgumentConsumer;
 
 use super::args::{Fail, flag, millis, millis_or_none, name, number, text, won};
 use super::{Parsed, Script, Store};
+use crate::fixture;
 use crate::memory::Lookups as _;
 
 impl<S: Store> Script<S> {
@@ -28,6 +29,17 @@ impl<S: Store> Script<S> {
         Ok(Some(match verb {
             "product" => self.product_create(args)?,
             "price" | "terms" | "discontinue" | "offer" => self.product_edit(verb, args)?,
+            "variant" => {
+                let size = name(args)?;
+                Action::VariantCreate(VariantCreate {
+                    id: self.product(size),
+                    parent: self.product("p"),
+                    options: [("Size".to_owned(), size.to_owned())].into(),
+                    sku: None,
+                    price: number(args, "price")?.map(won),
+                    stock: number(args, "units")?.unwrap_or(0),
+                })
+            }
             "sale" => self.sale_create(args)?,
             "update" => self.sale_update(args)?,
             "pause" | "resume" | "close" => {
@@ -83,6 +95,8 @@ impl<S: Store> Script<S> {
             extra: ProductExtra {
                 is_final_sale: flag(args, "returnable")? == Some(false),
                 ships_from: millis(args, "ships_from")?.map(date),
+                tax_basis_points: number(args, "tax")?,
+                cancel_until: millis(args, "cancel_until_ms")?.map(Millis::new),
                 ..ProductExtra::default()
             },
         }))
@@ -138,7 +152,11 @@ impl<S: Store> Script<S> {
             waitlist: flag(args, "waitlist")? == Some(true),
             allow_past: true,
             variants: Vec::new(),
-            admission: Admission::default(),
+            admission: if flag(args, "draw")? == Some(true) {
+                fixture::local_draw()
+            } else {
+                Admission::default()
+            },
         }))
     }
 
@@ -164,6 +182,8 @@ impl<S: Store> Script<S> {
         settings.pay_within_ms = millis(args, "pay_within_ms")?.unwrap_or(settings.pay_within_ms);
         settings.max_pending_orders =
             number(args, "max_pending_orders")?.unwrap_or(settings.max_pending_orders);
+        settings.return_window_ms =
+            millis(args, "return_window_ms")?.unwrap_or(settings.return_window_ms);
         settings.refund_limit = number(args, "refund_limit")?.or(settings.refund_limit);
         for (key, timer) in [
             ("ship_after_ms", &mut settings.ship_after_ms),

@@ -8,9 +8,10 @@ use firstcome_domain::command::{
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::id::{AddressId, EffectId, UserId, WaitlistEntryId};
 use firstcome_domain::kernel::identity::Pass;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::outcome::Outcome;
 use firstcome_domain::user::Account;
-use firstcome_domain::value::{EmailIndex, Language, Sealed};
+use firstcome_domain::value::{CountryCode, EmailIndex, Language, Sealed};
 use firstcome_domain::view::View as _;
 use firstcome_domain::waitlist::WaitlistEntry;
 use goldenscript::ArgumentConsumer;
@@ -32,14 +33,15 @@ impl<S: Store> Script<S> {
             "join" => {
                 let id = WaitlistEntryId::new(self.bits(name(args)?));
                 let (target, quantity) = (self.pool(name(args)?), name(args)?.parse()?);
-                let address = self.ship_to(args);
+                let (address, salt) = (self.ship_to(args), [id.get().to_le_bytes()[0]; 32]);
                 Action::WaitlistJoin(WaitlistJoin {
                     id,
                     target,
                     quantity,
                     address,
                     pass: Pass::default(),
-                    salt: None,
+                    // Only draws need it, and the scripts of old levels have none.
+                    salt: (self.store.view().level() > Level::SECOND).then_some(salt),
                 })
             }
             "leave" => {
@@ -58,7 +60,8 @@ impl<S: Store> Script<S> {
             Some(saved) => Some(ShipTo::Saved(AddressId::new(self.bits(saved)))),
             None => {
                 let text = args.take_key("to").unwrap_or("sealed address");
-                Some(ShipTo::Sent(Sealed(text.into())))
+                let country = args.take_key("country").and_then(CountryCode::new);
+                Some(ShipTo::sent(Sealed(text.into()), country))
             }
         }
     }

@@ -1,11 +1,11 @@
-//! Runs the files in `tests/scripts` against a store of rows.
+//! Runs the files in `crates/domain/tests/scripts` against a store of rows.
 //!
 //! Time is given as `at_ms=`, and stays until the next one. Every time or span is in milliseconds, or
 //! in days: `14d`, and `14d-1` for a millisecond less. The prefix says who asks: `staff:` is an
 //! operator, `support:` and `admin:` are what they say, `node:` is the leader, anybody else is a
 //! customer. A command without a prefix is sent by an operator, or by the only actor that may send it.
-//! A script starts at feature level 1; `bootstrap` makes it a new cluster, and `finalize` an upgraded
-//! one.
+//! A script starts in a new cluster at the newest level. Those of old levels start at level 1, where
+//! `bootstrap` makes a new cluster of level 2, and `finalize` an upgraded one.
 //!
 //! ```text
 //! product p price=1000 units=10
@@ -14,15 +14,17 @@
 //! stock s
 //! ```
 //!
-//! `catalogue`, `customers` and `orders` parse commands, `queries` shows rows, and `output` shows
+//! `catalogue`, `customers`, `draws`, `orders` and `shop` parse commands, `queries` shows rows, and `output` shows
 //! decisions.
 
 mod args;
 mod catalogue;
 mod customers;
+mod draws;
 mod orders;
 mod output;
 mod queries;
+mod shop;
 
 use std::collections::BTreeMap;
 
@@ -30,6 +32,7 @@ use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{Action, Actor, Command, Role, Settlement};
 use firstcome_domain::id::{AddressId, OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
 use firstcome_domain::invariant::Violation;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::{Millis, Revision};
@@ -38,6 +41,7 @@ use goldenscript::{ArgumentConsumer, Command as Line, Context};
 
 use self::args::{Fail, millis, take_receipt};
 use super::memory::{Lookups as _, Memory, Step};
+use crate::fixture;
 
 /// What a script runs against.
 pub trait Store {
@@ -90,8 +94,17 @@ pub struct Script<S> {
 }
 
 impl<S: Store> Script<S> {
+    /// A run at time 0 in a new cluster at the newest level.
+    pub fn new(mut store: S) -> Self {
+        let actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
+        for action in fixture::raises(Level::NEWEST) {
+            store.step(&Command { actor, receipt: None, newcomer: None, action }, Millis::new(0));
+        }
+        Self::at_level_1(store)
+    }
+
     /// A run at time 0 on an empty store.
-    pub const fn new(store: S) -> Self {
+    pub const fn at_level_1(store: S) -> Self {
         Self { store, now: Millis::new(0), ids: BTreeMap::new(), decided: Revision::new(0) }
     }
 
@@ -158,7 +171,7 @@ impl<S: Store> Script<S> {
     ) -> String {
         let asker = match (prefix, &action) {
             (Some(prefix), _) => prefix,
-            (None, Action::Tick(_)) => "node",
+            (None, Action::Tick(_) | Action::DrawThrow(_)) => "node",
             (None, Action::PaymentSettle(settle)) => match settle.settlement {
                 Settlement::PaidOutside { .. } => "staff",
                 Settlement::Captured { .. }
@@ -169,7 +182,13 @@ impl<S: Store> Script<S> {
                 | Settlement::Voided
                 | Settlement::Refunded { .. } => "node",
             },
-            (None, Action::SettingsUpdate(_) | Action::FeatureLevelRaise(_)) => "admin",
+            (
+                None,
+                Action::SettingsUpdate(_)
+                | Action::FeatureLevelRaise(_)
+                | Action::ShopUpdate(_)
+                | Action::SaleCallOff(_),
+            ) => "admin",
             (None, _) => "staff",
         };
         let actor = self.actor(asker);
@@ -184,7 +203,13 @@ impl<S: Store> Script<S> {
     }
 
     fn action(&mut self, verb: &str, args: &mut ArgumentConsumer<'_>) -> Result<Action, Fail> {
-        for parse in [Self::about_catalogue, Self::about_customers, Self::about_orders] {
+        for parse in [
+            Self::about_catalogue,
+            Self::about_customers,
+            Self::about_draws,
+            Self::about_orders,
+            Self::about_shop,
+        ] {
             if let Some(action) = parse(self, verb, args)? {
                 return Ok(action);
             }
@@ -206,6 +231,7 @@ impl<S: Store> goldenscript::Runner for Script<S> {
         }
         match verb {
             "restart" => self.store.restart(),
+            "mailings" => return Ok(self.finish_mailings()),
             "sign_up" => self.sign_up(&mut args)?,
             "promoted" => self.name_promoted(&mut args)?,
             _ => {

@@ -1,10 +1,10 @@
 //! Commands about orders and their payments.
 
 use firstcome_domain::command::{
-    Action, ExtensionTarget, OrderAddressSet, OrderCancel, OrderConfirm, OrderCreate, OrderDeliver,
-    OrderExtend, OrderRefund, OrderReinstate, OrderReturn, OrderShip, PaymentBegin, PaymentSelect,
-    PaymentSettle, RequestedLine, ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw,
-    Settlement,
+    Action, ExtensionTarget, OrderAddressSet, OrderCancel, OrderCancelWithRestock, OrderConfirm,
+    OrderCreate, OrderDeliver, OrderExchange, OrderExtend, OrderRefund, OrderReinstate,
+    OrderReturn, OrderReturnLines, OrderShip, PaymentBegin, PaymentSelect, PaymentSettle,
+    RequestedLine, ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw, Settlement,
 };
 use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::kernel::identity::Pass;
@@ -45,7 +45,18 @@ impl<S: Store> Script<S> {
                 expired: self.order(name(args)?),
                 id: self.order(name(args)?),
             }),
-            "cancel" => Action::OrderCancel(OrderCancel { id: self.order(name(args)?) }),
+            "cancel" => match (self.order(name(args)?), flag(args, "restock")?) {
+                (id, None) => Action::OrderCancel(OrderCancel { id }),
+                (id, Some(restock)) => {
+                    Action::OrderCancelWithRestock(OrderCancelWithRestock { id, restock })
+                }
+            },
+            "exchange" => Action::OrderExchange(OrderExchange {
+                id: self.order(name(args)?),
+                from: self.pool(name(args)?),
+                to: self.pool(name(args)?),
+                quantity: name(args)?.parse()?,
+            }),
             "ship" => Action::OrderShip(OrderShip {
                 id: self.order(name(args)?),
                 tracking_no: text(args, "tracking"),
@@ -53,7 +64,10 @@ impl<S: Store> Script<S> {
             }),
             "deliver" => Action::OrderDeliver(OrderDeliver { id: self.order(name(args)?) }),
             "confirm" => Action::OrderConfirm(OrderConfirm { id: self.order(name(args)?) }),
-            "return" => Action::OrderReturn(OrderReturn { id: self.order(name(args)?) }),
+            "return" => match (self.order(name(args)?), self.lines(args)?) {
+                (id, lines) if lines.is_empty() => Action::OrderReturn(OrderReturn { id }),
+                (id, lines) => Action::OrderReturnLines(OrderReturnLines { id, lines }),
+            },
             "receive" => {
                 let (id, way) = (self.order(name(args)?), name(args)?);
                 Action::ReturnReceive(ReturnReceive {

@@ -45,6 +45,10 @@ fn notice_shown(notice: Notice) -> String {
         // The script has no name for the refund.
         return format!("OrderChanged {{ order: {order}, change: Refund }}");
     }
+    if let Notice::Mailing(mail) = notice {
+        // The id of a notice is a hash.
+        return format!("Mailing about {:?}", mail.about);
+    }
     format!("{notice:?}")
 }
 

@@ -35,6 +35,9 @@ impl<S: Store> Script<S> {
             "addresses" => self.addresses(args)?,
             "sent_to" => self.sent_to(args)?,
             "numbers" => self.numbers(args)?,
+            "report" => self.report(args)?,
+            "tax" => self.tax(args)?,
+            "prices" => self.prices(args)?,
             "actors" => self.actors()?,
             "timers" => self.timers(),
             _ => return Ok(None),
@@ -51,6 +54,20 @@ impl<S: Store> Script<S> {
                 out,
                 "{} available={} held={} sold={} scrapped={}",
                 name, balances.available, balances.held, balances.sold, balances.scrapped
+            )?;
+        }
+        Ok(out)
+    }
+
+    /// The price of each sale.
+    fn prices(&mut self, args: &mut ArgumentConsumer<'_>) -> Reply {
+        let mut out = String::new();
+        while let Some(name) = args.next_pos() {
+            let id = self.sale(name);
+            writeln!(
+                out,
+                "{name}: {}",
+                self.store.view().sale(id).ok_or("no such sale")?.price.amount
             )?;
         }
         Ok(out)
