@@ -123,6 +123,12 @@ fn the_trial_shop_sells_to_a_buyer_who_reads_the_code_from_a_file() {
     until("the mail about the payment is in a file", || {
         shell.run("cat trial/mail/*.eml").contains("Subject: [Test]").then_some(())
     });
+    let korean = json!({ "email": "kim@example.com" }).to_string();
+    let asked = Request::post("/v1/auth/sign-in-codes", &korean).language("ko").send(address);
+    assert!(asked.expect("a response").status < 300);
+    until("the code of a Korean mail is found too", || {
+        (shell.run(show_code).split_whitespace().count() == 2).then_some(())
+    });
     assert_eq!(names(&here.join("data")), ["n1.new"], "the real shop has nothing of it");
 }
 

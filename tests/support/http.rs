@@ -20,6 +20,7 @@ pub(crate) struct Request<'a> {
     body: &'a str,
     /// It comes from a browser: the token is a cookie, and the body a form.
     is_page: bool,
+    language: Option<&'static str>,
 }
 
 /// A response.
@@ -35,17 +36,25 @@ pub(crate) struct Response {
 impl<'a> Request<'a> {
     /// A read.
     pub(crate) const fn get(path: &'a str) -> Self {
-        Self { method: "GET", path, token: None, key: None, body: "", is_page: false }
+        Self {
+            method: "GET",
+            path,
+            token: None,
+            key: None,
+            body: "",
+            is_page: false,
+            language: None,
+        }
     }
 
     /// A write.
     pub(crate) const fn post(path: &'a str, body: &'a str) -> Self {
-        Self { method: "POST", path, token: None, key: None, body, is_page: false }
+        Self { method: "POST", path, token: None, key: None, body, is_page: false, language: None }
     }
 
     /// A change.
     pub(crate) const fn patch(path: &'a str, body: &'a str) -> Self {
-        Self { method: "PATCH", path, token: None, key: None, body, is_page: false }
+        Self { method: "PATCH", path, token: None, key: None, body, is_page: false, language: None }
     }
 
     /// Sets the access token.
@@ -57,6 +66,12 @@ impl<'a> Request<'a> {
     /// Sends it as a browser would, which is logged in with this access token.
     pub(crate) const fn in_browser_of(mut self, token: &'a str) -> Self {
         (self.token, self.is_page) = (Some(token), true);
+        self
+    }
+
+    /// Sets `Accept-Language`.
+    pub(crate) const fn language(mut self, tag: &'static str) -> Self {
+        self.language = Some(tag);
         self
     }
 
@@ -91,6 +106,7 @@ impl<'a> Request<'a> {
         };
         head.extend(self.token.map(|token| format!("{credential}{token}")));
         head.extend(self.key.map(|key| format!("idempotency-key: {key}")));
+        head.extend(self.language.map(|tag| format!("accept-language: {tag}")));
         if !self.body.is_empty() {
             head.push(format!("content-type: {media}"));
             head.push(format!("content-length: {}", self.body.len()));

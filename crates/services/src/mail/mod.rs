@@ -39,8 +39,9 @@ use std::time::Duration;
 use firstcome_domain::value::Language;
 use firstcome_i18n::Locale;
 use idna::domain_to_ascii;
+use lettre::message::header::ContentTransferEncoding;
 use lettre::message::header::{HeaderName, HeaderValue};
-use lettre::message::{Mailbox, MultiPart};
+use lettre::message::{Body, Mailbox, MultiPart};
 use lettre::{Address, Message};
 use parking_lot::Mutex;
 use prometheus_client::metrics::gauge::ConstGauge;
@@ -228,9 +229,23 @@ impl Mailer {
                 HeaderName::new_from_ascii_str("Auto-Submitted"),
                 "auto-generated".to_owned(),
             ))
-            .multipart(MultiPart::alternative_plain_html(email.text.clone(), email.html.clone()))
+            .multipart(MultiPart::alternative_plain_html(
+                searchable(&email.text),
+                Body::new(email.html.clone()),
+            ))
             .map_err(|_| MailError::refused("recipient_invalid"))
     }
+}
+
+/// Encodes a text so that its codes and links stay readable in a mail file. lettre would choose base64
+/// for a text that is mostly not ASCII.
+fn searchable(text: &str) -> Body {
+    let body = Body::new(text.to_owned());
+    if body.encoding() != ContentTransferEncoding::Base64 {
+        return body;
+    }
+    Body::new_with_encoding(text.to_owned(), ContentTransferEncoding::QuotedPrintable)
+        .unwrap_or(body)
 }
 
 /// The texts of a language, or the English ones if this node has none for it.
