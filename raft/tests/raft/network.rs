@@ -73,8 +73,12 @@ async fn a_leader_whose_large_packets_are_lost_gives_way_despite_its_longer_log(
     until_link(&other, &other, &old, LinkState::DropsLargePackets).await;
     until_ready(&old, false).await;
     assert_ne!(other.leader_name().as_deref(), Some(old.name()));
-    let refused = other.transfer_leader(Some(old.id())).await.unwrap_err();
-    assert!(refused.to_string().contains("lacks sound links"), "{refused}");
+    // The new leader gives this reason once it has heard of both faulty links.
+    eventually("a transfer is refused because of the links", || async {
+        let refused = other.transfer_leader(Some(old.id())).await.unwrap_err();
+        refused.to_string().contains("lacks sound links").then_some(())
+    })
+    .await;
     clicks.abort();
 }
 
