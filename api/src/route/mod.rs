@@ -52,7 +52,7 @@ pub fn endpoints(node: Node, keys: &Keys, options: ApiOptions) -> (Endpoints, Ar
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
+    use std::collections::{BTreeMap, BTreeSet};
 
     use firstcome_api_types::operation::Verb;
     use firstcome_domain::Permission;
@@ -113,23 +113,32 @@ mod tests {
         );
     }
 
+    /// So no permission changes unnoticed. `UPDATE_GOLDENFILES=1` rewrites the table.
     #[test]
     fn every_route_declares_permission() {
-        let (_, table) = include_str!("../../../docs/reference/permissions.md")
-            .split_once("| route | permission |\n")
-            .expect("a table of routes");
-        let rows = table.lines().skip(1).take_while(|line| !line.is_empty());
-        let documented: Vec<String> = rows.map(str::to_owned).collect();
-        let specs = specs();
-        let coded = specs.iter().filter(|spec| !spec.hidden).map(|spec| {
-            let (verb, permission) = (spec.operation.verb.as_str(), spec.permission.as_str());
-            format!("| `{verb} {}` | `{permission}` |", spec.operation.path)
+        const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/permissions.md");
+        const HEAD: &str = "| Permission | Routes |\n|---|---|\n";
+        let mut routes = BTreeMap::<_, BTreeSet<_>>::new();
+        for Spec { permission, operation, .. } in specs().into_iter().filter(|spec| !spec.hidden) {
+            routes
+                .entry(permission.as_str())
+                .or_default()
+                .insert((operation.path, operation.verb.as_str()));
+        }
+        let rows = routes.iter().map(|(permission, routes)| {
+            let routes: Vec<_> =
+                routes.iter().map(|(path, verb)| format!("`{verb} {path}`")).collect();
+            format!("| `{permission}` | {} |\n", routes.join(", "))
         });
-        let (coded, unique): (BTreeSet<String>, BTreeSet<String>) =
-            (coded.collect(), documented.iter().cloned().collect());
-        assert_eq!(unique, coded);
-        assert_eq!(unique.len(), documented.len(), "a route is listed twice");
-        let used: BTreeSet<_> = specs.iter().map(|spec| spec.permission.as_str()).collect();
+        let (page, table) =
+            (std::fs::read_to_string(PAGE).unwrap(), rows.collect::<Vec<_>>().concat());
+        let (intro, recorded) = page.split_once(HEAD).unwrap();
+        if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
+            std::fs::write(PAGE, [intro, HEAD, &table].concat()).unwrap();
+        } else {
+            assert_eq!(recorded, table);
+        }
+        let used: BTreeSet<_> = routes.into_keys().collect();
         let all: BTreeSet<_> =
             Permission::ALL.iter().map(|permission| permission.as_str()).collect();
         assert_eq!(used, all);

@@ -41,6 +41,7 @@ mod quorum;
 mod reconciliation;
 mod restored;
 mod second_factor;
+mod settings_page;
 mod shared_reads;
 mod shop;
 mod sign_in;

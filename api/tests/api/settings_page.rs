@@ -1,0 +1,50 @@
+//! `docs/reference/settings.md` says what a new cluster does. `UPDATE_GOLDENFILES=1` rewrites its table.
+
+use std::fmt::Write as _;
+
+use serde_json::{Value, json};
+
+use crate::site::Site;
+
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/settings.md");
+const HEAD: &str = "| Setting | Default | Range | Meaning |\n|---|---|---|---|\n";
+
+/// Seconds in the largest unit that divides them.
+fn shown(name: &str, value: &Value) -> String {
+    let Some(seconds) = value.as_u64().filter(|it| name.ends_with("_seconds") && *it > 0) else {
+        return value.to_string().replace(['"', '[', ']'], "");
+    };
+    let units = [("d", 86_400), ("h", 3_600), ("m", 60), ("s", 1)];
+    let (unit, length) = units.into_iter().find(|it| seconds % it.1 == 0).unwrap();
+    format!("{}{unit}", seconds / length)
+}
+
+#[tokio::test]
+async fn the_manual_has_every_setting_with_its_default_and_its_limits() {
+    let site = Site::start().await;
+    let (admin, path) = (site.admin(), "/v1/admin/settings");
+    let defaults = site.get(path).token(&admin).send().await.is(200);
+    let document = site.get("/openapi.json").send().await.is(200);
+    let schemas = &document["components"]["schemas"];
+    let mut table = String::new();
+    for (name, field) in schemas["SettingsChange"]["properties"].as_object().unwrap() {
+        let mut range = String::new();
+        if field["type"].to_string().contains("integer") {
+            let too_much = if field["format"] == "int32" { u32::MAX.into() } else { i64::MAX };
+            let change = site.ask("PATCH", path).token(&admin).header("if-match", "\"0\"");
+            let refused = change.json(&json!({ name: too_much })).send().await.is(422);
+            let [min, max] = ["min", "max"].map(|end| shown(name, &refused["errors"][0][end]));
+            range = format!("{min}\u{2013}{max}");
+        }
+        let meaning = schemas["Settings"]["properties"][name]["description"].as_str().unwrap();
+        let (default, meaning) = (shown(name, &defaults[name]), meaning.replace('\n', " "));
+        writeln!(table, "| `{name}` | {default} | {range} | {meaning} |").unwrap();
+    }
+    let page = std::fs::read_to_string(PAGE).unwrap();
+    let (intro, recorded) = page.split_once(HEAD).unwrap();
+    if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
+        std::fs::write(PAGE, [intro, HEAD, &table].concat()).unwrap();
+    } else {
+        assert_eq!(recorded, table, "run this test with UPDATE_GOLDENFILES=1");
+    }
+}
