@@ -10,10 +10,12 @@ use firstcome_terminal::rfc3339;
 use serde_json::{Map, Value};
 use tracing::field::{Field, Visit};
 use tracing::{Event, Subscriber};
-use tracing_subscriber::EnvFilter;
+use tracing_subscriber::filter::Targets;
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::{FmtContext, FormatEvent, FormatFields};
+use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::registry::LookupSpan;
+use tracing_subscriber::util::SubscriberInitExt as _;
 
 /// Starts logging. Fails if the level is not valid.
 pub(crate) fn start(node: &str, level: &str, json: bool) -> Result<(), ExitError> {
@@ -24,14 +26,13 @@ pub(crate) fn start(node: &str, level: &str, json: bool) -> Result<(), ExitError
         "debug" => "info",
         _ => "error",
     };
-    let filter = EnvFilter::builder()
-        .parse(format!("{level},openraft={below}"))
+    let filter = format!("{level},openraft={below}")
+        .parse::<Targets>()
         .map_err(|error| ExitError::config(format!("log.level {level:?}: {error}")))?;
     let format = Line { node: node.to_owned(), json };
-    tracing_subscriber::fmt()
-        .with_env_filter(filter)
-        .with_writer(std::io::stderr)
-        .event_format(format)
+    tracing_subscriber::registry()
+        .with(tracing_subscriber::fmt::layer().with_writer(std::io::stderr).event_format(format))
+        .with(filter)
         .try_init()
         .map_err(|error| ExitError::new(firstcome_terminal::exit::Exit::Bug, error.to_string()))
 }

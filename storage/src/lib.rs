@@ -19,7 +19,7 @@
 //! | `segment` | the files of the log |
 //! | `seeded` | seeded bugs for fault builds |
 //! | `db` | the redb file and its tables |
-//! | [`disk`] | the file system: real, simulated (feature `sim`) or volatile |
+//! | [`disk`] | the file system: real, simulated for tests, or volatile |
 //! | `error`, [`codec`], [`metrics`] | errors, the encoding of values, histograms |
 
 pub mod codec;

@@ -20,7 +20,8 @@ impl Crate {
     /// Takes the text of each file, with its path below `src/`. Tests are left out.
     pub(crate) fn of(files: impl IntoIterator<Item = (String, String)>) -> Self {
         let modules = files.into_iter().map(|(file, text)| {
-            let mut module: Path = file.trim_end_matches(".rs").split('/').map(Into::into).collect();
+            let mut module: Path =
+                file.trim_end_matches(".rs").split('/').map(Into::into).collect();
             module.pop_if(|last| matches!(last.as_str(), "mod" | "lib" | "main"));
             let code = text.split("#[cfg(test)]\nmod tests").next().unwrap_or_default();
             (module, Source::of(&tokens(code)))
@@ -97,7 +98,12 @@ impl Source {
     }
 
     /// Reads a path or a tree of paths, and returns the tokens after it.
-    fn tree<'a>(&mut self, stem: &[String], mut rest: &'a [&'a str], is_use: bool) -> &'a [&'a str] {
+    fn tree<'a>(
+        &mut self,
+        stem: &[String],
+        mut rest: &'a [&'a str],
+        is_use: bool,
+    ) -> &'a [&'a str] {
         let mut path = stem.to_vec();
         while let [name, "::", after @ ..] = rest {
             path.push((*name).into());

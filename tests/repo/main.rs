@@ -3,6 +3,7 @@
 mod documents;
 mod excerpts;
 mod files;
+mod imports;
 mod layers;
 mod manifests;
 mod monitoring;

@@ -17,7 +17,7 @@ fn only_the_feature_of_the_root_package_makes_a_fault_build() {
         // A workspace of its own, which no release is built from.
         (
             "jepsen/sim/Cargo.toml",
-            "firstcome-fault = { path = \"../../fault\", features = [\"armed\"] }",
+            "firstcome-fault = { path = \"../../crates/fault\", features = [\"armed\"] }",
         ),
     ];
     let mut seen = BTreeSet::new();

@@ -16,9 +16,9 @@ use crate::pipeline::direct::{DirectRoute, Endpoints, Pattern};
 use crate::problem::Code;
 
 /// A route's position is the slot of its counters. Other requests get a problem document too.
-pub(super) fn endpoints(routes: &[&'static Route], app: Arc<App>) -> Endpoints {
+pub(super) fn endpoints(all: &[&'static Route], app: Arc<App>) -> Endpoints {
     let (mut router, mut direct) = (Router::new(), Vec::new());
-    for (slot, &&Route { ref spec, handler }) in routes.iter().enumerate() {
+    for (slot, &&Route { ref spec, handler }) in all.iter().enumerate() {
         let filter = match spec.operation.verb {
             Verb::Get => MethodFilter::GET,
             Verb::Post => MethodFilter::POST,
@@ -42,7 +42,7 @@ pub(super) fn endpoints(routes: &[&'static Route], app: Arc<App>) -> Endpoints {
         pipeline::unmatched(&app, request, Code::MethodNotAllowed).await
     };
     let router = router.fallback(unknown).method_not_allowed_fallback(wrong_method);
-    Endpoints { router: router.with_state(app), direct: direct.into() }
+    Endpoints { router: router.with_state(app), direct }
 }
 
 /// Path parameters, or none if they are not UTF-8: such a path names nothing.

@@ -7,7 +7,6 @@ pub(crate) mod startup_gate;
 
 use std::io;
 use std::net::IpAddr;
-use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -23,6 +22,7 @@ use crate::limit::connections::{Slot, Slots};
 use crate::problem::{Code, Problem};
 use crate::server::connection::FULL;
 use crate::server::startup_gate::StartupGate;
+use futures_util::future::BoxFuture;
 
 const DRAIN_TIME: Duration = Duration::from_secs(10);
 const HANDSHAKE_TIME: Duration = Duration::from_secs(5);
@@ -34,20 +34,31 @@ pub async fn serve(
     listener: TcpListener,
     gate: impl Into<StartupGate>,
     options: ApiOptions,
-    shutdown: impl Future<Output = ()>,
+    shutdown: impl Future<Output = ()> + Send,
 ) -> io::Result<()> {
     let gate = gate.into().of_api(&options);
-    accept_all(listener, gate, options.slots(), &options.certificates, shutdown).await
+    accept_boxed(listener, gate, options.slots(), &options.certificates, Box::pin(shutdown)).await
 }
 
 /// Serves health checks and metrics alone, on a port that customers do not reach.
 pub async fn serve_health(
     listener: TcpListener,
     gate: impl Into<StartupGate>,
-    shutdown: impl Future<Output = ()>,
+    shutdown: impl Future<Output = ()> + Send,
 ) -> io::Result<()> {
     let slots = Slots::of_health_port();
-    accept_all(listener, gate.into(), slots, &Certificates::default(), shutdown).await
+    accept_boxed(listener, gate.into(), slots, &Certificates::default(), Box::pin(shutdown)).await
+}
+
+/// Not generic, and boxed, so that the HTTP server is compiled here and not in each caller.
+fn accept_boxed<'a>(
+    listener: TcpListener,
+    gate: StartupGate,
+    slots: Slots,
+    tls: &'a Certificates,
+    shutdown: BoxFuture<'a, ()>,
+) -> BoxFuture<'a, io::Result<()>> {
+    Box::pin(accept_all(listener, gate, slots, tls, shutdown))
 }
 
 async fn accept_all(
@@ -55,11 +66,10 @@ async fn accept_all(
     gate: StartupGate,
     slots: Slots,
     tls: &Certificates,
-    shutdown: impl Future<Output = ()>,
+    mut shutdown: BoxFuture<'_, ()>,
 ) -> io::Result<()> {
     let slots = Arc::new(slots);
     let (stop, stopping) = watch::channel(false);
-    let mut shutdown = pin!(shutdown);
     loop {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,

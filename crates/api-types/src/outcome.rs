@@ -14,7 +14,7 @@ use crate::{rfc3339, words};
 
 /// The shop's signed statement of what it did with the order of a draw. It names nobody.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = DrawReport)]
+#[schema(as = DrawOutcome)]
 pub struct OutcomeBody {
     /// Always `draw_outcome`.
     #[schema(example = "draw_outcome")]

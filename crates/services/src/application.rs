@@ -1,9 +1,12 @@
 //! The application hooks that Raft calls: what is refused early, and what the leader does by itself.
 
+use std::collections::BTreeSet;
+
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{
     AutomaticChange, ClusterChange, ClusterRequest, FeatureLevelRaise, OutageEnd, Tick,
 };
+use firstcome_domain::draw::report::preview;
 use firstcome_domain::extension::lazy;
 use firstcome_domain::journal::retention;
 use firstcome_domain::kernel::version::{Level, RELEASE};
@@ -12,8 +15,7 @@ use firstcome_domain::restore::Restored;
 use firstcome_domain::test_clock::TestClock;
 use firstcome_domain::user::row::ActiveAdmins;
 use firstcome_domain::{
-    Action, Actor, Command, Done, Millis, Outcome, Role, UserId, View as _, adds_rows,
-    early_refusal, expiry,
+    Action, Actor, Command, Done, Millis, Outcome, Role, SaleId, Stamp, UserId, View as _, expiry,
 };
 use firstcome_raft::{Application, EarlyAnswer};
 use firstcome_storage::query::ReadView;
@@ -30,6 +32,15 @@ pub fn has_admin(rows: &ReadView) -> bool {
     !rows.scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 1).is_empty()
 }
 
+/// See [`preview::interventions`]. It is here because it compiles all rules once more, and only staff ask.
+pub fn interventions(
+    rows: &ReadView,
+    command: &Command,
+    stamp: Stamp,
+) -> BTreeSet<(SaleId, &'static str)> {
+    preview::interventions(rows, command, stamp)
+}
+
 impl Application for Shop {
     /// Refuses orders that are too early, too late or for an unknown target before they reach the
     /// log.
@@ -39,7 +50,7 @@ impl Application for Shop {
         rows: &ReadView,
         clock: Option<Millis>,
     ) -> Option<EarlyAnswer> {
-        let refusal = early_refusal(rows, command, rows.applied().now, clock)?;
+        let refusal = rows.early_refusal(command, clock)?;
         let answer = if refusal.needs_current_rows() {
             EarlyAnswer::FromCurrent
         } else {
@@ -49,7 +60,7 @@ impl Application for Shop {
     }
 
     fn adds_rows(&self, command: &Command, rows: &ReadView) -> bool {
-        adds_rows(rows, command)
+        rows.adds_rows(command)
     }
 
     /// The commands that repairing a cluster needs: logging in, and changing members.

@@ -1,6 +1,7 @@
 //! The public handle of a node: starts its tasks, and proposes, reads and reports through them.
 
 use firstcome_domain::kernel::version::Level;
+use futures_util::future::BoxFuture;
 mod compaction;
 #[cfg(simulation)]
 pub mod observe;
@@ -87,10 +88,23 @@ impl Node {
     ///
     /// The runtime that polls this call runs every task of the node; its methods may be called
     /// from any other.
-    pub async fn start(
+    pub fn start(
         options: Options,
         application: impl Application,
-    ) -> Result<Self, StartError> {
+    ) -> BoxFuture<'static, Result<Self, StartError>> {
+        Self::start_boxed(options, Arc::new(application))
+    }
+
+    /// A future is compiled where it is boxed or awaited. Boxing it in a function that is not generic
+    /// keeps openraft and the peer network in this crate, instead of a copy in each caller.
+    fn start_boxed(
+        options: Options,
+        application: Arc<dyn Application>,
+    ) -> BoxFuture<'static, Result<Self, StartError>> {
+        Box::pin(Self::open(options, application))
+    }
+
+    async fn open(options: Options, application: Arc<dyn Application>) -> Result<Self, StartError> {
         let config = raft_config(&options)?;
         bootstrap::refuse_if_formed_twice(&options)?;
         let mut listener = listen(&options).await?;
@@ -133,7 +147,6 @@ impl Node {
         };
         let counters = Arc::<Counters>::default();
         let applied = Arc::<AppliedIndex>::default();
-        let application: Arc<dyn Application> = Arc::new(application);
         let machine = StateMachine::open(
             state.clone(),
             Arc::clone(&applied),
@@ -255,7 +268,12 @@ impl Node {
     /// Proposes a command through the leader; returns after a majority made it durable and the
     /// leader applied it.
     pub async fn propose(&self, command: impl Borrow<Command>) -> Result<Reply, Failure> {
-        propose::propose(&self.core, command.borrow()).await
+        self.propose_boxed(command.borrow()).await
+    }
+
+    /// Boxed for the same reason as [`Self::start_boxed`].
+    fn propose_boxed<'a>(&'a self, command: &'a Command) -> BoxFuture<'a, Result<Reply, Failure>> {
+        Box::pin(propose::propose(&self.core, command))
     }
 
     /// The early answer that [`Self::propose`] would give, if it is wanted. Nothing enters the log.
@@ -269,8 +287,8 @@ impl Node {
 
     /// Makes sure that reads from now on see everything decided before the call; returns the
     /// revision that is applied here.
-    pub async fn linearize(&self) -> Result<Revision, Failure> {
-        read_index::linearize(&self.core).await
+    pub fn linearize(&self) -> BoxFuture<'_, Result<Revision, Failure>> {
+        Box::pin(read_index::linearize(&self.core))
     }
 
     /// Whether reads here are known to see everything that was decided before `instant`.

@@ -334,11 +334,18 @@ impl State {
 
     /// Reads rows as the last applied entry left them. An error of the disk poisons the state.
     pub fn read<R>(&self, f: impl FnOnce(&ReadView) -> R) -> Result<R, Error> {
+        let (mut f, mut answer) = (Some(f), None);
+        self.read_once(&mut |view| answer = f.take().map(|f| f(view)))?;
+        Ok(answer.expect("a read that succeeds has called its function"))
+    }
+
+    /// Not generic, because there are hundreds of reads, and each would get a copy.
+    fn read_once(&self, f: &mut dyn FnMut(&ReadView)) -> Result<(), Error> {
         let view = self.view()?;
         // As in apply, an error wins over a panic: rules rely on rows that it may have hidden.
         let answer = panics::caught(|| f(&view));
         match (view.error(), answer) {
-            (None, Ok(answer)) => Ok(answer),
+            (None, Ok(())) => Ok(()),
             (None, Err(panic)) => {
                 let cause = panic.downcast_ref::<String>().map(String::as_str);
                 let cause = cause.or_else(|| panic.downcast_ref().copied()).unwrap_or_default();

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::operation::INTERVENTIONS;
-use firstcome_domain::draw::report::preview;
 use firstcome_domain::receipt::ReceiptKey;
 use firstcome_domain::user::User;
 use firstcome_domain::{
@@ -13,6 +12,7 @@ use firstcome_domain::{
 };
 use firstcome_domain::{Revision, Stamp};
 use firstcome_raft::{Executed, Failure, FailureReason, Reply};
+use firstcome_services::application::interventions;
 
 use super::Call;
 use crate::pipeline::idempotency;
@@ -132,7 +132,7 @@ impl Call {
         let read = self.read_current(|view| {
             let next = view.applied().revision.unwrap_or_default().get().saturating_add(1);
             let stamp = Stamp { revision: Revision::new(next), now: self.now() };
-            preview::interventions(view, command, stamp)
+            interventions(view, command, stamp)
         });
         let found = read.await?.value;
         let Some((sale, _)) = found.first() else { return Ok(()) };

@@ -8,6 +8,7 @@ mod addresses;
 mod api_keys;
 mod archive_files;
 mod audit;
+mod early;
 mod effects;
 mod events;
 mod images;

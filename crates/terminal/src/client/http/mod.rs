@@ -180,6 +180,7 @@ impl Client {
     }
 
     /// The same client, which waits at least this long for a response.
+    #[must_use]
     pub fn with_min_timeout(self, limit: Duration) -> Self {
         Self { limit: self.limit.max(limit), ..self }
     }
