@@ -4,12 +4,10 @@
 use firstcome_api_types::order::OrderBody;
 use firstcome_domain::command::{FeatureLevelRaise, OrderAnnotate};
 use firstcome_domain::kernel::version::RELEASE;
-use firstcome_domain::{Action, OrderId, Permission};
+use firstcome_domain::{Action, OrderId};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::limit::budget::Budget;
-use crate::openapi::spec::Spec;
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::response::success::ApiResponse;
