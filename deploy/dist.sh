@@ -35,7 +35,7 @@ build() (
   # Panics and assertions name their source files.
   RUSTFLAGS="--remap-path-prefix=$source=/firstcome --remap-path-prefix=$cargo_home=/cargo" \
     CFLAGS="-ffile-prefix-map=$source=/firstcome -ffile-prefix-map=$cargo_home=/cargo" \
-    CARGO_PROFILE_RELEASE_STRIP=true deploy/pgo.sh "${2:-}"
+    deploy/pgo.sh "${2:-}"
   cargo cyclonedx --quiet --format json --spec-version 1.5 --target "$platform"
 
   name=firstcome-$(target/pgo/firstcome --version | cut -d ' ' -f 2)-$platform
