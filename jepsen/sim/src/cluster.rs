@@ -21,8 +21,8 @@ use firstcome_services::application::Shop;
 use firstcome_services::beacon::Beacon;
 use firstcome_services::draws::DrawWorker;
 use firstcome_services::payment::PaymentWorker;
-use firstcome_storage::Disk;
 use firstcome_sim_disk::{Policy, SimDisk};
+use firstcome_storage::Disk;
 use parking_lot::Mutex;
 use tokio::runtime::{Builder, Handle, RngSeed, Runtime};
 

@@ -7,8 +7,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use firstcome_storage::Disk;
 use firstcome_sim_disk::SimDisk;
+use firstcome_storage::Disk;
 use firstcome_storage::disk::{DiskFile, DiskLock};
 
 /// The disk; it is honest until told to lie.
