@@ -48,7 +48,7 @@ pub fn write(text: &str) {
     bytes(escape(text).as_bytes());
 }
 
-/// Writes a text that is edited and sent back: into a file as it is, anywhere else as [`line`] does.
+/// Writes a text that is edited and sent back: into a file as it is, elsewhere as [`line()`] does.
 pub fn document(text: &str) {
     let kind = rustix::fs::fstat(io::stdout()).map(|it| FileType::from_raw_mode(it.st_mode));
     if kind == Ok(FileType::RegularFile) {
