@@ -54,8 +54,10 @@ pub use interface::vitals::{LeaderChange, Link, LinkState, Vitals};
 pub use network::certificate::NodeCertificate;
 #[doc(hidden)]
 pub use network::fuzz;
+pub use network::guest::GuestRequest;
 pub use network::listener::bind;
-pub use network::tls::PeerKeys;
+pub use network::stream::ask_as_guest;
+pub use network::tls::{GuestKey, MemberKey, PeerKeys};
 pub use node::Node;
 #[cfg(simulation)]
 pub use node::observe;

@@ -1,5 +1,6 @@
 //! The health of this node, for its [`crate::NodeReport`].
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
@@ -18,6 +19,7 @@ pub(crate) struct Health {
     sync_time: Mutex<Duration>,
     differs_at: Mutex<Option<u64>>,
     refusal_logged_at: Mutex<Option<Instant>>,
+    pub(crate) settings: Mutex<BTreeMap<String, String>>,
     pub(crate) notes: Mutex<ApplicationStatus>,
 }
 

@@ -73,26 +73,35 @@ impl Core {
 
     /// Why this node cannot serve purchases and reads now; `None` if it can.
     pub(crate) fn why_unready(&self) -> Option<String> {
-        let Some(leader) = self.leadership.leader() else {
-            return Some("no leader is known".to_owned());
-        };
-        let why = if self.leadership.has_given_way() {
+        let behind = self.indexes().committed.saturating_sub(self.applied.get());
+        if let Some(why) = self.why_leaderless() {
+            Some(why.to_owned())
+        } else if behind > READY_LAG_MAX {
+            Some(format!("{behind} decided entries are not applied yet"))
+        } else {
+            (!self.has_caught_up()).then(|| "it has not caught up with the leader yet".to_owned())
+        }
+    }
+
+    /// Like being ready, however far it lags under load.
+    pub(crate) fn can_sell(&self) -> bool {
+        self.why_leaderless().is_none() && self.has_caught_up()
+    }
+
+    fn has_caught_up(&self) -> bool {
+        self.is_in_sync() || self.leadership.leads_alone()
+    }
+
+    /// Why this node reaches no leader that commits.
+    fn why_leaderless(&self) -> Option<&'static str> {
+        let Some(leader) = self.leadership.leader() else { return Some("no leader is known") };
+        if self.leadership.has_given_way() {
             // Its fault may stay hidden while it is a follower, until the next large message.
             Some("it has just given up leadership")
         } else if self.is_leader_stalled() {
             Some("the leader cannot commit")
         } else {
             self.why_cut(leader)
-        };
-        let behind = self.indexes().committed.saturating_sub(self.applied.get());
-        if why.is_some() {
-            why.map(str::to_owned)
-        } else if behind > READY_LAG_MAX {
-            Some(format!("{behind} decided entries are not applied yet"))
-        } else if !self.is_in_sync() && !self.leadership.leads_alone() {
-            Some("it has not caught up with the leader yet".to_owned())
-        } else {
-            None
         }
     }
 

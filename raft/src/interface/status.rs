@@ -153,6 +153,9 @@ pub enum CertificateUsage {
     Api,
     /// Signs the certificates of clients.
     ClientCa,
+    /// Presented to browsers, and renewed by the cluster. Only from feature level 4 on, because
+    /// earlier releases cannot read it.
+    Acme,
 }
 
 impl CertificateUsage {
@@ -163,6 +166,7 @@ impl CertificateUsage {
             Self::Ca => "ca",
             Self::Api => "api",
             Self::ClientCa => "client_ca",
+            Self::Acme => "acme",
         }
     }
 
@@ -173,6 +177,7 @@ impl CertificateUsage {
             Self::Ca => "tls.ca",
             Self::Api => "tls.api.cert",
             Self::ClientCa => "tls.api.client_ca",
+            Self::Acme => "tls.acme.name",
         }
     }
 }

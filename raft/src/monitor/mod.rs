@@ -5,3 +5,4 @@ pub(crate) mod metrics;
 pub(crate) mod pings;
 pub(crate) mod progress;
 pub(crate) mod report;
+pub(crate) mod standing;

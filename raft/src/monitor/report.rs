@@ -16,6 +16,7 @@ use crate::interface::status::{ClusterStatus, Member, MemberRole, NodeReport};
 use crate::interface::vitals::Vitals;
 use crate::monitor::pings;
 use crate::network::protocol::{Request, Response};
+use std::collections::BTreeMap;
 
 /// Timeout of one status request to a member, on top of the round trip.
 pub(crate) const STATUS_MAX: Duration = Duration::from_millis(500);
@@ -62,6 +63,24 @@ pub(crate) fn local(core: &Core) -> NodeReport {
         order_archive: crate::recovery::order_archive::copies(core),
         notes: core.health.notes.lock().clone(),
     }
+}
+
+/// The described settings of each member that answers, by its name.
+pub(crate) async fn settings(core: &Core) -> BTreeMap<String, BTreeMap<String, String>> {
+    let seen = core.membership();
+    let asked = seen.nodes().map(async |(id, node)| {
+        let settings = if *id == core.id() {
+            core.health.settings.lock().clone()
+        } else if let Response::Settings(settings) =
+            core.call(*id, Request::Settings, status_timeout(core)).await?
+        {
+            settings
+        } else {
+            return None;
+        };
+        Some((node.name.clone(), settings))
+    });
+    join_all(asked).await.into_iter().flatten().collect()
 }
 
 /// A member's report; `None` if it does not answer in time.

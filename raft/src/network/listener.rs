@@ -52,7 +52,7 @@ pub fn bind(address: SocketAddr, backlog: u32) -> io::Result<SystemListener> {
 pub(crate) struct Listener {
     socket: TcpListener,
     keys: PeerKeys,
-    handshakes: JoinSet<io::Result<Connection>>,
+    handshakes: JoinSet<io::Result<Option<Connection>>>,
     /// Each caller in its handshake holds a clone of its network's `Arc`, which counts them.
     callers: BTreeMap<IpAddr, Arc<()>>,
 }
@@ -84,7 +84,8 @@ impl Listener {
                     }
                 },
                 Some(authenticated) = self.handshakes.join_next() => match authenticated {
-                    Ok(Ok(connection)) => return connection,
+                    Ok(Ok(Some(connection))) => return connection,
+                    Ok(Ok(None)) => {}
                     Ok(Err(error)) => tracing::debug!(%error, "a caller was turned away"),
                     Err(error) => tracing::warn!(%error, "a caller was dropped"),
                 },

@@ -12,6 +12,7 @@ pub(crate) mod client;
 pub(crate) mod frame;
 #[doc(hidden)]
 pub mod fuzz;
+pub(crate) mod guest;
 pub(crate) mod handshake;
 pub(crate) mod incompatible;
 pub(crate) mod listener;

@@ -3,6 +3,8 @@
 //! A change here needs a new [`PROTOCOL`]. Entries, log ids and votes travel as they are stored:
 //! see [`crate::format::stored`].
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use firstcome_domain::order_archive::FileId;
 use firstcome_storage::state::Decided;
@@ -18,7 +20,8 @@ use crate::interface::vitals::Vitals;
 
 /// The newest peer protocol that this release speaks. Two nodes need one in common.
 ///
-/// Protocol 2 adds [`Request::Heartbeat`], [`Request::Ping`] and [`AppendReply::ConflictWithHint`].
+/// Protocol 2 adds [`Request::Heartbeat`], [`Request::Ping`], [`Request::Settings`] and
+/// [`AppendReply::ConflictWithHint`].
 pub(crate) const PROTOCOL: u16 = 2;
 
 /// The oldest one that it still speaks.
@@ -201,6 +204,8 @@ pub(crate) enum Request {
         vitals: Vitals,
         padding: Bytes,
     },
+    /// See [`crate::Node::describe_settings`].
+    Settings,
     /// A command, as encoded by the node that took the request. Sent as raw bytes: see
     /// [`crate::network::frame`].
     #[serde(skip)]
@@ -210,7 +215,7 @@ pub(crate) enum Request {
 impl Request {
     /// The first protocol that has it.
     pub(crate) const fn protocol(&self) -> u16 {
-        if matches!(self, Self::Heartbeat(_) | Self::Ping { .. }) { 2 } else { 1 }
+        if matches!(self, Self::Heartbeat(_) | Self::Ping { .. } | Self::Settings) { 2 } else { 1 }
     }
 }
 
@@ -254,6 +259,7 @@ pub(crate) enum Response {
     FilesIntact(Vec<bool>),
     Heartbeat(AppendReply),
     Pong(Vitals),
+    Settings(BTreeMap<String, String>),
     /// What became of a command. Encoded field by field: see [`crate::network::frame`].
     #[serde(skip)]
     Decided(Decided),

@@ -10,9 +10,10 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio_rustls::TlsStream;
 
 use super::frame::Frame;
+use super::guest;
 use super::protocol::PROTOCOL_OLDEST;
 use super::socket::TcpStream;
-use super::tls::{Authenticated, PeerKeys};
+use super::tls::{Authenticated, GuestKey, MemberKey, PeerKeys};
 
 /// 16 MiB: an append of 4096 entries of 4 KiB.
 pub(crate) const FRAME_BYTES_MAX: usize = 16 << 20;
@@ -40,14 +41,27 @@ async fn dial(address: &str, limit: Duration) -> io::Result<TcpStream> {
     Ok(stream)
 }
 
-/// Authenticates the other end of an accepted connection.
+/// Sends a line to a member as a guest, and returns its reply. The error is `NotConnected` if nothing
+/// answers there, and `PermissionDenied` if the other end does not show the members' key.
+pub async fn ask_as_guest(
+    address: &str,
+    (own, member): (&GuestKey, MemberKey),
+    line: &str,
+) -> io::Result<String> {
+    let limit = Duration::from_secs(5);
+    let socket = dial(address, limit).await;
+    let socket = socket.map_err(|error| io::Error::new(io::ErrorKind::NotConnected, error))?;
+    guest::ask(own.connect(socket, member, limit).await?, line).await
+}
+
+/// Authenticates the other end of an accepted connection; `None` if it was a guest.
 pub(crate) async fn accept(
     socket: TcpStream,
     keys: &PeerKeys,
     limit: Duration,
-) -> io::Result<Connection> {
+) -> io::Result<Option<Connection>> {
     socket.set_nodelay(true)?;
-    keys.accept(socket, limit).await.map(split)
+    Ok(keys.accept(socket, limit).await?.map(split))
 }
 
 /// The reading half of a connection. `read` is safe to cancel: what arrived stays buffered.

@@ -6,7 +6,8 @@
 //! key files, and removed from them, one node after the other.
 //!
 //! A node that has the master key may speak for any node: [`crate::network::protocol::Hello`] says for which.
-//! With a [`NodeCertificate`], it can speak only for itself.
+//! With a [`NodeCertificate`], it can speak only for itself. A [guest](super::guest) puts `guest.` in
+//! front of the server name.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -27,15 +28,22 @@ use rustls::{
     AlertDescription, CertificateError, ClientConfig, DigitallySignedStruct, DistinguishedName,
     PeerIncompatible, ServerConfig, SignatureScheme,
 };
-use tokio_rustls::{LazyConfigAcceptor, TlsAcceptor, TlsConnector, TlsStream, rustls};
+use tokio::sync::mpsc;
+use tokio_rustls::{LazyConfigAcceptor, TlsConnector, TlsStream, rustls};
 
 use super::certificate::{self, NodeCertificate, explain};
+use super::guest::{self, GuestRequest};
 use super::incompatible::Incompatibility;
 use super::socket::TcpStream;
 
 /// What precedes the 32 secret bytes of an Ed25519 key in PKCS #8 (RFC 8410, section 7).
 const PKCS8_HEAD: [u8; 16] =
     [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
+
+/// What precedes the 32 bytes of an Ed25519 public key (RFC 8410, section 4).
+const PUBLIC_HEAD: [u8; 12] = [0x30, 0x2a, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 3, 0x21, 0];
+/// How the server name of a guest begins.
+const GUEST: &str = "guest.";
 
 /// A connection, and the node id in the certificate of its other end, if that showed one.
 pub(super) type Authenticated = (TlsStream<TcpStream>, Option<u64>);
@@ -46,8 +54,51 @@ pub(super) type Authenticated = (TlsStream<TcpStream>, Option<u64>);
 pub struct PeerKeys {
     /// To dial with, the newest version first.
     connectors: Arc<[(u32, TlsConnector)]>,
+    pairs: Arc<BTreeMap<u32, Arc<CertifiedKey>>>,
     server: Arc<ServerConfig>,
     certificate: Option<Arc<NodeCertificate>>,
+    guests: Option<(Arc<ServerConfig>, mpsc::Sender<GuestRequest>)>,
+}
+
+/// The public key that all members show for one version of the master key.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct MemberKey {
+    /// The version of the master key.
+    pub version: u32,
+    /// The Ed25519 public key.
+    pub public: [u8; 32],
+}
+
+/// The key pair of a guest.
+pub struct GuestKey(Arc<CertifiedKey>);
+
+impl GuestKey {
+    /// The pair of 32 secret bytes.
+    pub fn new(secret: &[u8; 32]) -> Self {
+        Self(key_pair(secret))
+    }
+
+    /// Its public half.
+    pub fn public(&self) -> [u8; 32] {
+        public_key(&self.0.cert).expect("the pair is Ed25519")
+    }
+
+    /// Authenticates a member, and shows it this key.
+    pub(super) async fn connect(
+        &self,
+        socket: TcpStream,
+        member: MemberKey,
+        limit: Duration,
+    ) -> io::Result<TlsStream<TcpStream>> {
+        let expected = CertificateDer::from([&PUBLIC_HEAD[..], &member.public].concat());
+        let provider = Arc::new(aws_lc_rs::default_provider());
+        let connector = TlsConnector::from(Arc::new(client(&provider, &self.0, vec![expected])));
+        let handshake = connector.connect(server_name(GUEST, member.version), socket);
+        within(limit, handshake).await.map(Into::into).map_err(|error| match refusal(&error) {
+            Some(_) => io::Error::new(io::ErrorKind::PermissionDenied, error),
+            None => error,
+        })
+    }
 }
 
 impl Default for PeerKeys {
@@ -71,13 +122,29 @@ impl PeerKeys {
         let keys: BTreeMap<u32, Arc<CertifiedKey>> =
             secrets.iter().map(|(version, secret)| (*version, key_pair(secret))).collect();
         let connector = |version: u32, key: &Arc<CertifiedKey>| {
-            (version, TlsConnector::from(Arc::new(client(&provider, key))))
+            (version, TlsConnector::from(Arc::new(client(&provider, key, key.cert.clone()))))
         };
+        let pinned = keys.values().flat_map(|key| key.cert.clone()).collect();
         Self {
             connectors: keys.iter().rev().map(|(version, key)| connector(*version, key)).collect(),
-            server: Arc::new(server(&provider, &keys)),
+            server: Arc::new(server(&provider, &keys, "", Some(pinned))),
+            pairs: Arc::new(keys),
             certificate: None,
+            guests: None,
         }
+    }
+
+    /// Lets guests call, and sends their requests there.
+    #[must_use]
+    pub fn with_guests(self, requests: mpsc::Sender<GuestRequest>) -> Self {
+        let provider = Arc::new(aws_lc_rs::default_provider());
+        let config = Arc::new(server(&provider, &self.pairs, GUEST, None));
+        Self { guests: Some((config, requests)), ..self }
+    }
+
+    /// The public key of one version.
+    pub fn member_key(&self, version: u32) -> Option<MemberKey> {
+        Some(MemberKey { version, public: public_key(&self.pairs.get(&version)?.cert)? })
     }
 
     /// Adds a certificate. The keys are then only for peers that have none.
@@ -122,7 +189,7 @@ impl PeerKeys {
             }
         }
         for (version, connector) in &*self.connectors {
-            let handshake = connector.connect(server_name(*version), dial().await?);
+            let handshake = connector.connect(server_name("", *version), dial().await?);
             match within(limit, handshake).await {
                 Ok(stream) => return Ok((stream.into(), None)),
                 Err(error) => match refusal(&error) {
@@ -144,26 +211,31 @@ impl PeerKeys {
         .into())
     }
 
-    /// Authenticates both ends of an accepted connection within `limit`.
+    /// Authenticates both ends of an accepted connection within `limit`. A guest is served here, and
+    /// yields `None`.
     pub(super) async fn accept(
         &self,
         socket: TcpStream,
         limit: Duration,
-    ) -> io::Result<Authenticated> {
-        let by_key = Arc::clone(&self.server);
-        let handshake = async {
-            let Some(certificate) = &self.certificate else {
-                return Ok((TlsAcceptor::from(by_key).accept(socket).await?.into(), None));
-            };
-            let begun = LazyConfigAcceptor::new(Acceptor::default(), socket).await?;
-            let has_one = begun.client_hello().server_name() == Some(NodeCertificate::DOMAIN);
-            if has_one || self.connectors.is_empty() {
-                certified(begun.into_stream(certificate.server()).await?.into())
-            } else {
-                Ok((begun.into_stream(by_key).await?.into(), None))
+    ) -> io::Result<Option<Authenticated>> {
+        let deadline = tokio::time::Instant::now() + limit;
+        let begun = within(limit, LazyConfigAcceptor::new(Acceptor::default(), socket)).await?;
+        let name = begun.client_hello().server_name().unwrap_or_default().to_owned();
+        let left = deadline.duration_since(tokio::time::Instant::now());
+        let finish =
+            async |config| within(left, begun.into_stream(config)).await.map(TlsStream::from);
+        if let Some((config, requests)) = self.guests.as_ref().filter(|_| name.starts_with(GUEST)) {
+            let stream = finish(Arc::clone(config)).await?;
+            let key = stream.get_ref().1.peer_certificates().and_then(public_key);
+            let key = key.ok_or_else(|| io::Error::other("a guest's key is not Ed25519"))?;
+            return guest::serve(stream, key, requests).await.map(|()| None);
+        }
+        match &self.certificate {
+            Some(own) if name == NodeCertificate::DOMAIN || self.connectors.is_empty() => {
+                certified(finish(own.server()).await?).map(Some)
             }
-        };
-        within(limit, handshake).await
+            _ => Ok(Some((finish(Arc::clone(&self.server)).await?, None))),
+        }
     }
 }
 
@@ -188,12 +260,16 @@ fn refusal(error: &io::Error) -> Option<&rustls::Error> {
     error.get_ref()?.downcast_ref()
 }
 
-fn server_name(version: u32) -> ServerName<'static> {
-    ServerName::try_from(name(version)).expect("letters, a hyphen and digits are a name")
+fn server_name(prefix: &str, version: u32) -> ServerName<'static> {
+    ServerName::try_from(name(prefix, version)).expect("letters, a hyphen and digits are a name")
 }
 
-fn name(version: u32) -> String {
-    format!("key-{version}")
+fn name(prefix: &str, version: u32) -> String {
+    format!("{prefix}key-{version}")
+}
+
+fn public_key(shown: &[CertificateDer<'_>]) -> Option<[u8; 32]> {
+    shown.first()?.strip_prefix(&PUBLIC_HEAD)?.try_into().ok()
 }
 
 fn key_pair(secret: &[u8; 32]) -> Arc<CertifiedKey> {
@@ -203,12 +279,16 @@ fn key_pair(secret: &[u8; 32]) -> Arc<CertifiedKey> {
     Arc::new(CertifiedKey::new(vec![CertificateDer::from(public)], key))
 }
 
-fn client(provider: &Arc<CryptoProvider>, key: &Arc<CertifiedKey>) -> ClientConfig {
+fn client(
+    provider: &Arc<CryptoProvider>,
+    key: &Arc<CertifiedKey>,
+    expected: Vec<CertificateDer<'static>>,
+) -> ClientConfig {
     let mut config = ClientConfig::builder_with_provider(Arc::clone(provider))
         .with_protocol_versions(&[&rustls::version::TLS13])
         .expect("the provider has TLS 1.3")
         .dangerous()
-        .with_custom_certificate_verifier(Arc::new(PinnedKeys::new(provider, [key])))
+        .with_custom_certificate_verifier(Arc::new(PinnedKeys::new(provider, Some(expected))))
         .with_client_cert_resolver(Arc::new(AlwaysResolvesClientRawPublicKeys::new(Arc::clone(
             key,
         ))));
@@ -216,12 +296,17 @@ fn client(provider: &Arc<CryptoProvider>, key: &Arc<CertifiedKey>) -> ClientConf
     config
 }
 
-fn server(provider: &Arc<CryptoProvider>, keys: &BTreeMap<u32, Arc<CertifiedKey>>) -> ServerConfig {
-    let by_name = keys.iter().map(|(version, key)| (name(*version), Arc::clone(key)));
+fn server(
+    provider: &Arc<CryptoProvider>,
+    keys: &BTreeMap<u32, Arc<CertifiedKey>>,
+    prefix: &str,
+    callers: Option<Vec<CertificateDer<'static>>>,
+) -> ServerConfig {
+    let by_name = keys.iter().map(|(version, key)| (name(prefix, *version), Arc::clone(key)));
     let mut config = ServerConfig::builder_with_provider(Arc::clone(provider))
         .with_protocol_versions(&[&rustls::version::TLS13])
         .expect("the provider has TLS 1.3")
-        .with_client_cert_verifier(Arc::new(PinnedKeys::new(provider, keys.values())))
+        .with_client_cert_verifier(Arc::new(PinnedKeys::new(provider, callers)))
         .with_cert_resolver(Arc::new(KeyResolver(by_name.collect())));
     // Connections last for hours, so session resumption is off.
     config.send_tls13_tickets = 0;
@@ -245,21 +330,18 @@ impl ResolvesServerCert for KeyResolver {
 /// Accepts these public keys, and nothing else.
 #[derive(Debug)]
 struct PinnedKeys {
-    keys: Vec<CertificateDer<'static>>,
+    /// `None` for guests, whose keys are judged later. They still have to prove them.
+    keys: Option<Vec<CertificateDer<'static>>>,
     provider: Arc<CryptoProvider>,
 }
 
 impl PinnedKeys {
-    fn new<'k>(
-        provider: &Arc<CryptoProvider>,
-        keys: impl IntoIterator<Item = &'k Arc<CertifiedKey>>,
-    ) -> Self {
-        let keys = keys.into_iter().flat_map(|key| key.cert.clone()).collect();
+    fn new(provider: &Arc<CryptoProvider>, keys: Option<Vec<CertificateDer<'static>>>) -> Self {
         Self { keys, provider: Arc::clone(provider) }
     }
 
     fn check(&self, shown: &CertificateDer<'_>) -> Result<(), rustls::Error> {
-        if self.keys.contains(shown) {
+        if self.keys.as_ref().is_none_or(|keys| keys.contains(shown)) {
             Ok(())
         } else {
             Err(CertificateError::ApplicationVerificationFailure.into())

@@ -13,6 +13,7 @@ mod tests;
 mod watchdog;
 
 use std::borrow::Borrow;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -57,7 +58,7 @@ use crate::interface::plan::MembershipChange;
 use crate::interface::result::{Failure, FailureReason, Reply, StartError, not_executed};
 use crate::interface::status::{ApplicationStatus, ClusterStatus, NodeHash};
 use crate::membership::{admin, autopilot, bootstrap, feature_level};
-use crate::monitor::{hash_check, pings, progress, report};
+use crate::monitor::{hash_check, pings, progress, report, standing};
 use crate::network::Dialer;
 use crate::network::addresses::Addresses;
 use crate::network::client::NetworkFactory;
@@ -430,6 +431,28 @@ impl Node {
             reasons.push("a new cluster starts once all its nodes answer".to_owned());
         }
         reasons
+    }
+
+    /// Whether this node reaches a leader that commits, and has caught up since it started or was
+    /// cut off. Lag under load does not count.
+    pub fn can_sell(&self) -> bool {
+        self.core.can_sell()
+    }
+
+    /// Whether other members may be serving. They are not if they refuse connections, or have no
+    /// leader either.
+    pub fn others_may_serve(&self) -> BoxFuture<'_, bool> {
+        Box::pin(standing::others_may_serve(&self.core))
+    }
+
+    /// Describes settings that all members should share, in words without secrets.
+    pub fn describe_settings(&self, settings: BTreeMap<String, String>) {
+        *self.core.health.settings.lock() = settings;
+    }
+
+    /// What each member that answers has described, by its name.
+    pub fn poll_settings(&self) -> BoxFuture<'_, BTreeMap<String, BTreeMap<String, String>>> {
+        Box::pin(report::settings(&self.core))
     }
 
     /// Whether most of the others seem to have another master key. Only a hint: the keyring of the

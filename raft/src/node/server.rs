@@ -390,6 +390,7 @@ async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Respon
             now: core.clock.time_for_peers(),
             is_disk_low: core.disk_space.is_low(),
         },
+        Request::Settings => Response::Settings(core.health.settings.lock().clone()),
         Request::Status => Response::Status(Box::new(report::local(core))),
         Request::ReloadCertificates => Response::Status(Box::new(report::reloaded(core).await)),
         Request::Drain(is_drained) => {

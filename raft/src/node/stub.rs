@@ -180,6 +180,7 @@ fn respond(name: &str, request: Request) -> Response {
         | Request::Admin(_)
         | Request::Drain(_)
         | Request::ReloadCertificates
+        | Request::Settings
         | Request::StoreFile(..)
         | Request::FetchFile(_)
         | Request::CheckFiles(_) => Response::Failed(protocol::PeerError::NotLeader),

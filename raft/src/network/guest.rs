@@ -1,0 +1,66 @@
+//! Guests: callers at the peer port that hold an invitation instead of the master key.
+//!
+//! A guest verifies the member by its public key, and shows any key of its own. It may send one short
+//! line, and gets one reply from the embedding program, which decides what that key is worth. Its
+//! connection never becomes a peer's.
+
+use std::io;
+use std::net::IpAddr;
+use std::time::Duration;
+
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::timeout;
+use tokio_rustls::TlsStream;
+
+use super::socket::TcpStream;
+
+const REQUEST_BYTES_MAX: u64 = 4 << 10;
+const REPLY_BYTES_MAX: u64 = 16 << 20;
+const REQUEST_TIME: Duration = Duration::from_secs(5);
+/// The reply may take a check of the guest's ports, and a log entry.
+const REPLY_TIME: Duration = Duration::from_secs(30);
+
+/// What a guest asks.
+#[derive(Debug)]
+pub struct GuestRequest {
+    /// The Ed25519 public key whose private half the guest has proved.
+    pub key: [u8; 32],
+    /// Where it calls from.
+    pub from: IpAddr,
+    /// Its line.
+    pub text: String,
+    /// Takes the reply.
+    pub reply: oneshot::Sender<String>,
+}
+
+/// Hands a guest's request over, and sends the reply.
+pub(super) async fn serve(
+    mut stream: TlsStream<TcpStream>,
+    key: [u8; 32],
+    requests: &mpsc::Sender<GuestRequest>,
+) -> io::Result<()> {
+    let (mut text, from) = (String::new(), stream.get_ref().0.peer_addr()?.ip().to_canonical());
+    let mut reader = BufReader::new((&mut stream).take(REQUEST_BYTES_MAX));
+    timeout(REQUEST_TIME, reader.read_line(&mut text)).await??;
+    let (reply, replied) = oneshot::channel();
+    let request = GuestRequest { key, from, text, reply };
+    requests.try_send(request).map_err(|_| io::Error::other("too many guests are waiting"))?;
+    let exchange = async {
+        stream.write_all(replied.await.map_err(io::Error::other)?.as_bytes()).await?;
+        stream.shutdown().await
+    };
+    timeout(REPLY_TIME, exchange).await?
+}
+
+/// Sends a line, and reads the reply.
+pub(super) async fn ask(mut stream: TlsStream<TcpStream>, line: &str) -> io::Result<String> {
+    let exchange = async {
+        stream.write_all(format!("{line}\n").as_bytes()).await?;
+        stream.flush().await?;
+        let mut reply = String::new();
+        stream.take(REPLY_BYTES_MAX).read_to_string(&mut reply).await?;
+        Ok(reply)
+    };
+    timeout(REQUEST_TIME + REPLY_TIME, exchange).await?
+}
