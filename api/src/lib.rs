@@ -33,7 +33,7 @@ pub mod server;
 mod telemetry;
 
 pub use app::options::ApiOptions;
-pub use app::setup_token::setup_token;
+pub use app::setup_token::{mint as mint_setup_token, setup_token};
 pub use limit::capacity::connections_max;
 pub use limit::connections::Connections;
 pub use limit::local_proxy::LocalProxies;
@@ -45,7 +45,7 @@ pub use response::cors::{InvalidOrigin, Origins};
 pub use route::fuzz;
 pub use route::{endpoints, router};
 pub use server::startup_gate::StartupGate;
-pub use server::{serve, serve_health};
+pub use server::{serve, serve_health, serve_http, serve_https};
 #[cfg(feature = "otlp")]
 pub use telemetry::otlp::Traces;
 pub use telemetry::recent_log::keep_log_line;

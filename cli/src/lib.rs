@@ -16,6 +16,7 @@
 mod command;
 mod crash;
 mod file;
+mod host;
 mod logging;
 mod node;
 mod password;

@@ -12,6 +12,7 @@ use firstcome_input::secret::{self, SecretError};
 use firstcome_terminal::client::Response;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output;
+use std::fmt::Display;
 
 /// Longer than any password that a node takes.
 const BYTES_MAX: usize = 4096;
@@ -43,6 +44,13 @@ pub(crate) fn read_current(file: Option<&Path>) -> anyhow::Result<Current> {
         return Ok(Current { password: ask("Password: ")?, verbatim: None });
     }
     Current::of(&read(file)?)
+}
+
+/// Reads the secret of a service from a file; `-` is standard input.
+pub(crate) fn read_secret(file: &Path) -> anyhow::Result<Password> {
+    let unusable = |why: &dyn Display| usage(&format!("cannot use {}: {why}", file.display()));
+    let text = secret::text(&read(Some(file))?).map_err(|why| unusable(&why))?;
+    Ok(secret::password(&text).map_err(|why| unusable(&why))?.to_owned().into())
 }
 
 impl Current {

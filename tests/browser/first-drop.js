@@ -72,7 +72,7 @@ async function ownerSetsUpTheDrop(world) {
   // A busy node has the script send a password again, which is no step of the owner's.
   const taken = steps.filter((step, n) => step !== steps[n - 1]);
   console.log(`${taken.length} steps, each a command or a form:\n  ${taken.join("\n  ")}`);
-  assert.equal(taken.length, 5, "docs/operate/going-live.md has this number");
+  assert.equal(taken.length, 5, "two commands and three forms");
   Object.assign(world, { owner: page, sale: pathOf(page).replace("/console", "") });
 
   // The browsers of a tour share this login, and could not both renew it.

@@ -21,6 +21,7 @@ mod floods;
 mod hosts;
 mod images;
 mod init;
+mod join;
 mod keys;
 mod level_1_data;
 mod level_2_data;

@@ -1,90 +1,35 @@
-//! `docs/operate/going-live.md`, command by command; the questions of `init`; and its service file.
+//! The checklist of `docs/operate/going-live.md`, the questions of `init`, and its service file.
+//! `tests/browser/hosts.js` has the rest of that page.
 
-use std::io::{self, BufRead as _, BufReader, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
 
 use crate::install::require;
-use crate::support::cluster::until;
-use crate::support::http::Request;
 use crate::support::new_shop::{Started, create_admin, ports};
-use crate::support::process::{code, run, stderr, stdout};
-use crate::support::serve::terminate;
+use crate::support::process::{code, ok, run, stderr, stdout};
 use crate::support::transcript::{Shell, Step, steps, terminal};
 
-/// The port of a relay that takes any login and any mail.
-fn relay() -> u16 {
-    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let port = listener.local_addr().expect("an address").port();
-    std::thread::spawn(move || listener.incoming().flatten().for_each(|it| drop(talk(&it))));
-    port
-}
-
-fn talk(mut stream: &TcpStream) -> io::Result<()> {
-    stream.write_all(b"220 relay\r\n")?;
-    let mut is_content = false;
-    for line in BufReader::new(stream).lines() {
-        let reply = match line?.split(' ').next().unwrap_or_default() {
-            "." => "250 2.0.0 Ok: queued",
-            _ if is_content => continue,
-            "EHLO" => "250-relay\r\n250 AUTH PLAIN",
-            "AUTH" => "235 welcome",
-            "DATA" => "354 go ahead",
-            _ => "250 fine",
-        };
-        is_content = reply.starts_with("354");
-        stream.write_all(format!("{reply}\r\n").as_bytes())?;
-    }
-    Ok(())
-}
-
 #[test]
-fn every_command_of_going_live_prints_what_the_page_says() {
+fn the_commands_of_the_checklist_print_what_the_page_says() {
     let here = tempfile::tempdir().expect("a directory");
     let (here, (port, ports)) = (here.path(), ports());
     let address = format!("127.0.0.1:{port}");
-    for (name, text) in [
-        ("smtp.password", "secret"),
-        ("stripe.key", "sk_live_1"),
-        ("stripe-webhooks.key", "whsec_1"),
-        ("terms.md", "Terms"),
-        ("privacy.md", "Privacy"),
-        ("returns.md", "Returns"),
-    ] {
-        std::fs::write(here.join(name), text).expect("a file");
+    for name in ["terms.md", "privacy.md", "returns.md"] {
+        std::fs::write(here.join(name), "Text").expect("a file");
     }
-    // Everything stays on this machine, and nobody types a password.
-    let on_loopback = format!(
-        "\"127.0.0.1\"\n> mail.smtp.port = {}\n> mail.smtp.tls = \"none\"\n\
-         > payments.stripe.url = \"http://127.0.0.1:1\"\n> disk.slow = \"1m\"",
-        relay()
-    );
+    ok(here, &format!("init {ports} --url shop.example --set disk.slow=1m"));
+    let mut node = Started::run(here, "firstcome serve --config cluster.toml --form-once", "log");
+    create_admin(here, &address, &node.link().1);
+    // Nobody types a password.
     let page = include_str!("../../docs/operate/going-live.md")
-        .replace("$ firstcome init ", &format!("$ firstcome init {ports} "))
-        .replace("$ firstcome login ", "$ firstcome login --password-file password ")
-        .replace("\"smtp.example.com\"", &on_loopback)
-        .replace("/mnt/backups", "{dir}/backups");
+        .replace("$ firstcome login ", "$ firstcome login --password-file password ");
     let mut shell = Shell::open(here);
     shell.check(&format!("export FIRSTCOME_URL=http://{address}"), "");
-    let mut node: Option<Started> = None;
     let steps = steps(&page);
-    assert!(steps.len() > 10, "{}", steps.len());
-    for Step { is_node, command, printed } in steps {
-        if !is_node {
-            shell.check(&command, &printed);
-            continue;
-        }
-        let is_first = node.take().map(|node| assert_eq!(terminate(node.process), 0)).is_none();
-        let started = node.insert(Started::run(here, &command, "log"));
-        until("the node is ready", || {
-            Request::get("/readyz").send(&address).ok().filter(|ready| ready.status == 200)
-        });
-        if is_first {
-            let (base, token) = started.link();
-            assert!(printed.contains(&format!("{base}/setup?token=...")), "{base}");
-            create_admin(here, &address, &token);
-        }
+    assert!(steps.len() >= 5, "{}", steps.len());
+    for Step { command, printed, .. } in steps {
+        shell.check(&command, &printed);
     }
 }
 

@@ -9,13 +9,13 @@ use firstcome_api_types::country::Country;
 use firstcome_domain::draw::Chain;
 use firstcome_secrets::password::pool::PasswordPool;
 use firstcome_services::backup::Backups;
-use firstcome_services::beacon;
 use firstcome_services::certificate::Certificates;
 use firstcome_services::issuer::Issuers;
 use firstcome_services::load_shedding::LoadShedder;
 use firstcome_services::mail::{MailOptions, Mailer};
-use firstcome_services::payment::{PaymentOptions, Providers};
+use firstcome_services::payment::Providers;
 use firstcome_services::webhook::WebhookSender;
+use firstcome_services::{beacon, connection};
 use http::HeaderMap;
 
 use crate::limit::connections::{Connections, Slots};
@@ -29,6 +29,7 @@ pub(crate) const IDLE_TIME: Duration = Duration::from_mins(1);
 
 /// Settings of the HTTP side of one node.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts about one node")]
 pub struct ApiOptions {
     /// The commit that this program was built from.
     pub commit: &'static str,
@@ -75,8 +76,14 @@ pub struct ApiOptions {
     pub cors: Origins,
     /// The payment providers that this node can call.
     pub payments: Arc<Providers>,
-    /// The payment settings, for the checklist.
-    pub payment_options: PaymentOptions,
+    /// The cluster's connections to providers and relay.
+    pub outside: Option<Arc<connection::Connections>>,
+    /// Whether new hosts can use an invitation at this node's peer port.
+    pub takes_guests: bool,
+    /// Whether browsers reach this node without a proxy.
+    pub serves_browsers: bool,
+    /// `tls.acme.name`
+    pub acme_name: Option<String>,
     /// Stored as the `url` of the shop's profile when the setup link creates the first admin.
     pub setup_url: Option<String>,
     /// The default country for an address that names none.
@@ -94,6 +101,11 @@ pub struct ApiOptions {
 }
 
 impl ApiOptions {
+    /// How mail is sent now.
+    pub(crate) fn mail_in_use(&self) -> MailOptions {
+        self.mailer.as_ref().map_or_else(|| self.mail.clone(), |mailer| mailer.options())
+    }
+
     /// The connection slots of the API's port.
     pub(crate) fn slots(&self) -> Slots {
         let per_client = (self.max_connections_ip, self.limits.clone());
@@ -126,7 +138,10 @@ impl Default for ApiOptions {
             issuers: Arc::default(),
             cors: Origins::default(),
             payments: Arc::default(),
-            payment_options: PaymentOptions::default(),
+            outside: None,
+            takes_guests: false,
+            serves_browsers: false,
+            acme_name: None,
             setup_url: None,
             country: Country::default(),
             mail: MailOptions::default(),

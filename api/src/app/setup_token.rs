@@ -23,7 +23,8 @@ pub fn setup_token(node: &Node, keys: &Keys) -> Option<String> {
     mint(keys, node.cluster_uuid(), node.log_time())
 }
 
-fn mint(keys: &Keys, cluster: &str, now: Millis) -> Option<String> {
+/// Creates a token for a cluster, whatever its state.
+pub fn mint(keys: &Keys, cluster: &str, now: Millis) -> Option<String> {
     let expiry = now.plus(LIFE_MS).get().to_be_bytes();
     let tag = signed(keys.signer()?, cluster, expiry).finalize().into_bytes();
     Some(URL_SAFE_NO_PAD.encode([expiry.as_slice(), tag.as_slice()].concat()))

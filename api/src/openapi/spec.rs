@@ -101,12 +101,17 @@ const CONSISTENCY: Parameter = parameter(
     "`linearizable` sees every acknowledged write; `local` may be behind.",
 );
 
-/// The operation that creates the first admin. It accepts tokens from `firstcome token` even in
-/// production.
-pub(crate) const SETUP: &str = op::create_first_admin::OPERATION.name;
-/// The operation that resets a second factor. It accepts those tokens too, but its handler allows
-/// them only for the sole admin.
-pub(crate) const FACTOR_RESET: &str = op::reset_second_factor::OPERATION.name;
+/// What a route does with a token of the master key, such as `firstcome token` prints. Outside
+/// production, every route accepts one.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum MasterKey {
+    Refused,
+    /// Accepted while there is no leader, when nobody can log in.
+    InOutages,
+    Accepted,
+    /// Nothing else is accepted, not even an admin's session.
+    Required,
+}
 
 /// One route.
 #[derive(Clone, Copy)]
@@ -139,8 +144,7 @@ pub(crate) struct Spec {
     pub(crate) is_polled: bool,
     /// Whether it is a hot route, which is matched without the router.
     pub(crate) is_direct: bool,
-    /// Whether this admin route accepts the master key's tokens in production during an outage.
-    pub(crate) is_for_outages: bool,
+    pub(crate) master_key: MasterKey,
     /// Left out of the OpenAPI document.
     pub(crate) hidden: bool,
     /// Each wait inside a handler has its own, shorter limit. This one bounds their sum.
@@ -169,7 +173,7 @@ impl Spec {
         is_cacheable: false,
         is_polled: false,
         is_direct: false,
-        is_for_outages: false,
+        master_key: MasterKey::Refused,
         hidden: false,
         time_max: Duration::from_secs(15),
     };

@@ -24,6 +24,8 @@ use super::direct::Endpoints;
 use super::{bearer, identity, loser, polling, priority};
 use crate::app::App;
 use crate::request::body;
+use firstcome_domain::payment::Provider;
+use firstcome_services::payment::PaymentOptions;
 
 /// An upper bound on the size of a node's metrics.
 const METRICS_BYTES_MAX: usize = 4 << 20;
@@ -120,16 +122,20 @@ impl Host for NodeHost {
 
     fn defaults(&self) -> ShopDefaults {
         let options = &self.app.options;
-        let (toss, stripe) = (&options.payment_options.toss, &options.payment_options.stripe);
-        let (toss_key, stripe_key) = (&toss.secret_file, &stripe.secret_file);
+        let PaymentOptions { toss, stripe, .. } = options.payments.options();
         // A payment is one request at Toss, and one to each of two endpoints at Stripe.
         let rates = [
-            (toss_key, "Toss Payments", "payments.toss.rate", toss.limits.rate, 1),
-            (stripe_key, "Stripe", "payments.stripe.rate", stripe.limits.rate, 1),
-            (stripe_key, "Stripe", "payments.stripe.total_rate", stripe.limits.total_rate, 2),
+            (Provider::Toss, "Toss Payments", "payments.toss.rate", toss.limits.rate, 1),
+            (Provider::Stripe, "Stripe", "payments.stripe.rate", stripe.limits.rate, 1),
+            (Provider::Stripe, "Stripe", "payments.stripe.total_rate", stripe.limits.total_rate, 2),
         ];
-        let rates = rates.into_iter().filter_map(|(key, provider, setting, rate, calls)| {
-            (!key.is_empty() && rate > 0).then_some(ProviderRate { provider, setting, rate, calls })
+        let rates = rates.into_iter().filter_map(|(of, provider, setting, rate, calls)| {
+            (options.payments.offers(of) && rate > 0).then_some(ProviderRate {
+                provider,
+                setting,
+                rate,
+                calls,
+            })
         });
         let name = options.mail.shop_name.to_string();
         ShopDefaults { name, country: options.country, provider_rates: rates.collect() }
@@ -139,7 +145,9 @@ impl Host for NodeHost {
         Box::pin(async move {
             let url = &WebUrl::parse(url)?;
             let tls = if url.is_encrypted { TLS.as_ref() } else { None };
-            let mut connection = Connection::open(url, tls, |_| true).await.ok()?;
+            // A certificate from ACME has the shop's name, and not that of a member.
+            let name = self.app.options.acme_name.as_deref();
+            let mut connection = Connection::open_as(url, name, tls).await.ok()?;
             let response = connection.send(url, Request::default()).await.ok();
             let body = response.filter(|response| response.status().is_success())?.into_body();
             Some(Limited::new(body, METRICS_BYTES_MAX).collect().await.ok()?.to_bytes())

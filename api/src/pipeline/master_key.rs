@@ -1,4 +1,4 @@
-//! Decides when a production node accepts a token from `firstcome token`.
+//! Decides when a node accepts or requires a token of the master key, such as `firstcome token` prints.
 //!
 //! Without a leader nobody can log in, and a node cannot tell whether a session or an API key was
 //! revoked. The master key is the one credential that it can check alone.
@@ -8,25 +8,35 @@ use std::time::Duration;
 use firstcome_domain::Permission;
 
 use crate::app::App;
-use crate::openapi::spec::{FACTOR_RESET, SETUP, Spec};
+use crate::openapi::spec::{MasterKey, Spec};
 use crate::problem::{Code, Problem};
 
 /// If a leader appears within this time, it was an election or this node's startup, not an outage.
 const ELECTION_MAX: Duration = Duration::from_secs(2);
 
-/// Accepts the token to create the first admin, to reset an admin's lost second factor, and for the
-/// tools needed in an outage.
+/// In production, accepts such a token only where a route says so, and for the tools needed in an outage.
 pub(super) async fn admit(app: &App, route: &Spec) -> Result<(), Problem> {
-    if matches!(route.operation.name, SETUP | FACTOR_RESET)
+    if matches!(route.master_key, MasterKey::Accepted | MasterKey::Required)
         || (route.permission == Permission::ClusterRead && app.node.leader_name().is_none())
     {
         return Ok(());
     }
-    if route.is_for_outages && !app.node.finds_leader_within(ELECTION_MAX).await {
+    if route.master_key == MasterKey::InOutages && !app.node.finds_leader_within(ELECTION_MAX).await
+    {
         let operation = route.operation.name;
         tracing::warn!(operation, "there is no leader: the master key stands in for a login");
         return Ok(());
     }
     let detail = "This cluster is in production and takes no tokens of `firstcome token`: log in.";
     Err(Problem::new(Code::TokenInvalid).detail(detail))
+}
+
+/// Refuses any other credential where a route needs the master key.
+pub(super) fn require(route: &Spec) -> Result<(), Problem> {
+    if route.master_key != MasterKey::Required {
+        return Ok(());
+    }
+    let detail = "This needs the master key, which a login does not replace: run the command on a host \
+                  of the shop, or pass --key-file.";
+    Err(Problem::new(Code::PermissionDenied).detail(detail))
 }

@@ -321,7 +321,9 @@ async fn authenticate(
         let public = route.permission.is_public();
         return if public { Ok(None) } else { Err(Problem::new(Code::TokenMissing)) };
     };
-    if app.options.production && matches!(bearer, Bearer::Tool { .. }) {
+    if !matches!(bearer, Bearer::Tool { .. }) {
+        master_key::require(route)?;
+    } else if app.options.production {
         master_key::admit(app, route).await?;
     }
     let from = || app.options.limits.client(peer?, headers);

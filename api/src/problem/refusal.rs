@@ -55,6 +55,8 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
             Kind::WaitlistEntry => "There is no such place in line, or it is not yours.",
             Kind::Image => "There is no such picture.",
             Kind::Webhook => "There is no such webhook.",
+            Kind::Connection => "The cluster has no such connection.",
+            Kind::Invitation => "There is no such invitation, or it has expired.",
             Kind::SecondFactor => "There is no second factor, or its setup has expired.",
         }),
         Refusal::VersionMismatch { current } => {
@@ -491,6 +493,9 @@ mod tests {
             "method_not_allowed",
             "request_timeout",
             "cluster_change_rejected",
+            "connection_failed",
+            "other_account",
+            "payments_open",
             "cursor_expired",
             "body_too_large",
             "uri_too_long",

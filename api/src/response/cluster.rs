@@ -35,7 +35,15 @@ pub(crate) fn member_body(member: &Member) -> MemberBody {
         state_bytes: report.map(|it| it.state_bytes),
         backup_at: report.and_then(|it| it.notes.backup_at).map(rfc3339::format),
         certificate_expires_at: report
-            .and_then(|it| Some(it.tls.of(CertificateUsage::Api).next()?.expires_at))
+            .and_then(|it| {
+                Some(
+                    it.tls
+                        .of(CertificateUsage::Acme)
+                        .chain(it.tls.of(CertificateUsage::Api))
+                        .next()?
+                        .expires_at,
+                )
+            })
             .map(rfc3339::format),
     }
 }

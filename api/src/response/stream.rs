@@ -177,6 +177,11 @@ pub(crate) fn event(id: &str, name: &str, data: &impl Serialize) -> String {
     format!("id: {id}\nevent: {name}\ndata: {data}\n\n")
 }
 
+/// The heartbeat as an event too, because a page's script cannot see a comment.
+pub(crate) fn heartbeat_event() -> String {
+    format!("{}event: heartbeat\ndata: {{}}\n\n", heartbeat())
+}
+
 /// A comment, which keeps the connection open.
 pub(crate) fn heartbeat() -> String {
     ": still here\n\n".to_owned()

@@ -93,7 +93,7 @@ mod tests {
 
     /// Story: retiring a key version scans every row, and timed out after 15 seconds.
     #[test]
-    fn only_what_looks_at_many_rows_or_takes_a_file_may_take_long() {
+    fn only_what_reads_many_rows_takes_a_file_or_calls_outside_may_take_long() {
         let specs = specs();
         let long = specs.iter().filter(|spec| spec.time_max > Spec::GET.time_max);
         let mut long: Vec<&str> = long.map(|spec| spec.operation.name).collect();
@@ -107,7 +107,10 @@ mod tests {
                 "get_sale_totals",
                 "import_products",
                 "import_shipments",
+                "remove_connection",
                 "retire_key_version",
+                "set_connection",
+                "test_connection",
                 "upload_image",
             ]
         );

@@ -3,6 +3,7 @@
 //! [`crate::limit::connections`] decides which connections are admitted.
 
 pub(crate) mod connection;
+mod plain_http;
 pub(crate) mod startup_gate;
 
 use std::io;
@@ -10,7 +11,6 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_services::certificate::Certificates;
 use socket2::SockRef;
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::{TcpListener, TcpStream};
@@ -29,6 +29,9 @@ const HANDSHAKE_TIME: Duration = Duration::from_secs(5);
 /// How many unsent bytes of a response the kernel buffers.
 const UNSENT_BYTES: u32 = 64 * 1024;
 
+/// Gives the TLS acceptor for the next connection; `None` on a port without encryption.
+type Acceptor<'a> = dyn Fn() -> Option<TlsAcceptor> + Sync + 'a;
+
 /// Serves until `shutdown` resolves, then waits up to 10 s for in-flight requests.
 pub async fn serve(
     listener: TcpListener,
@@ -37,7 +40,29 @@ pub async fn serve(
     shutdown: impl Future<Output = ()> + Send,
 ) -> io::Result<()> {
     let gate = gate.into().of_api(&options);
-    accept_boxed(listener, gate, options.slots(), &options.certificates, Box::pin(shutdown)).await
+    let tls = || options.certificates.acceptor();
+    accept_boxed(listener, gate, options.slots(), &tls, Box::pin(shutdown)).await
+}
+
+/// Like [`serve`], with the certificate for browsers. Call it only once there is one.
+pub async fn serve_https(
+    listener: TcpListener,
+    gate: StartupGate,
+    options: ApiOptions,
+    shutdown: impl Future<Output = ()> + Send,
+) -> io::Result<()> {
+    let tls = || options.certificates.browser_acceptor();
+    accept_boxed(listener, gate.of_api(&options), options.slots(), &tls, Box::pin(shutdown)).await
+}
+
+/// Answers ACME challenges, and redirects all other requests to the shop at this URL. Never returns.
+pub async fn serve_http(
+    listener: TcpListener,
+    shop: String,
+    options: ApiOptions,
+) -> io::Result<()> {
+    let gate = plain_http::router(shop, Arc::clone(&options.certificates)).into();
+    accept_boxed(listener, gate, options.slots(), &|| None, Box::pin(std::future::pending())).await
 }
 
 /// Serves health checks and metrics alone, on a port that customers do not reach.
@@ -47,7 +72,7 @@ pub async fn serve_health(
     shutdown: impl Future<Output = ()> + Send,
 ) -> io::Result<()> {
     let slots = Slots::of_health_port();
-    accept_boxed(listener, gate.into(), slots, &Certificates::default(), Box::pin(shutdown)).await
+    accept_boxed(listener, gate.into(), slots, &|| None, Box::pin(shutdown)).await
 }
 
 /// Not generic, and boxed, so that the HTTP server is compiled here and not in each caller.
@@ -55,7 +80,7 @@ fn accept_boxed<'a>(
     listener: TcpListener,
     gate: StartupGate,
     slots: Slots,
-    tls: &'a Certificates,
+    tls: &'a Acceptor<'a>,
     shutdown: BoxFuture<'a, ()>,
 ) -> BoxFuture<'a, io::Result<()>> {
     Box::pin(accept_all(listener, gate, slots, tls, shutdown))
@@ -65,7 +90,7 @@ async fn accept_all(
     listener: TcpListener,
     gate: StartupGate,
     slots: Slots,
-    tls: &Certificates,
+    tls: &Acceptor<'_>,
     mut shutdown: BoxFuture<'_, ()>,
 ) -> io::Result<()> {
     let slots = Arc::new(slots);
@@ -83,7 +108,7 @@ async fn accept_all(
                     }
                     let (gate, stopping) = (gate.clone(), stopping.clone());
                     let peer = peer.ip();
-                    match tls.acceptor() {
+                    match tls() {
                         None => {
                             let peer = slots.is_public().then_some(peer);
                             tokio::spawn(connection::serve(stream, peer, slot, gate, stopping));
@@ -95,7 +120,7 @@ async fn accept_all(
                     }
                 }
                 // A client that expects TLS would not understand a refusal.
-                None if tls.has_api() => {}
+                None if tls().is_some() => {}
                 None => drop(tokio::spawn(turn_away(stream))),
             },
             // Most likely out of file descriptors: other connections must close first.

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use crate::site::{Ask, Reply, Site, written};
 pub(crate) use crate::support::sign_up::{PASSWORD, code, post, sign_up_body, signed_up, verified};
+use firstcome_domain::kernel::version::Level;
 
 pub(crate) fn login<'s>(site: &'s Site, email: &str, password: &str) -> Ask<'s> {
     post(site, "/v1/auth/login", &json!({ "email": email, "password": password }))
@@ -561,7 +562,7 @@ async fn requests_about_members_are_in_the_audit_log() {
     add.send().await.is_problem(409, "cluster_change_rejected");
     let log = site.get("/v1/admin/audit-log?order=asc").token(&site.admin()).send().await.is(200);
     // The first entries set the feature level.
-    let log = &log["data"].as_array().unwrap()[2..];
+    let log = &log["data"].as_array().unwrap()[usize::from(Level::KNOWN.0 - 1)..];
     let shown: Vec<_> = log.iter().map(|it| &it["target"]).collect();
     let expected =
         ["promote member 99", "remove member 98", "transfer leadership to 97", "add member n9"];
@@ -704,17 +705,16 @@ async fn staff_see_personal_data_with_a_reason_that_the_audit_log_keeps() {
         site.get(&format!("/v1/admin/audit-log{query}")).token(token).send()
     };
     list("", &support).await.is_problem(403, "permission_denied");
-    let log = list("?order=asc&limit=3", access(&root)).await.is(200);
-    let cursor = format!("?order=asc&limit=3&cursor={}", log["next_cursor"].as_str().unwrap());
+    let log = list("?order=asc&limit=4", access(&root)).await.is(200);
+    let cursor = format!("?order=asc&limit=4&cursor={}", log["next_cursor"].as_str().unwrap());
     let rest = list(&cursor, access(&root)).await.is(200);
     let entries: Vec<_> =
         [&log, &rest].iter().flat_map(|page| page["data"].as_array().unwrap().clone()).collect();
     let said =
         |entry: &Value| (entry["action"].clone(), entry["target"].clone(), entry["reason"].clone());
     assert_eq!(
-        entries.iter().map(said).collect::<Vec<_>>(),
+        entries[usize::from(Level::KNOWN.0 - 2)..].iter().map(said).collect::<Vec<_>>(),
         [
-            (json!("FeatureLevelRaise"), json!("feature_level"), Value::Null),
             (json!("FeatureLevelRaise"), json!("feature_level"), Value::Null),
             (json!("AdminBootstrap"), root["user_id"].clone(), Value::Null),
             (json!("ProductCreate"), cup["id"].clone(), Value::Null),
@@ -726,7 +726,7 @@ async fn staff_see_personal_data_with_a_reason_that_the_audit_log_keeps() {
         assert_eq!(pair[1]["previous"], pair[0]["hash"]);
     }
     let newest = list("?limit=1", access(&root)).await.is(200);
-    assert_eq!(newest["data"][0]["seq"], 6);
+    assert_eq!(newest["data"][0]["seq"], 4 + Level::KNOWN.0 - 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -87,10 +87,8 @@ async fn missing(site: &Site) -> Vec<String> {
 
 #[tokio::test]
 async fn the_checklist_names_what_is_missing_until_it_is_set() {
-    let payment_options = PaymentOptions::default();
-    let payments = Arc::new(Providers::new(&payment_options).unwrap());
-    let site = Site::start_with(ApiOptions { payments, payment_options, ..ApiOptions::default() });
-    let site = site.await;
+    let payments = Arc::new(Providers::new(&PaymentOptions::default()).unwrap());
+    let site = Site::start_with(ApiOptions { payments, ..ApiOptions::default() }).await;
     accounts::admin(&site).await;
     let on_nodes = ["payments: provider sandbox", "mail: relay", "backups: schedule"];
     let in_rows = [

@@ -82,7 +82,7 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
             "/v1/waitlist-entries/{id}" => ("wle_00000000000000000000000001", &customer),
             _ => ("", &admin),
         };
-        let write = route.replace("{id}", id);
+        let write = route.replace("{id}", id).replace("{name}", "smtp");
         let is_read_here = document["paths"][route].get("get").is_some();
         let read = if is_read_here { write.clone() } else { write.replace("/admin", "") };
         let body = &operation["requestBody"]["content"]["application/json"]["schema"];

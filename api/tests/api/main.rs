@@ -14,6 +14,7 @@ mod bad_input;
 mod bodies;
 mod buying;
 mod clock;
+mod connections;
 mod draw;
 mod email_change;
 mod erasure;

@@ -12,6 +12,7 @@ use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::{Keys, MasterKey};
 use firstcome_services::application::Shop;
 use firstcome_services::beacon::Beacon;
+use firstcome_services::connection::Connections;
 use firstcome_services::countries::fill_countries;
 use firstcome_services::draws::DrawWorker;
 use firstcome_services::issuer::Issuers;
@@ -212,6 +213,14 @@ impl Site {
         let keyring = KeyLoader::new(node.clone(), &keys);
         let keyring_watch = tokio::spawn(async move { keyring.watch().await }).abort_handle();
         let mailer = Arc::new(Mailer::new(&options.mail, dir.path()).unwrap());
+        let outside = Connections::new(
+            node.clone(),
+            &keys,
+            Arc::clone(&options.payments),
+            Arc::clone(&mailer),
+        );
+        let outside = Arc::new(outside);
+        let connections = Arc::clone(&outside);
         let outbox = MailWorker::new(node.clone(), &keys, Arc::clone(&mailer));
         let payments = PaymentWorker::new(node.clone(), &keys, Arc::clone(&options.payments));
         let reconciler = Reconciler::new(node.clone(), Arc::clone(&options.payments));
@@ -222,6 +231,7 @@ impl Site {
         let (feed, watched) = (Arc::clone(&options.sale_feed), node.clone());
         let workers = async move {
             tokio::join!(
+                connections.run(),
                 outbox.run(),
                 payments.run(),
                 reconciler.run(),
@@ -236,7 +246,12 @@ impl Site {
         let workers = workers.abort_handle();
         let rotation = KeyRotation::new(node.clone(), &keys);
         let key_rotation = tokio::spawn(async move { rotation.run().await }).abort_handle();
-        let options = ApiOptions { bench_routes: true, mailer: Some(mailer), ..options };
+        let options = ApiOptions {
+            bench_routes: true,
+            mailer: Some(mailer),
+            outside: Some(outside),
+            ..options
+        };
         let options = ApiOptions { browser_tokens: firstcome_web::browser_tokens, ..options };
         let (mut router, host) = firstcome_api::endpoints(node.clone(), &keys, options.clone());
         router.router = firstcome_web::router(router.router, host, faces);

@@ -3,16 +3,19 @@
 use std::path::PathBuf;
 
 use clap::value_parser;
-use firstcome_api_types::certificate::{CertificatesBody, MemberCertificates};
+use firstcome_api_types::certificate::{AcmeBody, CertificatesBody, MemberCertificates};
 use firstcome_api_types::op;
 use firstcome_api_types::operation::Request;
-use firstcome_domain::Role;
 use firstcome_raft::NodeCertificate;
 use firstcome_terminal::authority::{self, Holder, Issued};
-use firstcome_terminal::client::{Remote, print};
-use firstcome_terminal::exit::Exit;
+use firstcome_terminal::client::{Client, Remote, print};
+use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format, cells, labeled, table};
 use serde_json::{Value, json};
+use std::time::{Duration, Instant};
+
+/// A first order may wait ten minutes for the hosts.
+const ORDER_TIME: Duration = Duration::from_mins(15);
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -24,6 +27,7 @@ Examples:
   firstcome certs issue --client ann
   firstcome certs status
   firstcome certs reload
+  firstcome certs renew                                    the shop's certificate, by ACME
 
 Nodes always encrypt what they say to each other. With certificates, each can speak only for itself,
 and a removed node is locked out.")]
@@ -49,6 +53,8 @@ enum Verb {
     Status(Remote),
     /// Have every member read its files now, and show the result.
     Reload(Remote),
+    /// Order a new certificate for tls.acme.name now, and wait for the result.
+    Renew(Remote),
 }
 
 #[derive(clap::Args)]
@@ -100,7 +106,53 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         }
         Verb::Status(remote) => ask(&remote, op::get_certificates(), format).await,
         Verb::Reload(remote) => ask(&remote, op::reload_certificates(), format).await,
+        Verb::Renew(remote) => renew(&remote.operator_client()?, format).await,
     }
+}
+
+async fn renew(client: &Client, format: Format) -> anyhow::Result<Exit> {
+    client.send_ok(op::renew_certificate()).await?;
+    let acme = await_order(client).await?;
+    if format.is_json() {
+        output::json(&json!(acme));
+    } else {
+        output::write(&own_certificate(&acme));
+    }
+    Ok(if acme.problem.is_none() { Exit::Done } else { Exit::Refused })
+}
+
+/// Waits until no order is under way, and says meanwhile what it waits for.
+pub(super) async fn await_order(client: &Client) -> anyhow::Result<AcmeBody> {
+    let (since, mut said) = (Instant::now(), None);
+    while since.elapsed() < ORDER_TIME {
+        // The node may be restarting.
+        match client.get(op::get_certificates()).await.ok().and_then(|all| all.acme) {
+            Some(acme) if !acme.ordering => return Ok(acme),
+            Some(AcmeBody { problem: Some(problem), expires_at: None, .. })
+                if said.as_ref() != Some(&problem) && !output::is_json() =>
+            {
+                output::note(&format!("Waiting: {problem}"));
+                said = Some(problem);
+            }
+            _ => {}
+        }
+        tokio::time::sleep(Duration::from_millis(500)).await;
+    }
+    Err(ExitError::new(Exit::Unknown, "the order has no result yet: see `firstcome certs status`")
+        .into())
+}
+
+fn own_certificate(
+    AcmeBody { name, expires_at, ordering, next_order_at, problem, .. }: &AcmeBody,
+) -> String {
+    let end =
+        expires_at.as_ref().map_or("no certificate".to_owned(), |at| format!("valid until {at}"));
+    let next = match next_order_at {
+        Some(at) => format!("next order at {at}"),
+        None if *ordering => "an order is under way".to_owned(),
+        None => "not renewed before `firstcome certs renew`".to_owned(),
+    };
+    format!("{name}: {end}; {next}\n{}", labeled("problem", problem.as_slice()))
 }
 
 fn wrote(Issued { cert, key, expires_at }: &Issued, next: &str, format: Format) -> Exit {
@@ -120,12 +172,17 @@ async fn ask(
     request: Request<CertificatesBody>,
     format: Format,
 ) -> anyhow::Result<Exit> {
-    let response = remote.client(Role::Admin)?.send(request).await?;
-    let members =
-        response.parse_success()?.map_or_else(Vec::new, |it: CertificatesBody| it.members);
+    let response = remote.operator_client()?.send(request).await?;
+    let all: Option<CertificatesBody> = response.parse_success()?;
+    let (members, acme) = all.map(|it| (it.members, it.acme)).unwrap_or_default();
     let problems: String = members.iter().map(problems).collect();
-    let exit = print(&response, format, |_: &Value| certificates(&members) + &problems)?;
-    Ok(if problems.is_empty() { exit } else { Exit::Refused })
+    let own = acme.as_ref().map(own_certificate).unwrap_or_default();
+    let exit = print(&response, format, |_: &Value| certificates(&members) + &problems + &own)?;
+    Ok(if problems.is_empty() && acme.is_none_or(|it| it.problem.is_none()) {
+        exit
+    } else {
+        Exit::Refused
+    })
 }
 
 fn certificates(members: &[MemberCertificates]) -> String {

@@ -3,7 +3,6 @@
 use firstcome_api_types::cluster::Alarm;
 use firstcome_api_types::diagnosis::{ChecklistItem, DiagnosisBody, LeaderChangeBody, LinkBody};
 use firstcome_api_types::op;
-use firstcome_domain::Role;
 use firstcome_terminal::client::{Remote, print};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::{Format, labeled};
@@ -24,7 +23,7 @@ pub(crate) struct Args {
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
-    let client = args.remote.client(Role::Operator)?;
+    let client = args.remote.operator_client()?;
     let response = client.send(op::get_diagnosis()).await?;
     let exit = print(&response, format, |found: &DiagnosisBody| {
         let (quorum, advice) = (quorum(&found.quorum), labeled("advice", &found.advice));

@@ -14,6 +14,7 @@ mod certs;
 mod clock;
 mod cluster;
 mod completions;
+mod connection;
 mod consent;
 mod customer;
 mod debug;
@@ -26,6 +27,8 @@ mod image;
 mod import;
 mod init;
 mod inspect;
+mod installation;
+mod join;
 mod keys;
 mod login;
 mod logout;
@@ -96,13 +99,17 @@ pub(crate) struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Write the settings, key, service file and proxy file of a real shop.
+    /// Set up a real shop: on this host, or as files for use behind a proxy.
     Init(init::Args),
+    /// Add this host to a shop, with a token.
+    Join(join::Args),
+    /// Set the payment providers and the mail relay of all nodes.
+    Connection(connection::Args),
     /// Run a node.
     Serve(serve::Args),
     /// Create, rotate and show the master key that all nodes of a cluster share.
     Keys(keys::Args),
-    /// Issue, show and reload TLS certificates.
+    /// Issue, show, renew and reload TLS certificates.
     #[command(alias = "tls")]
     Certs(certs::Args),
     /// Log in, and keep the session for the other commands.
@@ -213,6 +220,8 @@ impl Cli {
         firstcome_terminal::output::FORMAT.get_or_init(|| format);
         match self.command {
             Command::Init(args) => init::run(args, format),
+            Command::Join(args) => wait(join::run(args, format)),
+            Command::Connection(args) => wait(connection::run(args, format)),
             Command::Serve(args) => serve::run(&args, json),
             Command::Keys(args) => wait(keys::run(args, format)),
             Command::Certs(args) => wait(certs::run(args, format)),

@@ -14,7 +14,8 @@ Examples:
   firstcome node drain n2         refused if the cluster could not do without it
   firstcome node undrain n2
 
-A drained node still votes, and serves the requests that reach it. A restart ends the drain.")]
+A drained node still votes, and serves the requests that reach it. It closes node.listen.https.
+A restart ends the drain.")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,

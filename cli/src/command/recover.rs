@@ -110,7 +110,7 @@ fn apply(dir: &Path, own: &Peer, planned: &Survivor, json: bool) -> anyhow::Resu
     if examine(dir)? != *planned {
         return Err(refused("the data directory has changed meanwhile: plan again"));
     }
-    let mut after = AfterRestore::new(RestoreSource::Survivor);
+    let mut after = AfterRestore::new(RestoreSource::Survivor, true);
     firstcome_raft::recover(DataDir::open(dir)?, own, |rows| after.next(rows))
         .context("the recovery is not finished: fix the cause, and run it again")?;
     if json {

@@ -10,7 +10,7 @@ use firstcome_terminal::output;
 use serde_json::json;
 
 use crate::logging;
-use crate::node::{self, Launch, production};
+use crate::node::{self, Launch, permit, production};
 
 /// REST address of a development node.
 const DEVELOPMENT_LISTEN: &str = "127.0.0.1:7400";
@@ -38,7 +38,8 @@ pub(crate) struct Args {
     #[arg(long)]
     bootstrap: bool,
     /// Like --bootstrap, but only if the empty file DIR.new is beside the data directory. `firstcome
-    /// init` creates it, and the first start removes it.
+    /// init` creates it, and the first start removes it. With the DIR.join of `firstcome join`, the
+    /// node joins instead.
     #[arg(long)]
     form_once: bool,
     /// Refuse to start with anything that is for development only.
@@ -145,7 +146,17 @@ pub(super) struct JoinArgs {
 }
 
 pub(crate) fn run(args: &Args, json: bool) -> anyhow::Result<Exit> {
-    start(args, &configure(args)?, None, json)
+    let config = configure(args)?;
+    let is_invited = args.form_once && permit::to_join(&config.settings.data_dir()).exists();
+    let join = is_invited.then(|| JoinOptions { peers: other_peers(&config), as_learner: false });
+    start(args, &config, join, json)
+}
+
+/// The peer addresses of the other nodes in the settings.
+fn other_peers(config: &Config) -> Vec<String> {
+    let others =
+        config.settings.nodes.iter().filter(|node| node.name != config.settings.node_name());
+    others.map(|node| node.peer.clone()).collect()
 }
 
 pub(super) fn join(args: &JoinArgs, json: bool) -> anyhow::Result<Exit> {
@@ -154,12 +165,10 @@ pub(super) fn join(args: &JoinArgs, json: bool) -> anyhow::Result<Exit> {
         return usage("--bootstrap forms a new cluster: leave it out to join one");
     }
     let config = configure(&args.serve)?;
-    let Some(own) = config.settings.own_entry() else {
+    if config.settings.own_entry().is_none() {
         return usage("a node that joins needs its addresses: pass --config FILE --node NAME");
-    };
-    let others = config.settings.nodes.iter().filter(|node| *node != own);
-    let listed = others.map(|node| node.peer.clone()).collect();
-    let peers = if args.peer.is_empty() { listed } else { args.peer.clone() };
+    }
+    let peers = if args.peer.is_empty() { other_peers(&config) } else { args.peer.clone() };
     if peers.is_empty() || !peers.iter().all(|peer| has_port(peer)) {
         return usage("pass the peer address of a member: --peer HOST:PORT");
     }

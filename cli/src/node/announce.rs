@@ -48,7 +48,8 @@ pub(super) fn announce(
 /// Says where the shop is and, for a development node on a terminal, what to do next.
 pub(super) fn welcome(settings: &Settings, url: &str) {
     if settings.faces().store {
-        tracing::info!("the shop is at {url}/");
+        let shop = settings.https_listen().and(settings.shop_url()).map(|it| it.to_string());
+        tracing::info!("the shop is at {}/", shop.as_deref().unwrap_or(url));
     }
     // The commands find the key in the default directory.
     let is_default = settings.own_entry().is_none() && settings.data_dir() == Path::new("data");

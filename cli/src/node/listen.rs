@@ -4,11 +4,11 @@ use std::io::{self, ErrorKind};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
 
-use firstcome_api::{ApiOptions, StartupGate};
 use firstcome_config::settings::Settings;
 use firstcome_config::{self};
 use firstcome_terminal::exit::{Exit, ExitError};
 use rustix::io::Errno;
+use std::pin::Pin;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -27,6 +27,8 @@ pub(super) struct Addresses {
     pub(super) api: SocketAddr,
     pub(super) peer: Option<SocketAddr>,
     pub(super) ops: Option<SocketAddr>,
+    pub(super) https: Option<SocketAddr>,
+    pub(super) http: Option<SocketAddr>,
 }
 
 impl Addresses {
@@ -36,15 +38,10 @@ impl Addresses {
         settings: &Settings,
         has_shared_key: bool,
     ) -> Result<Self, ExitError> {
-        let has_peers = settings.own_entry().is_some() && has_shared_key;
-        let wanted = [
-            ("node.listen.api", Some(settings.api_listen())),
-            ("node.listen.peer", has_peers.then(|| settings.peer_listen())),
-            ("node.listen.ops", settings.ops_listen()),
-        ];
+        let wanted = wanted(settings, settings.own_entry().is_some() && has_shared_key);
         let (since, mut logged) = (Instant::now(), String::new());
         loop {
-            let (mut found, mut missing) = ([None; 3], Vec::new());
+            let (mut found, mut missing) = ([None; 5], Vec::new());
             for ((key, address), found) in wanted.into_iter().zip(&mut found) {
                 let Some(address) = address else { continue };
                 match find(key, address).await {
@@ -54,8 +51,8 @@ impl Addresses {
                 }
             }
             let missing = missing.join(". ");
-            if let ([Some(api), peer, ops], "") = (found, missing.as_str()) {
-                return Ok(Self { api, peer, ops });
+            if let ([Some(api), peer, ops, https, http], "") = (found, missing.as_str()) {
+                return Ok(Self { api, peer, ops, https, http });
             }
             if since.elapsed() > ADDRESS_WAIT {
                 return Err(ExitError::new(Exit::Temporary, missing));
@@ -67,6 +64,32 @@ impl Addresses {
             tokio::time::sleep(ADDRESS_PAUSE).await;
         }
     }
+}
+
+fn wanted(settings: &Settings, has_peers: bool) -> [(&'static str, Option<&str>); 5] {
+    [
+        ("node.listen.api", Some(settings.api_listen())),
+        ("node.listen.peer", has_peers.then(|| settings.peer_listen())),
+        ("node.listen.ops", settings.ops_listen()),
+        ("node.listen.https", settings.https_listen()),
+        ("node.listen.http", settings.http_listen()),
+    ]
+}
+
+/// Fails if a node could not listen where these settings say.
+pub(crate) async fn check_ports(settings: &Settings) -> anyhow::Result<()> {
+    let mut held = Vec::new();
+    for (key, address) in wanted(settings, true) {
+        if let Some(address) = address {
+            held.push(bind(key, address).await?);
+        }
+    }
+    Ok(())
+}
+
+/// Binds `host:port`. Errors say that `key` changes it.
+pub(crate) async fn bind(key: &str, address: &str) -> anyhow::Result<TcpListener> {
+    listen(key, find(key, address).await?)
 }
 
 /// The first address of `host:port` that this machine has. The error is temporary if one may still come.
@@ -132,20 +155,32 @@ pub(super) fn listen(key: &str, wanted: SocketAddr) -> anyhow::Result<TcpListene
     })
 }
 
-/// The running REST server.
+/// A running server.
 pub(super) struct Server {
     stop: watch::Sender<bool>,
     pub(super) task: JoinHandle<io::Result<()>>,
 }
 
 impl Server {
-    pub(super) fn start(listener: TcpListener, gate: StartupGate, options: ApiOptions) -> Self {
+    /// Runs a server that stops when the future that it is given resolves.
+    pub(super) fn spawn<F>(
+        serve: impl FnOnce(Pin<Box<dyn Future<Output = ()> + Send>>) -> F,
+    ) -> Self
+    where
+        F: Future<Output = io::Result<()>> + Send + 'static,
+    {
         let (stop, mut stopped) = watch::channel(false);
         let shutdown = async move {
             // An error means that the sender is gone, which also means stop.
             drop(stopped.wait_for(|stop| *stop).await);
         };
-        Self { stop, task: tokio::spawn(firstcome_api::serve(listener, gate, options, shutdown)) }
+        Self { stop, task: tokio::spawn(serve(Box::pin(shutdown))) }
+    }
+
+    /// Closes the port, and waits for in-flight requests.
+    pub(super) async fn finish(self) {
+        self.stop.send_replace(true);
+        drop(self.task.await);
     }
 
     /// Closes the port, and returns whether in-flight requests finished within `limit`.

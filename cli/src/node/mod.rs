@@ -5,6 +5,8 @@
 //! that a second start of the same node reports "port in use".
 
 mod announce;
+mod browsers;
+mod guests;
 mod listen;
 mod master_key;
 pub(crate) mod permit;
@@ -29,6 +31,7 @@ use firstcome_storage::DataDir;
 
 use self::announce::{announce, welcome};
 use self::listen::{Addresses, Server, listen};
+pub(crate) use self::listen::{bind, check_ports};
 use self::master_key::{development_key, shared_key};
 use self::running::Running;
 use self::runtimes::Runtimes;
@@ -37,7 +40,12 @@ use firstcome_config::Config;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::{credentials, rfc3339};
 
+use self::browsers::Browsers;
+use self::guests::Reception;
 use self::signals::exit_with_parent;
+use firstcome_api::ApiOptions;
+use firstcome_config::settings::Settings;
+use std::sync::{Arc, OnceLock};
 
 /// Builders' clocks may differ by this much: a day.
 const CLOCK_SLACK_MS: i64 = 24 * 60 * 60 * 1000;
@@ -115,7 +123,16 @@ async fn serve(
     let api_address = listener.local_addr().context("cannot read the REST address")?;
     let options =
         setup::raft_options(launch, config, (api_address, addresses.peer), shared_key.as_ref());
-    let peer_keys = options.peer_keys.with_certificate(services.certificates.of_node());
+    let mut peer_keys = options.peer_keys.with_certificate(services.certificates.of_node());
+    // A new host could not be given certificate files.
+    let guests_key =
+        shared_key.clone().filter(|_| addresses.peer.is_some() && services.certificates.is_empty());
+    let (takes_guests, started) = (guests_key.is_some(), Arc::new(OnceLock::new()));
+    if let Some(master) = guests_key {
+        let reception = Reception { config: config.clone(), master, node: Arc::clone(&started) };
+        peer_keys = peer_keys.with_guests(reception.start());
+    }
+    let is_joining = join.is_some();
     let options = Options {
         join,
         peer_keys,
@@ -128,16 +145,15 @@ async fn serve(
     announce(config, api_address, options.peer_listen, &data_dir);
 
     // Health checks get answers from now on.
-    let api = setup::api_options(launch, config, &services);
+    let api = ApiOptions { takes_guests, ..setup::api_options(launch, config, &services) };
     let mut workers = services.start_early();
     let starting = options.starting.clone();
     let waits_for = move || starting.reason();
     let gate = StartupGate::new(waits_for.clone());
-    if let Some(address) = addresses.ops {
-        let listener = listen("node.listen.ops", address)?;
-        tokio::spawn(firstcome_api::serve_health(listener, gate.clone(), pending()));
-    }
-    let server = Server::start(listener, gate.clone(), api.clone());
+    open_side_ports(settings, &addresses, &gate, &api)?;
+    let server = Server::spawn(|shutdown| {
+        firstcome_api::serve(listener, gate.clone(), api.clone(), shutdown)
+    });
 
     let node = tokio::select! {
         started = runtimes.on_raft(Node::start(options, Shop)) => started??,
@@ -145,27 +161,53 @@ async fn serve(
         never = systemd::tell(|| vec![waits_for()]) => match never {},
     };
     permit::spend(&data_dir)?;
+    if is_joining {
+        tokio::spawn(permit::spend_when_joined(node.clone(), data_dir.clone()));
+    }
     let starts = starts::record(&data_dir, node.log_time());
     node.update_status(|notes| notes.starts = starts);
     let master = shared_key.map_or_else(|| development_key(&data_dir), Ok)?;
     let keys = credentials::derive(&master)?;
     let scheme = if services.certificates.has_api() { "https" } else { "http" };
-    let api = firstcome_api::ApiOptions { browser_tokens: firstcome_web::browser_tokens, ..api };
-    let (mut endpoints, host) = firstcome_api::endpoints(node.clone(), &keys, api);
+    let outside = Some(services.start(&mut workers, &node, &keys, &data_dir));
+    let api = ApiOptions { browser_tokens: firstcome_web::browser_tokens, outside, ..api };
+    let (mut endpoints, host) = firstcome_api::endpoints(node.clone(), &keys, api.clone());
     endpoints.router = firstcome_web::router(endpoints.router, host, settings.faces());
     gate.open(endpoints);
-    services.start(&mut workers, &node, &keys, &data_dir);
+    started.get_or_init(|| node.clone());
+    let patience = settings.step_aside_after();
+    let browsers = addresses.https.map(|address| {
+        Browsers { address, patience, gate, options: api, node: node.clone() }.start()
+    });
     tracing::info!(address = %api_address, "serving");
     welcome(settings, &format!("{scheme}://{api_address}"));
 
     let keyring = KeyLoader::new(node.clone(), &keys);
     let link = setup_link::Link::of(settings, scheme, api_address, launch.logs_json);
     let link = link.print_if_needed(node.clone(), KeyLoader::new(node.clone(), &keys));
-    let running = Running { node, keyring, server, workers, signals };
+    let running = Running { node, keyring, server, browsers, workers, signals };
     tokio::select! {
         ended = running.until_stopped(settings, runtimes) => ended,
         never = link => match never {},
     }
+}
+
+/// Opens the ports for health checks and challenges. That for browsers is only tried: it opens later.
+fn open_side_ports(
+    settings: &Settings,
+    addresses: &Addresses,
+    gate: &StartupGate,
+    api: &ApiOptions,
+) -> anyhow::Result<()> {
+    if let Some(address) = addresses.ops {
+        let listener = listen("node.listen.ops", address)?;
+        tokio::spawn(firstcome_api::serve_health(listener, gate.clone(), pending()));
+    }
+    if let Some((address, shop)) = addresses.http.zip(settings.shop_url()) {
+        let listener = listen("node.listen.http", address)?;
+        tokio::spawn(firstcome_api::serve_http(listener, shop.to_string(), api.clone()));
+    }
+    addresses.https.map_or(Ok(()), |address| listen(browsers::SETTING, address).map(drop))
 }
 
 /// Fails if a new node would begin its log in the past: the clock of a machine that has just started

@@ -3,19 +3,46 @@
 //! A service cannot tell a new machine from one that has lost its disk. So `init` and the package leave
 //! a permit, and `serve --form-once` forms a cluster only with it. A node removes it as soon as it has
 //! data, however it was started. Deleting files can therefore never allow a second cluster.
+//!
+//! `join` leaves `data/n2.join` instead. With it the node asks to become a voter, until it is one.
 
 use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use firstcome_raft::{Member, MemberRole, Node};
 use firstcome_storage::DataDir;
+use std::time::Duration;
 
 /// Where the permit for a data directory is.
 pub(crate) fn path(data_dir: &Path) -> PathBuf {
+    beside(data_dir, ".new")
+}
+
+/// Where the permit to join a cluster is.
+pub(crate) fn to_join(data_dir: &Path) -> PathBuf {
+    beside(data_dir, ".join")
+}
+
+fn beside(data_dir: &Path, ending: &str) -> PathBuf {
     let mut path = data_dir.components().as_path().as_os_str().to_owned();
-    path.push(".new");
+    path.push(ending);
     path.into()
+}
+
+/// Whether the node may form a cluster, or join one.
+pub(crate) fn is_any(data_dir: &Path) -> bool {
+    exists(data_dir) || to_join(data_dir).exists()
+}
+
+/// Removes the permit to join once the node votes: a restart must not undo a later demotion.
+pub(super) async fn spend_when_joined(node: Node, data_dir: PathBuf) {
+    let is_own_vote = |it: &Member| it.id == node.id() && it.role == MemberRole::Voter;
+    while !node.cluster(true).await.is_ok_and(|all| all.members.iter().any(is_own_vote)) {
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    drop(fs::remove_file(to_join(&data_dir)));
 }
 
 /// Whether the node may form a cluster. If it has no data either, logs what to do.

@@ -33,6 +33,7 @@ pub(super) struct Running {
     pub(super) node: Node,
     pub(super) keyring: KeyLoader,
     pub(super) server: Server,
+    pub(super) browsers: Option<Server>,
     pub(super) workers: Workers,
     pub(super) signals: Signals,
 }
@@ -44,7 +45,7 @@ impl Running {
         settings: &Settings,
         runtimes: &Runtimes,
     ) -> anyhow::Result<Exit> {
-        let Self { node, keyring, mut server, mut workers, mut signals } = self;
+        let Self { node, keyring, mut server, mut browsers, mut workers, mut signals } = self;
         let asked_to_stop = async {
             signals.next().await;
             tracing::info!("stopping: finishing in-flight requests");
@@ -84,7 +85,11 @@ impl Running {
         drop(workers);
         let stopped_in_order = async {
             // Even if the server failed or is stuck, the node's files should be closed properly.
-            if !server.drain(DRAIN_LIMIT).await {
+            let browsers = async { Some(browsers.as_mut()?.drain(DRAIN_LIMIT).await) };
+            if !matches!(
+                tokio::join!(server.drain(DRAIN_LIMIT), browsers),
+                (true, None | Some(true))
+            ) {
                 tracing::warn!("requests did not finish within {DRAIN_LIMIT:?}");
             }
             let closing = runtimes.on_raft(async move { node.shutdown().await });

@@ -19,6 +19,7 @@ use firstcome_services::webhook::WebhookSender;
 use firstcome_terminal::exit::ExitError;
 
 use super::Launch;
+use crate::host::settings::BrowserPorts;
 
 /// The services, once the files that the settings name have been read.
 pub(super) fn services(settings: &Settings) -> Result<Services, ExitError> {
@@ -30,7 +31,9 @@ pub(super) fn services(settings: &Settings) -> Result<Services, ExitError> {
         .map_err(|error| ExitError::config(with_causes(error)))?;
     let certificates = Certificates::load(settings.peer_certificate(), settings.certificate());
     let own_api = settings.own_entry().map(|own| own.api.as_str());
+    let http_port = BrowserPorts::of(settings).and_then(|it| it.http).unwrap_or_default();
     Ok(Services {
+        acme: settings.acme().authority(http_port).map_err(ExitError::config)?,
         issuers: Arc::new(issuers),
         mailer: Arc::new(mailer),
         payments: Arc::new(payments),
@@ -67,7 +70,8 @@ pub(super) fn api_options(launch: Launch, config: &Config, services: &Services) 
         country: settings.country(),
         cors: settings.cors().clone(),
         payments: Arc::clone(&services.payments),
-        payment_options: settings.payments().clone(),
+        serves_browsers: settings.https_listen().is_some(),
+        acme_name: Some(settings.acme().name.clone()).filter(|name| !name.is_empty()),
         setup_url: settings.setup_url().map(|url| url.to_string()),
         webhooks: Arc::clone(&services.webhooks),
         beacon_chain: settings.beacon().chain(),

@@ -13,6 +13,33 @@ pub struct CertificatesBody {
     #[schema(example = "certificates")]
     pub object: Cow<'static, str>,
     pub members: Vec<MemberCertificates>,
+    /// The shop's own certificate; left out without `tls.acme.name`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub acme: Option<AcmeBody>,
+}
+
+/// The certificate that the cluster orders by ACME.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Acme)]
+pub struct AcmeBody {
+    /// Always `acme`.
+    #[schema(example = "acme")]
+    pub object: Cow<'static, str>,
+    #[schema(example = "shop.example")]
+    pub name: String,
+    /// `null` until there is a certificate.
+    #[schema(format = DateTime)]
+    pub expires_at: Option<String>,
+    /// Whether an order is due or under way.
+    pub ordering: bool,
+    /// `null` while it is ordering, and in a restored copy.
+    #[schema(format = DateTime)]
+    pub next_order_at: Option<String>,
+    /// Orders that have failed in a row.
+    pub failures: u32,
+    /// Why the last order failed, or what the next one waits for.
+    #[schema(example = "203.0.113.2 does not answer on port 80")]
+    pub problem: Option<String>,
 }
 
 /// The certificates that a member uses.
@@ -30,7 +57,7 @@ pub struct MemberCertificates {
 /// One certificate.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct Certificate {
-    /// `node` and `ca` between nodes; `api` and `client_ca` for REST.
+    /// `node` and `ca` between nodes; `api` and `client_ca` for REST; `acme` for browsers.
     #[schema(example = "node")]
     pub usage: Cow<'static, str>,
     /// The first 8 bytes of its SHA-256, in hex.

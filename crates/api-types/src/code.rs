@@ -125,6 +125,9 @@ codes! {
     IdInUse "id_in_use" 409 retry;
     FeatureUnavailable "feature_unavailable" 409 retry;
     ClusterChangeRejected "cluster_change_rejected" 409 final;
+    ConnectionFailed "connection_failed" 409 final;
+    OtherAccount "other_account" 409 final;
+    PaymentsOpen "payments_open" 409 final;
     MailNotFailed "mail_not_failed" 409 final;
     MailExpired "mail_expired" 410 final;
     Archived "archived" 410 final;

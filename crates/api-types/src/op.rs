@@ -9,11 +9,11 @@
 
 use crate::list::List;
 use crate::{
-    access_code, address, api_key, audit, auth, certificate, cluster, diagnosis, draw, effect,
-    empty, event, extension, file, health, image, import, keyring, ledger, me, membership, message,
-    money, operations, order, order_archive, outcome, payment, payment_method, product,
-    reconciliation, refund, revenue, sale, sale_totals, second_factor, session, settings, setup,
-    shop, stock, time, upgrade, user, waitlist, webhook, wishlist,
+    access_code, address, api_key, audit, auth, certificate, cluster, connection, diagnosis, draw,
+    effect, empty, event, extension, file, health, host, image, import, keyring, ledger, me,
+    membership, message, money, operations, order, order_archive, outcome, payment, payment_method,
+    product, reconciliation, refund, revenue, sale, sale_totals, second_factor, session, settings,
+    setup, shop, stock, time, upgrade, user, waitlist, webhook, wishlist,
 };
 
 operations! {
@@ -324,6 +324,18 @@ operations! {
     // The cluster.
     get_certificates(): Get "/v1/cluster/certs" => certificate::CertificatesBody;
     reload_certificates(): Post "/v1/cluster/certs/reloads" => certificate::CertificatesBody;
+    #[since(Acme)]
+    renew_certificate(): Post "/v1/cluster/certs/renewals" => certificate::AcmeBody;
+    list_connections(): Get "/v1/cluster/connections" => List<connection::ConnectionBody>;
+    test_connection(name): Post "/v1/cluster/connections/{name}/tests" => connection::ConnectionTestBody;
+    #[since(Connections)]
+    set_connection(name): Patch "/v1/cluster/connections/{name}", connection::ConnectionChange
+        => connection::ConnectionBody;
+    #[since(Connections)]
+    remove_connection(name): Delete "/v1/cluster/connections/{name}";
+    get_installation(): Get "/v1/cluster/installation" => host::InstallationBody;
+    #[since(Invitations)]
+    create_invitation(): Post "/v1/cluster/invitations", host::NewInvitation => host::InvitationBody;
     get_checklist(): Get "/v1/admin/checklist" => diagnosis::ChecklistBody;
     send_test_mail(): Post "/v1/admin/mail-tests", diagnosis::MailTestRequest
         => diagnosis::MailTestBody;

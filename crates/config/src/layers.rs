@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use firstcome_services::issuer::IssuerOptions;
 use firstcome_terminal::exit::ExitError;
 
-use super::field::Raw;
+use super::field::{Field, Raw};
 use super::origin::Origin;
 use super::settings::{NodeEntry, SETTINGS, Settings};
 use super::value::quote;
@@ -36,6 +36,17 @@ impl Config {
     /// The settings that differ from their defaults.
     pub fn changed(&self) -> impl Iterator<Item = EffectiveSetting> {
         self.show().into_iter().filter(|shown| shown.origin != Origin::Default)
+    }
+
+    /// Each setting whose key ends in `_file`, with the file that it names.
+    pub fn files(&self) -> Vec<(&'static str, String)> {
+        let mut settings = self.settings.clone();
+        let all = SETTINGS.iter().filter(|setting| setting.key.ends_with("_file"));
+        let named = all.filter_map(|setting| match (setting.field)(&mut settings) {
+            Field::Text(path) if !path.is_empty() => Some((setting.key, path.clone())),
+            _ => None,
+        });
+        named.collect()
     }
 
     /// Applies the settings among the environment variables; other variables are ignored.

@@ -11,9 +11,14 @@ pub(super) fn contradiction(settings: &Settings) -> Option<(&'static str, String
         .map(|address| ("cluster.nodes", address.as_str()))
         .chain(settings.dial.values().map(|address| ("network.dial", address.as_str())))
         .chain([("node.listen.api", settings.api_listen())])
+        .chain(settings.https_listen().map(|address| ("node.listen.https", address)))
+        .chain(settings.http_listen().map(|address| ("node.listen.http", address)))
         .filter(|(_, address)| !address.is_empty());
     if let Some((key, address)) = addresses.find(|(_, address)| !has_port(address)) {
         return Some((key, invalid(address)));
+    }
+    if let Some((key, wrong)) = for_browsers(settings) {
+        return Some((key, wrong.to_owned()));
     }
     let (key, address) = open_listener(settings).filter(|_| !settings.is_insecure())?;
     let wrong = format!(
@@ -22,6 +27,21 @@ pub(super) fn contradiction(settings: &Settings) -> Option<(&'static str, String
          set tls.insecure = true on a trusted network"
     );
     Some((key, wrong))
+}
+
+/// The ports for browsers and their certificate need each other.
+fn for_browsers(settings: &Settings) -> Option<(&'static str, &'static str)> {
+    let (https, http) = (settings.https_listen().is_some(), settings.http_listen().is_some());
+    let has_acme = !settings.acme().name.is_empty();
+    if has_acme && !(https && http) {
+        Some(("tls.acme.name", "it needs node.listen.https and node.listen.http"))
+    } else if https && !has_acme && settings.certificate().is_none() {
+        Some(("node.listen.https", "it needs a certificate: set tls.acme.name, or tls.api.cert"))
+    } else if http && !settings.shop_url().is_some_and(|url| url.is_encrypted) {
+        Some(("node.listen.http", "it redirects to the shop: set setup.url to its https address"))
+    } else {
+        None
+    }
 }
 
 /// The listener that other machines can reach without encryption, with its setting.

@@ -23,6 +23,7 @@ use ipnet::IpNet;
 use super::field::Field;
 use super::shop_url::ShopUrl;
 use super::tls::Tls;
+use firstcome_services::acme::AcmeOptions;
 
 /// A node of `cluster.nodes`: first contact and `--bootstrap` only.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -53,6 +54,9 @@ pub struct Settings {
     listen_api: String,
     listen_peer: String,
     listen_ops: String,
+    listen_https: String,
+    listen_http: String,
+    step_aside_after: Duration,
     production: bool,
     stop_grace: Duration,
     promote_after: Duration,
@@ -133,6 +137,9 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "node.listen.api" => Trimmed(listen_api);
     "node.listen.peer" => Trimmed(listen_peer);
     "node.listen.ops" => Trimmed(listen_ops);
+    "node.listen.https" => Trimmed(listen_https);
+    "node.listen.http" => Trimmed(listen_http);
+    "node.step_aside_after" => Span(step_aside_after, Duration::ZERO);
     "node.production" => Flag(production);
     "node.stop_grace" => Span(stop_grace, Duration::ZERO);
     "network.timeout.connect" => Span(connect, MS);
@@ -147,6 +154,9 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "tls.api.cert" => Text(tls.api.cert);
     "tls.api.key" => Text(tls.api.key);
     "tls.api.client_ca" => Text(tls.api.ca);
+    "tls.acme.name" => Trimmed(tls.acme.name);
+    "tls.acme.url" => Trimmed(tls.acme.url);
+    "tls.acme.ca_file" => Text(tls.acme.ca_file);
     "raft.heartbeat" => Span(heartbeat, Duration::from_millis(10));
     "raft.election_min" => Span(election_min, Duration::from_millis(50));
     "raft.election_max" => Span(election_max, Duration::from_millis(100));
@@ -266,6 +276,9 @@ impl Default for Settings {
             listen_api: String::new(),
             listen_peer: String::new(),
             listen_ops: String::new(),
+            listen_https: String::new(),
+            listen_http: String::new(),
+            step_aside_after: Duration::from_secs(5),
             production: false,
             stop_grace: Duration::ZERO,
             promote_after: node.promote_after,
@@ -406,6 +419,31 @@ impl Settings {
         Some(self.listen_ops.as_str()).filter(|address| !address.is_empty())
     }
 
+    /// `node.listen.https`, if it is set.
+    pub fn https_listen(&self) -> Option<&str> {
+        Some(self.listen_https.as_str()).filter(|address| !address.is_empty())
+    }
+
+    /// `node.listen.http`, if it is set.
+    pub fn http_listen(&self) -> Option<&str> {
+        Some(self.listen_http.as_str()).filter(|address| !address.is_empty())
+    }
+
+    /// `node.step_aside_after`
+    pub const fn step_aside_after(&self) -> Duration {
+        self.step_aside_after
+    }
+
+    /// `tls.acme`
+    pub const fn acme(&self) -> &AcmeOptions {
+        &self.tls.acme
+    }
+
+    /// Where browsers reach the shop: `setup.url`, or else `tls.acme.name`.
+    pub fn shop_url(&self) -> Option<ShopUrl> {
+        self.setup_url().or_else(|| self.tls.acme.name.parse().ok())
+    }
+
     /// `admission.connections_ip`
     pub fn connections_ip(&self) -> usize {
         count(self.connections_ip)
@@ -449,6 +487,15 @@ impl Settings {
     /// `backup`.
     pub fn backups(&self) -> BackupOptions {
         BackupOptions { reserve: self.disk_low, ..self.backups.clone() }
+    }
+
+    /// `backup.dir` and `backup.archive_dir`, as far as they are set.
+    pub fn backup_dirs(&self) -> Vec<PathBuf> {
+        [&self.backups.dir, &self.archive.dir]
+            .into_iter()
+            .filter(|it| !it.is_empty())
+            .map(PathBuf::from)
+            .collect()
     }
 
     /// `mail`; the shop is called like the cluster unless it has a name.

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use firstcome_services::acme::AcmeOptions;
 use firstcome_services::certificate::TlsFiles;
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -10,6 +11,7 @@ pub(super) struct Tls {
     pub(super) accept_master_key: bool,
     pub(super) peers: Paths,
     pub(super) api: Paths,
+    pub(super) acme: AcmeOptions,
 }
 
 /// The files of one port; empty if not set.
@@ -35,6 +37,12 @@ impl Paths {
 impl Tls {
     /// The setting that is missing or would do nothing, and why.
     pub(super) fn contradiction(&self) -> Option<(&'static str, &'static str)> {
+        if !self.acme.name.is_empty() && !self.api.cert.is_empty() {
+            return Some(("tls.acme.name", "it excludes tls.api.cert: remove one of them"));
+        }
+        if let Some(wrong) = self.acme.contradiction() {
+            return Some(wrong);
+        }
         if !self.api.ca.is_empty() && self.api.cert.is_empty() {
             return Some(("tls.api.client_ca", "it needs tls.api.cert and tls.api.key"));
         }

@@ -11,6 +11,7 @@
 //! that a later one wrote the command.
 
 pub use crate::access_code::command::{AccessCodesAdd, AccessCodesRevoke};
+pub use crate::acme::command::{AcmeReport, CertificateRenew};
 pub use crate::address::command::{AddressAdd, AddressRemove, AddressUpdate, CountriesFill};
 pub use crate::api_key::command::{ApiKeyCreate, ApiKeyRevoke};
 pub use crate::audit::command::OrdersReveal;
@@ -18,6 +19,7 @@ pub use crate::audit::command::{
     AddressExport, AutomaticChange, ClusterChange, ClusterRequest, OrderReveal, UserReveal,
 };
 pub use crate::cluster::command::FeatureLevelRaise;
+pub use crate::connection::command::{ConnectionRemove, ConnectionSet};
 use crate::draft::Draft;
 pub use crate::draw::command::DrawThrow;
 pub use crate::effect::command::{Attempt, EffectReport, MailResend};
@@ -25,6 +27,7 @@ pub use crate::email_code::command::{EmailCodeConfirm, EmailCodeRequest};
 pub use crate::extension::command::{ExtensionTarget, OrderExtend, OutageEnd};
 pub use crate::image::command::ImageShrink;
 pub use crate::image::command::{ImageAdd, ImageChunkPut, ImageRemove};
+pub use crate::invitation::command::{InvitationCreate, InvitationRedeem};
 use crate::journal::receipt::ReceiptKey;
 pub use crate::kernel::actor::{Actor, Permission, Role, Scopes};
 use crate::kernel::extra::OptionalFields as _;
@@ -56,7 +59,7 @@ pub use crate::product::command::{
     ProductChanges, ProductCreate, ProductSetStatus, ProductUpdate, VariantCreate,
 };
 pub use crate::reconciliation::command::{ReconciliationReport, ReconciliationRequest};
-pub use crate::restore::command::{EffectsHold, EffectsRelease, RestoreSource};
+pub use crate::restore::command::{CredentialsDrop, EffectsHold, EffectsRelease, RestoreSource};
 use crate::rule::{Rule, Touch};
 pub use crate::sale::command::{
     Allotment, SaleAllot, SaleCallOff, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate,
@@ -351,6 +354,13 @@ macro_rules! list_commands {
     223 OrdersReveal,
     224 ImageShrink,
     225 IncidentReport,
+    230 ConnectionSet,
+    231 ConnectionRemove,
+    232 InvitationCreate,
+    233 InvitationRedeem,
+    234 AcmeReport,
+    235 CertificateRenew,
+    236 CredentialsDrop,
     $($more)*
     } };
 }

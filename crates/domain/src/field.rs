@@ -12,6 +12,7 @@ use std::ops::RangeInclusive;
 use serde::Serialize;
 
 use crate::api_key::row::NETWORKS_MAX;
+use crate::kernel::value::Sealed;
 use crate::kernel::value::{
     LINE_QUANTITY_MAX, LINES_MAX, Millis, Money, RowStamp, SEALED_BYTES_MAX, STOCK_QUANTITY_MAX,
     TAX_BASIS_POINTS_MAX, VARIANTS_MAX, is_allowed, is_text,
@@ -253,6 +254,11 @@ pub(crate) fn text_if_any(
     chars_max: usize,
 ) -> Result<(), Refusal> {
     value.map_or(Ok(()), |value| text(pointer, value, chars_max))
+}
+
+/// Checks the size of sealed credentials. A chain of certificates with its key has a few KiB.
+pub(crate) fn credentials(sealed: &Sealed) -> Result<(), Refusal> {
+    require((1..=64 * 1024).contains(&sealed.0.len()), "/sealed", "out_of_range")
 }
 
 /// Refuses with `version_mismatch` unless the row has the version that the editor saw.

@@ -37,6 +37,8 @@
 //! | address | where orders go: saved by a customer, or sent with an order; always sealed |
 //! | wishlist, item | what a customer keeps for later; one target of it with a quantity |
 //! | master key, keyring | the secret that is in the nodes' key files, in versions; the cluster's record of those versions, and its own wrapped keys |
+//! | connection | how the cluster reaches a payment provider or the mail relay |
+//! | invitation, guest | what lets one new host join; that host |
 //! | sealed | encrypted and authenticated before proposing; rules only copy sealed values |
 //! | waitlist, entry | the queue behind a sold-out pool, which buyers and the API also call its line; one customer's place in it |
 //! | draw, leaf, place | the shuffle of those who entered before the opening; an entry's hash in the draw's list; the entry's position after the shuffle |
@@ -77,15 +79,18 @@
 pub mod kernel;
 
 pub mod access_code;
+pub mod acme;
 pub mod address;
 pub mod api_key;
 pub mod audit;
 pub mod cluster;
+pub mod connection;
 pub mod draw;
 pub mod effect;
 pub mod email_code;
 pub mod extension;
 pub mod image;
+pub mod invitation;
 pub mod journal;
 pub mod keyring;
 pub mod mailing;

@@ -185,6 +185,10 @@ pub enum Kind {
     Image,
     /// A second factor, or its setup.
     SecondFactor,
+    /// A connection.
+    Connection,
+    /// An invitation that has not expired.
+    Invitation,
 }
 
 /// Why a rule refused a command. The code is the contract; the fields say what would have to

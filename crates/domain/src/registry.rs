@@ -9,10 +9,12 @@ use std::sync::Arc;
 
 use crate::access_code::row::AccessCode;
 use crate::access_code::row::KeptUse;
+use crate::acme::row::Acme;
 use crate::address::row::{Address, AddressesByCustomer, AddressesWithoutCountry};
 use crate::api_key::row::{ApiKey, ApiKeysByEnd, ApiKeysByTicket};
 use crate::audit::row::{AuditEntry, AuditHead};
 use crate::cluster::row::FeatureLevel;
+use crate::connection::row::Connection;
 use crate::draw::report::row::{
     DrawPlace, DrawReport, DrawsPastEntrants, EarlyStatus, RemovedAhead,
 };
@@ -23,6 +25,7 @@ use crate::email_code::row::{EmailCode, EmailCodesByEnd};
 use crate::extension::row::Extension;
 use crate::image::row::{Image, ImageChunk, ImageUpload, ImagesByTicket, ProductsByImage};
 use crate::image::row::{ImagesBySmall, SmallImage};
+use crate::invitation::row::Invitations;
 use crate::journal::row::{Journal, LedgerByPool, ReceiptsByScope, Retention};
 use crate::kernel::key::{Key, KeyPart};
 use crate::kernel::row::{Due, IndexDef, IndexRow, IndexRows, LiveRows, Row, TableId};
@@ -271,7 +274,7 @@ rows! {
     Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload,
     Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
     MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawReport, DrawPlace, EarlyStatus,
-    RemovedAhead, EntryRemoval, Revenue, SmallImage, Incidents,
+    RemovedAhead, EntryRemoval, Revenue, SmallImage, Incidents, Connection, Invitations, Acme,
     #[cfg(feature = "next")]
     OrderNote
 }

@@ -10,6 +10,7 @@
 //!
 //! Not here: routes, or rules of the shop.
 
+pub mod acme;
 pub mod advice;
 pub mod after_restore;
 pub mod alarm;
@@ -18,6 +19,7 @@ mod audit_head;
 pub mod backup;
 pub mod beacon;
 pub mod certificate;
+pub mod connection;
 pub mod countries;
 pub mod draws;
 pub mod issuer;

@@ -7,11 +7,13 @@ use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
 
+use crate::acme::{AcmeWorker, Authority};
 use crate::alarm::log_alarms;
 use crate::audit_head::log_audit_head;
 use crate::backup::Backups;
 use crate::beacon::Beacon;
 use crate::certificate::Certificates;
+use crate::connection::Connections;
 use crate::countries::fill_countries;
 use crate::draws::DrawWorker;
 use crate::issuer::Issuers;
@@ -28,6 +30,8 @@ use crate::workers::Workers;
 /// What a node's workers and its API share.
 #[derive(Clone, Debug)]
 pub struct Services {
+    /// Where the shop's certificate comes from, if the cluster orders it.
+    pub acme: Option<Authority>,
     /// Makes scheduled backups.
     pub backups: Arc<Backups>,
     /// Fetches public randomness for draws.
@@ -60,9 +64,27 @@ impl Services {
     }
 
     /// Starts all other workers. Call it on the runtime of the API, whose lag one of them measures.
-    pub fn start(self, workers: &mut Workers, node: &Node, keys: &Keys, data_dir: &Path) {
+    /// Returns the connections, which providers and mailer use from now on.
+    pub fn start(
+        self,
+        workers: &mut Workers,
+        node: &Node,
+        keys: &Keys,
+        data_dir: &Path,
+    ) -> Arc<Connections> {
         let Self { backups, issuers, mailer, payments, sale_feed, shedder, webhooks, .. } = self;
 
+        let connections =
+            Connections::new(node.clone(), keys, Arc::clone(&payments), Arc::clone(&mailer));
+        let connections = Arc::new(connections);
+        let followed = Arc::clone(&connections);
+        workers.spawn("connections", async move { followed.run().await });
+        if let Some(authority) = self.acme {
+            workers.spawn(
+                "acme",
+                AcmeWorker::new(node.clone(), keys, authority, self.certificates).run(),
+            );
+        }
         let mail = MailWorker::new(node.clone(), keys, mailer);
         workers.spawn("mail", async move { mail.run().await });
         let reconciler = Reconciler::new(node.clone(), Arc::clone(&payments));
@@ -94,5 +116,6 @@ impl Services {
             let data_dir = data_dir.to_owned();
             workers.spawn("issuer keys", async move { issuers.run(&data_dir).await });
         }
+        connections
     }
 }

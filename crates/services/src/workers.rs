@@ -22,11 +22,7 @@ pub struct WorkerEnded(&'static str);
 
 impl Workers {
     /// Starts a worker on the current runtime.
-    pub(crate) fn spawn(
-        &mut self,
-        name: &'static str,
-        work: impl Future<Output = ()> + Send + 'static,
-    ) {
+    pub fn spawn(&mut self, name: &'static str, work: impl Future<Output = ()> + Send + 'static) {
         tracing::debug!(worker = name, "worker started");
         self.names.insert(self.tasks.spawn(work).id(), name);
     }

@@ -15,6 +15,8 @@ use crate::exit::{Exit, ExitError};
 
 /// Where a development node keeps its generated key.
 pub(crate) const DEVELOPMENT_KEY: &str = "data/master.key";
+/// Where `init --address` and `join` put the settings and the master key of a host.
+pub const HOST_DIR: &str = "/etc/firstcome";
 /// Environment variable with the path of the master key file.
 pub const KEY_FILE_VARIABLE: &str = "FIRSTCOME_MASTER_KEY_FILE";
 /// Environment variable with the master key itself.
@@ -69,12 +71,21 @@ pub(crate) fn find_master(key_file: Option<&PathBuf>) -> Result<Option<MasterKey
     }
 }
 
-/// The master key of [`find`], without which the command can do nothing.
+/// The master key of [`find`], or else that of this host, if this user can see it.
+pub(crate) fn find_on_host(key_file: Option<&PathBuf>) -> Result<Option<MasterKey>, ExitError> {
+    let own = Path::new(HOST_DIR).join("master.key");
+    match find_master(key_file)? {
+        None if File::open(&own).is_ok() => load(&own).map(Some),
+        key => Ok(key),
+    }
+}
+
+/// The master key, without which the command can do nothing.
 pub fn require_master(key_file: Option<&PathBuf>) -> Result<MasterKey, ExitError> {
-    find_master(key_file)?.ok_or_else(|| {
+    find_on_host(key_file)?.ok_or_else(|| {
         ExitError::config(
-            "no master key: pass --key-file FILE, set FIRSTCOME_MASTER_KEY_FILE, or run this in \
-             the directory of a development node (with ./data)",
+            "no master key: pass --key-file FILE, set FIRSTCOME_MASTER_KEY_FILE, or run this with \
+             sudo on a host of the shop, or in the directory of a development node (with ./data)",
         )
     })
 }

@@ -3,6 +3,7 @@
 
 import { nextInterval, rest } from "./polling.js";
 import { chosenSize, prepareProduct, showOwnCopy, showSize, showStock } from "./product.js";
+import { expect, fetchExpecting } from "./silence.js";
 
 const all = (selector, from = document) => [...from.querySelectorAll(selector)];
 const pause = (ms) => new Promise((done) => setTimeout(done, ms));
@@ -91,17 +92,36 @@ function renewBefore(clock) {
 // How a sale is doing. A browser has few connections for all its tabs, so only the one that is looked
 // at listens.
 let events;
+let stopExpecting = () => {};
+
+function stopWatching() {
+  stopExpecting();
+  events?.close();
+  events = undefined;
+}
+
+// A quiet stream has a heartbeat every 15 s. One that stays silent for much longer is opened again.
+function expectHeartbeat() {
+  stopExpecting();
+  const [came, timer] = [expect(20_000), setTimeout(watch, 50_000 + Math.random() * 10_000)];
+  stopExpecting = () => {
+    came();
+    clearTimeout(timer);
+  };
+}
 
 function watch() {
   const page = document.querySelector("[data-sale]");
-  events?.close();
-  events = undefined;
+  stopWatching();
   if (!page || document.hidden || isSending) return;
   const own = (events = new EventSource(`/v1/sales/${page.dataset.sale}/events?consistency=local`));
   for (const name of ["stock.changed", "sale.opened", "sale.sold_out", "sale.available_again", "sale.paused", "sale.resumed", "sale.updated", "sale.closed"]) {
+    own.addEventListener(name, expectHeartbeat);
     own.addEventListener(name, ({ data }) => showSale(page, JSON.parse(data)));
   }
+  own.addEventListener("heartbeat", expectHeartbeat);
   own.onerror = () => own.readyState === EventSource.CLOSED && poll(page, own);
+  expectHeartbeat();
 }
 
 function showSale(page, sale) {
@@ -112,8 +132,7 @@ function showSale(page, sale) {
     page.dataset.state = state;
     openSale();
   } else if (isRepriced || state !== page.dataset.state || (state === "scheduled" && opens_at !== page.dataset.opensAt)) {
-    events?.close();
-    events = undefined;
+    stopWatching();
     renewSale(page);
   }
 }
@@ -121,6 +140,7 @@ function showSale(page, sale) {
 // A page that was refused a stream reads the sale, which any cache may keep for a second. After 5 to
 // 10 minutes it asks for a stream again.
 async function poll(page, refused) {
+  stopExpecting();
   const isCurrent = () => events === refused && !isSending;
   let seconds = Number(page.dataset.poll);
   for (const end = performance.now() + 300_000 * (1 + Math.random()); performance.now() < end; ) {
@@ -138,7 +158,7 @@ async function poll(page, refused) {
 async function renewSale(page) {
   // Everybody sees a change at the same instant.
   await pause(300 + Math.random() * 1500);
-  const now = (await fetch(`/sales/${page.dataset.sale}`).then(parse).catch(() => {}))?.querySelector("[data-sale]");
+  const now = (await fetchExpecting(`/sales/${page.dataset.sale}`).then(parse).catch(() => {}))?.querySelector("[data-sale]");
   const size = chosenSize();
   if (now && !isSending) page.replaceWith(now);
   show();
@@ -194,7 +214,7 @@ async function order(form) {
   body.set("key", (sessionStorage[pending] ??= body.get("key")));
   for (let tries = 1; ; tries++) {
     try {
-      const answer = await fetch(form.action, { method: "POST", body, signal: AbortSignal.timeout(30_000) });
+      const answer = await fetchExpecting(form.action, { method: "POST", body, signal: AbortSignal.timeout(30_000) });
       if (answer.status < 500 && answer.status !== 429) {
         const page = await parse(answer);
         sessionStorage.removeItem(pending);
@@ -217,7 +237,7 @@ async function sendPassword(form) {
   for (let tries = 1; ; tries++) {
     try {
       const body = new URLSearchParams(new FormData(next));
-      const answer = await fetch(next.getAttribute("action"), { method: "POST", body, headers, redirect: "manual", signal: AbortSignal.timeout(30_000) });
+      const answer = await fetchExpecting(next.getAttribute("action"), { method: "POST", body, headers, redirect: "manual", signal: AbortSignal.timeout(30_000) });
       // Scripts cannot see where a redirect leads, so the node responds with the address instead.
       if (answer.status === 204) return location.assign(answer.headers.get("location"));
       if (answer.type === "opaqueredirect") return location.assign(form.elements.next.value);
@@ -290,7 +310,7 @@ addEventListener("submit", (event) => {
     if (!isSending) sendPassword(form);
   }
   isSending = form.method === "post";
-  events?.close();
+  stopWatching();
   setTimeout(() => all("button", form).forEach((button) => (button.disabled = true)));
 });
 addEventListener("click", ({ target }) => target.closest("[data-print]") && print());

@@ -13,10 +13,11 @@ use crate::favicon;
 
 const STYLE: &str = "text/css; charset=utf-8";
 const SCRIPT: &str = "text/javascript; charset=utf-8";
-const FILES: [(&str, &str, &str); 14] = [
+const FILES: [(&str, &str, &str); 15] = [
     ("shop.css", STYLE, include_str!("../assets/shop.css")),
     ("shop.js", SCRIPT, include_str!("../assets/shop.js")),
     ("product.js", SCRIPT, include_str!("../assets/product.js")),
+    ("silence.js", SCRIPT, include_str!("../assets/silence.js")),
     ("polling.js", SCRIPT, include_str!("../assets/polling.js")),
     ("room.js", SCRIPT, include_str!("../assets/room.js")),
     ("draw-check.js", SCRIPT, include_str!("../assets/draw-check.js")),

@@ -767,9 +767,11 @@ fn commands() -> std::io::Result<()> {
     for (name, actor, action) in actions() {
         write("command_bytes", name, encoded(&shop::by(actor, action)))?;
     }
-    for action in samples::level_3_actions() {
-        let name = format!("level_3_{}", action.tag());
-        write("command_bytes", &name, encoded(&shop::by(shop::STAFF, action)))?;
+    for (level, actions) in [(3, samples::level_3_actions()), (4, samples::level_4_actions())] {
+        for action in actions {
+            let name = format!("level_{level}_{}", action.tag());
+            write("command_bytes", &name, encoded(&shop::by(shop::STAFF, action)))?;
+        }
     }
     write("command_bytes", "order_with_a_key", order())?;
     let with = |at: usize, byte: u8| {
@@ -934,11 +936,13 @@ fn snapshots() -> std::io::Result<()> {
     resealed(&shop)
 }
 
-/// One row of each table that came with level 3, as a snapshot has it.
+/// A row as a snapshot has it.
+fn record<R: Row + Versioned>(row: &R) -> (u16, Vec<u8>, Vec<u8>) {
+    (R::TABLE.0, Key::of(&row.key()).as_slice().to_vec(), codec::encode_at(row, Level::NEWEST))
+}
+
+/// One row of each table that came with level 3.
 fn rows_of_level_3() -> Vec<(u16, Vec<u8>, Vec<u8>)> {
-    fn record<R: Row + Versioned>(row: &R) -> (u16, Vec<u8>, Vec<u8>) {
-        (R::TABLE.0, Key::of(&row.key()).as_slice().to_vec(), codec::encode_at(row, Level::THIRD))
-    }
     let (id, sale, until) = (samples::MESSAGE, samples::SALE, Millis::new(1));
     let mailing = Mailing {
         id,
@@ -983,6 +987,10 @@ fn resealed(shop: &[u8]) -> std::io::Result<()> {
     let journal = |(table, ..): &&mut (u16, Vec<u8>, Vec<u8>)| *table == Journal::TABLE.0;
     write("resealed", &|_| {})?;
     write("resealed_with_rows_of_level_3", &|records| records.rows.extend(rows_of_level_3()))?;
+    write("resealed_with_rows_of_level_4", &|records| {
+        let (connection, invitations, acme) = samples::host_rows();
+        records.rows.extend([record(&connection), record(&invitations), record(&acme)]);
+    })?;
     write("resealed_without_an_index", &|records| records.leave_out(OrdersByTicket::TABLE.0))?;
     write("resealed_with_an_unknown_index", &|records| {
         records.rows.push((1999, b"key".to_vec(), Vec::new()));

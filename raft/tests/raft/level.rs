@@ -33,10 +33,8 @@ async fn a_new_cluster_is_at_the_highest_level_before_its_first_command() {
     for node in cluster.running() {
         assert_eq!(level(&node).await, Level::KNOWN);
         // One raise for each level above the first.
-        assert_eq!(
-            audited(&node),
-            ["FeatureLevelRaise", "FeatureLevelRaise", "ProductCreate", "SaleCreate"]
-        );
+        let raises = vec!["FeatureLevelRaise"; usize::from(Level::KNOWN.0 - 1)];
+        assert_eq!(audited(&node), [raises, vec!["ProductCreate", "SaleCreate"]].concat());
     }
     cluster.assert_equal_hashes().await;
 }

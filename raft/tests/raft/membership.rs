@@ -11,6 +11,7 @@ use futures_util::future::join_all;
 
 use crate::cluster::{Cluster, balances, eventually, insist, metric, open_sale, order};
 use crate::shop::Shop;
+use firstcome_domain::kernel::version::Level;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_new_node_catches_up_by_snapshot_and_becomes_a_voter() {
@@ -272,7 +273,7 @@ async fn a_dead_learner_is_removed_but_a_dead_voter_is_not() {
         let entry =
             |seq| node.read(|rows| Some(rows.get::<AuditEntry>(seq)?.target.clone())).ok()?;
         // The first entries set the feature level.
-        let mut log: Vec<_> = (3..).map_while(entry).collect();
+        let mut log: Vec<_> = (u64::from(Level::KNOWN.0)..).map_while(entry).collect();
         log.dedup();
         (log == ["let n4 join as member 4", "remove dead learner 4"]).then_some(())
     })

@@ -49,6 +49,10 @@ use firstcome_domain::waitlist::row::EntryRemoval;
 use firstcome_domain::webhook::Delivery;
 
 use crate::fixture;
+use firstcome_domain::acme::{Acme, AcmeAccount, AcmeCertificate};
+use firstcome_domain::connection::{Connection, Service};
+use firstcome_domain::invitation::{Guest, Invitation, Invitations};
+use firstcome_domain::value::RowStamp;
 
 pub const PRODUCT: ProductId = ProductId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ab);
 pub const SALE: SaleId = SaleId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ac);
@@ -635,8 +639,15 @@ fn image_actions() -> Vec<Action> {
 
 /// At least one of each command.
 pub fn all_actions() -> Vec<Action> {
-    [actions(), level_2_actions(), second_factor_actions(), opening_actions(), level_3_actions()]
-        .concat()
+    [
+        actions(),
+        level_2_actions(),
+        second_factor_actions(),
+        opening_actions(),
+        level_3_actions(),
+        level_4_actions(),
+    ]
+    .concat()
 }
 
 pub fn level_2_actions() -> Vec<Action> {
@@ -850,4 +861,72 @@ pub fn incidents() -> Incidents {
         code: Some("refused".into()),
     };
     Incidents(vec![(Millis::new(162), report)])
+}
+
+/// The rows that connections, invitations and the certificate added at level 4.
+pub fn host_rows() -> (Connection, Invitations, Acme) {
+    let (sealed, at) = (|byte| Sealed(vec![byte; 60]), Millis::new);
+    let (service, row) = (Service::Toss, RowStamp::default());
+    let guest = Some(Guest { id: [172; 32], number: 173 });
+    let invitation = Invitation { key: [174; 32], expires_at: at(175), guest };
+    let directory = "https://acme.example/dir".to_owned();
+    let account = AcmeAccount {
+        directory: directory.clone(),
+        thumbprint: "t176".into(),
+        sealed: sealed(177),
+    };
+    let (name, begins_at, expires_at) = ("shop.example".into(), at(178), at(179));
+    let acme = Acme {
+        account: Some(account),
+        certificate: Some(AcmeCertificate {
+            name,
+            directory,
+            begins_at,
+            expires_at,
+            sealed: sealed(180),
+        }),
+        next_at: at(181),
+        failures: 182,
+        unfinished: 183,
+        problem: Some("no response".into()),
+        is_paused: true,
+    };
+    (
+        Connection { service, sealed: sealed(170), account_since: at(171), row },
+        Invitations { all: vec![invitation], last_number: 184 },
+        acme,
+    )
+}
+
+pub fn level_4_actions() -> Vec<Action> {
+    let (Connection { service, sealed, .. }, _, Acme { account, certificate, .. }) = host_rows();
+    let (told, address) = (vec![USER], "203.0.113.2:7410".into());
+    let reports = [
+        account.map(AcmeReport::Registered),
+        Some(AcmeReport::Waiting("no address".into())),
+        Some(AcmeReport::Begun),
+        certificate.map(AcmeReport::Issued),
+        Some(AcmeReport::Failed { problem: "no response".into(), drops_account: true }),
+    ];
+    let mut all = vec![
+        Action::ConnectionSet(ConnectionSet {
+            service,
+            if_version: 185,
+            sealed,
+            is_new_account: true,
+            told,
+        }),
+        Action::ConnectionRemove(ConnectionRemove { service: Service::Smtp, told: vec![USER] }),
+        Action::InvitationCreate(InvitationCreate { key: [186; 32] }),
+        Action::InvitationRedeem(InvitationRedeem {
+            key: [187; 32],
+            guest: [188; 32],
+            address,
+            numbers_used: 189,
+        }),
+        Action::CertificateRenew(CertificateRenew),
+        Action::CredentialsDrop(CredentialsDrop { keeps_connections: true }),
+    ];
+    all.extend(reports.into_iter().flatten().map(Action::AcmeReport));
+    all
 }

@@ -141,14 +141,19 @@ impl Call {
         Err(problem.member("causes", Vec::from_iter(causes)))
     }
 
+    /// Waits until this node has applied a decision.
+    pub(crate) async fn await_applied(&self, reply: &Reply) -> Result<(), Problem> {
+        let applied = self.app.node.wait_applied(reply.decided.revision, DECIDED_WAIT).await;
+        // The command was decided, so the client must not assume that it had no effect.
+        let unknown = Failure { reason: FailureReason::OutcomeUnknown, executed: Executed::Maybe };
+        Ok(applied.map_err(|_| unknown)?)
+    }
+
     /// Waits until this node has applied a decision, then reads the user it was about. Outcomes
     /// hold only user ids, so that no personal data outlives its user in a receipt.
     pub(crate) async fn decided_user(&self, reply: &Reply) -> Result<Arc<User>, Problem> {
         let Outcome::Done(Done::User(id)) = reply.outcome else { return Err(unexpected(reply)) };
-        let applied = self.app.node.wait_applied(reply.decided.revision, DECIDED_WAIT).await;
-        // The command was decided, so the client must not assume that it had no effect.
-        let unknown = Failure { reason: FailureReason::OutcomeUnknown, executed: Executed::Maybe };
-        applied.map_err(|_| unknown)?;
+        self.await_applied(reply).await?;
         let user = self.app.node.read(|rows| rows.get::<User>(id))?;
         user.ok_or_else(|| unexpected(reply))
     }

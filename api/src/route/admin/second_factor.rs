@@ -7,6 +7,7 @@ use firstcome_domain::user::by_email;
 use firstcome_domain::user::row::ActiveAdmins;
 use firstcome_domain::{Action, UserId, View as _};
 
+use crate::openapi::spec::MasterKey;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
@@ -19,7 +20,7 @@ routes! {
 
     /// Removes another user's second factor, and ends their sessions. In production, a token of
     /// `firstcome token` may do this for the only admin.
-    reset_second_factor { status: 200, codes: &[NotFound] } => reset;
+    reset_second_factor { master_key: MasterKey::Accepted, status: 200, codes: &[NotFound] } => reset;
 }
 
 async fn reset(call: Call) -> Result<ApiResponse, Problem> {

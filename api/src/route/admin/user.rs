@@ -19,6 +19,7 @@ use firstcome_secrets::token::access::{SessionClaim, Validity};
 use firstcome_storage::query::{Cursor, Page};
 use uuid::Uuid;
 
+use crate::openapi::spec::MasterKey;
 use crate::openapi::spec::{Form, IfMatch, KeyRule, parameter};
 use crate::pipeline::call::{Call, Customer, PageRequest, Read, unexpected};
 use crate::problem::{Code, Problem};
@@ -69,7 +70,10 @@ routes! {
 
     /// Creates the first admin. Needs a token of `firstcome token --role admin`, which takes the
     /// master key. Refused once there is an admin.
-    create_first_admin { codes: &[AdminExists, EmailTaken, IdInUse, AuthBusy] } => bootstrap;
+    create_first_admin {
+        master_key: MasterKey::Accepted,
+        codes: &[AdminExists, EmailTaken, IdInUse, AuthBusy],
+    } => bootstrap;
 
     /// Makes a short-lived token for a customer, so that a shop's own server needs no keys.
     issue_token { permission: TokensIssue, codes: &[IdInUse] } => issue;

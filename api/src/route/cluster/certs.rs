@@ -1,30 +1,38 @@
-//! The certificates of all members. Both routes work without a leader, because a bad certificate
+//! The certificates of all members. Status and reload work without a leader, because a bad certificate
 //! may be the reason that there is none.
 
-use firstcome_api_types::certificate::{Certificate, CertificatesBody, MemberCertificates};
+use firstcome_api_types::certificate::{
+    AcmeBody, Certificate, CertificatesBody, MemberCertificates,
+};
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
-use firstcome_domain::command::ClusterRequest;
+use firstcome_domain::command::{CertificateRenew, ClusterRequest};
 use firstcome_raft::{CertificateInfo, ClusterStatus, Member};
 
-use super::{CHANGE, READ, record};
+use super::{CHANGE, READ, record, rejected};
+use crate::openapi::spec::MasterKey;
 use crate::openapi::spec::Reads;
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
+use firstcome_domain::Action;
+use firstcome_services::acme;
 
 routes! {
     with { ..READ }
 
     /// Returns the certificates that each member shows and trusts.
-    get_certificates { reads: Reads::None } => status;
+    get_certificates { reads: Reads::None, master_key: MasterKey::Accepted } => status;
 
     with { ..CHANGE }
 
     /// Has every member read its certificates again. Open connections stay.
-    reload_certificates { status: 200, is_for_outages: true, codes: &[] } => reload;
+    reload_certificates { status: 200, master_key: MasterKey::InOutages, codes: &[] } => reload;
+
+    /// Has the leader order a new certificate by ACME now. `GET /v1/cluster/certs` shows the result.
+    renew_certificate { status: 202, master_key: MasterKey::Accepted } => renew;
 }
 
 fn certificate_of(
@@ -48,7 +56,26 @@ fn member_certificates(Member { id, name, report, refusal, .. }: Member) -> Memb
 
 fn show(call: &Call, cluster: ClusterStatus) -> Result<ApiResponse, Problem> {
     let members = cluster.members.into_iter().map(member_certificates).collect();
-    ApiResponse::json(call.route, &CertificatesBody { object: "certificates".into(), members })
+    let acme = acme_status(call)?;
+    ApiResponse::json(
+        call.route,
+        &CertificatesBody { object: "certificates".into(), members, acme },
+    )
+}
+
+pub(super) fn acme_status(call: &Call) -> Result<Option<AcmeBody>, Problem> {
+    let Some(name) = &call.app.options.acme_name else { return Ok(None) };
+    Ok(Some(call.read_applied(|rows| acme::status(rows, name, call.now()))?.value))
+}
+
+async fn renew(call: Call) -> Result<ApiResponse, Problem> {
+    let EmptyBody {} = call.json()?;
+    if call.app.options.acme_name.is_none() {
+        return Err(rejected("this node orders no certificate: set tls.acme.name".to_owned()));
+    }
+    let reply = call.propose(Action::CertificateRenew(CertificateRenew)).await?;
+    call.await_applied(&reply).await?;
+    call.wrote(&acme_status(&call)?, &reply)
 }
 
 async fn status(call: Call) -> Result<ApiResponse, Problem> {

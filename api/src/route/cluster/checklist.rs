@@ -44,8 +44,7 @@ pub(super) fn items(call: &Call, cluster: &ClusterStatus, rows: &ReadView) -> Ve
     let node = Surroundings {
         cluster,
         providers: &options.payments,
-        payments: &options.payment_options,
-        mail: &options.mail,
+        mail: &options.mail_in_use(),
         now: call.now(),
     };
     checklist::items(rows, node)
@@ -92,7 +91,7 @@ pub(crate) async fn tested(
     let body = MailTestBody {
         object: "mail_test".into(),
         node: call.app.node.name().to_owned(),
-        transport: call.app.options.mail.transport.to_string(),
+        transport: call.app.options.mail_in_use().transport.to_string(),
         accepted: report.code.is_none(),
         code: report.code.map(Into::into),
         reply: report.reply,

@@ -3,9 +3,10 @@
 use firstcome_api_types::diagnosis::{DiagnosisBody, DumpBody};
 use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
-use firstcome_services::{advice, alarm};
+use firstcome_services::{advice, alarm, connection};
 
 use super::{READ, checklist, short_list};
+use crate::openapi::spec::MasterKey;
 use crate::openapi::spec::Reads;
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
@@ -26,7 +27,7 @@ routes! {
     get_diagnosis => diagnosis;
 
     /// Returns what a bug report needs from this node: no secrets and no rows.
-    get_dump { permission: ClusterAdmin, is_for_outages: true } => dump;
+    get_dump { permission: ClusterAdmin, master_key: MasterKey::InOutages } => dump;
 }
 
 async fn alarms(call: Call) -> Result<ApiResponse, Problem> {
@@ -37,6 +38,7 @@ async fn alarms(call: Call) -> Result<ApiResponse, Problem> {
 async fn diagnosis(call: Call) -> Result<ApiResponse, Problem> {
     let cluster = call.app.node.poll_members().await;
     let mut advice = advice::on_cluster(&cluster);
+    advice.extend(connection::differences(&call.app.node).await);
     let options = &call.app.options;
     advice.extend(options.local_proxies.advice(&options.limits.trusted_proxies));
     let is_production = options.production;

@@ -3,7 +3,9 @@
 
 mod certs;
 pub(crate) mod checklist;
+mod connection;
 mod diagnosis;
+mod host;
 mod member;
 mod restored;
 mod setup;
@@ -25,6 +27,7 @@ use futures_util::stream;
 use serde::Serialize;
 
 use crate::limit::budget::Budget;
+use crate::openapi::spec::MasterKey;
 use crate::openapi::spec::{Form, KeyRule, Reads, Spec, parameter};
 use crate::pipeline::call::{Call, PageRequest};
 use crate::problem::{Code, Problem};
@@ -38,7 +41,9 @@ use crate::route::table::{Route, routes};
 pub(super) static TABLES: &[&[Route]] = &[
     certs::ROUTES,
     checklist::ROUTES,
+    connection::ROUTES,
     diagnosis::ROUTES,
+    host::ROUTES,
     member::ROUTES,
     restored::ROUTES,
     setup::ROUTES,
@@ -95,7 +100,7 @@ routes! {
     with { permission: ClusterAdmin, ..READ }
 
     /// Returns everything this node has applied as a file for `firstcome backup restore`.
-    get_backup { reads: Reads::None, is_for_outages: true } => backup;
+    get_backup { reads: Reads::None, master_key: MasterKey::InOutages } => backup;
 }
 
 async fn cluster(call: &Call) -> Result<ClusterStatus, Problem> {

@@ -14,6 +14,7 @@ use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 use crate::telemetry::metrics::{process, sales};
+use std::net::SocketAddr;
 
 routes! {
     with { tag: "health", permission: Open, budget: Unbounded, reads: Reads::None }
@@ -25,7 +26,7 @@ routes! {
     ready { codes: &[NotReady] } => ready;
 
     /// Returns metrics as Prometheus text.
-    metrics => metrics;
+    metrics { codes: &[NotFound] } => metrics;
 }
 
 async fn live(call: Call) -> Result<ApiResponse, Problem> {
@@ -47,6 +48,15 @@ async fn ready(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn metrics(call: Call) -> Result<ApiResponse, Problem> {
+    // As the proxy files do. The console of another member reads them from outside.
+    if let Some(client) = call.address.filter(|_| call.app.options.serves_browsers) {
+        let members = call.app.node.cluster(true).await?.members;
+        let mut addresses = members.iter().filter_map(|it| it.api.parse::<SocketAddr>().ok());
+        if !addresses.any(|it| it.ip() == client.ip.to_canonical()) {
+            let detail = "Metrics are not public here: read them at node.listen.ops.";
+            return Err(Problem::new(Code::NotFound).detail(detail));
+        }
+    }
     let text = metrics_text(&call).await?;
     Ok(ApiResponse::media(call.route, prometheus_text::CONTENT_TYPE, text.into()))
 }

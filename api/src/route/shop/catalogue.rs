@@ -305,7 +305,9 @@ async fn sale_events(call: Call) -> Result<ApiResponse, Problem> {
                 }
                 match tokio::time::timeout(stream::HEARTBEAT, updates.changed()).await {
                     Ok(changed) => changed.ok()?,
-                    Err(_) => return Some((stream::heartbeat(), (updates, before, last_seen))),
+                    Err(_) => {
+                        return Some((stream::heartbeat_event(), (updates, before, last_seen)));
+                    }
                 }
             }
         },

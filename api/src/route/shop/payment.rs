@@ -199,7 +199,7 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
     let has_rates =
         order.tax() > 0 || call.read_applied(View::shop)?.value.profile.tax_basis_points.is_some();
     Ok(body.with_checkout(CheckoutBody {
-        client_key: checkout.client_key.to_owned(),
+        client_key: checkout.client_key,
         provider_order_id: checkout.order_id,
         client_secret: secret,
         tax_free_amount: Some(order.tax_free()).filter(|amount| has_rates && *amount > 0),

@@ -1,6 +1,6 @@
 //! The outbox, from a request to an SMTP server that is slow, busy, or refuses.
 
-mod relay;
+pub(crate) mod relay;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

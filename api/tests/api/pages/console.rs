@@ -71,7 +71,7 @@ async fn staff_run_a_drop_in_the_console() {
 async fn the_console_shows_customers_nothing() {
     let site = shop().await;
     site.sale(4, 1).await;
-    let sections = "sales drops/new products orders files outbox webhooks users api-keys audit shop settings cluster";
+    let sections = "sales drops/new products orders files outbox webhooks users api-keys audit shop settings cluster connections";
     let paths = sections.split(' ').map(|section| format!("/console/{section}"));
     for path in &paths.chain(["/console".to_owned()]).collect::<Vec<_>>() {
         let mut browser = staff(&site, Role::Customer);

@@ -7,7 +7,9 @@ use serde_json::{Value, json};
 
 use super::Browser;
 use super::console::{read, staff};
+use crate::provider::Provider;
 use crate::site::{Site, path};
+use firstcome_services::payment::Providers;
 
 async fn current(site: &Site, sale: &Value) -> Value {
     read(site, &path(sale, "/v1/sales", "?consistency=linearizable")).await
@@ -82,10 +84,11 @@ async fn a_drop_with_a_draw_is_checked_first_and_then_watched() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_edit_changes_one_part_of_the_opening_and_keeps_the_rest() {
-    let mut options = ApiOptions::default();
-    options.payment_options.stripe.secret_file = "stripe.key".into();
-    options.payment_options.stripe.limits.rate = 80;
-    let site = Site::start_with(options).await;
+    let stripe = Provider::stripe().await;
+    let mut options = stripe.options();
+    options.stripe.limits.rate = 80;
+    let payments = Providers::new(&options).unwrap().into();
+    let site = Site::start_with(ApiOptions { payments, ..ApiOptions::default() }).await;
     let from = site.instant(3_600_000);
     let opening = json!({ "mode": "draw", "randomness": "beacon", "entries_open_at": from });
     let terms =

@@ -16,6 +16,8 @@ use serde_json::json;
 use super::key_file::{self, Fit};
 use super::source::{Source, SourceArgs};
 use crate::command::serve::NodeArgs;
+use firstcome_domain::View as _;
+use firstcome_domain::connection::{Connection, Service};
 
 /// What an operator must know after a restore or a recovery.
 pub(crate) const NEXT_STEPS: &str = "\
@@ -42,6 +44,10 @@ pub(super) struct RestoreArgs {
     /// Do not apply later erasures, blocks, demotions and key retirements again: they are the mistake.
     #[arg(long, requires = "archive")]
     no_reapply: bool,
+    /// What becomes of the providers and the relay that the backup holds: keep them for the real shop,
+    /// drop them for a rehearsal. Required if it holds any.
+    #[arg(long, value_name = "WHAT", value_parser = ["keep", "drop"])]
+    connections: Option<String>,
     /// The new member's id, if members were added that neither backup nor archive knows.
     #[arg(long, value_name = "ID", value_parser = clap::value_parser!(u64).range(1..=u64::from(u32::MAX)))]
     node_id: Option<u64>,
@@ -87,7 +93,7 @@ impl RestoreArgs {
         let mut warnings = left_out(source, &reached, node_id);
         let mut revocations = self.revocations(&restore, source, &mut warnings)?;
         let reapplied = restore.read(|rows| revocations.missing_in(rows))?;
-        let mut after = AfterRestore::new(RestoreSource::Backup);
+        let mut after = AfterRestore::new(RestoreSource::Backup, self.keeps_connections(&restore)?);
         let member = (source.head.cluster_uuid.as_str(), node_id);
         let had_admin = restore.read(has_admin)?;
         let (mut left, mut lost_admin) = (Revoked::default(), false);
@@ -111,6 +117,24 @@ impl RestoreArgs {
         }
         let rotated = revocations.rotated().iter().map(|purpose| purpose.as_str()).collect();
         Ok(Report { reached, node_id, fit, reapplied, rotated, warnings })
+    }
+
+    /// A rehearsal must not get live keys, and the real shop must not lose them in silence.
+    fn keeps_connections(&self, restore: &Restore) -> anyhow::Result<bool> {
+        let held = restore.read(|rows| {
+            let held =
+                Service::ALL.into_iter().filter(|it| rows.get::<Connection>(it.number()).is_some());
+            held.map(Service::as_str).collect::<Vec<_>>()
+        })?;
+        if self.connections.is_some() || held.is_empty() {
+            return Ok(self.connections.as_deref() == Some("keep"));
+        }
+        let message = format!(
+            "the backup holds connections ({}): pass --connections keep to continue the real shop, or \
+             --connections drop for a copy that must call nobody",
+            held.join(", ")
+        );
+        Err(ExitError::new(Exit::Usage, message).into())
     }
 
     /// What the archive has taken away since. Fails without the keys to read it or to apply it.

@@ -9,13 +9,14 @@ use firstcome_api_types::op;
 use firstcome_domain::Role;
 use firstcome_terminal::client::{Remote, show};
 use firstcome_terminal::exit::Exit;
-use firstcome_terminal::output::{Format, object};
+use firstcome_terminal::output::{self, Format, object};
 use firstcome_terminal::parse;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::consent::Consent;
 use super::member::{Change, Target, id_of, known_cluster};
 use super::{serve, verify, wait};
+use crate::host::token::Token;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -23,6 +24,7 @@ Examples:
   firstcome cluster start                     three nodes on this machine, until Ctrl-C
   firstcome cluster status --url http://127.0.0.1:8081
   firstcome cluster status --local            works even without a leader
+  sudo firstcome cluster invite               a token for `firstcome join`
   firstcome cluster join --config cluster.toml --node n4 --learner
   firstcome cluster replace n3 --with n4 --dry-run
   firstcome cluster transfer-leader --to n2
@@ -49,6 +51,8 @@ Example, on the new machine, with the master key of the cluster:
 The node catches up as a learner, then becomes a voter. It runs until it is stopped, like `serve`.
 Once it has joined, start it with `serve`.")]
     Join(serve::JoinArgs),
+    /// Print a token with which one new host can run `firstcome join`. Needs the master key.
+    Invite,
     #[command(flatten)]
     Remote(RemoteVerb),
 }
@@ -123,8 +127,25 @@ pub(crate) fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     match args.verb {
         Verb::Start(args) => wait(async move { start::run(&args).await }),
         Verb::Join(args) => serve::join(&args, format.is_json()),
+        Verb::Invite => wait(invite(args.remote, format)),
         Verb::Remote(verb) => wait(run_remote(args.remote, verb, args.local, format)),
     }
+}
+
+async fn invite(remote: Remote, format: Format) -> anyhow::Result<Exit> {
+    let master = remote.master_key()?;
+    let (token, expires_at) = Token::invite(&remote.client_of_key(Role::Admin)?, &master).await?;
+    if format.is_json() {
+        output::json(
+            &json!({"object": "invitation", "token": token.to_string(), "expires_at": expires_at}),
+        );
+    } else {
+        output::line(&token.to_string());
+        output::note(
+            "Within an hour, run `sudo firstcome join` on the new host. The token yields the master key.",
+        );
+    }
+    Ok(Exit::Done)
 }
 
 async fn run_remote(
@@ -133,7 +154,7 @@ async fn run_remote(
     is_local: bool,
     format: Format,
 ) -> anyhow::Result<Exit> {
-    let client = remote.client(Role::Admin)?;
+    let client = remote.operator_client()?;
     let read = op::get_cluster().filter("consistency", is_local.then_some("local"));
     match verb {
         RemoteVerb::Status { watch: true } => status::watch(&remote, read, is_local, format).await,

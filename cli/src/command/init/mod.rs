@@ -1,14 +1,15 @@
-//! `firstcome init`: writes everything that a real shop needs to start, into one directory.
+//! `firstcome init`: writes everything that a real shop needs to start.
 //!
-//! The files are written aside, checked as a node would check them, and only then moved into place.
+//! With `--address`, `first_host` sets this host up. Otherwise all goes into one directory, for a shop
+//! behind a proxy. Those files are written aside, checked as a node would check them, and only then moved into place.
 //!
 //! - `questions`: fills in the arguments on a terminal; `plan`: checks them, and places the nodes
 //! - `proxy`: the proxies to choose from
-//! - `settings`, `service`, `proxy_config`: the texts; the last two edit those of `deploy/` with
-//!   `template`
+//! - `settings`, `service`, `proxy_config`: the texts; the last two edit those of `deploy/`
 //! - `draft`: all files or none; `steps`: the commands to run next
 
 mod draft;
+mod first_host;
 mod plan;
 mod proxy;
 mod proxy_config;
@@ -16,7 +17,6 @@ mod questions;
 mod service;
 mod settings;
 mod steps;
-mod template;
 
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
@@ -34,10 +34,13 @@ use ipnet::IpNet;
 use self::draft::Draft;
 use self::plan::Plan;
 use self::proxy::Proxy;
+use super::wait;
+use crate::host::settings::KEY_FILE;
+use crate::host::settings::parse_address;
 use crate::node;
+use std::net::IpAddr;
 
 const SETTINGS_FILE: &str = "cluster.toml";
-const KEY_FILE: &str = "master.key";
 const DATA_DIR: &str = "data";
 /// Ten years. Only the shop's own proxy sees the certificate, and an expiry would close the shop.
 const CERTIFICATE_DAYS: u16 = 3650;
@@ -45,18 +48,23 @@ const CERTIFICATE_DAYS: u16 = 3650;
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
+  sudo firstcome init --url https://shop.example --address 203.0.113.1 --accept-acme-terms
   firstcome init                                   asks a few questions
   firstcome init --dir shop --name Nordkick --url https://shop.example
   firstcome init --url https://shop.example --nodes 3             three nodes on this machine
   firstcome init --url https://shop.example --hosts 10.0.0.1,10.0.0.2,10.0.0.3
 
-It asks only on a terminal, and only if it gets no option but --dir. What it writes starts in
-production mode as it is; relay, provider and backups can follow later. It overwrites nothing, and
-prints the commands to run next. See docs/operate/going-live.md.")]
+With --address, this host serves browsers itself and gets its own certificate. The command creates
+the user firstcome, writes /etc/firstcome, starts the node, and prints tokens for `firstcome join`.
+If it is interrupted, run it again. With --dir too, it installs no user and no service.
+
+Otherwise it writes files for a shop behind a proxy, overwrites nothing, and prints the commands to
+run next. It asks only on a terminal, and only if it gets no option but --dir.
+See docs/operate/going-live.md.")]
 pub(crate) struct Args {
-    /// Directory for the files and the data; it is created if needed.
-    #[arg(long, value_name = "DIR", default_value = ".")]
-    dir: PathBuf,
+    /// Directory for the files and the data; it is created if needed. The default is this one.
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
     #[command(flatten)]
     answers: Answers,
 }
@@ -70,6 +78,12 @@ struct Answers {
     /// Where buyers reach the shop, such as `https://shop.example` [default: this machine only].
     #[arg(long)]
     url: Option<ShopUrl>,
+    /// The address at which browsers and the other hosts reach this one, without a proxy.
+    #[arg(long, value_name = "IP", conflicts_with_all = ["nodes", "hosts", "proxy"], value_parser = parse_address)]
+    address: Option<IpAddr>,
+    /// Accept the terms of the authority that issues the certificate: Let's Encrypt by default.
+    #[arg(long, requires = "address")]
+    accept_acme_terms: bool,
     /// Number of nodes [default: 1, or 3 with --hosts].
     #[arg(long, value_parser = PossibleValuesParser::new(["1", "3"]).try_map(|it| it.parse::<u16>()))]
     nodes: Option<u16>,
@@ -147,6 +161,12 @@ struct Provider {
 
 pub(crate) fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let Args { dir, mut answers } = args;
+    if let Some(address) = answers.address {
+        return wait(
+            async move { first_host::run(dir.as_deref(), address, &answers, format).await },
+        );
+    }
+    let dir = dir.unwrap_or_else(|| ".".into());
     // Before anybody answers questions in vain.
     draft::require_free(&dir, &[SETTINGS_FILE, KEY_FILE, DATA_DIR, service::FILE])?;
     let is_attended = io::stdin().is_terminal() && io::stderr().is_terminal();

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::path::{self, Path, PathBuf};
+use std::path::PathBuf;
 
-use anyhow::Context as _;
 use firstcome_config::ShopUrl;
 use firstcome_config::settings::NodeEntry;
 use firstcome_config::value::parse_networks;
@@ -13,10 +12,9 @@ use ipnet::IpNet;
 
 use super::proxy::Proxy;
 use super::{Answers, usage};
+use crate::host::settings::{API_PORT, PEER_PORT};
+use crate::host::template::{absolute, program};
 
-/// That of a development node, where the other commands look by default.
-const API_PORT: u16 = 7400;
-const PEER_PORT: u16 = 7410;
 const LOOPBACK: &str = "127.0.0.1";
 
 /// What is to be written.
@@ -55,11 +53,10 @@ impl Plan {
             peer: address(host, peer_port + at),
             zone: String::new(),
         });
-        let program = std::env::current_exe().context("cannot find the path of this program")?;
         Ok(Self {
             absolute_dir: absolute(&dir)?,
             dir,
-            program: absolute(&program)?,
+            program: program()?,
             backup_dir: answers.backup_dir.as_deref().map(absolute).transpose()?,
             nodes: nodes.collect(),
             api_port,
@@ -131,17 +128,4 @@ pub(super) fn parse_network(text: &str) -> Result<IpNet, String> {
 fn address(host: &str, port: u16) -> String {
     host.parse()
         .map_or_else(|_| format!("{host}:{port}"), |ip| SocketAddr::new(ip, port).to_string())
-}
-
-/// A path for the service file: absolute, without `..`, and without what systemd would expand.
-pub(super) fn absolute(path: &Path) -> Result<String, ExitError> {
-    let unusable = |why: &str| usage(format!("cannot use {}: {why}", path.display()));
-    let full = path::absolute(path).map_err(|error| unusable(&error.to_string()))?;
-    let mut existing = full
-        .ancestors()
-        .filter_map(|above| Some(above.canonicalize().ok()?.join(full.strip_prefix(above).ok()?)));
-    let full: PathBuf = existing.next().as_ref().unwrap_or(&full).components().collect();
-    let is_special = |c: char| c.is_control() || "\"'\\%$:{".contains(c);
-    let text = full.to_str().filter(|text| !text.contains(is_special) && !text.contains("/../"));
-    text.map(str::to_owned).ok_or_else(|| unusable("choose a path without \" ' \\ % $ : { and .."))
 }

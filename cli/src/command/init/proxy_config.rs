@@ -4,7 +4,7 @@ use firstcome_services::certificate::API_NAME;
 
 use super::plan::Plan;
 use super::proxy::{AUTHORITY, Proxy};
-use super::template::Template;
+use crate::host::template::Template;
 
 pub(super) fn config(plan: &Plan) -> anyhow::Result<String> {
     let proxy = plan.proxy;

@@ -11,6 +11,7 @@ use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output;
 
 use super::{Answers, Relay, plan, settings};
+use crate::host::template::absolute;
 
 pub(super) fn ask() -> anyhow::Result<Answers> {
     output::note("Press Enter for the answer in brackets. All of it can be changed later.\n");
@@ -37,7 +38,7 @@ pub(super) fn ask() -> anyhow::Result<Answers> {
         if text.starts_with('~') {
             return Err("write the path without ~".to_owned());
         }
-        plan::absolute(Path::new(text)).map(PathBuf::from).map_err(|error| error.message)
+        absolute(Path::new(text)).map(PathBuf::from).map_err(|error| error.message)
     })?;
     output::note("");
     Ok(answers)

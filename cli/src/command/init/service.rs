@@ -3,8 +3,8 @@
 //! So a shop that was tried in a terminal keeps its data when it becomes a service.
 
 use super::plan::Plan;
-use super::template::Template;
 use super::{DATA_DIR, SETTINGS_FILE};
+use crate::host::template::{Template, quoted};
 
 pub(super) const FILE: &str = "firstcome@.service";
 
@@ -16,7 +16,7 @@ pub(super) fn unit(plan: &Plan) -> anyhow::Result<String> {
     let mut paths = vec![format!("BindReadOnlyPaths={program} {dir}")];
     paths.extend(writable.map(|path| format!("BindPaths={}", quoted(path))));
     let start = format!("ExecStart={program} serve --config {settings} --node %i --form-once");
-    let mut unit = Template::new(include_str!("../../../../deploy/firstcome@.service"));
+    let mut unit = Template::unit();
     unit.replace("User=", &format!("User={}", user()))?
         .replace("ExecStart=", &start)?
         .replace(
@@ -29,11 +29,6 @@ pub(super) fn unit(plan: &Plan) -> anyhow::Result<String> {
         // The user may be a person, whose other programs must keep their shared memory.
         .remove(&["Group=", "Environment=", "StateDirectory", "RemoveIPC="])?;
     Ok(unit.into_text())
-}
-
-/// The plan has refused every other character that systemd reads.
-fn quoted(path: &str) -> String {
-    if path.contains(' ') { format!("\"{path}\"") } else { path.to_owned() }
 }
 
 /// The owner of the new files, by name if it has one here.

@@ -2,12 +2,14 @@
 
 use std::path::Path;
 
-use firstcome_config::{Config, EffectiveSetting};
+use firstcome_config::{Config, EffectiveSetting, ShopUrl};
 use firstcome_services::mail::Sender;
 use firstcome_terminal::exit::ExitError;
 
 use super::plan::{Plan, are_addresses};
 use super::{Answers, DATA_DIR, KEY_FILE, Provider, usage};
+use crate::host::settings::SettingsFile;
+use crate::host::template::absolute;
 
 const HEAD: &str = "\
 # The settings of a shop in production, the same for all its nodes. After a change, restart them one
@@ -93,14 +95,29 @@ impl Builder {
 pub(super) fn of(plan: &Plan) -> Result<Settings, ExitError> {
     let mut builder = Builder::default();
     nodes(&mut builder, plan)?;
-    mail(&mut builder, &plan.answers)?;
-    payments(&mut builder, &plan.answers.provider)?;
-    builder.set_some("setup.url", plan.answers.url.as_ref())?;
-    builder.set_some("backup.dir", plan.backup_dir.as_ref())?;
-    for assignment in &plan.answers.set {
-        builder.config.set(assignment)?;
-    }
+    answered(&mut builder, &plan.answers)?;
     Ok(Settings { text: text(plan, &builder.config), secrets: builder.secrets })
+}
+
+/// The settings of a shop that serves browsers itself.
+pub(super) fn of_first_host(answers: &Answers, url: &ShopUrl) -> Result<SettingsFile, ExitError> {
+    let mut builder = Builder::default();
+    builder.set("node.production", "true")?;
+    builder.set("tls.acme.name", &url.host)?;
+    answered(&mut builder, answers)?;
+    SettingsFile::of(&builder.config, |path| {
+        let known =
+            builder.secrets.iter().find(|(name, _)| path.strip_prefix("{dir}/") == Some(name));
+        known.map(|(_, text)| text.clone())
+    })
+}
+
+fn answered(builder: &mut Builder, answers: &Answers) -> Result<(), ExitError> {
+    mail(builder, answers)?;
+    payments(builder, &answers.provider)?;
+    builder.set_some("setup.url", answers.url.as_ref())?;
+    builder.set_some("backup.dir", answers.backup_dir.as_deref().map(absolute).transpose()?)?;
+    answers.set.iter().try_for_each(|assignment| builder.config.set(assignment))
 }
 
 fn nodes(builder: &mut Builder, plan: &Plan) -> Result<(), ExitError> {

@@ -200,7 +200,8 @@ words! {
         SessionReuse "session_reuse", Promoted "promoted", Order "order", Create "create",
         Confirm "confirm", Lookup "lookup", Void "void", Refund "refund",
         SecondFactorChanged "second_factor_changed", SecondFactorGuessed "second_factor_guessed",
-        Mailing "mailing", PlaceEnded "place_ended", UsePassword "use_password"
+        Mailing "mailing", PlaceEnded "place_ended", UsePassword "use_password",
+        AdminNotice "admin_notice"
     }
     /// Whether there will be another attempt.
     EffectState { Waiting "waiting", Failed "failed" }

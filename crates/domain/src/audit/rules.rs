@@ -152,7 +152,9 @@ pub(crate) fn record<V: View>(
         // Staff have the customer role when they manage their own account.
         Actor::User { id, .. } if action.starts_with("SecondFactor") => (id, None),
         Actor::ApiKey { owner, key, .. } => (owner, Some(key)),
-        Actor::Node if action == "ClusterChange" => (AuditEntry::CLUSTER, None),
+        Actor::Node if matches!(action, "ClusterChange" | "InvitationRedeem") => {
+            (AuditEntry::CLUSTER, None)
+        }
         Actor::User { .. } | Actor::Node | Actor::Anyone | Actor::Session { .. } => return,
     };
     let head = draft.get::<AuditHead>(()).map(|head| (*head).clone()).unwrap_or_default();

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::queue::{MailBlocker, MailByPriority, Priority};
+use crate::connection::row::Service;
 use crate::kernel::id::{EffectId, OrderId, PaymentId, RefundId, UserId, WaitlistEntryId};
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
@@ -117,6 +118,19 @@ pub enum Notice {
     PlaceEnded(WaitlistEntryId),
     /// Somebody requested a sign-in code, but their account needs its password. From level 3 on.
     UsePassword,
+    /// Something happened that every admin must know of. From level 4 on.
+    Admin(AdminNotice),
+}
+
+/// What all admins are told, because it could redirect money or sign-in codes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum AdminNotice {
+    /// A connection was set or removed.
+    ConnectionChanged(Service),
+    /// The instructions for paying by transfer were changed.
+    PaymentInstructionsChanged,
+    /// A host has used an invitation, and its node has this number in its name.
+    HostJoined(u64),
 }
 
 /// What a customer is told of an order, other than its next status.

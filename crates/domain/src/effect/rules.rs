@@ -2,7 +2,7 @@
 
 use super::command::{Attempt, EffectReport};
 use super::queue::MailBlocker;
-use super::row::{Effect, Mail, Notice, OrderNotice, PaymentCall, Work};
+use super::row::{AdminNotice, Effect, Mail, Notice, OrderNotice, PaymentCall, Work};
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::Actor;
@@ -15,6 +15,7 @@ use crate::outcome::{Done, Kind, Refusal};
 use crate::payment::row::Call;
 use crate::permission::Needs;
 use crate::rule::Rule;
+use crate::user::find::active_admins;
 use crate::user::row::User;
 use crate::view::View;
 
@@ -43,6 +44,13 @@ impl Rule for EffectReport {
 pub(crate) fn notify<V: View>(draft: &mut Draft<'_, V>, user: UserId, notice: Notice) {
     let id = EffectId::new(draft.new_id());
     mail(draft, id, Mail::Notice { user, notice });
+}
+
+/// Notifies every admin who was not `told` already.
+pub(crate) fn notify_admins<V: View>(draft: &mut Draft<'_, V>, what: AdminNotice, told: &[UserId]) {
+    for admin in active_admins(draft.base()).into_iter().filter(|id| !told.contains(id)) {
+        notify(draft, admin, Notice::Admin(what));
+    }
 }
 
 /// Notifies the customer of their order's new status, if they have an account to write to.

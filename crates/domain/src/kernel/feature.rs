@@ -100,6 +100,15 @@ features! {
     /// created again.
     ProviderIncidents,
     ;
+    FOURTH:
+    /// The cluster stores the payment providers and the mail relay. Admins get a mail when one of
+    /// them changes, or the payment instructions do.
+    Connections,
+    /// A new host joins with a token.
+    Invitations,
+    /// The cluster orders and stores its own certificate.
+    Acme,
+    ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.
     #[cfg(feature = "next")]

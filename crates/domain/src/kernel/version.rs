@@ -27,8 +27,10 @@ impl Level {
     pub const SECOND: Self = Self(2);
     /// The level of release 0.3.0. [`Feature`](super::feature::Feature) lists what it enables.
     pub const THIRD: Self = Self(3);
+    /// The level of release 0.4.0.
+    pub const FOURTH: Self = Self(4);
     /// The highest level of this release.
-    pub const NEWEST: Self = Self::THIRD;
+    pub const NEWEST: Self = Self::FOURTH;
     /// The highest level that this build knows: one above the newest if it simulates a later
     /// release.
     pub const KNOWN: Self = Self(Self::NEWEST.0 + if cfg!(feature = "next") { 1 } else { 0 });

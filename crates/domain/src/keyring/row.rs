@@ -69,7 +69,8 @@ pub enum Purpose {
     EmailIndex,
     /// Seals the reasons that staff give. Audit entries never change, so this key is never rotated.
     AuditReason,
-    /// Seals the secrets of webhooks. Staff rotate those secrets, not this key.
+    /// Seals the secrets of webhooks and connections, and what ACME needs. Those secrets are
+    /// replaced, not this key.
     WebhookSecret,
 }
 

@@ -1,4 +1,4 @@
-//! Holding effects, and releasing them.
+//! What follows a restore: holding effects, dropping credentials, and releasing the hold.
 
 use serde::{Deserialize, Serialize};
 
@@ -27,5 +27,15 @@ pub struct EffectsRelease {
     pub is_forced: bool,
 }
 
+/// Takes from restored rows what would let a copy act as the live shop: its invitations and its ACME
+/// account, whose challenges the live shop would answer.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct CredentialsDrop {
+    /// Whether the rows are the live shop from now on. Otherwise they lose their connections too,
+    /// and order no certificate.
+    pub keeps_connections: bool,
+}
+
+impl Versioned for CredentialsDrop {}
 impl Versioned for EffectsHold {}
 impl Versioned for EffectsRelease {}

@@ -1,11 +1,16 @@
-//! Putting the shop on hold, and releasing it. Both commands are idempotent.
+//! Putting the shop on hold, and releasing it. Its commands are idempotent.
 
-use super::command::{EffectsHold, EffectsRelease, RestoreSource};
+use super::command::{CredentialsDrop, EffectsHold, EffectsRelease, RestoreSource};
 use super::hold::is_closed;
 use super::row::Restored;
+use crate::acme::row::Acme;
+use crate::connection::row::{Connection, Service};
 use crate::draft::Draft;
+use crate::invitation::row::Invitations;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::value::RowStamp;
+use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
@@ -26,6 +31,30 @@ impl Rule for EffectsHold {
             RestoreSource::Survivor => "recovered without a majority",
         };
         Ok(Done::Noted(note.to_owned()))
+    }
+}
+
+impl Rule for CredentialsDrop {
+    const SINCE: Level = Feature::Connections.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::ClusterAdmin)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        if let Some(row) = draft.get::<Invitations>(()) {
+            draft.put(Invitations { all: Vec::new(), last_number: row.last_number });
+        }
+        if let Some(row) = draft.get::<Acme>(()) {
+            draft.put(Acme { account: None, is_paused: !self.keeps_connections, ..(*row).clone() });
+        }
+        if self.keeps_connections {
+            return Ok(Done::Noted("connections kept".to_owned()));
+        }
+        for service in Service::ALL {
+            draft.delete::<Connection>(service.number());
+        }
+        Ok(Done::Noted("connections dropped".to_owned()))
     }
 }
 

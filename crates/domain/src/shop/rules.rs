@@ -9,11 +9,14 @@ use super::row::{
 };
 use super::terms::Terms;
 use crate::draft::Draft;
+use crate::effect::row::AdminNotice;
+use crate::effect::rules::notify_admins;
 use crate::field::{self, Errors};
 use crate::image::Image;
 use crate::journal::event::Event;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::extra::OptionalFields as _;
+use crate::kernel::feature::Feature;
 use crate::kernel::value::Money;
 use crate::kernel::value::TAX_BASIS_POINTS_MAX;
 use crate::kernel::version::Level;
@@ -49,6 +52,10 @@ impl Rule for ShopUpdate {
         if let Some(text) = terms.clone().filter(|_| *terms != profile.pages.terms) {
             last_terms = last_terms.saturating_add(1);
             draft.put(Terms { version: last_terms, text, stamp: draft.stamp() });
+        }
+        let redirects_money = profile.payment_instructions != self.profile.payment_instructions;
+        if redirects_money && draft.has(Feature::Connections) {
+            notify_admins(draft, AdminNotice::PaymentInstructionsChanged, &[]);
         }
         FormerSeller::keep(draft, profile, &self.profile);
         let shop = draft.put(Shop { profile: self.profile.clone(), last_terms, row });

@@ -1,6 +1,6 @@
 //! Finds users.
 
-use super::row::{User, UsersByEmail};
+use super::row::{ActiveAdmins, User, UsersByEmail};
 use crate::kernel::id::UserId;
 use crate::kernel::value::EmailIndex;
 use crate::view::View;
@@ -19,3 +19,8 @@ pub fn by_email(view: &impl View, email: EmailIndex) -> Option<UserId> {
 
 /// More than one match is practically impossible; the scan still needs a bound.
 const SAME_HEAD_MAX: usize = 8;
+
+/// The admins who are not blocked; the first 100, where a shop has a handful.
+pub fn active_admins(rows: &impl View) -> Vec<UserId> {
+    rows.scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 100)
+}

@@ -10,6 +10,6 @@ pub(crate) mod find;
 pub mod row;
 pub(crate) mod rules;
 
-pub use find::by_email;
+pub use find::{active_admins, by_email};
 pub use row::{Account, User, UserExtra, UserStatus};
 pub use rules::may_be_erased;

@@ -227,8 +227,13 @@ fn tags_and_names_of_commands_are_unique() {
 #[test]
 fn every_command_survives_being_encoded() {
     let (actions, of_level_3) = (of_each_kind(), samples::level_3_actions());
-    let known: BTreeSet<_> =
-        actions.iter().chain(&of_level_3).map(|action| (action.tag(), action.name())).collect();
+    let of_level_4 = samples::level_4_actions();
+    let known: BTreeSet<_> = actions
+        .iter()
+        .chain(&of_level_3)
+        .chain(&of_level_4)
+        .map(|action| (action.tag(), action.name()))
+        .collect();
     assert_eq!(known, Action::ALL.iter().copied().collect(), "a command has no sample");
     for action in actions {
         assert_eq!(encoded_and_decoded(&action, Level::FIRST), action);
@@ -239,6 +244,9 @@ fn every_command_survives_being_encoded() {
     }
     for action in of_level_3 {
         assert_eq!(encoded_and_decoded(&action, Level::THIRD), action);
+    }
+    for action in of_level_4 {
+        assert_eq!(encoded_and_decoded(&action, Level::FOURTH), action);
     }
 }
 

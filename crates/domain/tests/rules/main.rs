@@ -15,6 +15,7 @@ mod draw_reports;
 mod extension;
 mod fields;
 mod history;
+mod hosts;
 mod invariants;
 mod kept_places;
 mod keyring;

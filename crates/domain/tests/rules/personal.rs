@@ -8,6 +8,11 @@ use std::path::Path;
 /// Fields with plain text, by folder. Only the country of an address says anything about a customer.
 const PLAIN: &[(&str, &str, &str)] = &[
     ("access_code", "batch", "random bits"),
+    ("acme", "Waiting", "which addresses of the shop do not answer"),
+    ("acme", "directory", "the URL of an authority"),
+    ("acme", "name", "the shop's name in DNS"),
+    ("acme", "problem", "why the shop got no certificate"),
+    ("acme", "thumbprint", "published in every answer to a challenge"),
     ("api_key", "name", "what staff call a key"),
     ("audit", "action", "the name of a command"),
     ("audit", "name", "the name of a node"),
@@ -24,6 +29,7 @@ const PLAIN: &[(&str, &str, &str)] = &[
     ("field", "pointer", "names a field of a request"),
     ("image", "ChunkBytes", "part of a picture of the shop"),
     ("image", "chunks", "numbers and sizes"),
+    ("invitation", "address", "that of a node"),
     ("journal", "OutcomeBytes", "an encoded outcome, whose own fields are in this list"),
     ("journal", "carrier", "names a company"),
     ("journal", "code", "one of our codes"),

@@ -204,6 +204,10 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(revenue);
     memory.put(small);
     memory.put(firstcome_testing::samples::incidents());
+    let (connection, invitations, acme) = firstcome_testing::samples::host_rows();
+    memory.put(connection);
+    memory.put(invitations);
+    memory.put(acme);
 }
 
 /// Every row of one table.

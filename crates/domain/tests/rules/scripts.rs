@@ -5,6 +5,7 @@
 use std::fs;
 use std::path::Path;
 
+use firstcome_domain::kernel::version::Level;
 use firstcome_testing::memory::Memory;
 use firstcome_testing::script::Script;
 
@@ -30,6 +31,10 @@ fn scripts_run_as_recorded() {
 fn old_levels_decide_as_their_releases_did() {
     for (path, recorded) in [scripts("level-1"), scripts("level-2")].concat() {
         let now = goldenscript::generate(&mut Script::at_level_1(Memory::new()), &recorded);
+        assert_eq!(now.unwrap(), recorded, "{path}");
+    }
+    for (path, recorded) in scripts("level-3") {
+        let now = goldenscript::generate(&mut Script::at(Level::THIRD, Memory::new()), &recorded);
         assert_eq!(now.unwrap(), recorded, "{path}");
     }
 }

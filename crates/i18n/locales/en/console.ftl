@@ -76,7 +76,12 @@ console-checklist-one-per-person = One share per person
 console-checklist-accounts-alone = Limits count accounts alone, so ann@ and ann+1@ both get a share.
 
 console-cluster-alarms = Alarms
-console-cluster-backup-hint = Followers make backups if backup.dir is set. The certificate is that of tls.api.cert.
+console-connections-intro = Payment providers and the mail relay are set once for all nodes. A change needs the master key, so run its command on one of the shop’s hosts.
+console-connections-smtp = Mail relay
+console-connections-change = To set or change it:
+console-connections-in-file = This node uses its section in cluster.toml, which wins over the cluster’s connection.
+console-connections-changed = Changed
+console-cluster-backup-hint = Followers make backups if backup.dir is set. The certificate is the one that browsers see.
 console-cluster-backups-and-certificates = Backups and certificates
 console-close-line = { $count ->
     [one] 1 person in line will lose their place and get a mail.

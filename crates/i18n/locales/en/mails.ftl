@@ -36,6 +36,14 @@ mail-sign-in-code-outro =
 
     If you did not ask for it, you can ignore this mail. Nothing happens without the code.
 
+mail-connection-subject = The connection { $name } of { $shop } was changed
+mail-connection-body = Somebody who holds the master key of { $shop } has changed or removed its connection { $name }. Connections decide where payments and mail go.
+mail-joined-subject = A host has joined { $shop }
+mail-joined-body = A new host has used an invitation, and has received the master key of { $shop }. Its node is called { $name }.
+mail-key-outro = If nobody on your team did this, check the audit log now, and replace the master key.
+mail-instructions-subject = The payment instructions of { $shop } were changed
+mail-instructions-body = The instructions for paying { $shop } by transfer were changed. If nobody on your team did this, check them and the audit log now.
+
 mail-use-password-subject = Sign in at { $shop } with your password
 mail-use-password-body = Someone, probably you, asked for a sign-in code at { $shop }. Your account needs more protection than a code gives, so please sign in with your password.
 

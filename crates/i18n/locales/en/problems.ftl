@@ -235,6 +235,15 @@ problem-feature_unavailable-detail = The cluster must be upgraded before it can 
 problem-cluster_change_rejected-title = Cluster change rejected
 problem-cluster_change_rejected-detail = The cluster cannot make this change now.
 
+problem-connection_failed-title = Connection failed
+problem-connection_failed-detail = The service did not accept these settings, so nothing was changed.
+
+problem-other_account-title = Another account
+problem-other_account-detail = This key does not find the shop’s newest payment, so nothing was changed. Use a key of the same account, or confirm that the account is new.
+
+problem-payments_open-title = Payments are open
+problem-payments_open-detail = Payments or refunds still need this provider. Remove it when they have ended.
+
 problem-mail_not_failed-title = Not a failed mail
 problem-mail_not_failed-detail = Only a mail that has failed can be resent. This one is still queued, or it is not a mail.
 

@@ -55,6 +55,7 @@ checklist-refunds-by-timer = A requested return is refunded after a while, even 
 checklist-password-only = An admin can log in with a password alone.
 
 checklist-in-file = Set { $settings } in cluster.toml on every node, then restart the nodes one by one.
+checklist-see-connections = See the connections
 checklist-edit-shop = Edit the shop’s profile
 checklist-edit-settings = Edit the settings
 checklist-add-second-factor = Set up a second factor

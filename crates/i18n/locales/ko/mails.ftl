@@ -29,6 +29,14 @@ mail-sign-in-code-outro =
 
     직접 요청하지 않으셨다면 이 메일은 무시하셔도 됩니다. 코드 없이는 아무 일도 일어나지 않습니다.
 
+mail-connection-subject = { $shop }의 { $name } 연결이 변경되었습니다
+mail-connection-body = { $shop }의 마스터 키를 가진 사람이 { $name } 연결을 변경하거나 삭제했습니다. 연결은 결제와 메일이 어디로 갈지 정합니다.
+mail-joined-subject = { $shop }에 호스트가 추가되었습니다
+mail-joined-body = 새 호스트가 초대를 사용해 { $shop }의 마스터 키를 받았습니다. 노드 이름은 { $name }입니다.
+mail-key-outro = 팀에서 한 일이 아니라면 지금 감사 로그를 확인하고 마스터 키를 교체하세요.
+mail-instructions-subject = { $shop }의 입금 안내가 변경되었습니다
+mail-instructions-body = { $shop }의 계좌 이체 안내가 변경되었습니다. 팀에서 한 일이 아니라면 지금 안내 내용과 감사 로그를 확인하세요.
+
 mail-use-password-subject = { $shop }에는 비밀번호로 로그인해 주세요
 mail-use-password-body = { $shop } 로그인 코드가 요청되었습니다. 이 계정은 보안을 위해 코드로 로그인할 수 없으니 비밀번호로 로그인해 주세요.
 

@@ -232,6 +232,15 @@ problem-feature_unavailable-detail = 클러스터를 먼저 업그레이드해�
 problem-cluster_change_rejected-title = 클러스터 변경 거부
 problem-cluster_change_rejected-detail = 지금은 구성원이나 리더를 이렇게 바꿀 수 없습니다.
 
+problem-connection_failed-title = 연결 실패
+problem-connection_failed-detail = 서비스가 이 설정을 받아들이지 않아 아무것도 바뀌지 않았습니다.
+
+problem-other_account-title = 다른 계정
+problem-other_account-detail = 이 키로는 상점의 최근 결제를 찾을 수 없어 아무것도 바뀌지 않았습니다. 같은 계정의 키를 쓰거나 새 계정임을 확인하세요.
+
+problem-payments_open-title = 진행 중인 결제
+problem-payments_open-detail = 이 결제사가 필요한 결제나 환불이 남아 있습니다. 모두 끝난 뒤에 삭제하세요.
+
 problem-mail_not_failed-title = 실패한 메일 아님
 problem-mail_not_failed-detail = 실패한 메일만 다시 보낼 수 있습니다. 아직 전송 대기 중이거나 메일이 아닙니다.
 

@@ -55,6 +55,7 @@ checklist-refunds-by-timer = 반품 상품이 도착하지 않아도 일정 시�
 checklist-password-only = 비밀번호만으로 로그인할 수 있는 관리자가 있습니다.
 
 checklist-in-file = 모든 노드의 cluster.toml에서 { $settings } 항목을 설정한 뒤 노드를 하나씩 다시 시작하세요.
+checklist-see-connections = 연결 보기
 checklist-edit-shop = 쇼핑몰 정보 수정
 checklist-edit-settings = 설정 수정
 checklist-add-second-factor = 2단계 인증 설정

@@ -80,7 +80,7 @@ pub struct ClusterKeys {
     pub email: KeySet<Mac>,
     /// Seals reasons in the audit log.
     pub reason: KeySet<[u8; 32]>,
-    /// Seals the secrets of webhooks.
+    /// Seals the secrets of webhooks and connections, and what ACME needs.
     pub webhook: KeySet<[u8; 32]>,
 }
 

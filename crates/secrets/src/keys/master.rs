@@ -73,7 +73,7 @@ impl MasterKey {
     #[must_use]
     pub fn only(&self, version: u32) -> Option<Self> {
         let key = self.versions.get(&version)?;
-        Some(Self { versions: BTreeMap::from([(version, *key)]), newest: self.newest })
+        Some(Self { versions: BTreeMap::from([(version, *key)]), newest: version })
     }
 
     /// The keys with which nodes that share this master key authenticate each other.
@@ -88,6 +88,9 @@ impl MasterKey {
         let mut text = String::from(
             "# Master key of firstcome: version:base64. The active version signs, all verify.\n",
         );
+        if !self.versions.contains_key(&self.newest) {
+            text.extend([USED, " ", &self.newest.to_string(), "\n"]);
+        }
         for (version, key) in &self.versions {
             text.push_str(&line(*version, key));
         }

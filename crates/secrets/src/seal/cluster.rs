@@ -3,6 +3,7 @@
 use firstcome_domain::WebhookId;
 use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::value::Sealed;
+use zeroize::Zeroizing;
 
 use super::{BY_CLUSTER, BY_MASTER, SealError, key_version, open, seal};
 use crate::keys::{Keys, Version};
@@ -82,4 +83,22 @@ pub fn open_webhook_secret(
     let ring = keys.ring()?;
     let key = ring.own.webhook.get(key_version(BY_CLUSTER, sealed)?)?;
     open(BY_CLUSTER, key, &names, sealed)?.try_into().ok()
+}
+
+/// Seals what the cluster needs to call a service outside, such as a provider's keys.
+pub fn seal_credentials(keys: &Keys, owner: &str, plain: &[u8]) -> Result<Sealed, SealError> {
+    let ring = keys.ring().ok_or(SealError::KeyringUnknown)?;
+    let (number, key) = &ring.own.webhook.active;
+    seal(BY_CLUSTER, key, *number, &credentials_of(owner), plain).ok_or(SealError::Failed)
+}
+
+/// Opens such credentials. `None` if they are damaged.
+pub fn open_credentials(keys: &Keys, owner: &str, sealed: &Sealed) -> Option<Zeroizing<Vec<u8>>> {
+    let ring = keys.ring()?;
+    let key = ring.own.webhook.get(key_version(BY_CLUSTER, sealed)?)?;
+    open(BY_CLUSTER, key, &credentials_of(owner), sealed).map(Zeroizing::new)
+}
+
+const fn credentials_of(owner: &str) -> [&[u8]; 3] {
+    [b"service", owner.as_bytes(), b"credentials"]
 }

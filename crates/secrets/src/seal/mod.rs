@@ -22,7 +22,8 @@ use firstcome_fault::{Bug, armed};
 use rand::TryRng as _;
 
 pub use self::cluster::{
-    WEBHOOK_SECRET_BYTES, open_reason, open_webhook_secret, seal_reason, seal_webhook_secret,
+    WEBHOOK_SECRET_BYTES, open_credentials, open_reason, open_webhook_secret, seal_credentials,
+    seal_reason, seal_webhook_secret,
 };
 pub(crate) use self::cluster::{unwrap, wrap};
 pub use self::transient::{open_form, open_letter, seal_form, seal_letter};

@@ -9,17 +9,13 @@ use firstcome_domain::kernel::version::Level;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::shop::Profile;
-use firstcome_domain::user::User;
-use firstcome_domain::user::row::ActiveAdmins;
-use firstcome_domain::{Millis, UserId, View as _};
+use firstcome_domain::user::{User, active_admins};
+use firstcome_domain::{Millis, View as _};
 use firstcome_raft::ClusterStatus;
 use firstcome_storage::query::ReadView;
 
 use crate::mail::{self, MailOptions, MailTransport, Sender};
-use crate::payment::{PaymentOptions, Providers};
-
-/// How many admins are checked. A shop has a handful.
-const ADMINS_MAX: usize = 1000;
+use crate::payment::Providers;
 
 /// What the checklist needs to know besides the rows.
 #[derive(Clone, Copy)]
@@ -28,8 +24,6 @@ pub struct Surroundings<'a> {
     pub cluster: &'a ClusterStatus,
     /// The providers of this node.
     pub providers: &'a Providers,
-    /// Their settings.
-    pub payments: &'a PaymentOptions,
     /// How this node sends mail.
     pub mail: &'a MailOptions,
     /// Log time.
@@ -41,7 +35,7 @@ pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
     let run = if rows.level() < Level::SECOND { "Finalize the upgrade, then run" } else { "Run" };
     let shop = rows.shop();
     let items = [
-        ("payments", payments(node.providers, node.payments, &shop.profile)),
+        ("payments", payments(node.providers, &shop.profile)),
         ("mail", relay(node.mail, mail::alarms::held(rows, node.now))),
         ("backups", backups(node.cluster)),
         ("shop", address_and_zone(&shop.profile, run)),
@@ -71,15 +65,11 @@ fn finding(code: &'static str, advice: impl Into<String>) -> ChecklistFinding {
     ChecklistFinding { code: code.into(), advice: advice.into() }
 }
 
-fn payments(
-    providers: &Providers,
-    options: &PaymentOptions,
-    profile: &Profile,
-) -> Vec<ChecklistFinding> {
+fn payments(providers: &Providers, profile: &Profile) -> Vec<ChecklistFinding> {
     let mut found = Vec::new();
     let has_provider = providers.offers(Provider::Toss) || providers.offers(Provider::Stripe);
     if !has_provider && profile.payment_instructions.is_none() {
-        let advice = "Buyers cannot pay: set payments.stripe.* or payments.toss.* \
+        let advice = "Buyers cannot pay: run `firstcome connection set stripe` or `toss` \
                       (docs/sell/payments.md), or say how to pay by transfer with \
                       `firstcome shop set payment_instructions=TEXT`.";
         found.push(finding("provider", advice));
@@ -88,15 +78,15 @@ fn payments(
         let advice = "Anyone can buy without paying: set payments.sandbox = false.";
         found.push(finding("sandbox", advice));
     }
-    for (name, secret_file, client_key) in [
-        ("toss", &options.toss.secret_file, &options.toss.client_key),
-        ("stripe", &options.stripe.secret_file, &options.stripe.client_key),
-    ] {
-        if !secret_file.is_empty() && client_key.is_empty() {
+    for provider in [Provider::Toss, Provider::Stripe] {
+        let (name, Some(client_key)) = (provider.as_str(), providers.client_key(provider)) else {
+            continue;
+        };
+        if client_key.is_empty() {
             let advice = format!("The payment form cannot open: set payments.{name}.client_key.");
             found.push(finding("client_key", advice));
         } else if client_key.split('_').take(2).any(|part| part == "test") {
-            let advice = format!("Test keys take no money: put live ones into payments.{name}.*.");
+            let advice = format!("Test keys take no money: set live ones for {name}.");
             found.push(finding("test_keys", advice));
         }
     }
@@ -105,8 +95,8 @@ fn payments(
 
 fn relay(options: &MailOptions, held: Option<String>) -> Vec<ChecklistFinding> {
     if options.transport != MailTransport::Smtp {
-        let advice = "No mail is sent, so buyers cannot sign up: set mail.transport = \"smtp\", \
-                      mail.from and mail.smtp.*, then SPF, DKIM and DMARC (docs/sell/mail.md).";
+        let advice = "No mail is sent, so buyers cannot sign up: run `firstcome connection set smtp`, \
+                      then set up SPF, DKIM and DMARC (docs/sell/mail.md).";
         return vec![finding("relay", advice)];
     }
     let sender = (options.from == Sender::default()).then(|| {
@@ -116,7 +106,8 @@ fn relay(options: &MailOptions, held: Option<String>) -> Vec<ChecklistFinding> {
         )
     });
     let advice = "Gmail and Outlook reject mail without SPF, DKIM and DMARC, and the shop cannot see that: \
-                  set them up (docs/sell/mail.md), then set mail.dns_checked = true.";
+                  set them up (docs/sell/mail.md), then run `firstcome connection set smtp \
+                  --dns-checked`, or set mail.dns_checked = true.";
     let sender = sender.or((!options.dns_checked).then(|| finding("dns", advice)));
     let held = held.map(|why| {
         finding("held", format!("Mail waits, as {why}. Run `firstcome mail test --to ADDRESS`."))
@@ -176,7 +167,7 @@ fn legal_pages(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
 }
 
 fn second_factor(rows: &ReadView, run: &str) -> Vec<ChecklistFinding> {
-    let admins = rows.scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), ADMINS_MAX);
+    let admins = active_admins(rows);
     let has_one = |id| rows.get::<User>(id).is_some_and(|user| user.second_factor().is_some());
     let who = match admins.into_iter().filter(|id| !has_one(*id)).count() {
         0 => return Vec::new(),

@@ -5,7 +5,8 @@ mod second_factors;
 
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{
-    ApiKeyRevoke, EffectsHold, ProductSetStatus, RestoreSource, SalePause, SessionClose,
+    ApiKeyRevoke, CredentialsDrop, EffectsHold, ProductSetStatus, RestoreSource, SalePause,
+    SessionClose,
 };
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::product::Product;
@@ -14,7 +15,7 @@ use firstcome_domain::sale::Sale;
 use firstcome_domain::session::Session;
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::{
-    Action, Actor, ApiKeyId, Command, ProductId, Role, SaleId, SessionId, View as _,
+    Action, Actor, ApiKeyId, Command, Feature, ProductId, Role, SaleId, SessionId, View as _,
 };
 use firstcome_raft::Node;
 use firstcome_storage::query::ReadView;
@@ -36,6 +37,7 @@ const STAFF: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
 pub struct AfterRestore {
     /// The command that holds effects; `None` once it has been issued.
     hold: Option<EffectsHold>,
+    keeps_connections: bool,
     /// The next sale to check; `None` when all are done.
     sales: Next,
     products: Next,
@@ -58,10 +60,11 @@ impl Next {
 }
 
 impl AfterRestore {
-    /// For rows that came from this source.
-    pub fn new(source: RestoreSource) -> Self {
+    /// For rows that came from this source. A copy for a rehearsal must not keep the connections.
+    pub fn new(source: RestoreSource, keeps_connections: bool) -> Self {
         Self {
             hold: Some(EffectsHold { source }),
+            keeps_connections,
             sales: Next::default(),
             products: Next::default(),
         }
@@ -70,7 +73,10 @@ impl AfterRestore {
     /// The next commands; none at the end.
     pub fn next(&mut self, rows: &ReadView) -> Vec<Command> {
         if let Some(hold) = self.hold.take() {
-            return vec![by_staff(Action::EffectsHold(hold))];
+            let drop = CredentialsDrop { keeps_connections: self.keeps_connections };
+            let drop =
+                rows.level().has(Feature::Connections).then_some(Action::CredentialsDrop(drop));
+            return [Action::EffectsHold(hold)].into_iter().chain(drop).map(by_staff).collect();
         }
         let ended: Vec<Command> = rows
             .rows::<Session>(SessionId::new(0), STEP_ROWS)

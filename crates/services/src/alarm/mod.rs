@@ -16,7 +16,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 
-use crate::{draws, mail, payment};
+use crate::{acme, draws, mail, payment};
 
 /// How long before it expires a certificate raises an alarm: 14 days.
 const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
@@ -203,9 +203,17 @@ const CHECKS: &[Check] = &[
         remedy: "Repair backup.archive_dir on that machine, then take a backup.",
     },
     Check {
+        name: "cert_renewal",
+        test: Test::Rows(acme::alarm),
+        remedy: "Repair the cause, then run `firstcome certs renew`: docs/runbook/certificates.md",
+    },
+    Check {
         name: "cert_expiring",
         test: Test::Report(|report, now| {
-            let first = report.tls.certificates.iter().min_by_key(|it| it.expires_at)?;
+            // The cluster renews its own certificate, which may never last as long as the notice.
+            let all = report.tls.certificates.iter();
+            let all = all.filter(|it| it.usage != CertificateUsage::Acme || it.expires_at < now);
+            let first = all.min_by_key(|it| it.expires_at)?;
             let (setting, end) = (first.usage.setting(), first.expires_at);
             let ends = if end < now { "expired" } else { "expires" };
             (end < now.plus(CERTIFICATE_NOTICE_MS))

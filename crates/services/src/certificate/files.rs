@@ -66,19 +66,7 @@ impl TlsFiles {
             }
             None => WebPkiClientVerifier::no_client_auth(),
         };
-        let mut config =
-            ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
-                .with_safe_default_protocol_versions()
-                .expect("the provider has the default versions")
-                .with_client_cert_verifier(clients)
-                .with_cert_resolver(Arc::new(SingleCertAndKey::from(key)));
-        config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        // Stateless session tickets, because the default session cache is far too small for a
-        // crowd. The ticket key is new with each certificate, so no ticket outlives a change of
-        // `client_ca`.
-        config.ticketer = aws_lc_rs::Ticketer::new()
-            .map_err(|error| format!("tls.api: cannot make a key for session tickets: {error}"))?;
-        let certificate = ApiCertificate { config: Arc::new(config), der: own.der.clone() };
+        let certificate = ApiCertificate::new(&own, key, clients)?;
         Ok((certificate, infos(own, authorities)))
     }
 
@@ -120,11 +108,61 @@ pub(super) struct ApiCertificate {
 }
 
 impl ApiCertificate {
+    fn new(
+        own: &Entry,
+        key: CertifiedKey,
+        clients: Arc<dyn ClientCertVerifier>,
+    ) -> Result<Self, String> {
+        let mut config =
+            ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
+                .with_safe_default_protocol_versions()
+                .expect("the provider has the default versions")
+                .with_client_cert_verifier(clients)
+                .with_cert_resolver(Arc::new(SingleCertAndKey::from(key)));
+        config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+        // Stateless session tickets, because the default session cache is far too small for a
+        // crowd. The ticket key is new with each certificate, so no ticket outlives a change of
+        // `client_ca`.
+        config.ticketer = aws_lc_rs::Ticketer::new()
+            .map_err(|error| format!("tls.api: cannot make a key for session tickets: {error}"))?;
+        Ok(Self { config: Arc::new(config), der: own.der.clone() })
+    }
+
     /// Whether a client that asks for this name or IP address accepts it.
     pub(super) fn is_valid_for(&self, host: &str) -> bool {
         let parsed = ParsedCertificate::try_from(&self.der).ok();
         let pair = parsed.zip(ServerName::try_from(host).ok());
         pair.is_some_and(|(parsed, name)| verify_server_name(&parsed, &name).is_ok())
+    }
+}
+
+/// A certificate that an authority has issued by ACME, ready to be served.
+#[derive(Debug)]
+pub(crate) struct Issued {
+    pub(super) certificate: ApiCertificate,
+    pub(super) info: CertificateInfo,
+    begins_at: Millis,
+}
+
+impl Issued {
+    /// Reads a chain and its key in PEM, and checks that they are for this name.
+    pub(crate) fn read(pem: &[u8], name: &str) -> Result<Self, String> {
+        let unusable = |why: &dyn std::fmt::Display| format!("the certificate is unusable: {why}");
+        let mut entries = entries(pem, Usage::Acme).map_err(|why| unusable(&why))?;
+        let key = PrivateKeyDer::from_pem_slice(pem).map_err(|_| unusable(&"it has no key"))?;
+        let chain = entries.iter().map(|it| it.der.clone()).collect();
+        let key = CertifiedKey::from_der(chain, key, &aws_lc_rs::default_provider());
+        let (own, key) = (entries.swap_remove(0), key.map_err(|why| unusable(&why))?);
+        let certificate = ApiCertificate::new(&own, key, WebPkiClientVerifier::no_client_auth())?;
+        if !certificate.is_valid_for(name) {
+            return Err(unusable(&format!("it is not for {name}")));
+        }
+        Ok(Self { certificate, info: own.info, begins_at: own.begins_at })
+    }
+
+    /// The start and the end of its validity.
+    pub(crate) const fn validity(&self) -> (Millis, Millis) {
+        (self.begins_at, self.info.expires_at)
     }
 }
 
@@ -155,17 +193,21 @@ fn read(path: &Path, usage: Usage) -> Result<Vec<Entry>, String> {
     let unreadable = |why: &dyn std::fmt::Display| {
         format!("{}: no certificate can be read from {}: {why}", usage.setting(), path.display())
     };
-    let mut entries = Vec::new();
     let text = secret::read_pem(path).map_err(|why| unreadable(&why))?;
-    for der in CertificateDer::pem_slice_iter(text.as_bytes()) {
-        let der = der.map_err(|why| unreadable(&why))?;
-        let validity = certificate_validity(&der).ok_or_else(|| unreadable(&"it is not X.509"))?;
+    entries(text.as_bytes(), usage).map_err(|why| unreadable(&why))
+}
+
+fn entries(pem: &[u8], usage: Usage) -> Result<Vec<Entry>, String> {
+    let mut entries = Vec::new();
+    for der in CertificateDer::pem_slice_iter(pem) {
+        let der = der.map_err(|why| why.to_string())?;
+        let validity = certificate_validity(&der).ok_or("it is not X.509")?;
         let (begins_at, expires_at) = validity.into_inner();
         let fingerprint = hex::encode(Sha256::digest(&der)).chars().take(16).collect();
         let info = CertificateInfo { usage, fingerprint, issuer: None, expires_at };
         entries.push(Entry { der, begins_at, info });
     }
-    if entries.is_empty() { Err(unreadable(&"it has none in PEM")) } else { Ok(entries) }
+    if entries.is_empty() { Err("it has none in PEM".to_owned()) } else { Ok(entries) }
 }
 
 fn infos(own: Entry, authorities: Vec<Entry>) -> Vec<CertificateInfo> {

@@ -20,6 +20,7 @@ use prometheus_client::registry::Registry;
 use tokio_rustls::TlsAcceptor;
 
 use self::files::ApiCertificate;
+pub(crate) use self::files::Issued;
 pub use self::files::{TlsFiles, certificate_validity};
 
 /// A name in the certificate that the nodes share for REST, so that a proxy can check one for all.
@@ -36,6 +37,9 @@ type ChangedAt = Vec<Option<(i64, i64)>>;
 pub struct Certificates {
     peers: Option<(TlsFiles, Arc<NodeCertificate>)>,
     api: Option<(TlsFiles, RwLock<ApiCertificate>)>,
+    /// What the cluster has ordered by ACME, and the thumbprint of its account there.
+    issued: RwLock<Option<Issued>>,
+    thumbprint: RwLock<Option<String>>,
     /// The host of this member's REST address.
     host: Option<String>,
     /// The change times of the files just before they were last read. Locked while reading.
@@ -101,6 +105,27 @@ impl Certificates {
         self.api.as_ref().map(|(_, config)| Arc::clone(&config.read().config).into())
     }
 
+    /// The TLS acceptor for the next browser; `None` until there is a certificate.
+    pub fn browser_acceptor(&self) -> Option<TlsAcceptor> {
+        let issued = self.issued.read().as_ref().map(|it| Arc::clone(&it.certificate.config));
+        issued.map(Into::into).or_else(|| self.acceptor())
+    }
+
+    /// Shows this certificate to browsers from now on. Open connections stay.
+    pub(crate) fn serve(&self, issued: Issued) {
+        tracing::info!(fingerprint = issued.info.fingerprint, "browsers get a new certificate");
+        *self.issued.write() = Some(issued);
+    }
+
+    /// What the answer to an ACME challenge ends in.
+    pub fn thumbprint(&self) -> Option<String> {
+        self.thumbprint.read().clone()
+    }
+
+    pub(crate) fn set_thumbprint(&self, thumbprint: Option<String>) {
+        *self.thumbprint.write() = thumbprint;
+    }
+
     fn files(&self) -> impl Iterator<Item = &TlsFiles> {
         self.peers.iter().map(|it| &it.0).chain(self.api.iter().map(|it| &it.0))
     }
@@ -137,6 +162,7 @@ impl Certificates {
 impl CertificateStore for Certificates {
     fn report(&self) -> TlsReport {
         let mut report = self.report.lock().clone();
+        report.certificates.extend(self.issued.read().as_ref().map(|it| it.info.clone()));
         // Reported only for the shared certificate: any other may be meant for the shop's name
         // alone.
         if let Some((host, true)) = self.missing_host() {

@@ -5,6 +5,7 @@
 
 use std::fmt;
 
+use firstcome_domain::effect::row::AdminNotice;
 use firstcome_domain::value::Language;
 use serde::{Deserialize, Serialize};
 
@@ -46,6 +47,8 @@ pub enum Template {
     SignInCode { code: String },
     /// Somebody asked for a sign-in code, but the account requires its password.
     UsePassword,
+    /// Something happened that every admin must know of.
+    Admin(AdminNotice),
 }
 
 impl Template {
@@ -62,6 +65,7 @@ impl Template {
             Self::SecondFactorGuessed => "second_factor_guessed",
             Self::SignInCode { .. } => "sign_in_code",
             Self::UsePassword => "use_password",
+            Self::Admin(_) => "admin",
         }
     }
 }

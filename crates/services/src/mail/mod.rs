@@ -4,11 +4,11 @@
 //! An error says whether a retry can help and whether other mails would fail too, and a circuit
 //! breaker pauses sending while the server fails. No error or log line holds an address or a value.
 //!
-//! - `worker`: the outbox; `options`: the settings
+//! - `worker`: the outbox; `options`, `connection`: the settings, from the file or the rows
 //! - `letter`, `render`: mails about accounts; `order`: mails about orders; `mailing`: notices and messages
 //! - `storefront`, `accent`: the shop's look and links; `email`, `block`: the text and the HTML of a mail
 //! - `test_mail`: the one mail that bypasses the outbox
-//! - `file`, `smtp`: the transports; `error`: why a mail was not sent
+//! - `route`, `file`, `smtp`: the transports; `error`: why a mail was not sent
 //! - `reply`, `poison`: whether a rejection concerns one mail or all
 //! - `throttle`: the concurrency limit; `alarms`: when an operator is needed
 //!
@@ -17,6 +17,7 @@
 mod accent;
 pub mod alarms;
 mod block;
+mod connection;
 mod email;
 mod error;
 mod file;
@@ -27,6 +28,7 @@ mod order;
 mod poison;
 mod render;
 mod reply;
+mod route;
 mod smtp;
 mod storefront;
 mod test_mail;
@@ -34,20 +36,17 @@ mod throttle;
 mod worker;
 
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_domain::value::Language;
 use firstcome_i18n::Locale;
-use idna::domain_to_ascii;
-use lettre::message::header::ContentTransferEncoding;
-use lettre::message::header::{HeaderName, HeaderValue};
-use lettre::message::{Body, Mailbox, MultiPart};
-use lettre::{Address, Message};
-use parking_lot::Mutex;
+use parking_lot::{Mutex, RwLock};
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
 use tokio::time::Instant;
 
+pub(crate) use self::connection::RelayLogin;
 pub use self::email::Email;
 pub use self::error::{Cause, MailError, MailSetupError};
 use self::file::FileTransport;
@@ -56,6 +55,7 @@ pub use self::options::{
     InvalidText, MailOptions, MailTransport, ResetUrl, Sender, ShopName, SmtpOptions, SmtpTls,
 };
 use self::poison::PoisonDetector;
+use self::route::{Route, Transport};
 use self::smtp::SmtpTransport;
 pub use self::storefront::Storefront;
 pub use self::test_mail::TestReport;
@@ -70,8 +70,9 @@ const PAUSE_MAX: Duration = Duration::from_secs(15);
 
 /// Sends mail.
 pub struct Mailer {
-    options: MailOptions,
-    transport: Transport,
+    /// What `cluster.toml` says. If it names a relay, it wins over the cluster's connection.
+    configured: Arc<Route>,
+    stored: RwLock<Option<Arc<Route>>>,
     breaker: Mutex<Breaker>,
     throttle: Mutex<Throttle>,
     poison: Mutex<PoisonDetector>,
@@ -110,12 +111,6 @@ impl std::fmt::Debug for Mailer {
     }
 }
 
-enum Transport {
-    File(FileTransport),
-    Smtp(SmtpTransport),
-    None,
-}
-
 impl Mailer {
     /// How long a connection waits for the next mail. Servers close a silent one after five minutes,
     /// some sooner.
@@ -133,17 +128,43 @@ impl Mailer {
             MailTransport::None => Transport::None,
         };
         Ok(Self {
-            options: options.clone(),
-            transport,
+            configured: Arc::new(Route { options: options.clone(), transport }),
+            stored: RwLock::default(),
             breaker: Mutex::new(Breaker::pausing_between(PAUSE_MIN, PAUSE_MAX)),
             throttle: Mutex::new(Throttle::new(options.connections.try_into().unwrap_or(1))),
             poison: Mutex::default(),
         })
     }
 
+    /// Uses the cluster's connection from now on, or none. Mail that the old relay held leaves at once.
+    pub(crate) fn connect(&self, route: Option<Route>) {
+        *self.stored.write() = route.map(Arc::new);
+        self.breaker.lock().reset();
+    }
+
+    /// The settings of `cluster.toml`.
+    pub(crate) fn configured(&self) -> &MailOptions {
+        &self.configured.options
+    }
+
+    /// Whether those name a relay.
+    pub(crate) fn is_configured(&self) -> bool {
+        matches!(self.configured.transport, Transport::Smtp(_))
+    }
+
+    pub(crate) fn route(&self) -> Arc<Route> {
+        let stored = self.stored.read().clone().filter(|_| !self.is_configured());
+        stored.unwrap_or_else(|| Arc::clone(&self.configured))
+    }
+
+    /// The settings that are in use.
+    pub fn options(&self) -> MailOptions {
+        self.route().options.clone()
+    }
+
     /// How much may be sent now. The caller must respect this limit.
     pub(crate) fn capacity(&self) -> Capacity {
-        if matches!(self.transport, Transport::None) {
+        if matches!(self.route().transport, Transport::None) {
             return Capacity::Held;
         }
         match self.breaker() {
@@ -157,10 +178,11 @@ impl Mailer {
 
     /// Sends the mail of an effect, or says why not. A retry has the same `Message-ID`.
     pub async fn send(&self, effect: &str, email: &Email) -> Result<(), MailError> {
-        let message = self.message(effect, email)?;
+        let route = self.route();
+        let message = route.message(effect, email)?;
         let attempt = Attempt::begin(&self.breaker).map_err(MailError::breaker_open)?;
         let (_in_flight, began) = (InFlight::begin(&self.throttle), Instant::now());
-        let sent = match &self.transport {
+        let sent = match &route.transport {
             Transport::None => Err(MailError::not_configured()),
             Transport::File(folder) => folder.send(effect, message.formatted()).await,
             Transport::Smtp(server) => server.send(message.envelope(), &message.formatted()).await,
@@ -183,7 +205,7 @@ impl Mailer {
 
     /// Closes the connections that have been idle for this long.
     pub(crate) fn close_idle(&self, time: Duration) {
-        if let Transport::Smtp(server) = &self.transport {
+        if let Transport::Smtp(server) = &self.route().transport {
             server.close_idle(time);
         }
     }
@@ -204,59 +226,11 @@ impl Mailer {
         let allowed = ConstGauge::new(u32::try_from(allowed).unwrap_or(u32::MAX));
         registry.register("mail_connections", "Mails that may be sent at once now", allowed);
     }
-
-    /// Builds the MIME message.
-    fn message(&self, effect: &str, email: &Email) -> Result<Message, MailError> {
-        // The id becomes a file name and part of a header, so its characters are restricted.
-        if effect.is_empty()
-            || !effect.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
-        {
-            return Err(MailError::refused("effect_invalid"));
-        }
-        let recipient = address(&email.recipient).ok_or(MailError::refused("recipient_invalid"))?;
-        let from = self.options.from.mailbox_of(email.sender_name.as_deref());
-        let mut builder = Message::builder().from(from.clone());
-        // A server may refuse non-ASCII characters in a header, and then every mail would fail.
-        let seller = email.reply_to.as_deref().and_then(address).filter(|it| it.user().is_ascii());
-        if let Some(seller) = seller {
-            builder = builder.reply_to(Mailbox::new(None, seller));
-        }
-        builder
-            .to(Mailbox::new(None, recipient))
-            .subject(&email.subject)
-            .message_id(Some(format!("<{effect}@{}>", from.email.domain())))
-            .raw_header(HeaderValue::new(
-                HeaderName::new_from_ascii_str("Auto-Submitted"),
-                "auto-generated".to_owned(),
-            ))
-            .multipart(MultiPart::alternative_plain_html(
-                searchable(&email.text),
-                Body::new(email.html.clone()),
-            ))
-            .map_err(|_| MailError::refused("recipient_invalid"))
-    }
-}
-
-/// Encodes a text so that its codes and links stay readable in a mail file. lettre would choose base64
-/// for a text that is mostly not ASCII.
-fn searchable(text: &str) -> Body {
-    let body = Body::new(text.to_owned());
-    if body.encoding() != ContentTransferEncoding::Base64 {
-        return body;
-    }
-    Body::new_with_encoding(text.to_owned(), ContentTransferEncoding::QuotedPrintable)
-        .unwrap_or(body)
 }
 
 /// The texts of a language, or the English ones if this node has none for it.
 fn locale_of(language: Language) -> Locale {
     Locale::from_tag(language.tag()).unwrap_or(Locale::ENGLISH)
-}
-
-/// An address with its domain in ASCII, as every server takes it.
-fn address(text: &str) -> Option<Address> {
-    let (user, domain) = text.rsplit_once('@')?;
-    Address::new(user, domain_to_ascii(domain).ok()?).ok()
 }
 
 #[cfg(test)]

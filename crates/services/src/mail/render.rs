@@ -2,6 +2,7 @@
 //!
 //! A mail is a subject and a list of blocks. A new kind of mail is an arm in [`content`].
 
+use firstcome_domain::effect::row::AdminNotice;
 use firstcome_i18n::{Args, Locale};
 
 use super::block::Block;
@@ -24,6 +25,13 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
     // Codes and tokens are blocks, so that no translation can drop them or put them in a subject.
     let mut variables = Args::new();
     variables.set("shop", shop.name.as_str());
+    match template {
+        Template::Admin(AdminNotice::ConnectionChanged(it)) => variables.set("name", it.as_str()),
+        Template::Admin(AdminNotice::HostJoined(number)) => {
+            variables.set("name", format!("n{number}"));
+        }
+        _ => {}
+    }
     let message = |id: &str| locale.format(id, Some(&variables));
     let text = |id: &str| Block::Text(message(id));
     let (subject, mut body) = match template {
@@ -70,6 +78,15 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
         Template::SecondFactorGuessed => {
             ("mail-second-factor-guessed-subject", vec![text("mail-second-factor-guessed-body")])
         }
+        Template::Admin(AdminNotice::ConnectionChanged(_)) => {
+            ("mail-connection-subject", vec![text("mail-connection-body"), text("mail-key-outro")])
+        }
+        Template::Admin(AdminNotice::HostJoined(_)) => {
+            ("mail-joined-subject", vec![text("mail-joined-body"), text("mail-key-outro")])
+        }
+        Template::Admin(AdminNotice::PaymentInstructionsChanged) => {
+            ("mail-instructions-subject", vec![text("mail-instructions-body")])
+        }
     };
     if let Some((label, page)) = page_of(template) {
         body.extend(shop.button(message(label), page));
@@ -80,7 +97,7 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
 /// The page that a mail ends with, and the label of its button.
 const fn page_of(template: &Template) -> Option<(&'static str, Page)> {
     match template {
-        Template::PasswordReset { .. } | Template::SignInCode { .. } => None,
+        Template::PasswordReset { .. } | Template::SignInCode { .. } | Template::Admin(_) => None,
         Template::SignUpCode { .. } | Template::EmailChangeCode { .. } | Template::EmailChanged => {
             Some(("mail-link-home", Page::Home))
         }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use firstcome_input::secret;
 use firstcome_secrets::keys::read_secret_file;
-use lettre::address::Envelope;
+use lettre::address::{Address, Envelope};
 use lettre::transport::smtp::Error;
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{
@@ -66,8 +66,21 @@ impl SmtpTransport {
     /// Reads the password and the authorities. `domain` is the name that the client sends in
     /// `EHLO`.
     pub(super) fn new(options: &SmtpOptions, domain: &str) -> Result<Self, MailSetupError> {
-        let credentials = credentials(options)?;
-        let parameters = || tls_parameters(options);
+        let login = login(options)?;
+        let file = Some(Path::new(&options.ca_file)).filter(|_| !options.ca_file.is_empty());
+        Self::with(options, domain, login, file.map(read_authorities).transpose()?)
+    }
+
+    /// Like `new`, with user and password, and with authorities unless those of the operating system
+    /// count.
+    pub(super) fn with(
+        options: &SmtpOptions,
+        domain: &str,
+        login: Option<(String, String)>,
+        authorities: Option<Vec<CertificateDer<'static>>>,
+    ) -> Result<Self, MailSetupError> {
+        let credentials = login.map(|(user, password)| Credentials::new(user, password));
+        let parameters = || tls_parameters(options, authorities);
         let port = u16::try_from(options.port).ok().filter(|port| *port > 0);
         Ok(Self {
             host: options.host.clone(),
@@ -83,6 +96,24 @@ impl SmtpTransport {
             data_timeout: options.data_timeout,
             idle: Mutex::default(),
         })
+    }
+
+    /// `host:port`
+    pub(super) fn address(&self) -> String {
+        format!("{}:{}", self.host, self.port)
+    }
+
+    /// Connects, logs in and names the sender, and then leaves.
+    pub(super) async fn test(&self, sender: &Address) -> Result<(), MailError> {
+        let connected = self.within_timeout(self.connect()).await;
+        let mut connection = connected.map_err(MailError::in_greeting)?;
+        self.within_timeout(async {
+            let named = connection.command(Mail::new(Some(sender.clone()), Vec::new())).await;
+            named.map_err(|error| classify(Step::Sender, &error))
+        })
+        .await?;
+        drop(timeout(WAKE_TIME, connection.quit()).await);
+        Ok(())
     }
 
     /// Hands a mail over to the server. On any error its connection is dropped, and thereby closed.
@@ -250,7 +281,7 @@ fn io_cause(error: &Error) -> Option<&std::io::Error> {
     None
 }
 
-fn credentials(options: &SmtpOptions) -> Result<Option<Credentials>, MailSetupError> {
+fn login(options: &SmtpOptions) -> Result<Option<(String, String)>, MailSetupError> {
     if options.user.is_empty() {
         return Ok(None);
     }
@@ -258,14 +289,16 @@ fn credentials(options: &SmtpOptions) -> Result<Option<Credentials>, MailSetupEr
     let text = read_secret_file(path).map_err(MailSetupError::Password)?;
     let password = secret::password(&text).ok().filter(|line| !line.contains(char::is_control));
     let password = password.ok_or_else(|| MailSetupError::NoPassword { path: path.to_owned() })?;
-    Ok(Some(Credentials::new(options.user.clone(), password.to_owned())))
+    Ok(Some((options.user.clone(), password.to_owned())))
 }
 
-fn tls_parameters(options: &SmtpOptions) -> Result<TlsParameters, MailSetupError> {
-    let (found, place) = if options.ca_file.is_empty() {
-        (rustls_native_certs::load_native_certs().certs, "the operating system".to_owned())
-    } else {
-        (read_authorities(Path::new(&options.ca_file))?, options.ca_file.clone())
+fn tls_parameters(
+    options: &SmtpOptions,
+    authorities: Option<Vec<CertificateDer<'static>>>,
+) -> Result<TlsParameters, MailSetupError> {
+    let (found, place) = match authorities {
+        Some(found) => (found, options.ca_file.clone()),
+        None => (rustls_native_certs::load_native_certs().certs, "the operating system".to_owned()),
     };
     let none = || MailSetupError::NoAuthorities(place.clone());
     let mut builder =

@@ -5,7 +5,7 @@ use firstcome_i18n::{Locale, text};
 
 use super::block::Block;
 use super::storefront::Page;
-use super::{Email, MailError, Mailer, Storefront, Transport};
+use super::{Email, Mailer, Storefront};
 
 /// Characters of a reply that are reported.
 const REPLY_CHARS_MAX: usize = 500;
@@ -22,7 +22,7 @@ impl Mailer {
     /// Sends a test mail now, over a new connection. A hold does not stop it, and its result neither
     /// starts nor ends one.
     pub async fn send_test(&self, to: &str, locale: Locale, profile: &Profile) -> TestReport {
-        let shop = Storefront::new(&self.options, profile);
+        let shop = Storefront::new(self.configured(), profile);
         let name = shop.name.as_str();
         let mut body = vec![Block::Text(text!(locale, "mail-test-body", shop = name))];
         body.extend(shop.button(text!(locale, "mail-link-home", shop = name), Page::Home));
@@ -38,31 +38,19 @@ impl Mailer {
         profile: &Profile,
         (subject, text): (String, String),
     ) -> TestReport {
-        let shop = Storefront::new(&self.options, profile);
+        let shop = Storefront::new(self.configured(), profile);
         let subject = text!(locale, "mailing-test-subject", subject = subject);
         self.report_on(&Email::new(to.to_owned(), locale, &shop, subject, vec![Block::Lines(text)]))
             .await
     }
 
     async fn report_on(&self, email: &Email) -> TestReport {
-        let (code, reply) = match self.send_at_once(email).await {
+        let (code, reply) = match self.route().send_at_once(email).await {
             Ok(reply) => (None, reply),
             Err(error) => (Some(error.code), error.explanation()),
         };
         let printable = |c: char| if c.is_control() { ' ' } else { c };
         let reply = reply.map(|text| text.chars().take(REPLY_CHARS_MAX).map(printable).collect());
         TestReport { code, reply }
-    }
-
-    async fn send_at_once(&self, email: &Email) -> Result<Option<String>, MailError> {
-        let id = format!("test_{:032x}", rand::random::<u128>());
-        let message = self.message(&id, email)?;
-        match &self.transport {
-            Transport::None => Err(MailError::not_configured()),
-            Transport::File(folder) => folder.send(&id, message.formatted()).await.map(|()| None),
-            Transport::Smtp(server) => {
-                server.send_unpooled(message.envelope(), &message.formatted()).await.map(Some)
-            }
-        }
     }
 }

@@ -142,6 +142,12 @@ impl Breaker {
         }
     }
 
+    /// Forgets all failures: the service is reached in another way now.
+    pub(crate) fn reset(&mut self) {
+        (self.failures, self.openings) = (0, 0);
+        self.enter(Phase::Closed);
+    }
+
     /// Its state, for the console and the metrics.
     pub fn view(&self, now: Instant) -> BreakerView {
         let (state, retry_in) = match self.phase {

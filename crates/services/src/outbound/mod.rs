@@ -5,6 +5,7 @@
 
 mod address;
 pub mod breaker;
+pub(crate) mod check;
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
@@ -162,8 +163,26 @@ impl Connection {
         tls: Option<&TlsConnector>,
         allowed: impl Fn(IpAddr) -> bool,
     ) -> Result<Self, ConnectError> {
-        let addresses = resolve(url, allowed).await?;
-        let stream = TcpStream::connect(&*addresses).await.map_err(ConnectError::Connect)?;
+        Self::open_at(&resolve(url, allowed).await?, url, tls).await
+    }
+
+    /// Connects to the host of a URL, but expects a certificate for this name there.
+    pub async fn open_as(
+        url: &WebUrl,
+        name: Option<&str>,
+        tls: Option<&TlsConnector>,
+    ) -> Result<Self, ConnectError> {
+        let host = name.unwrap_or(&url.host).to_owned();
+        Self::open_at(&resolve(url, |_| true).await?, &WebUrl { host, ..url.clone() }, tls).await
+    }
+
+    /// Connects to one of these addresses, and expects the host of the URL there.
+    pub(crate) async fn open_at(
+        addresses: &[SocketAddr],
+        url: &WebUrl,
+        tls: Option<&TlsConnector>,
+    ) -> Result<Self, ConnectError> {
+        let stream = TcpStream::connect(addresses).await.map_err(ConnectError::Connect)?;
         // Sends a small request at once. An error is ignored, because it only delays the request.
         drop(stream.set_nodelay(true));
         if !url.is_encrypted {

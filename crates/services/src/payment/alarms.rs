@@ -26,7 +26,14 @@ pub fn review(rows: &ReadView, _: Millis) -> Option<String> {
 
 /// A provider refuses the account, or cannot be understood.
 pub fn provider(rows: &ReadView, now: Millis) -> Option<String> {
-    let all: Vec<_> = current(rows, now).iter().map(|(_, it)| sentence(it)).collect();
+    of_provider(rows, None, now)
+}
+
+/// Like [`provider`], for one of them or for all.
+pub(crate) fn of_provider(rows: &ReadView, only: Option<Provider>, now: Millis) -> Option<String> {
+    let mut all = current(rows, now);
+    all.retain(|(_, it)| only.is_none_or(|only| it.provider == only));
+    let all: Vec<_> = all.iter().map(|(_, it)| sentence(it)).collect();
     (!all.is_empty()).then(|| all.join("; "))
 }
 

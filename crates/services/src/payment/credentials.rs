@@ -9,7 +9,7 @@ use firstcome_input::secret::{self, SecretError};
 use firstcome_secrets::keys::{KeyError, read_secret_file};
 use zeroize::Zeroizing;
 
-use super::options::{PaymentSetupError, SECRET_IN_CLIENT_KEY, is_kind};
+use super::options::{PaymentSetupError, SECRET_IN_CLIENT_KEY, is_kind, is_secret};
 
 /// The one key of a file.
 pub(super) fn read_secret(
@@ -64,7 +64,7 @@ pub(super) fn check_pair(
         let expected = "the secret key alone, not the key for the browser or a webhook secret";
         return Err(PaymentSetupError::Secret { key: secret_setting, expected });
     }
-    if client.trim() == secret {
+    if client.trim() == secret || is_secret(client) {
         return wrong(client_setting, SECRET_IN_CLIENT_KEY);
     }
     if is_kind(client, &["gck"]) {

@@ -36,7 +36,7 @@ pub(super) trait Gateway: Send + Sync {
     }
 
     /// What the buyer's browser needs to pay.
-    fn checkout(&self, order: &Order) -> Option<Checkout<'_>>;
+    fn checkout(&self, order: &Order) -> Option<Checkout>;
 
     /// Whether a callback comes from the provider, if it signs its callbacks.
     fn is_authentic(&self, _: &HeaderMap, _body: &[u8], _now: Millis) -> bool {
@@ -51,6 +51,12 @@ pub(super) trait Gateway: Send + Sync {
     /// What has failed or worked since it was last recorded.
     fn notes(&self) -> Option<&Notes> {
         None
+    }
+
+    /// Whether this account has a payment. Without a name, it asks for one that nobody has, which
+    /// still tests the key.
+    fn has_payment<'a>(&'a self, _: &'a Permit<'a>, _name: Option<&'a str>) -> Response<'a, bool> {
+        Box::pin(ready(Ok(false)))
     }
 
     /// Whether the provider has canceled the object that [`Self::create`] made.
@@ -162,9 +168,9 @@ impl ProviderRequest<'_> {
 }
 
 /// What the buyer's browser needs to pay.
-pub struct Checkout<'g> {
+pub struct Checkout {
     /// The public key of the shop.
-    pub client_key: &'g str,
+    pub client_key: String,
     /// The provider's order id for the next attempt, if the browser has to supply it.
     pub order_id: Option<String>,
     /// The provider's form refuses to open with a longer e-mail address.

@@ -58,9 +58,8 @@ pub(super) async fn record_notes(node: &Node, providers: &Providers) {
     loop {
         tokio::time::sleep(PERIOD).await;
         for provider in Provider::ALL {
-            let Some(notes) = providers.gateway(provider).and_then(|it| it.notes()) else {
-                continue;
-            };
+            let gateway = providers.gateway(provider);
+            let Some(notes) = gateway.as_ref().and_then(|it| it.notes()) else { continue };
             let taken = std::mem::take(&mut *notes.0.lock());
             for (subject, code) in taken {
                 let report =
@@ -98,9 +97,11 @@ async fn record(node: &Node, report: IncidentReport) -> Option<()> {
 pub(super) fn sentence(IncidentReport { provider, subject, code }: &IncidentReport) -> String {
     let (name, code) = (provider.as_str(), code.as_deref().unwrap_or_default());
     match subject.as_str() {
-        KEY => format!("{name} refuses the key in payments.{name}.secret_file ({code})"),
+        KEY => format!(
+            "{name} refuses the secret key of its connection or of payments.{name}.secret_file ({code})"
+        ),
         SIGNATURE | THIN_SIGNATURE => format!(
-            "the signatures of {name}'s webhooks ({code}) do not match payments.{name}.webhook_secret_file"
+            "the signatures of {name}'s webhooks ({code}) do not match its connection or payments.{name}.webhook_secret_file"
         ),
         EVENT => format!("{name} sent a webhook event that cannot be read ({code})"),
         REPLY => format!("{name} sent a reply that cannot be read ({code})"),

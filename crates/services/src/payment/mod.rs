@@ -8,6 +8,7 @@
 //!
 //! - `gateway`: the one trait that `stripe`, `toss` and the `sandbox` implement
 //! - `options`, `credentials`: what the settings say, and the keys that they name
+//! - `connection`: keys that the cluster stores instead
 //! - `limiter`, `http`: rate limits, and the HTTP client
 //! - `callback`: which callbacks are worth a call
 //! - `incidents`, `alarms`: failures that an operator must know about
@@ -16,6 +17,7 @@
 
 pub mod alarms;
 mod callback;
+pub(crate) mod connection;
 mod credentials;
 mod gateway;
 mod http;
@@ -30,6 +32,7 @@ mod toss;
 mod worker;
 
 use std::fmt;
+use std::sync::Arc;
 use std::time::Duration;
 
 use ::http::HeaderMap;
@@ -38,10 +41,11 @@ use firstcome_domain::order::Order;
 use firstcome_domain::payment::facts::Unpayable;
 use firstcome_domain::payment::{CallKind, Provider};
 use firstcome_domain::value::Money;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, RwLock};
 use tokio::time::Instant;
 
 pub use self::callback::{Callback, CallbackError, Claim};
+use self::connection::Account;
 pub use self::gateway::description;
 use self::gateway::{CallError, Checkout, Failure, Gateway};
 use self::limiter::Limiter;
@@ -66,25 +70,26 @@ const BUYER_PAUSES: (Duration, Duration) = (Duration::from_secs(5), Duration::fr
 
 /// The providers that a node can call.
 pub struct Providers {
-    /// Whether buyers may pay with play money. Payments that have begun are finished either way.
-    offers_sandbox: bool,
+    options: PaymentOptions,
     /// In the order of [`Provider::ALL`].
     links: [Channel; Provider::ALL.len()],
 }
 
 /// One provider, and the state of this node's calls to it.
 struct Channel {
-    /// `None` if the settings do not name the provider.
-    gateway: Option<Box<dyn Gateway>>,
+    /// What `cluster.toml` names. It wins over the cluster's connection.
+    configured: Option<Account>,
+    stored: RwLock<Option<Account>>,
     limiter: Limiter,
     /// One for each kind of call: a key may lack the permission for one kind alone.
     breakers: [Mutex<Breaker>; CallKind::ALL.len()],
 }
 
 impl Channel {
-    fn new(gateway: Option<impl Gateway + 'static>, limiter: Limiter) -> Self {
-        let gateway = gateway.map(|gateway| Box::new(gateway) as Box<dyn Gateway>);
-        let channel = Self { gateway, limiter, breakers: Default::default() };
+    fn new(gateway: Option<impl Gateway + 'static>, client_key: &str, limiter: Limiter) -> Self {
+        let account = |it| Account { gateway: Arc::new(it), client_key: client_key.to_owned() };
+        let (configured, stored) = (gateway.map(account), RwLock::default());
+        let channel = Self { configured, stored, limiter, breakers: Default::default() };
         for kind in [CallKind::Create, CallKind::Confirm] {
             *channel.breaker(kind).lock() =
                 Breaker::pausing_between(BUYER_PAUSES.0, BUYER_PAUSES.1);
@@ -93,12 +98,16 @@ impl Channel {
     }
 
     fn sandbox() -> Self {
-        Self::new(Some(Sandbox), Limiter::new(ProviderLimits::UNPUBLISHED, Duration::ZERO))
+        Self::new(Some(Sandbox), "", Limiter::new(ProviderLimits::UNPUBLISHED, Duration::ZERO))
     }
 
-    fn gateway(&self) -> Result<&dyn Gateway, CallError> {
+    fn account(&self) -> Option<Account> {
+        self.configured.clone().or_else(|| self.stored.read().clone())
+    }
+
+    fn gateway(&self) -> Result<Arc<dyn Gateway>, CallError> {
         let missing = CallError { code: "not_configured", kind: Failure::Misconfigured };
-        self.gateway.as_deref().ok_or(missing)
+        self.account().map(|it| it.gateway).ok_or(missing)
     }
 
     fn breaker(&self, kind: CallKind) -> &Mutex<Breaker> {
@@ -132,10 +141,37 @@ impl Providers {
     }
 
     fn of(options: &PaymentOptions, toss: Option<Toss>, stripe: Option<Stripe>) -> Self {
-        let toss = Channel::new(toss, Limiter::new(options.toss.limits, toss::RESPONSE_TIMEOUT));
-        let stripe =
-            Channel::new(stripe, Limiter::new(options.stripe.limits, stripe::RESPONSE_TIMEOUT));
-        Self { offers_sandbox: options.sandbox, links: [Channel::sandbox(), toss, stripe] }
+        let limiter = Limiter::new(options.toss.limits, toss::RESPONSE_TIMEOUT);
+        let toss = Channel::new(toss, &options.toss.client_key, limiter);
+        let limiter = Limiter::new(options.stripe.limits, stripe::RESPONSE_TIMEOUT);
+        let stripe = Channel::new(stripe, &options.stripe.client_key, limiter);
+        Self { options: options.clone(), links: [Channel::sandbox(), toss, stripe] }
+    }
+
+    /// Uses the cluster's connection from now on, or none. Failures with the old keys no longer count.
+    pub(crate) fn connect(&self, provider: Provider, account: Option<Account>) {
+        let link = self.link(provider);
+        *link.stored.write() = account;
+        link.breakers.iter().for_each(|breaker| breaker.lock().reset());
+    }
+
+    pub(crate) fn account(&self, provider: Provider) -> Option<Account> {
+        self.link(provider).account()
+    }
+
+    /// Whether `cluster.toml` has the keys of a provider.
+    pub(crate) fn is_configured(&self, provider: Provider) -> bool {
+        self.link(provider).configured.is_some()
+    }
+
+    /// The public key for browsers, if the provider is set.
+    pub(crate) fn client_key(&self, provider: Provider) -> Option<String> {
+        self.account(provider).map(|it| it.client_key)
+    }
+
+    /// The settings of this node.
+    pub const fn options(&self) -> &PaymentOptions {
+        &self.options
     }
 
     /// Shortens the pauses after failures, for tests.
@@ -162,8 +198,8 @@ impl Providers {
         &self.links[usize::from(provider.number())]
     }
 
-    fn gateway(&self, provider: Provider) -> Option<&dyn Gateway> {
-        self.link(provider).gateway.as_deref()
+    fn gateway(&self, provider: Provider) -> Option<Arc<dyn Gateway>> {
+        self.link(provider).gateway().ok()
     }
 
     /// The breaker state of the provider's kind of call that has failed the most.
@@ -174,9 +210,9 @@ impl Providers {
         views.into_iter().max_by_key(badness).unwrap_or(views[0])
     }
 
-    /// Whether buyers can pay with this provider.
+    /// Whether buyers can pay with this provider. Sandbox payments that have begun are finished either way.
     pub fn offers(&self, provider: Provider) -> bool {
-        self.gateway(provider).is_some() && (provider != Provider::Sandbox || self.offers_sandbox)
+        self.gateway(provider).is_some() && (provider != Provider::Sandbox || self.options.sandbox)
     }
 
     /// Why a provider would refuse a total, as far as that is known without asking it.
@@ -193,7 +229,7 @@ impl Providers {
     }
 
     /// What the browser needs to pay for an order in the way that its buyer chose.
-    pub fn checkout(&self, order: &Order) -> Option<Checkout<'_>> {
+    pub fn checkout(&self, order: &Order) -> Option<Checkout> {
         self.gateway(order.payment.method.as_ref()?.provider)?.checkout(order)
     }
 

@@ -114,7 +114,7 @@ impl PaymentOptions {
 }
 
 /// Whether a key of either provider must not be shown to buyers.
-fn is_secret(key: &str) -> bool {
+pub(super) fn is_secret(key: &str) -> bool {
     is_kind(key, &["sk", "rk", "gsk", "whsec"])
 }
 

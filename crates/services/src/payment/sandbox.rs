@@ -38,7 +38,7 @@ const TIMEOUT: CallError = CallError { code: "timeout", kind: Failure::Unknown }
 pub(super) struct Sandbox;
 
 impl Gateway for Sandbox {
-    fn checkout(&self, _: &Order) -> Option<Checkout<'_>> {
+    fn checkout(&self, _: &Order) -> Option<Checkout> {
         None
     }
 

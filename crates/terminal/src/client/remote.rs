@@ -7,7 +7,7 @@ use anyhow::Context as _;
 use firstcome_api_types::operation::Request;
 use firstcome_api_types::order::OrderBody;
 use firstcome_domain::{Role, UserId};
-use firstcome_secrets::keys::Keys;
+use firstcome_secrets::keys::{Keys, MasterKey};
 
 use super::http::Client;
 use super::http::proof::named_by_login;
@@ -163,17 +163,29 @@ impl Remote {
         }
     }
 
+    /// Like [`Self::client`] for an admin. Without a session or a key, it takes the key of this host.
+    pub fn operator_client(&self) -> anyhow::Result<Client> {
+        let has_key =
+            || credentials::find_on_host(self.key_file.as_ref()).is_ok_and(|it| it.is_some());
+        if self.known()?.is_none() && has_key() {
+            self.client_of_key(Role::Admin)
+        } else {
+            self.client(Role::Admin)
+        }
+    }
+
+    /// The master key that [`Self::client_of_key`] uses.
+    pub fn master_key(&self) -> Result<MasterKey, ExitError> {
+        credentials::require_master(self.key_file.as_ref())
+    }
+
     /// A client with a token from the master key, even if a user is logged in.
     pub fn client_of_key(&self, role: Role) -> anyhow::Result<Client> {
         if let Some(token) = self.token.clone() {
             return self.endpoint.client_with(Some(token));
         }
-        let master = credentials::require_master(self.key_file.as_ref())?;
-        self.endpoint.client_with(Some(self.mint(
-            &credentials::derive(&master)?,
-            fresh_user(),
-            role,
-        )))
+        let keys = credentials::derive(&self.master_key()?)?;
+        self.endpoint.client_with(Some(self.mint(&keys, fresh_user(), role)))
     }
 
     /// A client of the customer who placed the order at this path for staff. Without a session or a

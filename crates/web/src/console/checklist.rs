@@ -97,20 +97,17 @@ fn row(v: &Visit, item: &ChecklistItem, to: &str) -> Markup {
 }
 
 fn title_and_remedy(v: &Visit, name: &str) -> (String, Markup) {
-    let in_file = |keys: &[&str]| {
-        let keys = html! { @for (at, key) in keys.iter().enumerate() { @if at > 0 { ", " } code { (key) } } };
-        html! { p.hint { (fill(&text!(v, "checklist-in-file", settings = SLOT), &keys)) } }
-    };
+    let setting = html! { code { "backup.dir" } };
+    let in_file =
+        html! { p.hint { (fill(&text!(v, "checklist-in-file", settings = SLOT), &setting)) } };
     let link = |path: &str, label: String| html! { p { a href=(path) { (label) } } };
     let in_profile =
         |part: &str| link(&format!("/console/shop#{part}"), text!(v, "checklist-edit-shop"));
+    let connections = || link("/console/connections", text!(v, "checklist-see-connections"));
     match name {
-        "payments" => (text!(v, "checklist-payments"), in_file(&["payments.*"])),
-        "mail" => (
-            text!(v, "checklist-mail"),
-            in_file(&["mail.transport", "mail.from", "mail.smtp.*", "mail.dns_checked"]),
-        ),
-        "backups" => (text!(v, "checklist-backups"), in_file(&["backup.dir"])),
+        "payments" => (text!(v, "checklist-payments"), connections()),
+        "mail" => (text!(v, "checklist-mail"), connections()),
+        "backups" => (text!(v, "checklist-backups"), in_file),
         "shop" => (text!(v, "checklist-shop"), in_profile("brand")),
         "seller" => (text!(v, "checklist-seller"), in_profile("seller")),
         "legal_pages" => (text!(v, "checklist-legal-pages"), in_profile("pages")),

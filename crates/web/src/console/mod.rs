@@ -14,6 +14,7 @@ mod checklist;
 mod choices;
 mod cluster;
 mod confirmation;
+mod connections;
 mod consequence;
 mod customers;
 mod decimal;
@@ -109,6 +110,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (true, ["exports", what]) => export::download(v, what).await,
         (true, ["imports", what]) => import::submit(v, what).await,
         (false, ["payments"]) => payments::list(v).await,
+        (false, ["connections"]) => connections::show(v).await,
         (false, ["outbox"]) => outbox::show(v).await,
         (false, ["webhooks"]) => outbox::webhooks(v).await,
         (false, ["webhooks", id]) => outbox::webhook(v, id).await,

@@ -12,7 +12,7 @@ use crate::words::word;
 const SECTIONS: [(Option<&str>, &[&str]); 3] = [
     (None, &["today", "orders", "sales", "products", "payments", "files"]),
     (Some("setup"), &["shop", "settings", "users", "second-factor", "checklist"]),
-    (Some("system"), &["cluster", "api-keys", "webhooks", "outbox", "audit"]),
+    (Some("system"), &["cluster", "connections", "api-keys", "webhooks", "outbox", "audit"]),
 ];
 
 pub(crate) fn navigation(v: &Visit) -> Markup {

@@ -24,7 +24,7 @@ use firstcome_storage::{DataDir, Log, State};
 use serde::Deserialize;
 use serde::de::value::StrDeserializer;
 
-use self::values::{Values, level2, level3};
+use self::values::{Values, level2, level3, level4};
 use crate::contents::contents;
 use crate::recorded::{Home, further, golden, raised, recorded, unhex};
 use crate::shop::{LOG, STATE, entries, identity};
@@ -61,13 +61,18 @@ fn values_at_level_2_are_byte_for_byte_what_they_were() {
 
 #[test]
 fn values_at_level_3_are_byte_for_byte_what_they_were() {
-    compare("v3/values.hex", &level3::all());
+    compare("v3/values.hex", &level3::all(Level::THIRD));
+}
+
+#[test]
+fn values_at_level_4_are_as_recorded() {
+    compare("v4/values.hex", &level4::all());
 }
 
 /// A kind of row or a command without bytes on record could change unnoticed.
 #[test]
 fn every_row_kind_and_every_command_is_on_record() {
-    let values = level3::all().encoded;
+    let values = level4::all().encoded;
     for table in TABLES {
         assert!(values.iter().any(|(name, _)| name == table.name), "{}", table.name);
     }

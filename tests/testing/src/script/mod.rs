@@ -4,7 +4,7 @@
 //! in days: `14d`, and `14d-1` for a millisecond less. The prefix says who asks: `staff:` is an
 //! operator, `support:` and `admin:` are what they say, `node:` is the leader, anybody else is a
 //! customer. A command without a prefix is sent by an operator, or by the only actor that may send it.
-//! A script starts in a new cluster at the newest level. Those of old levels start at level 1, where
+//! A script starts in a new cluster at the newest level. Those of levels 1 and 2 start at level 1, where
 //! `bootstrap` makes a new cluster of level 2, and `finalize` an upgraded one.
 //!
 //! ```text
@@ -95,9 +95,14 @@ pub struct Script<S> {
 
 impl<S: Store> Script<S> {
     /// A run at time 0 in a new cluster at the newest level.
-    pub fn new(mut store: S) -> Self {
+    pub fn new(store: S) -> Self {
+        Self::at(Level::NEWEST, store)
+    }
+
+    /// The same at another level.
+    pub fn at(level: Level, mut store: S) -> Self {
         let actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
-        for action in fixture::raises(Level::NEWEST) {
+        for action in fixture::raises(level) {
             store.step(&Command { actor, receipt: None, newcomer: None, action }, Millis::new(0));
         }
         Self::at_level_1(store)

@@ -91,7 +91,8 @@ impl Books for Stripe {
     }
 
     fn validate(&self, request: &Request) -> Result<(), Response> {
-        if request.header("authorization") != Some("Bearer sk_test_1") {
+        let key = request.header("authorization").and_then(|it| it.strip_prefix("Bearer "));
+        if !matches!(key, Some("sk_test_1" | super::ROLLED_KEY)) {
             return Err(invalid(401, None, None));
         }
         let version = request.header("stripe-version").unwrap_or(self.default_version);

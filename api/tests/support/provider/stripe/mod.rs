@@ -18,6 +18,8 @@ use super::Provider;
 
 /// What webhooks are signed with.
 pub(crate) const WEBHOOK_SECRET: &str = "whsec_1";
+/// A second key of the same account. While a key is rolled, both work.
+pub(crate) const ROLLED_KEY: &str = "sk_test_2";
 /// The newest API version, which is the default of a new account.
 pub(crate) const VERSION: &str = "2026-12-16.endive";
 

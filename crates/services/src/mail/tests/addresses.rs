@@ -19,7 +19,7 @@ fn an_accepted_address_is_the_recipient_of_its_message() {
         accepted.set(accepted.get() + 1);
         let mut email = letter();
         address.as_str().clone_into(&mut email.recipient);
-        let message = mailer.message(EFFECT, &email);
+        let message = mailer.route().message(EFFECT, &email);
         prop_assert!(message.is_ok(), "{:?}", address.as_str());
         let message = message.unwrap();
         let to: Vec<_> = message.envelope().to().iter().map(ToString::to_string).collect();

@@ -29,7 +29,7 @@ impl MailWorker {
     pub(super) fn compose(&self, effect: &Effect) -> Result<Email, ComposeError> {
         let Work::Mail(mail) = &effect.work else { return Err(ComposeError::Failed("not_mail")) };
         let shop = self.read(View::shop)?;
-        let shop = Storefront::new(&self.mailer.options, &shop.profile);
+        let shop = Storefront::new(self.mailer.configured(), &shop.profile);
         match mail {
             Mail::Letter { expires_at, .. } if *expires_at <= self.node.log_time() => {
                 Err(ComposeError::Failed("expired"))
@@ -66,6 +66,7 @@ impl MailWorker {
             Notice::PlaceEnded(entry) => return of_mailing(mailing::Topic::PlaceEnded(entry)),
             Notice::AlreadyRegistered => Template::AlreadyRegistered,
             Notice::PasswordChanged => Template::PasswordChanged,
+            Notice::Admin(what) => Template::Admin(what),
             Notice::UsePassword => Template::UsePassword,
             Notice::SessionReuse => Template::SessionReuse,
             Notice::SecondFactorChanged => Template::SecondFactorChanged,

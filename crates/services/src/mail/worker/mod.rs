@@ -79,7 +79,7 @@ impl MailWorker {
     /// Sends mail and advances mailings for as long as the node runs. Never returns.
     pub async fn run(&self) {
         let per_day =
-            u32::try_from(self.mailer.options.notices_per_day).ok().filter(|most| *most > 0);
+            u32::try_from(self.mailer.configured().notices_per_day).ok().filter(|most| *most > 0);
         tokio::join!(self.send(), walk_mailings(self.node.clone(), per_day));
     }
 

@@ -25,8 +25,8 @@ const MISMATCHES_MIN: u32 = 3;
 impl Stripe {
     /// Checks a signature, and notes an incident when signatures keep failing.
     pub(super) fn verify(&self, header: &str, body: &[u8], now: Millis) -> bool {
-        let is_right =
-            is_signed(header, body, self.webhook_secrets.iter().map(|it| it.as_bytes()), now);
+        let secrets = self.webhook_secrets.iter().filter(|(until, _)| now < *until);
+        let is_right = is_signed(header, body, secrets.map(|(_, it)| it.as_bytes()), now);
         let is_thin = str::from_utf8(body).is_ok_and(|text| text.contains("\"v2.core.event\""));
         let (subject, code) =
             if is_thin { (THIN_SIGNATURE, "thin") } else { (SIGNATURE, "snapshot") };

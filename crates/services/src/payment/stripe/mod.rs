@@ -35,7 +35,7 @@ use super::http::{Content, HttpClient, Outgoing, with_retries};
 use super::incidents::plain_code;
 use super::incidents::{Notes, STATUS};
 use super::limiter::{Limiter, Permit};
-use super::options::{PaymentSetupError, StripeOptions};
+use super::options::{PaymentSetupError, ProviderUrl, StripeOptions};
 
 /// Without it, the account's default version applies, and any request may break when that moves.
 const API_VERSION: &str = "2026-12-16.endive";
@@ -69,6 +69,8 @@ const NOT_CAPTURABLE: [&str; 4] = [
 ];
 /// The code of a 403: a restricted key lacks a permission.
 const PERMISSION_MISSING: &str = "permission_missing";
+const SECRET_SETTING: &str = "payments.stripe.secret_file";
+const WEBHOOK_SETTING: &str = "payments.stripe.webhook_secret_file";
 const INTENTS: &str = "/v1/payment_intents";
 const REFUNDS: &str = "/v1/refunds";
 const DISPUTES: &str = "/v1/disputes";
@@ -78,10 +80,13 @@ pub(super) struct Stripe {
     http: HttpClient,
     client_key: String,
     /// The secrets that sign callbacks. There are two during a rotation.
-    webhook_secrets: Vec<Zeroizing<String>>,
+    webhook_secrets: Vec<WebhookSecret>,
     /// Wrong signatures in a row, of snapshot events and of thin ones.
     mismatches: [AtomicU32; 2],
 }
+
+/// The time at which a secret ends, and the secret.
+type WebhookSecret = (Millis, Zeroizing<String>);
 
 /// What Stripe said to a request that it understood.
 type ApiResult<T> = Result<T, (StatusCode, ApiError)>;
@@ -100,8 +105,12 @@ impl Gateway for Stripe {
         too_small.or((amount > most).then_some(Unpayable::AmountTooLarge))
     }
 
-    fn checkout(&self, _: &Order) -> Option<Checkout<'_>> {
-        Some(Checkout { client_key: &self.client_key, order_id: None, email_chars_max: usize::MAX })
+    fn checkout(&self, _: &Order) -> Option<Checkout> {
+        Some(Checkout {
+            client_key: self.client_key.clone(),
+            order_id: None,
+            email_chars_max: usize::MAX,
+        })
     }
 
     fn is_authentic(&self, headers: &HeaderMap, body: &[u8], now: Millis) -> bool {
@@ -115,6 +124,14 @@ impl Gateway for Stripe {
 
     fn notes(&self) -> Option<&Notes> {
         Some(&self.http.notes)
+    }
+
+    fn has_payment<'a>(
+        &'a self,
+        permit: &'a Permit<'a>,
+        name: Option<&'a str>,
+    ) -> Response<'a, bool> {
+        Box::pin(async move { Ok(self.intent(permit, name.unwrap_or("pi_0")).await?.is_some()) })
     }
 
     fn is_canceled<'a>(&'a self, permit: &'a Permit<'a>, name: &'a str) -> Response<'a, bool> {
@@ -359,29 +376,37 @@ impl Gateway for Stripe {
 
 impl Stripe {
     pub(super) fn new(options: &StripeOptions) -> Result<Self, PaymentSetupError> {
-        let key = "payments.stripe.secret_file";
-        let secret = read_secret(key, &options.secret_file)?;
-        check_pair((key, &secret), ("payments.stripe.client_key", &options.client_key))?;
-        let authorization = HeaderValue::try_from(format!("Bearer {}", &*secret));
-        let authorization = authorization
-            .map_err(|_| PaymentSetupError::Secret { key, expected: "a secret key" })?;
+        let secret = read_secret(SECRET_SETTING, &options.secret_file)?;
         let mut webhook_secrets = Vec::new();
         if !options.webhook_secret_file.is_empty() {
-            let key = "payments.stripe.webhook_secret_file";
-            for line in read_secrets(key, &options.webhook_secret_file)? {
-                if ["sk_", "rk_", "pk_"].iter().any(|kind| line.starts_with(kind)) {
-                    let expected = "signing secrets (whsec_...), not an API key";
-                    return Err(PaymentSetupError::Secret { key, expected });
-                }
-                webhook_secrets.push(line);
-            }
+            let lines = read_secrets(WEBHOOK_SETTING, &options.webhook_secret_file)?;
+            webhook_secrets.extend(lines.into_iter().map(|line| (Millis::MAX, line)));
+        }
+        Self::of(&options.url, &secret, &options.client_key, webhook_secrets)
+    }
+
+    pub(super) fn of(
+        url: &ProviderUrl,
+        secret: &str,
+        client_key: &str,
+        webhook_secrets: Vec<WebhookSecret>,
+    ) -> Result<Self, PaymentSetupError> {
+        let key = SECRET_SETTING;
+        check_pair((key, secret), ("payments.stripe.client_key", client_key))?;
+        let authorization = HeaderValue::try_from(format!("Bearer {secret}"));
+        let authorization = authorization
+            .map_err(|_| PaymentSetupError::Secret { key, expected: "a secret key" })?;
+        let is_api_key = |it: &str| ["sk_", "rk_", "pk_"].iter().any(|kind| it.starts_with(kind));
+        if webhook_secrets.iter().any(|(_, secret)| is_api_key(secret)) {
+            let expected = "signing secrets (whsec_...), not an API key";
+            return Err(PaymentSetupError::Secret { key: WEBHOOK_SETTING, expected });
         }
         let version =
             (HeaderName::from_static("stripe-version"), HeaderValue::from_static(API_VERSION));
         let headers = HeaderMap::from_iter([(header::AUTHORIZATION, authorization), version]);
         Ok(Self {
-            http: HttpClient::new(&options.url, headers)?,
-            client_key: options.client_key.clone(),
+            http: HttpClient::new(url, headers)?,
+            client_key: client_key.to_owned(),
             webhook_secrets,
             mismatches: Default::default(),
         })

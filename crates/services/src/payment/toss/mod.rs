@@ -37,10 +37,11 @@ use super::http::{Content, HttpClient, Outgoing, with_retries};
 use super::incidents::plain_code;
 use super::incidents::{KEY, Notes, STATUS};
 use super::limiter::{Limiter, Permit};
-use super::options::{PaymentSetupError, TossOptions};
+use super::options::{PaymentSetupError, ProviderUrl, TossOptions};
 
 /// Toss asks for 60 seconds, for a confirmation and for a list of transactions.
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(65);
+const SECRET_SETTING: &str = "payments.toss.secret_file";
 /// The least that a card can pay, in won.
 const AMOUNT_MIN: i64 = 100;
 /// Transactions of one page.
@@ -62,9 +63,13 @@ impl Gateway for Toss {
         (total.amount < AMOUNT_MIN).then_some(Unpayable::AmountTooSmall)
     }
 
-    fn checkout(&self, order: &Order) -> Option<Checkout<'_>> {
+    fn checkout(&self, order: &Order) -> Option<Checkout> {
         let next = order_id(order.payment_id(), order.payment.attempt.saturating_add(1));
-        Some(Checkout { client_key: &self.client_key, order_id: Some(next), email_chars_max: 100 })
+        Some(Checkout {
+            client_key: self.client_key.clone(),
+            order_id: Some(next),
+            email_chars_max: 100,
+        })
     }
 
     fn read_callback<'a>(&'a self, _: &'a Limiter, body: &'a [u8]) -> CallbackResponse<'a> {
@@ -73,6 +78,17 @@ impl Gateway for Toss {
 
     fn notes(&self) -> Option<&Notes> {
         Some(&self.http.notes)
+    }
+
+    fn has_payment<'a>(
+        &'a self,
+        permit: &'a Permit<'a>,
+        name: Option<&'a str>,
+    ) -> Response<'a, bool> {
+        Box::pin(async move {
+            let name = name.map_or(Ok("orders/no-such-order"), name_in_path)?;
+            Ok(self.payment(permit, name).await?.is_some())
+        })
     }
 
     fn confirm<'a>(&'a self, request: &'a ProviderRequest<'a>) -> Response<'a, Progress> {
@@ -241,15 +257,22 @@ impl Gateway for Toss {
 
 impl Toss {
     pub(super) fn new(options: &TossOptions) -> Result<Self, PaymentSetupError> {
-        let key = "payments.toss.secret_file";
-        let secret = read_secret(key, &options.secret_file)?;
-        check_pair((key, &secret), ("payments.toss.client_key", &options.client_key))?;
-        let credentials = format!("Basic {}", STANDARD.encode(format!("{}:", &*secret)));
+        let secret = read_secret(SECRET_SETTING, &options.secret_file)?;
+        Self::of(&options.url, &secret, &options.client_key)
+    }
+
+    pub(super) fn of(
+        url: &ProviderUrl,
+        secret: &str,
+        client_key: &str,
+    ) -> Result<Self, PaymentSetupError> {
+        let key = SECRET_SETTING;
+        check_pair((key, secret), ("payments.toss.client_key", client_key))?;
+        let credentials = format!("Basic {}", STANDARD.encode(format!("{secret}:")));
         let authorization = HeaderValue::try_from(credentials)
             .map_err(|_| PaymentSetupError::Secret { key, expected: "a secret key" })?;
         let headers = HeaderMap::from_iter([(header::AUTHORIZATION, authorization)]);
-        let http = HttpClient::new(&options.url, headers)?;
-        Ok(Self { http, client_key: options.client_key.clone() })
+        Ok(Self { http: HttpClient::new(url, headers)?, client_key: client_key.to_owned() })
     }
 
     /// How far an attempt is. A virtual account is canceled before anything is paid into it: a

@@ -34,7 +34,7 @@ use crate::payment::gateway::{
     RefundResult, Response, TIMED_OUT, has_new_key, is_replayed,
 };
 use crate::payment::limiter::Permit;
-use crate::payment::{Channel, sandbox, seeded};
+use crate::payment::{sandbox, seeded};
 
 /// The longest wait, whatever a provider asks for.
 const WAIT_MAX_MS: i64 = 60 * 60 * 1_000;
@@ -55,7 +55,8 @@ pub const NOT_ATTEMPTED: &str = "not_attempted";
 pub(super) struct ProviderCall<'r> {
     pub(super) node: &'r Node,
     pub(super) keyring: &'r KeyLoader,
-    pub(super) link: &'r Channel,
+    /// As it was when the call was admitted, whatever becomes of the connection.
+    pub(super) gateway: Result<Arc<dyn Gateway>, CallError>,
     pub(super) provider: Provider,
     pub(super) permit: Permit<'r>,
     pub(super) breaker: Option<Admitted<'r>>,
@@ -422,7 +423,7 @@ impl ProviderCall<'_> {
     }
 
     fn gateway(&self) -> Result<&dyn Gateway, CallError> {
-        self.link.gateway()
+        self.gateway.as_deref().map_err(Clone::clone)
     }
 
     fn request(&self) -> ProviderRequest<'_> {

@@ -151,7 +151,7 @@ impl PaymentWorker {
             admitted.push(ProviderCall {
                 node: &self.node,
                 keyring: &self.keyring,
-                link,
+                gateway: link.gateway(),
                 provider,
                 permit: link.limiter.permit(kind),
                 breaker: Some(breaker),

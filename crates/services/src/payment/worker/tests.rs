@@ -82,7 +82,8 @@ async fn handle(runner: &PaymentWorker, effect: Arc<Effect>) {
     let (link, kind) = (runner.providers.link(provider), wanted.call.kind());
     let (permit, order) = (link.limiter.permit(kind), order(runner));
     let breaker = Some(Attempt::begin(link.breaker(kind)).expect("calls are not paused"));
-    ProviderCall { node, keyring, link, provider, permit, breaker, effect, wanted, order }
+    let gateway = link.gateway();
+    ProviderCall { node, keyring, gateway, provider, permit, breaker, effect, wanted, order }
         .make()
         .await;
 }

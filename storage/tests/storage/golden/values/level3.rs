@@ -130,8 +130,8 @@ fn add_mails(all: &mut Values) {
 }
 
 /// Every value with its name, encoded.
-pub(crate) fn all() -> Values {
-    let mut values = level2::all(Level::THIRD);
+pub(crate) fn all(level: Level) -> Values {
+    let mut values = level2::all(level);
     let all = &mut values;
     for content in contents() {
         add_row(all, &mailing(content));

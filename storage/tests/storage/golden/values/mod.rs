@@ -1,9 +1,10 @@
-//! Values of feature level 1; new ones go into [`level3`].
+//! Values of feature level 1; new ones go into [`level4`].
 //!
 //! One value of every kind that is stored or proposed, each field different from its neighbours.
 
 pub(super) mod level2;
 pub(super) mod level3;
+pub(super) mod level4;
 
 use std::sync::Arc;
 

@@ -1,0 +1,131 @@
+//! Connections. A change needs the master key: a stolen login must not redirect money or sign-in codes.
+
+use std::time::Duration;
+
+use firstcome_api_types::connection::{ConnectionBody, ConnectionChange, ConnectionTestBody};
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
+use firstcome_domain::Action;
+use firstcome_domain::connection::Service;
+use firstcome_raft::Reply;
+use firstcome_services::connection::{ChangeError, Connections, Invalid, TestFailure};
+
+use super::{CHANGE, READ, short_list};
+use crate::openapi::spec::{Form, IfMatch, MasterKey, Parameter, parameter};
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::response::success::ApiResponse;
+use crate::route::table::routes;
+
+const NAME: &[Parameter] =
+    &[parameter("name", Form::Words(&["stripe", "toss", "smtp"]), "Which connection.")];
+/// A test may wait for the service, and a change also for the mail through the old relay.
+const TIME_MAX: Duration = Duration::from_secs(90);
+
+routes! {
+    with { master_key: MasterKey::Accepted, ..READ }
+
+    /// Lists the payment providers and the mail relay as this node uses them, without their secrets.
+    list_connections => list;
+
+    with { names: NAME, status: 200, time_max: TIME_MAX, budget: Admin, ..CHANGE }
+
+    /// Tests a connection from this node. A failed test is a 200 too, with `passed: false`.
+    test_connection { master_key: MasterKey::Accepted, codes: &[] } => test;
+
+    /// Tests new settings, and stores them for all nodes. Needs a token of the master key.
+    set_connection {
+        master_key: MasterKey::Required,
+        body_optional: false,
+        codes: &[ConnectionFailed, OtherAccount, VersionMismatch],
+    } => set;
+
+    /// Removes the stored settings. Needs a token of the master key.
+    remove_connection {
+        master_key: MasterKey::Required,
+        if_match: IfMatch::Unused,
+        status: 204,
+        codes: &[PaymentsOpen],
+    } => remove;
+}
+
+fn connections(call: &Call) -> Result<&Connections, Problem> {
+    call.app.options.outside.as_deref().ok_or_else(|| Problem::new(Code::NotReady))
+}
+
+fn service(call: &Call) -> Result<Service, Problem> {
+    let found = Service::ALL.into_iter().find(|it| it.as_str() == call.path_id);
+    found.ok_or_else(|| Problem::new(Code::NotFound).detail("Use stripe, toss or smtp."))
+}
+
+async fn list(call: Call) -> Result<ApiResponse, Problem> {
+    let all = connections(&call)?;
+    let revision = call.read(|_| ()).await?.revision;
+    all.follow();
+    let read = call.read_applied(|rows| Service::ALL.map(|it| all.status(rows, it, call.now())))?;
+    short_list(&call, &read.value, revision.get())
+}
+
+async fn test(call: Call) -> Result<ApiResponse, Problem> {
+    let EmptyBody {} = call.json()?;
+    let (all, service) = (connections(&call)?, service(&call)?);
+    let failure = all.test(service).await.err();
+    let body = ConnectionTestBody {
+        object: "connection_test".into(),
+        name: service.as_str().into(),
+        node: call.app.node.name().to_owned(),
+        passed: failure.is_none(),
+        code: failure.as_ref().map(|it| it.code.into()),
+        detail: failure.map(|it| it.detail),
+    };
+    ApiResponse::json(call.route, &body)
+}
+
+async fn set(call: Call) -> Result<ApiResponse, Problem> {
+    let (service, change): (_, ConnectionChange) = (service(&call)?, call.json()?);
+    let all = current(&call).await?;
+    let (command, left_behind) = Box::pin(all.prepare(service, &change)).await.map_err(refused)?;
+    let reply = decide(&call, Action::ConnectionSet(command)).await?;
+    let body = call.read_applied(|rows| all.status(rows, service, call.now()))?.value;
+    let unrefundable_payments = left_behind.map(|count| count as u64);
+    call.wrote(&ConnectionBody { unrefundable_payments, ..body }, &reply)
+}
+
+async fn remove(call: Call) -> Result<ApiResponse, Problem> {
+    let (service, all) = (service(&call)?, current(&call).await?);
+    let command = Box::pin(all.prepare_removal(service)).await.map_err(refused)?;
+    call.wrote(&(), &decide(&call, Action::ConnectionRemove(command)).await?)
+}
+
+/// The connections, with every change that was decided before the request.
+async fn current(call: &Call) -> Result<&Connections, Problem> {
+    call.app.linearize().await?;
+    connections(call).inspect(|all| all.follow())
+}
+
+/// Proposes a change, and lets this node use it before the response.
+async fn decide(call: &Call, action: Action) -> Result<Reply, Problem> {
+    let reply = call.propose(action).await?;
+    call.await_applied(&reply).await?;
+    connections(call)?.follow();
+    Ok(reply)
+}
+
+fn refused(error: ChangeError) -> Problem {
+    match error {
+        ChangeError::Invalid(Invalid { pointer, code, what }) => {
+            Problem::field(pointer, code, what)
+        }
+        ChangeError::Failed(TestFailure { code, detail }) => Problem::new(Code::ConnectionFailed)
+            .detail(format!("Nothing was changed: {detail}."))
+            .member("cause", code),
+        ChangeError::OtherAccount(payment) => {
+            Problem::new(Code::OtherAccount).member("payment_id", payment.to_string())
+        }
+        ChangeError::PaymentsOpen(count, newest) => Problem::new(Code::PaymentsOpen)
+            .member("payments", count)
+            .member("payment_id", newest.to_string()),
+        ChangeError::Node(failure) => failure.into(),
+        ChangeError::Seal(error) => error.into(),
+    }
+}

@@ -1,0 +1,67 @@
+//! What `firstcome init` and `firstcome join` need: invitations, and how far the shop is set up.
+
+use firstcome_api_types::host::{InstallationBody, InvitationBody, NewInvitation};
+use firstcome_api_types::{op, rfc3339};
+use firstcome_domain::command::InvitationCreate;
+use firstcome_domain::invitation::Invitations;
+use firstcome_domain::{Action, View as _};
+use firstcome_services::application::has_admin;
+
+use super::{CHANGE, READ, certs, rejected};
+use crate::openapi::spec::{MasterKey, Reads};
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::response::cluster::member_body;
+use crate::response::success::ApiResponse;
+use crate::route::table::routes;
+
+routes! {
+    with { reads: Reads::None, master_key: MasterKey::Accepted, ..READ }
+
+    /// Returns the members and the certificate as this node knows them. It takes a token of the
+    /// master key, because there may be no admin yet.
+    get_installation => installation;
+
+    with { master_key: MasterKey::Required, body_optional: false, ..CHANGE }
+
+    /// Lets the holder of a key pair fetch the master key and join, once, within an hour. Needs a
+    /// token of the master key: otherwise a stolen session could obtain that key.
+    create_invitation => invite;
+}
+
+async fn installation(call: Call) -> Result<ApiResponse, Problem> {
+    let cluster = call.app.node.cluster(true).await?;
+    let body = InstallationBody {
+        object: "installation".into(),
+        members: cluster.members.iter().map(member_body).collect(),
+        cluster_uuid: cluster.cluster_uuid,
+        node: cluster.node_name,
+        has_admin: call.read_applied(has_admin)?.value,
+        acme: certs::acme_status(&call)?,
+    };
+    ApiResponse::json(call.route, &body)
+}
+
+async fn invite(call: Call) -> Result<ApiResponse, Problem> {
+    let NewInvitation { public_key } = call.json()?;
+    let key = hex::decode(public_key).ok().and_then(|key| key.try_into().ok());
+    let key =
+        key.ok_or_else(|| Problem::field("/public_key", "invalid", "must be 64 hex digits"))?;
+    if !call.app.options.takes_guests {
+        let why = "a token needs a node with a peer port and without certificate files: add the \
+                   member with `firstcome cluster join` (docs/operate/members.md)";
+        return Err(rejected(why.to_owned()));
+    }
+    let reply = call.propose(Action::InvitationCreate(InvitationCreate { key })).await?;
+    call.await_applied(&reply).await?;
+    let all = call.read_applied(|rows| rows.get::<Invitations>(()))?.value.unwrap_or_default();
+    let made = all.find(&key, reply.decided.now).ok_or_else(|| Problem::new(Code::NotReady))?;
+    let members = call.app.node.cluster(true).await?.members;
+    let body = InvitationBody {
+        object: "invitation".into(),
+        peers: members.into_iter().map(|member| member.peer).collect(),
+        key_version: call.ring()?.active,
+        expires_at: rfc3339::format(made.expires_at),
+    };
+    Ok(call.wrote(&body, &reply)?.located("/v1/cluster".to_owned()))
+}

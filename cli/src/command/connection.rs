@@ -1,0 +1,256 @@
+//! `firstcome connection ...`: the payment providers and the mail relay of all nodes.
+
+use std::io::{self, IsTerminal as _};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::Context as _;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::connection::{ConnectionBody, ConnectionChange, ConnectionTestBody};
+use firstcome_api_types::list::List;
+use firstcome_api_types::op;
+use firstcome_api_types::password::Password;
+use firstcome_domain::Role;
+use firstcome_input::secret;
+use firstcome_terminal::client::{Client, Remote, print, show};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self, Format, cells, table_of};
+use serde_json::Value;
+
+use crate::password;
+
+/// A node may wait 90 s for the service.
+const RESPONSE_TIME: Duration = Duration::from_secs(95);
+const NAMES: [&str; 3] = ["stripe", "toss", "smtp"];
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  sudo firstcome connection set stripe           asks for the keys
+  sudo firstcome connection set stripe --client-key pk_live_51Hq --secret-file stripe.key
+  sudo firstcome connection set smtp --host smtp.example.com --user shop --from shop@shop.example
+  firstcome connection test smtp
+  firstcome connection list
+
+A change is tested first, and all nodes use it at once. It needs the master key, and is mailed to
+the admins. What you leave out stays as it is. A section in a node's cluster.toml wins there.")]
+pub(crate) struct Args {
+    #[command(flatten)]
+    remote: Remote,
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(clap::Subcommand)]
+enum Verb {
+    /// Show the connections, without their secrets.
+    List,
+    /// Test new settings, and store them for all nodes.
+    Set {
+        #[command(flatten)]
+        which: Which,
+        #[command(flatten)]
+        options: Box<Options>,
+    },
+    /// Check that the service accepts the shop; exits with 1 if not.
+    Test(Which),
+    /// Remove a connection, unless payments still need it.
+    Remove(Which),
+}
+
+#[derive(clap::Args)]
+struct Which {
+    /// The provider, or smtp for the mail relay.
+    #[arg(value_parser = NAMES)]
+    name: String,
+}
+
+#[derive(clap::Args, Default, PartialEq)]
+struct Options {
+    /// Its public key for the browser.
+    #[arg(long, value_name = "KEY", help_heading = "Provider")]
+    client_key: Option<String>,
+    /// File with its secret key; - is standard input.
+    #[arg(long, value_name = "FILE", help_heading = "Provider")]
+    secret_file: Option<PathBuf>,
+    /// File with the signing secret of Stripe's webhook. The previous one lasts three days.
+    #[arg(long, value_name = "FILE", help_heading = "Provider")]
+    webhook_secret_file: Option<PathBuf>,
+    /// Where its API is, if not at the usual address.
+    #[arg(long, value_name = "URL", help_heading = "Provider")]
+    api_url: Option<String>,
+    /// Accept a key of another account. Earlier payments can then no longer be refunded here.
+    #[arg(long, help_heading = "Provider")]
+    new_account: bool,
+    /// The relay. Another one keeps no setting but the sender.
+    #[arg(long, help_heading = "Relay")]
+    host: Option<String>,
+    /// Its port [default: 587, or 465 for implicit TLS].
+    #[arg(long, help_heading = "Relay")]
+    port: Option<u16>,
+    /// Its encryption; none is for a relay on each node's own machine.
+    #[arg(long, value_name = "MODE", value_parser = ["starttls", "implicit", "none"], help_heading = "Relay")]
+    tls: Option<String>,
+    /// Who logs in there.
+    #[arg(long, help_heading = "Relay")]
+    user: Option<String>,
+    /// File with that user's password; - is standard input.
+    #[arg(long, value_name = "FILE", help_heading = "Relay")]
+    password_file: Option<PathBuf>,
+    /// Sender of the shop's mail.
+    #[arg(long, value_name = "ADDRESS", help_heading = "Relay")]
+    from: Option<String>,
+    /// File with the authority of the relay's certificate, if that is not a public one.
+    #[arg(long, value_name = "FILE", help_heading = "Relay")]
+    relay_ca_file: Option<PathBuf>,
+    /// A mail of the shop has passed SPF, DKIM and DMARC.
+    #[arg(long, help_heading = "Relay")]
+    dns_checked: bool,
+}
+
+pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
+    let Args { remote, verb } = args;
+    let with_key =
+        || anyhow::Ok(remote.client_of_key(Role::Admin)?.with_min_timeout(RESPONSE_TIME));
+    match verb {
+        Verb::List => show(&remote.operator_client()?, op::list_connections(), format, table).await,
+        Verb::Set { which, options } => set(&with_key()?, &which.name, *options, format).await,
+        Verb::Test(Which { name }) => {
+            let client = remote.operator_client()?.with_min_timeout(RESPONSE_TIME);
+            let response = client.send(op::test_connection(&name)).await?;
+            let failure = response.parse_success()?.and_then(|it: ConnectionTestBody| it.detail);
+            let text = failure.clone().unwrap_or_else(|| format!("{name} accepts the shop"));
+            let exit = print(&response, format, |it: &ConnectionTestBody| {
+                format!("{}: {text}\n", it.node)
+            })?;
+            Ok(if failure.is_some() { Exit::Refused } else { exit })
+        }
+        Verb::Remove(Which { name }) => {
+            let done = |_: &Value| format!("removed {name}\n");
+            show(&with_key()?, op::remove_connection(&name), format, done).await
+        }
+    }
+}
+
+fn table(all: &List<ConnectionBody>) -> String {
+    let row = |it: &ConnectionBody| cells![it.name, it.state, it.source, it.summary, it.problem];
+    table_of(&all.data, &["NAME", "STATE", "SOURCE", "USES", "PROBLEM"], row)
+}
+
+async fn set(
+    client: &Client,
+    name: &str,
+    options: Options,
+    format: Format,
+) -> anyhow::Result<Exit> {
+    // Before anybody types a secret in vain.
+    let all = client.get(op::list_connections()).await?.data;
+    let is_new = !all.iter().any(|it| it.name == name && it.stored_at.is_some());
+    let is_bare = options == Options::default();
+    let mut change = options.read()?;
+    if io::stdin().is_terminal() && !format.is_json() {
+        ask(name, &mut change, is_new, is_bare)?;
+    } else if is_bare {
+        let why = "there is no terminal to ask on: pass options, as `firstcome connection set --help` shows";
+        return Err(ExitError::new(Exit::Usage, why).into());
+    }
+    let response = client.send(op::set_connection(name, &change)).await?;
+    if !format.is_json() && response.has_code(Code::OtherAccount) {
+        let message =
+            format!("{}\n  for a new account, add --new-account", response.refusal().message);
+        return Err(ExitError::new(Exit::Refused, message).into());
+    }
+    print(&response, format, |it: &ConnectionBody| {
+        let mut lines = vec![format!("{name} has passed its test, and is saved for all nodes")];
+        if it.source.as_deref() == Some("file") {
+            lines.push(
+                "this node still uses its section in cluster.toml: remove that, and restart it"
+                    .to_owned(),
+            );
+        }
+        let left = it
+            .unrefundable_payments
+            .map(|count| format!("payments that can no longer be refunded here: {count}"));
+        lines.extend(left);
+        lines.join("\n") + "\n"
+    })
+}
+
+impl Options {
+    fn read(self) -> anyhow::Result<ConnectionChange> {
+        let secret = |file: Option<PathBuf>| file.map(|it| password::read_secret(&it)).transpose();
+        let pem = |file: &Path| {
+            secret::read_pem(file).with_context(|| format!("cannot read {}", file.display()))
+        };
+        Ok(ConnectionChange {
+            secret_key: secret(self.secret_file)?,
+            client_key: self.client_key,
+            webhook_secret: secret(self.webhook_secret_file)?,
+            api_url: self.api_url,
+            new_account: self.new_account.then_some(true),
+            host: self.host,
+            port: self.port,
+            tls: self.tls,
+            user: self.user,
+            password: secret(self.password_file)?,
+            from: self.from,
+            ca: self
+                .relay_ca_file
+                .as_deref()
+                .map(pem)
+                .transpose()?
+                .map(|it| it.as_str().to_owned()),
+            dns_checked: self.dns_checked.then_some(true),
+        })
+    }
+}
+
+/// Asks for what is missing: for everything without options, and otherwise only for what must be there.
+fn ask(
+    name: &str,
+    change: &mut ConnectionChange,
+    is_new: bool,
+    is_bare: bool,
+) -> anyhow::Result<()> {
+    let text = |field: &mut Option<String>, question: &str| {
+        if field.is_none() && (is_new || is_bare) {
+            *field = Some(output::ask(&format!("{question}: "))?.trim().to_owned())
+                .filter(|it| !it.is_empty());
+        }
+        anyhow::Ok(())
+    };
+    let secret = |field: &mut Option<Password>, question: &str| {
+        if field.is_none() {
+            let typed = rpassword::prompt_password(format!("{question}: "));
+            *field = Some(typed.context("cannot read from the terminal")?)
+                .filter(|it| !it.is_empty())
+                .map(Into::into);
+        }
+        anyhow::Ok(())
+    };
+    if is_bare && !is_new {
+        output::note("Press Enter to keep a value.");
+    }
+    if name == "smtp" {
+        text(&mut change.host, "Mail relay, such as smtp.example.com")?;
+        if is_bare {
+            let mut port = None;
+            text(&mut port, "Its port, if not 587")?;
+            let wrong = |_| ExitError::new(Exit::Usage, "a port is a number up to 65535");
+            change.port = port.map(|it| it.parse()).transpose().map_err(wrong)?;
+            text(&mut change.user, "Its user, if it needs a login")?;
+        }
+        if change.user.as_ref().is_some_and(|it| !it.is_empty()) || (is_bare && !is_new) {
+            secret(&mut change.password, "That user's password")?;
+        }
+        return text(&mut change.from, "Sender of mails, such as shop@shop.example");
+    }
+    text(&mut change.client_key, "Public key for the browser")?;
+    if change.secret_key.is_none() && (is_new || is_bare || change.client_key.is_some()) {
+        secret(&mut change.secret_key, "Secret key")?;
+        if name == "stripe" {
+            secret(&mut change.webhook_secret, "Signing secret of the webhook, if there is one")?;
+        }
+    }
+    Ok(())
+}

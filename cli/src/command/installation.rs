@@ -1,0 +1,117 @@
+//! What `init --address` and `join` both do: write the files of a host, and start its node.
+
+use std::time::{Duration, Instant};
+
+use firstcome_api_types::host::InstallationBody;
+use firstcome_api_types::op;
+use firstcome_config::Config;
+use firstcome_domain::Role;
+use firstcome_secrets::keys::MasterKey;
+use firstcome_terminal::client::Client;
+use firstcome_terminal::credentials;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output;
+
+use crate::host::place::Place;
+use crate::host::settings::SettingsFile;
+use crate::host::unit;
+use crate::node;
+
+pub(super) const PAUSE: Duration = Duration::from_millis(250);
+/// How long a node may take to answer after it was started.
+const START_TIME: Duration = Duration::from_secs(30);
+/// Longer than `RestartSec` of the unit.
+const RESTART_TIME: Duration = Duration::from_secs(4);
+const RESPONSE_TIME: Duration = Duration::from_secs(15);
+/// Longer than either command waits.
+const TOKEN_SECONDS: u64 = 3600;
+
+/// Reads new settings as their node will, before any file is in place, and returns them.
+pub(super) fn check(
+    text: &str,
+    settings: &SettingsFile,
+    master: &MasterKey,
+) -> anyhow::Result<Config> {
+    let draft = tempfile::tempdir()?;
+    let place = Place::new(Some(draft.path()))?;
+    place.write_files(settings, master)?;
+    let mut config = Config::default();
+    let checked =
+        config.read_text(&place.settings_file(), text).and_then(|()| node::check(&config));
+    checked.map_err(|error| {
+        let message = error.message.replace(&format!("{}/", place.dir().display()), "");
+        ExitError::new(error.exit, format!("{message}; nothing was written"))
+    })?;
+    Ok(config)
+}
+
+/// The node of this host, once it answers.
+pub(super) struct Started {
+    pub(super) client: Client,
+    pub(super) master: MasterKey,
+    pub(super) installation: InstallationBody,
+}
+
+/// Starts the node, or says how to, and waits until `is_done`. `None` if nobody has started it.
+pub(super) async fn start(
+    place: &Place,
+    config: &Config,
+    is_done: impl Fn(&InstallationBody) -> bool,
+) -> anyhow::Result<Option<Started>> {
+    let (settings, master) = (&config.settings, credentials::load(&place.key_file())?);
+    let token =
+        credentials::derive(&master)?.mint(credentials::fresh_user(), Role::Admin, TOKEN_SECONDS);
+    let url = format!("http://{}", settings.api_listen().replace("[::]", "127.0.0.1"));
+    let (client, name) = (Client::new(&url, Some(token), RESPONSE_TIME)?, settings.node_name());
+    let is_live = async || client.send_ok(op::live()).await.is_ok();
+    if place.has_systemd() {
+        unit::start(name)?;
+    } else if !is_live().await {
+        let command = place.start_command()?;
+        say(&format!("Start the node with this command:\n\n  {command}\n"));
+    }
+    let (since, mut has_said) = (Instant::now(), false);
+    loop {
+        let installation = client.get(op::get_installation()).await.ok().filter(&is_done);
+        if let Some(installation) = installation
+            && client.send_ok(op::ready()).await.is_ok()
+        {
+            return Ok(Some(Started { client, master, installation }));
+        }
+        // The first look may still see an earlier run.
+        if let Some(log) = (place.has_systemd() && since.elapsed() > RESTART_TIME)
+            .then(|| unit::failure(name))
+            .flatten()
+        {
+            let message =
+                format!("{name} has stopped. Repair this, and repeat the command:\n{log}");
+            return Err(ExitError::new(Exit::Unavailable, message).into());
+        }
+        if !place.has_systemd()
+            && !is_live().await
+            && (output::is_json() || since.elapsed() > START_TIME)
+        {
+            say("When it runs, repeat this command to finish.");
+            return Ok(None);
+        }
+        if since.elapsed() > START_TIME {
+            let why = client.send_ok(op::ready()).await.err();
+            let why = why.map_or_else(|| "it has not caught up".to_owned(), |it| it.to_string());
+            if since.elapsed() > 20 * START_TIME || !is_live().await {
+                let message =
+                    format!("{name} is not ready: read its log, and repeat this command\n{why}");
+                return Err(ExitError::new(Exit::Unavailable, message).into());
+            } else if !std::mem::replace(&mut has_said, true) {
+                output::note(&format!("Waiting for {name}: {why}"));
+            }
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+/// Prints a text, unless the result is printed as JSON.
+pub(super) fn say(text: &str) {
+    if !output::is_json() {
+        output::line(text);
+    }
+}

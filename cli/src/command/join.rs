@@ -1,0 +1,253 @@
+//! `firstcome join`: sets this host up as another node of a shop, with a token.
+
+use std::io::{self, ErrorKind, IsTerminal as _};
+use std::net::IpAddr;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use anyhow::Context as _;
+use clap::value_parser;
+use firstcome_api_types::host::InstallationBody;
+use firstcome_api_types::words::MemberRole;
+use firstcome_config::Config;
+use firstcome_input::secret;
+use firstcome_raft::ask_as_guest;
+use firstcome_secrets::keys::{MasterKey, random_key};
+use firstcome_storage::DataDir;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self, Format};
+use serde_json::json;
+use tokio::io::AsyncWriteExt as _;
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+
+use super::installation::{self, PAUSE};
+use crate::host::exchange::{JoinError, JoinRequest, Welcome};
+use crate::host::place::Place;
+use crate::host::settings::{
+    API_PORT, OwnNode, PEER_PORT, SettingsFile, listening_at, parse_address,
+};
+use crate::host::token::Token;
+use crate::host::unit;
+use crate::node::{self, permit};
+
+/// How long members get to elect a leader, or to start.
+const PATIENCE: Duration = Duration::from_secs(10);
+const TOKEN_BYTES_MAX: usize = 8 << 10;
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  sudo firstcome join                            asks for a token
+  sudo firstcome join < token.txt
+  sudo firstcome join --address 203.0.113.2      behind NAT
+
+`firstcome init --address` prints two tokens, and `firstcome cluster invite` another. The host gets
+the master key and the settings from a member, and starts its node. If it is interrupted, run it
+again.")]
+pub(crate) struct Args {
+    /// The address at which the other hosts reach this one [default: the one that they see].
+    #[arg(long, value_name = "IP", value_parser = parse_address)]
+    address: Option<IpAddr>,
+    /// Put all files into this directory, and install no user and no service.
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+    /// REST port for commands on this host.
+    #[arg(long, default_value_t = API_PORT, value_parser = value_parser!(u16).range(1..))]
+    port: u16,
+    /// Port for the other hosts.
+    #[arg(long, value_name = "PORT", default_value_t = PEER_PORT, value_parser = value_parser!(u16).range(1..))]
+    peer_port: u16,
+    /// A setting in which this host differs; may be repeated.
+    #[arg(long, value_name = "SECTION.KEY=VALUE")]
+    set: Vec<String>,
+    /// Only to refuse it without showing it again.
+    #[arg(hide = true)]
+    token: Option<String>,
+}
+
+pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
+    if args.token.is_some() {
+        let why =
+            "other users can see arguments: run `firstcome join`, and paste the token when asked";
+        return Err(ExitError::new(Exit::Usage, why).into());
+    }
+    let place = Place::new(args.dir.as_deref())?;
+    let config = match place.installed()? {
+        Some(config) if is_in_use(&config)? => resume(config)?,
+        lost => install(&place, &args, lost.as_ref()).await?,
+    };
+    let name = config.settings.node_name();
+    let voters = |all: &InstallationBody| {
+        let voters = all.members.iter().filter(|it| it.role == MemberRole::Voter);
+        voters.map(|it| it.name.clone()).collect::<Vec<_>>()
+    };
+    let started =
+        installation::start(&place, &config, |all| voters(all).iter().any(|it| it == name)).await?;
+    let voters = started.map(|it| voters(&it.installation));
+    if format.is_json() {
+        let command = place.start_command()?;
+        output::json(
+            &json!({"object": "host", "node": name, "start_command": command, "voters": voters}),
+        );
+    } else if let Some(voters) = voters {
+        let next = if voters.len() == 2 {
+            " Add a third host: with two, the shop stops if either fails."
+        } else {
+            ""
+        };
+        output::line(&format!(
+            "This host has joined as {name}. The voters are {}.{next}",
+            voters.join(", ")
+        ));
+    }
+    Ok(Exit::Done)
+}
+
+/// Whether the node of these settings has data, or is about to get some.
+fn is_in_use(config: &Config) -> anyhow::Result<bool> {
+    let data = config.settings.data_dir();
+    Ok(permit::is_any(&data) || !DataDir::is_vacant(&data)?)
+}
+
+fn resume(config: Config) -> Result<Config, ExitError> {
+    let settings = &config.settings;
+    if settings.nodes.len() > 1 {
+        output::note(&format!(
+            "This host is set up as {} already, so no token is needed.",
+            settings.node_name()
+        ));
+        return Ok(config);
+    }
+    let why = format!(
+        "this host has founded a shop, and joins no other: run `join` on a new host. To give that shop \
+         up, stop its node, and move its settings and {} away",
+        settings.data_dir().display()
+    );
+    Err(ExitError::new(Exit::Refused, why))
+}
+
+/// `lost` has the settings of a node here that has lost its data.
+async fn install(place: &Place, args: &Args, lost: Option<&Config>) -> anyhow::Result<Config> {
+    place.require_no_data()?;
+    let mut own = Config::default();
+    args.set.iter().try_for_each(|assignment| own.set(assignment))?;
+    let (own, token) = (SettingsFile::of(&own, |_| None)?, read_token()?);
+    if let Some(lost) = lost.filter(|_| place.has_systemd()) {
+        unit::stop(lost.settings.node_name())?;
+    }
+    let (_echoing, mut request) = listen(args).await?;
+
+    // Written first, so that this host can repeat a request whose reply was lost.
+    let (secret_file, is_new) = (place.dir().join("join.secret"), !place.dir().exists());
+    let earlier = std::fs::read_to_string(&secret_file).ok();
+    request.secret = earlier.clone().unwrap_or(hex::encode(random_key()?));
+    place.write_private(&secret_file, &request.secret)?;
+    let mut may_be_used = earlier.is_some();
+    let welcome = ask(&token, &request, &mut may_be_used).await.inspect_err(|_| {
+        if !may_be_used && std::fs::remove_file(&secret_file).is_ok() && is_new {
+            drop(std::fs::remove_dir(place.dir()));
+        }
+    })?;
+
+    let Welcome { name, address, members, master_key, ports, settings, warnings } = welcome;
+    let node = OwnNode {
+        name: &name,
+        address,
+        api_port: args.port,
+        peer_port: args.peer_port,
+        browsers: ports,
+    };
+    let (settings, master) = (own.over(settings), MasterKey::parse(&master_key)?);
+    let text = settings.text(&node, &members, &place.data);
+    let config = installation::check(&text, &settings, &master)?;
+    place.install(
+        (&text, &config),
+        &settings,
+        &master,
+        &permit::to_join(&config.settings.data_dir()),
+    )?;
+    std::fs::remove_file(&secret_file)?;
+    for warning in warnings {
+        output::note(&format!("warning: {warning}"));
+    }
+    Ok(config)
+}
+
+fn read_token() -> anyhow::Result<Token> {
+    let text = if io::stdin().is_terminal() {
+        rpassword::prompt_password("Token: ").context("cannot read the token from the terminal")?
+    } else {
+        let bytes = secret::read(io::stdin(), TOKEN_BYTES_MAX).context("cannot read the token")?;
+        secret::text(&bytes).map(|text| text.as_str().to_owned()).unwrap_or_default()
+    };
+    Ok(text.parse().map_err(|why| ExitError::new(Exit::Refused, why))?)
+}
+
+/// Holds the node's ports until the result is dropped, so that a member can call back.
+async fn listen(args: &Args) -> anyhow::Result<(JoinSet<()>, JoinRequest)> {
+    let (echo, mut echoing) = (format!("{:032x}", rand::random::<u128>()), JoinSet::new());
+    let (address, peer_port) = (args.address, args.peer_port);
+    let bind = async |key, port| node::bind(key, &listening_at(address, port)).await;
+    drop(bind("--port", args.port).await?);
+    echoing.spawn(repeat(bind("--peer-port", peer_port).await?, echo.clone()));
+    let (mut listening, mut busy) = (Vec::new(), Vec::new());
+    for port in [80, 443] {
+        match bind("", port).await {
+            Ok(listener) => {
+                echoing.spawn(repeat(listener, echo.clone()));
+                listening.push(port);
+            }
+            Err(error) => busy.extend((Exit::of(&error) == Exit::Temporary).then_some(port)),
+        }
+    }
+    Ok((echoing, JoinRequest { secret: String::new(), address, peer_port, echo, listening, busy }))
+}
+
+async fn repeat(listener: TcpListener, echo: String) {
+    while let Ok((mut caller, _)) = listener.accept().await {
+        drop(caller.write_all(echo.as_bytes()).await);
+    }
+}
+
+/// Asks the members in turn. Sets `may_be_used` if one may have acted without saying so.
+async fn ask(
+    token: &Token,
+    request: &JoinRequest,
+    may_be_used: &mut bool,
+) -> Result<Welcome, ExitError> {
+    let (line, key, since) = (json!(request).to_string(), token.key(), Instant::now());
+    loop {
+        let (mut failures, mut is_worth_waiting) = (Vec::new(), false);
+        for peer in &token.peers {
+            let why = match ask_as_guest(peer, (&key, token.member), &line)
+                .await
+                .map(|it| serde_json::from_str(&it))
+            {
+                Ok(Ok(Ok(welcome))) => return Ok(welcome),
+                Ok(Ok(Err(JoinError::Refused(why)))) => {
+                    return Err(ExitError::new(Exit::Refused, why));
+                }
+                Ok(Ok(Err(JoinError::Later(why)))) => {
+                    (is_worth_waiting, *may_be_used) = (true, true);
+                    why
+                }
+                Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+                    "it is not of the shop that made this token".to_owned()
+                }
+                Err(error) if error.kind() == ErrorKind::NotConnected => error.to_string(),
+                Err(_) | Ok(Err(_)) => {
+                    *may_be_used = true;
+                    "it gave no complete answer".to_owned()
+                }
+            };
+            failures.push(format!("\n  {peer}: {why}"));
+        }
+        if !is_worth_waiting || since.elapsed() > PATIENCE {
+            let why = "no member lets this host join: check that their nodes run, and that their peer \
+                       port is open, then use the same token again";
+            return Err(ExitError::new(Exit::Unavailable, format!("{why}{}", failures.concat())));
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}

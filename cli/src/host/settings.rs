@@ -1,0 +1,153 @@
+//! The `cluster.toml` of one host, and the part of it that all hosts share.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::path::Path;
+
+use firstcome_config::settings::Settings;
+use firstcome_config::value::quote;
+use firstcome_config::{Config, EffectiveSetting};
+use firstcome_input::secret;
+use firstcome_terminal::exit::ExitError;
+use serde::{Deserialize, Serialize};
+
+/// The ports where the other commands look by default.
+pub(crate) const API_PORT: u16 = 7400;
+pub(crate) const PEER_PORT: u16 = 7410;
+
+pub(crate) const KEY_FILE: &str = "master.key";
+const HEAD: &str = "\
+# The settings of this host. After a change, restart its node; a host that joins later gets them too.
+# {dir} is the directory of this file. To see every setting, add --print-config to `serve`.
+";
+/// What the keys begin with that describe one host.
+const OWN: [&str; 5] =
+    ["node.name", "node.data_dir", "node.master_key_file", "node.listen.", "network.dial."];
+
+/// Settings other than the list of nodes, with the files that they name.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct SettingsFile {
+    /// Each as it is written in TOML.
+    values: BTreeMap<String, String>,
+    /// By their names beside `cluster.toml`.
+    pub(crate) files: BTreeMap<String, String>,
+}
+
+/// Where nodes serve browsers.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct BrowserPorts {
+    pub(crate) https: u16,
+    pub(crate) http: Option<u16>,
+}
+
+impl BrowserPorts {
+    pub(crate) fn of(settings: &Settings) -> Option<Self> {
+        let port = |address: Option<&str>| address?.rsplit_once(':')?.1.parse().ok();
+        Some(Self { https: port(settings.https_listen())?, http: port(settings.http_listen()) })
+    }
+}
+
+/// The node of this host.
+pub(crate) struct OwnNode<'a> {
+    pub(crate) name: &'a str,
+    pub(crate) address: IpAddr,
+    pub(crate) api_port: u16,
+    pub(crate) peer_port: u16,
+    pub(crate) browsers: Option<BrowserPorts>,
+}
+
+pub(crate) fn parse_address(text: &str) -> Result<IpAddr, &'static str> {
+    let address = text.trim().trim_matches(['[', ']']).parse::<IpAddr>().ok();
+    let address = address.filter(|it| !it.is_unspecified() && !it.is_multicast());
+    address.ok_or("use the IP address of this host, such as 203.0.113.1, without a port")
+}
+
+/// Where a host listens: everywhere, because its address may be forwarded to it. A loopback address
+/// is one of several hosts on one machine, and takes only its own.
+pub(crate) fn listening_at(address: Option<IpAddr>, port: u16) -> String {
+    let ip = address.filter(IpAddr::is_loopback).unwrap_or(Ipv6Addr::UNSPECIFIED.into());
+    SocketAddr::new(ip, port).to_string()
+}
+
+impl SettingsFile {
+    /// The settings that differ from their defaults. `known` has the text of a file that is not on disk.
+    pub(crate) fn of(
+        config: &Config,
+        known: impl Fn(&str) -> Option<String>,
+    ) -> Result<Self, ExitError> {
+        let (mut all, mut issuers) = (Self::default(), Vec::new());
+        for EffectiveSetting { key, value, .. } in config.changed() {
+            match key.as_str() {
+                "cluster.nodes" => {}
+                "auth.issuers" => issuers.push(value),
+                _ => drop(all.values.insert(key, value)),
+            }
+        }
+        if !issuers.is_empty() {
+            all.values.insert("auth.issuers".to_owned(), format!("[{}]", issuers.join(", ")));
+        }
+        for (key, path) in config.files().into_iter().filter(|(key, _)| !is_own(key)) {
+            let read = if key.ends_with("ca_file") { secret::read_pem } else { secret::read_file };
+            let read = || read(Path::new(&path)).map(|text| text.as_str().to_owned());
+            let text = known(&path).map_or_else(read, Ok);
+            let text =
+                text.map_err(|why| ExitError::config(format!("{key}: cannot read {path}: {why}")))?;
+            let name = key.trim_end_matches("_file");
+            all.files.insert(name.to_owned(), text);
+            all.set(key, &format!("{{dir}}/{name}"));
+        }
+        Ok(all)
+    }
+
+    /// What another host needs of them.
+    pub(crate) fn shared(mut self) -> Self {
+        self.values.retain(|key, _| !is_own(key));
+        self
+    }
+
+    /// These settings, and where they say nothing, those of `below`.
+    pub(crate) fn over(self, mut below: Self) -> Self {
+        below.values.extend(self.values);
+        below.files.extend(self.files);
+        below
+    }
+
+    fn set(&mut self, key: &str, text: &str) {
+        self.values.insert(key.to_owned(), quote(text));
+    }
+
+    /// The text of `cluster.toml`. `others` are name, REST address and peer address of each member.
+    pub(crate) fn text(&self, own: &OwnNode<'_>, others: &[[String; 3]], data: &str) -> String {
+        let OwnNode { name, address, api_port, peer_port, browsers } = *own;
+        let at = |port| SocketAddr::new(address, port).to_string();
+        let mut host = Self::default();
+        host.set("node.name", name);
+        host.set("node.data_dir", &format!("{data}/{{name}}"));
+        host.set("node.master_key_file", &format!("{{dir}}/{KEY_FILE}"));
+        host.set("node.listen.peer", &listening_at(Some(address), peer_port));
+        if let Some(BrowserPorts { https, http }) = browsers {
+            let local = if address.is_loopback() { address } else { Ipv4Addr::LOCALHOST.into() };
+            host.set("node.listen.api", &listening_at(Some(local), api_port));
+            host.set("node.listen.https", &listening_at(Some(address), https));
+            if let Some(http) = http {
+                host.set("node.listen.http", &listening_at(Some(address), http));
+            }
+        } else {
+            host.set("node.listen.api", &listening_at(Some(address), api_port));
+        }
+        let entry = [name.to_owned(), at(browsers.map_or(api_port, |it| it.https)), at(peer_port)];
+        let mut lines = vec![HEAD.to_owned(), "cluster.nodes = [".to_owned()];
+        lines.extend(others.iter().chain([&entry]).map(|entry| {
+            let [name, api, peer] = entry.each_ref().map(|it| quote(it));
+            format!("  {{ name = {name}, api = {api}, peer = {peer} }},")
+        }));
+        lines.push("]\n".to_owned());
+        lines
+            .extend(self.clone().over(host).values.iter().map(|(key, it)| format!("{key} = {it}")));
+        lines.join("\n") + "\n"
+    }
+}
+
+fn is_own(key: &str) -> bool {
+    OWN.iter().any(|start| key.starts_with(start))
+}

@@ -1,0 +1,74 @@
+//! Line edits to a file of `deploy/`, so that its text exists only once, and paths that are safe in it.
+
+use std::path::{self, Path, PathBuf};
+
+use anyhow::Context as _;
+use firstcome_terminal::exit::{Exit, ExitError};
+
+/// The text of such a file.
+pub(crate) struct Template(String);
+
+impl Template {
+    pub(crate) fn new(text: &str) -> Self {
+        Self(text.to_owned())
+    }
+
+    pub(crate) fn unit() -> Self {
+        Self::new(include_str!("../../../deploy/firstcome@.service"))
+    }
+
+    /// Replaces each line that begins with `start` by the lines of `new`, at the same indentation.
+    /// `&` in `new` is a line of its own that stands for the old one. Fails if there is no such line,
+    /// so that a change in `deploy/` cannot go unnoticed.
+    pub(crate) fn replace(&mut self, start: &str, new: &str) -> anyhow::Result<&mut Self> {
+        let (mut text, mut is_found) = (String::new(), false);
+        for line in self.0.lines() {
+            let old = line.trim_start();
+            if !old.starts_with(start) {
+                text.extend([line, "\n"]);
+                continue;
+            }
+            is_found = true;
+            let indentation = line.strip_suffix(old).unwrap_or_default();
+            for new in new.lines() {
+                text.extend([indentation, if new == "&" { old } else { new }, "\n"]);
+            }
+        }
+        anyhow::ensure!(is_found, "no line of a file in deploy/ begins with {start:?}");
+        self.0 = text;
+        Ok(self)
+    }
+
+    /// Removes the lines that begin with each of these.
+    pub(crate) fn remove(&mut self, starts: &[&str]) -> anyhow::Result<&mut Self> {
+        starts.iter().try_fold(self, |template, start| template.replace(start, ""))
+    }
+
+    pub(crate) fn into_text(self) -> String {
+        self.0
+    }
+}
+
+/// A path for the service file: absolute, without `..`, and without what systemd would expand.
+pub(crate) fn absolute(path: &Path) -> Result<String, ExitError> {
+    let unusable =
+        |why: &str| ExitError::new(Exit::Usage, format!("cannot use {}: {why}", path.display()));
+    let full = path::absolute(path).map_err(|error| unusable(&error.to_string()))?;
+    let mut existing = full
+        .ancestors()
+        .filter_map(|above| Some(above.canonicalize().ok()?.join(full.strip_prefix(above).ok()?)));
+    let full: PathBuf = existing.next().as_ref().unwrap_or(&full).components().collect();
+    let is_special = |c: char| c.is_control() || "\"'\\%$:{".contains(c);
+    let text = full.to_str().filter(|text| !text.contains(is_special) && !text.contains("/../"));
+    text.map(str::to_owned).ok_or_else(|| unusable("choose a path without \" ' \\ % $ : { and .."))
+}
+
+/// The path of this program.
+pub(crate) fn program() -> anyhow::Result<String> {
+    Ok(absolute(&std::env::current_exe().context("cannot find the path of this program")?)?)
+}
+
+/// [`absolute`] has refused every other character that systemd reads.
+pub(crate) fn quoted(path: &str) -> String {
+    if path.contains(' ') { format!("\"{path}\"") } else { path.to_owned() }
+}

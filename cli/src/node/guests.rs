@@ -1,0 +1,150 @@
+//! Answers hosts that call the peer port with an invitation. See [`crate::host::exchange`].
+
+use std::net::{IpAddr, SocketAddr};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use firstcome_config::Config;
+use firstcome_domain::command::InvitationRedeem;
+use firstcome_domain::invitation::{Guest, Invitations};
+use firstcome_domain::{Action, Actor, Command, Outcome, Refusal, View as _};
+use firstcome_raft::{Failure, GuestRequest, Member, Node};
+use firstcome_secrets::keys::MasterKey;
+use sha2::{Digest as _, Sha256};
+use tokio::io::AsyncReadExt as _;
+use tokio::net::TcpStream;
+use tokio::sync::mpsc;
+
+use crate::host::exchange::{JoinError, JoinRequest, Welcome};
+use crate::host::settings::{BrowserPorts, SettingsFile};
+
+/// Guests are answered one after the other, and this many may wait.
+const WAITING_MAX: usize = 16;
+const DIAL_TIME: Duration = Duration::from_secs(3);
+const NEW_TOKEN: &str = "get a new one with `sudo firstcome cluster invite` on a host of the shop";
+
+/// What a guest is given.
+pub(super) struct Reception {
+    pub(super) config: Config,
+    pub(super) master: MasterKey,
+    /// Empty while the node is starting.
+    pub(super) node: Arc<OnceLock<Node>>,
+}
+
+impl From<Failure> for JoinError {
+    fn from(_: Failure) -> Self {
+        Self::Later("it has no leader".to_owned())
+    }
+}
+
+impl Reception {
+    /// Answers the requests that are sent to the result.
+    pub(super) fn start(self) -> mpsc::Sender<GuestRequest> {
+        let (sender, mut requests) = mpsc::channel::<GuestRequest>(WAITING_MAX);
+        tokio::spawn(async move {
+            while let Some(GuestRequest { key, from, text, reply }) = requests.recv().await {
+                let answer = self.answer(key, from, &text).await;
+                drop(reply.send(serde_json::json!(answer).to_string()));
+            }
+        });
+        sender
+    }
+
+    async fn answer(&self, key: [u8; 32], from: IpAddr, text: &str) -> Result<Welcome, JoinError> {
+        let node = self.node.get().ok_or_else(|| JoinError::Later("it is starting".to_owned()))?;
+        let unreadable = |_| JoinError::Refused("use the same release on all hosts".to_owned());
+        let request: JoinRequest = serde_json::from_str(text).map_err(unreadable)?;
+        let id = Sha256::digest(&request.secret).into();
+        node.linearize().await?;
+        let earlier = guest_of(node, &key, id)?;
+
+        let address = SocketAddr::new(request.address.unwrap_or(from), request.peer_port);
+        let members = node.cluster(true).await?.members;
+        let is_other = |it: &&Member| earlier.is_none_or(|guest| guest.name() != it.name);
+        let others: Vec<&Member> = members.iter().filter(is_other).collect();
+        if let Some(Member { name, .. }) = others.iter().find(|it| it.peer == address.to_string()) {
+            return Err(JoinError::Refused(format!(
+                "{address} belongs to the member {name}. If that has lost its data, log in, run \
+                 `firstcome cluster remove {name}`, and join again with the same token"
+            )));
+        }
+        let ports = BrowserPorts::of(&self.config.settings);
+        let warnings = check_ports(node.name(), address, ports, &request).await?;
+        let settings = SettingsFile::of(&self.config, |_| None);
+        let settings = settings.map_err(|why| JoinError::Later(why.message))?.shared();
+
+        let in_name = |it: &Member| it.name.strip_prefix('n')?.parse::<u32>().ok().map(u64::from);
+        let numbers = members.iter().flat_map(|it| [Some(it.id), in_name(it)]);
+        let numbers_used = numbers.flatten().max().unwrap_or_default();
+        let redeem =
+            InvitationRedeem { key, guest: id, address: address.to_string(), numbers_used };
+        let action = Action::InvitationRedeem(redeem);
+        let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+        match node.propose(command).await?.outcome {
+            Outcome::Done(_) => node.linearize().await?,
+            Outcome::Refused(Refusal::IdInUse) => return Err(used()),
+            Outcome::Refused(_) => return Err(expired()),
+        };
+        let name = guest_of(node, &key, id)?.ok_or_else(expired)?.name();
+        tracing::info!(name, %address, "a new host has used an invitation, and gets the master key");
+        let entry = |it: &&Member| [it.name.clone(), it.api.clone(), it.peer.clone()];
+        let (members, master_key) =
+            (others.iter().map(entry).collect(), self.master.to_file_text());
+        Ok(Welcome { name, address: address.ip(), members, master_key, ports, settings, warnings })
+    }
+}
+
+/// What the invitation says about this guest; `None` if nobody has used it yet.
+fn guest_of(node: &Node, key: &[u8; 32], id: [u8; 32]) -> Result<Option<Guest>, JoinError> {
+    let all = node.read(|rows| rows.get::<Invitations>(()))?.unwrap_or_default();
+    let guest = all.find(key, node.log_time()).ok_or_else(expired)?.guest;
+    if guest.is_some_and(|it| it.id != id) { Err(used()) } else { Ok(guest) }
+}
+
+fn used() -> JoinError {
+    JoinError::Refused(format!("another host has used this token: {NEW_TOKEN}"))
+}
+
+fn expired() -> JoinError {
+    JoinError::Refused(format!("this token has expired, as each does after an hour: {NEW_TOKEN}"))
+}
+
+/// Calls the guest back. Browsers may come another way, so their ports only cause warnings.
+async fn check_ports(
+    own: &str,
+    peer: SocketAddr,
+    ports: Option<BrowserPorts>,
+    request: &JoinRequest,
+) -> Result<Vec<String>, JoinError> {
+    let (ip, ports) = (peer.ip(), ports.map(|it| [Some(it.https), it.http]).unwrap_or_default());
+    let ports: Vec<u16> = ports.into_iter().flatten().collect();
+    if let Some(port) = ports.iter().find(|port| request.busy.contains(port)) {
+        let why = format!("port {port} of this host is in use: stop the program that has it");
+        return Err(JoinError::Refused(why));
+    }
+    if !echoes(peer, &request.echo).await {
+        return Err(JoinError::Refused(format!(
+            "{own} cannot reach this host at {peer}: open that port, or name the host's public \
+             address with --address. The token is still good"
+        )));
+    }
+    let mut warnings = Vec::new();
+    for port in ports {
+        if request.listening.contains(&port) && !echoes((ip, port).into(), &request.echo).await {
+            warnings.push(format!("{own} cannot reach port {port} of {ip}: open it for browsers"));
+        }
+    }
+    Ok(warnings)
+}
+
+async fn echoes(address: SocketAddr, echo: &str) -> bool {
+    let hear = async {
+        let mut heard = vec![0; echo.len()];
+        TcpStream::connect(address).await.ok()?.read_exact(&mut heard).await.ok().map(|_| heard)
+    };
+    tokio::time::timeout(DIAL_TIME, hear)
+        .await
+        .ok()
+        .flatten()
+        .is_some_and(|it| it == echo.as_bytes())
+}

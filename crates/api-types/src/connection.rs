@@ -1,0 +1,103 @@
+//! Connections: the payment providers and the mail relay of the cluster.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::password::Password;
+use crate::patch::patch;
+
+/// A connection, as the responding node uses it. Secrets are never shown.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Connection)]
+pub struct ConnectionBody {
+    /// Always `connection`.
+    #[schema(example = "connection")]
+    pub object: Cow<'static, str>,
+    /// `stripe`, `toss` or `smtp`. Later releases may add others.
+    #[schema(example = "stripe")]
+    pub name: Cow<'static, str>,
+    /// `unset`, `set`, or `failing` while the service refuses the shop.
+    #[schema(example = "set")]
+    pub state: Cow<'static, str>,
+    /// `cluster`, or `file` if this node's `cluster.toml` has a section for it, which wins.
+    #[schema(example = "cluster")]
+    pub source: Option<Cow<'static, str>>,
+    /// The public key of a provider, or the relay and the sender.
+    #[schema(example = "pk_live_51Hq")]
+    pub summary: Option<String>,
+    /// Why it is failing.
+    #[schema(example = "the mail server refuses the shop's mail: smtp_login")]
+    pub problem: Option<String>,
+    /// When the cluster's own settings for it were last changed; `null` if it has none.
+    pub stored_at: Option<String>,
+    /// In the response to `new_account`: how many payments can no longer be refunded here.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unrefundable_payments: Option<u64>,
+}
+
+patch! {
+    /// New settings of a connection. A field that is left out keeps its value, and `""` clears it.
+    #[derive(Default, Serialize, Deserialize, ToSchema)]
+    #[schema(example = json!({ "secret_key": "sk_live_51Hq", "client_key": "pk_live_51Hq" }))]
+    pub struct ConnectionChange {
+        /// For a provider: its secret key.
+        #[schema(example = "sk_live_51Hq")]
+        pub secret_key: Password,
+        /// For a provider: its public key for the browser.
+        #[schema(example = "pk_live_51Hq")]
+        pub client_key: String,
+        /// For Stripe: the signing secret of its webhook. The previous one is accepted for three more days.
+        #[schema(example = "whsec_8fK2")]
+        pub webhook_secret: Password,
+        /// For a provider: where its API is, if not at the usual address.
+        #[schema(example = "https://api.stripe.com")]
+        pub api_url: String,
+        /// For a provider: accept keys that do not find the newest payment.
+        pub new_account: bool,
+        /// For `smtp`: the relay. Another one clears all other settings but `from`.
+        #[schema(example = "smtp.example.com")]
+        pub host: String,
+        /// For `smtp`: 587 by default, or 465 for implicit TLS.
+        #[schema(maximum = 65535)]
+        pub port: u16,
+        /// For `smtp`: `starttls`, `implicit`, or `none` for a relay on the node's own machine.
+        #[schema(example = "starttls")]
+        pub tls: String,
+        /// For `smtp`: who logs in.
+        #[schema(example = "shop@shop.example")]
+        pub user: String,
+        /// For `smtp`: that user's password.
+        pub password: Password,
+        /// For `smtp`: the sender of the shop's mail.
+        #[schema(example = "Shop <shop@shop.example>")]
+        pub from: String,
+        /// For `smtp`: the authorities of the relay's certificate in PEM, if not the usual ones.
+        #[schema(example = "")]
+        pub ca: String,
+        /// For `smtp`: a mail of the shop has passed SPF, DKIM and DMARC.
+        pub dns_checked: bool,
+    }
+}
+
+/// The result of testing a connection. It moves no money and sends no mail.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = ConnectionTest)]
+pub struct ConnectionTestBody {
+    /// Always `connection_test`.
+    #[schema(example = "connection_test")]
+    pub object: Cow<'static, str>,
+    #[schema(example = "smtp")]
+    pub name: Cow<'static, str>,
+    /// The node that ran the test.
+    pub node: String,
+    /// Whether the service accepts the shop.
+    pub passed: bool,
+    /// Why not.
+    #[schema(example = "smtp_login")]
+    pub code: Option<Cow<'static, str>>,
+    /// The same in English, with the remedy.
+    #[schema(example = "smtp.example.com:587 refuses the login: check user and password")]
+    pub detail: Option<String>,
+}

@@ -1,0 +1,56 @@
+//! What `firstcome init` and `firstcome join` ask of a node.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::certificate::AcmeBody;
+use crate::cluster::MemberBody;
+
+/// An invitation for one new host. Its secret stays with the client.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewInvitation {
+    /// The Ed25519 public key that the host will show at the peer port, in hex.
+    #[schema(
+        pattern = "^[0-9a-f]{64}$",
+        example = "3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c"
+    )]
+    pub public_key: String,
+}
+
+/// What a token needs besides its secret.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Invitation)]
+pub struct InvitationBody {
+    /// Always `invitation`.
+    #[schema(example = "invitation")]
+    pub object: Cow<'static, str>,
+    /// The peer addresses of the members.
+    #[schema(example = json!(["203.0.113.1:7410"]))]
+    pub peers: Vec<String>,
+    /// The version of the master key whose public key the members show.
+    pub key_version: u32,
+    #[schema(format = DateTime)]
+    pub expires_at: String,
+}
+
+/// How far the shop is set up, as the responding node has applied it.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Installation)]
+pub struct InstallationBody {
+    /// Always `installation`.
+    #[schema(example = "installation")]
+    pub object: Cow<'static, str>,
+    /// The UUID of the cluster.
+    #[schema(example = "6f1c2a4e-8b3d-4f7a-9c5e-2d8b7a1f3e60")]
+    pub cluster_uuid: String,
+    /// The responding node.
+    pub node: String,
+    pub members: Vec<MemberBody>,
+    /// Whether the first admin exists.
+    pub has_admin: bool,
+    /// The shop's certificate; `null` without `tls.acme.name`.
+    pub acme: Option<AcmeBody>,
+}

@@ -1,0 +1,36 @@
+//! What the leader reports about an order, and an operator's request for one.
+
+use serde::{Deserialize, Serialize};
+
+use super::row::{AcmeAccount, AcmeCertificate};
+use crate::kernel::version::Versioned;
+
+/// The most characters of a problem.
+pub const PROBLEM_CHARS_MAX: usize = 1000;
+
+/// A step of an order.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum AcmeReport {
+    /// The authority has created an account.
+    Registered(AcmeAccount),
+    /// The order waits, because these addresses do not answer challenges.
+    Waiting(String),
+    /// The order is about to be sent.
+    Begun,
+    /// It has succeeded.
+    Issued(AcmeCertificate),
+    /// It has failed.
+    Failed {
+        /// Why.
+        problem: String,
+        /// Whether the authority no longer knows the account, so the next order needs a new one.
+        drops_account: bool,
+    },
+}
+
+/// `POST /v1/cluster/certs/renewals`
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct CertificateRenew;
+
+impl Versioned for AcmeReport {}
+impl Versioned for CertificateRenew {}

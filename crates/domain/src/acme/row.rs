@@ -1,0 +1,70 @@
+//! The one row with the account, the certificate, and the state of its renewal.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::row::{Row, TableId};
+use crate::kernel::value::{Millis, Sealed};
+use crate::kernel::version::Versioned;
+
+/// The one row.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Acme {
+    /// The account at the authority.
+    pub account: Option<AcmeAccount>,
+    /// The newest certificate.
+    pub certificate: Option<AcmeCertificate>,
+    /// When the next order is due.
+    pub next_at: Millis,
+    /// Orders that have failed since the last one that succeeded.
+    pub failures: u32,
+    /// Orders that were begun since the last result. A leader may have died during each.
+    pub unfinished: u32,
+    /// Why the last order failed, or what the next one waits for.
+    pub problem: Option<String>,
+    /// The rows are a restored copy, which orders nothing until an operator asks for it.
+    pub is_paused: bool,
+}
+
+/// An account at an authority.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct AcmeAccount {
+    /// The URL of the authority's directory.
+    pub directory: String,
+    /// The thumbprint of its key, which answers to challenges end in. It is no secret.
+    pub thumbprint: String,
+    /// Its URL and its key.
+    pub sealed: Sealed,
+}
+
+/// A certificate for the shop's name.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct AcmeCertificate {
+    /// The name that it is for.
+    pub name: String,
+    /// The URL of the authority's directory.
+    pub directory: String,
+    /// The start of its validity.
+    pub begins_at: Millis,
+    /// The end of its validity.
+    pub expires_at: Millis,
+    /// Its chain and its key, in PEM.
+    pub sealed: Sealed,
+}
+
+impl AcmeCertificate {
+    /// When a third of its lifetime is left.
+    pub fn renews_at(&self) -> Millis {
+        let third = self.expires_at.get().saturating_sub(self.begins_at.get()) / 3;
+        self.expires_at.plus(third.saturating_neg())
+    }
+}
+
+impl Versioned for Acme {}
+
+impl Row for Acme {
+    const TABLE: TableId = TableId(127);
+    const NAME: &'static str = "acme";
+    type Key = ();
+
+    fn key(&self) {}
+}

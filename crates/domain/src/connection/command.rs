@@ -1,0 +1,35 @@
+//! Setting and removing a connection.
+
+use serde::{Deserialize, Serialize};
+
+use super::row::Service;
+use crate::kernel::id::UserId;
+use crate::kernel::value::Sealed;
+use crate::kernel::version::Versioned;
+
+/// `PATCH /v1/cluster/connections/{name}`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ConnectionSet {
+    /// Which one.
+    pub service: Service,
+    /// The version that the new settings were made from; 0 if there was none.
+    pub if_version: u64,
+    /// Its settings and secrets.
+    pub sealed: Sealed,
+    /// Whether earlier payments belong to another account of the provider.
+    pub is_new_account: bool,
+    /// The admins who were told through the old relay. The others get a notice.
+    pub told: Vec<UserId>,
+}
+
+/// `DELETE /v1/cluster/connections/{name}`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ConnectionRemove {
+    /// Which one.
+    pub service: Service,
+    /// As in [`ConnectionSet`].
+    pub told: Vec<UserId>,
+}
+
+impl Versioned for ConnectionSet {}
+impl Versioned for ConnectionRemove {}

@@ -1,0 +1,10 @@
+//! Connections: the payment providers and the mail relay, set once for all nodes.
+//!
+//! Their settings and secrets are sealed together, so no rule reads them. The API tests a connection
+//! before it is proposed, and takes a change only from a holder of the master key.
+
+pub mod command;
+pub mod row;
+mod rules;
+
+pub use row::{Connection, Service};

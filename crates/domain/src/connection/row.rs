@@ -1,0 +1,78 @@
+//! The row of a connection.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::row::{Row, TableId, stamped};
+use crate::kernel::value::{Millis, RowStamp, Sealed};
+use crate::kernel::version::Versioned;
+use crate::payment::row::Provider;
+
+/// What a connection leads to.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Service {
+    /// Stripe.
+    Stripe,
+    /// Toss Payments.
+    Toss,
+    /// The mail relay.
+    Smtp,
+}
+
+impl Service {
+    /// Every service, in the order of their numbers.
+    pub const ALL: [Self; 3] = [Self::Stripe, Self::Toss, Self::Smtp];
+
+    /// Its number in keys.
+    pub const fn number(self) -> u8 {
+        match self {
+            Self::Stripe => 0,
+            Self::Toss => 1,
+            Self::Smtp => 2,
+        }
+    }
+
+    /// The name in the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Stripe => "stripe",
+            Self::Toss => "toss",
+            Self::Smtp => "smtp",
+        }
+    }
+
+    /// The payment provider, if it is one.
+    pub const fn provider(self) -> Option<Provider> {
+        match self {
+            Self::Stripe => Some(Provider::Stripe),
+            Self::Toss => Some(Provider::Toss),
+            Self::Smtp => None,
+        }
+    }
+}
+
+/// How the cluster reaches one service.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Connection {
+    /// Which one.
+    pub service: Service,
+    /// Its settings and secrets.
+    pub sealed: Sealed,
+    /// Orders before this time were paid into another account of the provider.
+    pub account_since: Millis,
+    /// Version and stamps.
+    pub row: RowStamp,
+}
+
+impl Versioned for Connection {}
+
+impl Row for Connection {
+    const TABLE: TableId = TableId(125);
+    const NAME: &'static str = "connections";
+    type Key = u8;
+
+    fn key(&self) -> u8 {
+        self.service.number()
+    }
+
+    stamped!(row);
+}

@@ -1,0 +1,62 @@
+//! Storing a connection, and telling the admins.
+
+use super::command::{ConnectionRemove, ConnectionSet};
+use super::row::{Connection, Service};
+use crate::draft::Draft;
+use crate::effect::row::AdminNotice;
+use crate::effect::rules::notify_admins;
+use crate::field;
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::id::UserId;
+use crate::kernel::value::Millis;
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Kind, Refusal};
+use crate::payment::incident::Incidents;
+use crate::permission::Needs;
+use crate::rule::Rule;
+use crate::view::View;
+
+impl Rule for ConnectionSet {
+    const SINCE: Level = Feature::Connections.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::ClusterAdmin)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        field::credentials(&self.sealed)?;
+        let before = draft.get::<Connection>(self.service.number());
+        let (row, since) = before.map(|it| (it.row, it.account_since)).unwrap_or_default();
+        field::version(row, Some(self.if_version))?;
+        let account_since: Millis = if self.is_new_account { draft.now() } else { since };
+        let sealed = self.sealed.clone();
+        draft.put(Connection { service: self.service, sealed, account_since, row });
+        Ok(changed(draft, self.service, &self.told))
+    }
+}
+
+impl Rule for ConnectionRemove {
+    const SINCE: Level = Feature::Connections.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::ClusterAdmin)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let key = self.service.number();
+        draft.get::<Connection>(key).ok_or(Refusal::NotFound(Kind::Connection))?;
+        draft.delete::<Connection>(key);
+        Ok(changed(draft, self.service, &self.told))
+    }
+}
+
+/// Forgets what failed with the old key, which would keep the provider from being offered.
+fn changed<V: View>(draft: &mut Draft<'_, V>, service: Service, told: &[UserId]) -> Done {
+    if let Some(all) = draft.get::<Incidents>(()) {
+        let others = all.0.iter().filter(|(_, it)| Some(it.provider) != service.provider());
+        draft.put(Incidents(others.cloned().collect()));
+    }
+    notify_admins(draft, AdminNotice::ConnectionChanged(service), told);
+    Done::Noted(service.as_str().to_owned())
+}

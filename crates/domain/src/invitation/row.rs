@@ -1,0 +1,63 @@
+//! The one row with all invitations.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::row::{Row, TableId};
+use crate::kernel::value::Millis;
+use crate::kernel::version::Versioned;
+
+/// How long an invitation lasts: an hour.
+pub const INVITATION_LIFE_MS: i64 = 3_600_000;
+
+/// The invitations. Those that have expired go when the next one is made.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Invitations {
+    /// Oldest first.
+    pub all: Vec<Invitation>,
+    /// The highest number that a guest was given.
+    pub last_number: u64,
+}
+
+/// One invitation.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Invitation {
+    /// The Ed25519 public key that its holder shows.
+    pub key: [u8; 32],
+    /// When it stops working.
+    pub expires_at: Millis,
+    /// Who has used it.
+    pub guest: Option<Guest>,
+}
+
+/// A host that has used an invitation.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Guest {
+    /// The hash of a secret that only this host has. With it, the host may ask again.
+    pub id: [u8; 32],
+    /// The number in the name of its node.
+    pub number: u64,
+}
+
+impl Guest {
+    /// The name of its node.
+    pub fn name(self) -> String {
+        format!("n{}", self.number)
+    }
+}
+
+impl Invitations {
+    /// The invitation with this key, unless it has expired.
+    pub fn find(&self, key: &[u8; 32], now: Millis) -> Option<&Invitation> {
+        self.all.iter().find(|it| it.key == *key && now < it.expires_at)
+    }
+}
+
+impl Versioned for Invitations {}
+
+impl Row for Invitations {
+    const TABLE: TableId = TableId(126);
+    const NAME: &'static str = "invitations";
+    type Key = ();
+
+    fn key(&self) {}
+}

@@ -1,0 +1,76 @@
+//! An invitation works for an hour, and for one host.
+
+use super::command::{InvitationCreate, InvitationRedeem};
+use super::row::{Guest, INVITATION_LIFE_MS, Invitation, Invitations};
+use crate::draft::Draft;
+use crate::effect::row::AdminNotice;
+use crate::effect::rules::notify_admins;
+use crate::field;
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Kind, Refusal};
+use crate::permission::Needs;
+use crate::rule::Rule;
+use crate::view::View;
+
+/// Beyond this many, a new invitation takes the place of the oldest.
+const INVITATIONS_MAX: usize = 32;
+/// A host name and a port.
+const ADDRESS_CHARS_MAX: usize = 260;
+
+impl Rule for InvitationCreate {
+    const SINCE: Level = Feature::Invitations.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::ClusterAdmin)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let (now, mut row) = (draft.now(), stored(draft));
+        // A repeated request neither extends an invitation nor frees a used one.
+        if row.find(&self.key, now).is_none() {
+            row.all.retain(|it| now < it.expires_at);
+            if row.all.len() >= INVITATIONS_MAX {
+                row.all.remove(0);
+            }
+            let expires_at = now.plus(INVITATION_LIFE_MS);
+            row.all.push(Invitation { key: self.key, expires_at, guest: None });
+            draft.put(row);
+        }
+        Ok(Done::Noted("invitation".to_owned()))
+    }
+}
+
+impl Rule for InvitationRedeem {
+    const SINCE: Level = Feature::Invitations.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Node
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        field::text("/address", &self.address, ADDRESS_CHARS_MAX)?;
+        let mut row = stored(draft);
+        let found = row.find(&self.key, draft.now()).ok_or(Refusal::NotFound(Kind::Invitation))?;
+        let guest = match found.guest {
+            Some(guest) if guest.id == self.guest => guest,
+            Some(_) => return Err(Refusal::IdInUse),
+            None => {
+                row.last_number = row.last_number.max(self.numbers_used).saturating_add(1);
+                let guest = Guest { id: self.guest, number: row.last_number };
+                for invitation in row.all.iter_mut().filter(|it| it.key == self.key) {
+                    invitation.guest = Some(guest);
+                }
+                draft.put(row);
+                notify_admins(draft, AdminNotice::HostJoined(guest.number), &[]);
+                guest
+            }
+        };
+        Ok(Done::Noted(format!("{} at {}", guest.name(), self.address)))
+    }
+}
+
+fn stored<V: View>(draft: &mut Draft<'_, V>) -> Invitations {
+    draft.get::<Invitations>(()).as_deref().cloned().unwrap_or_default()
+}

@@ -1,0 +1,114 @@
+//! Invitations, the certificate's schedule, and what a restore does to both and to connections.
+
+use firstcome_domain::acme::{Acme, AcmeCertificate};
+use firstcome_domain::command::*;
+use firstcome_domain::connection::{Connection, Service};
+use firstcome_domain::invitation::Invitations;
+use firstcome_domain::value::Sealed;
+use firstcome_domain::{Actor, Done, Millis};
+use firstcome_testing::samples::host_rows;
+
+use crate::shop::*;
+
+const HOUR: i64 = 60 * MINUTE;
+
+const fn invite(key: u8) -> Action {
+    Action::InvitationCreate(InvitationCreate { key: [key; 32] })
+}
+
+fn redeem(key: u8, guest: u8) -> Action {
+    let address = "203.0.113.2:7410".to_owned();
+    Action::InvitationRedeem(InvitationRedeem {
+        key: [key; 32],
+        guest: [guest; 32],
+        address,
+        numbers_used: 1,
+    })
+}
+
+fn acme(shop: &Shop) -> Acme {
+    shop.memory.all::<Acme>().next().unwrap().clone()
+}
+
+fn issued(begins_at: i64, expires_at: i64) -> Action {
+    let (begins_at, expires_at) = (Millis::new(begins_at), Millis::new(expires_at));
+    let certificate =
+        AcmeCertificate { begins_at, expires_at, ..host_rows().2.certificate.unwrap() };
+    Action::AcmeReport(AcmeReport::Issued(certificate))
+}
+
+#[test]
+fn an_invitation_is_for_one_host_and_one_hour() {
+    let mut shop = Shop::empty();
+    let named = |name: &str| Done::Noted(format!("{name} at 203.0.113.2:7410"));
+    for key in 1..=3 {
+        shop.done(ADMIN, invite(key));
+    }
+    assert_eq!(shop.code(STAFF, invite(4)), "permission_denied");
+    assert_eq!(shop.code(ADMIN, redeem(1, 1)), "permission_denied");
+    assert_eq!(shop.code(Actor::Node, redeem(4, 1)), "not_found");
+    assert_eq!(shop.done(Actor::Node, redeem(1, 1)), named("n2"));
+    // The first has not become a member yet.
+    assert_eq!(shop.done(Actor::Node, redeem(2, 2)), named("n3"));
+
+    shop.now += HOUR - 1;
+    shop.done(ADMIN, invite(1));
+    assert_eq!(shop.code(Actor::Node, redeem(1, 9)), "id_in_use");
+    assert_eq!(shop.done(Actor::Node, redeem(1, 1)), named("n2"));
+    shop.now += 1;
+    assert_eq!(shop.code(Actor::Node, redeem(1, 1)), "not_found");
+    assert_eq!(shop.code(Actor::Node, redeem(3, 3)), "not_found");
+}
+
+#[test]
+fn an_order_is_due_with_a_third_left_and_failures_double_the_wait() {
+    let mut shop = Shop::empty();
+    shop.done(Actor::Node, issued(0, 90 * DAY));
+    assert_eq!(acme(&shop).next_at.get(), 60 * DAY);
+    shop.now = 60 * DAY;
+    for minutes in [15, 30, 60, 120, 240, 360, 360] {
+        let failed = AcmeReport::Failed { problem: "no response".into(), drops_account: false };
+        shop.done(Actor::Node, Action::AcmeReport(failed));
+        assert_eq!(acme(&shop).next_at.get() - shop.now, minutes * MINUTE);
+    }
+    assert!(acme(&shop).certificate.is_some());
+    shop.done(ADMIN, Action::CertificateRenew(CertificateRenew));
+    assert_eq!(acme(&shop).next_at.get(), shop.now);
+
+    // Leaders that die during each order must not use up the authority's limits.
+    for seconds in [20, 40, 80] {
+        shop.done(Actor::Node, Action::AcmeReport(AcmeReport::Begun));
+        assert_eq!(acme(&shop).next_at.get() - shop.now, seconds * 1000);
+    }
+    // Nor may a clock that is far ahead.
+    shop.done(Actor::Node, issued(0, 10 * DAY));
+    let row = acme(&shop);
+    assert_eq!((row.next_at.get() - shop.now, row.failures, row.problem), (6 * HOUR, 0, None));
+}
+
+#[test]
+fn every_restore_drops_invitations_and_the_account_and_a_copy_its_connections_too() {
+    for keeps_connections in [true, false] {
+        let mut shop = Shop::empty();
+        let set = |if_version| {
+            let (service, sealed) = (Service::Stripe, Sealed(vec![1; 60]));
+            Action::ConnectionSet(ConnectionSet {
+                service,
+                if_version,
+                sealed,
+                is_new_account: false,
+                told: vec![],
+            })
+        };
+        shop.done(ADMIN, set(0));
+        assert_eq!(shop.code(ADMIN, set(0)), "version_mismatch");
+        shop.done(ADMIN, invite(1));
+        let account = host_rows().2.account.unwrap();
+        shop.done(Actor::Node, Action::AcmeReport(AcmeReport::Registered(account)));
+
+        shop.done(ADMIN, Action::CredentialsDrop(CredentialsDrop { keeps_connections }));
+        assert_eq!(shop.memory.all::<Connection>().count(), usize::from(keeps_connections));
+        assert!(shop.memory.all::<Invitations>().all(|it| it.all.is_empty()));
+        assert_eq!((acme(&shop).account, acme(&shop).is_paused), (None, !keeps_connections));
+    }
+}

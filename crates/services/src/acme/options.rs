@@ -1,0 +1,84 @@
+//! The settings `tls.acme.*`.
+
+use std::net::IpAddr;
+use std::path::Path;
+
+use firstcome_input::secret;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::pki_types::pem::PemObject as _;
+use tokio_rustls::rustls::pki_types::{CertificateDer, DnsName};
+
+use crate::outbound::{self, WebUrl};
+
+/// Where the shop's certificate comes from.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct AcmeOptions {
+    /// The name to certify; empty if the cluster orders no certificate.
+    pub name: String,
+    /// The directory of the authority.
+    pub url: String,
+    /// The authorities that its own certificate is checked against; those of the operating system
+    /// if empty.
+    pub ca_file: String,
+}
+
+impl Default for AcmeOptions {
+    fn default() -> Self {
+        let url = instant_acme::LetsEncrypt::Production.url().to_owned();
+        Self { name: String::new(), url, ca_file: String::new() }
+    }
+}
+
+impl AcmeOptions {
+    /// Which setting is wrong or has no effect, and why.
+    pub fn contradiction(&self) -> Option<(&'static str, &'static str)> {
+        let Self { name, url, ca_file } = self;
+        if name.is_empty() {
+            let key = if ca_file.is_empty() { "tls.acme.url" } else { "tls.acme.ca_file" };
+            return (*self != Self::default())
+                .then_some((key, "it has no effect without tls.acme.name"));
+        }
+        let is_name = DnsName::try_from(name.as_str()).is_ok() && name.parse::<IpAddr>().is_err();
+        if !is_name || name.ends_with('.') || name.bytes().any(|it| it.is_ascii_uppercase()) {
+            return Some(("tls.acme.name", "use one DNS name in lower case, such as shop.example"));
+        }
+        let is_encrypted = WebUrl::parse(url).is_some_and(|url| url.is_encrypted);
+        (!is_encrypted).then_some(("tls.acme.url", "use the https URL of an ACME directory"))
+    }
+
+    /// Reads what calls to the authority need; `None` if ACME is off. `http_port` is where this node
+    /// answers challenges.
+    pub fn authority(&self, http_port: u16) -> Result<Option<Authority>, String> {
+        if self.name.is_empty() {
+            return Ok(None);
+        }
+        Ok(Some(Authority { options: self.clone(), tls: self.connector()?, http_port }))
+    }
+
+    fn connector(&self) -> Result<TlsConnector, String> {
+        if self.ca_file.is_empty() {
+            let missing =
+                "the operating system has no certificate authorities: install ca-certificates";
+            return outbound::tls().ok_or_else(|| format!("tls.acme.name: {missing}"));
+        }
+        let file = &self.ca_file;
+        let text = secret::read_pem(Path::new(file))
+            .map_err(|why| format!("tls.acme.ca_file: cannot read {file}: {why}"))?;
+        outbound::tls_trusting(CertificateDer::pem_slice_iter(text.as_bytes()).flatten())
+            .ok_or_else(|| format!("tls.acme.ca_file: {file} has no certificates in PEM form"))
+    }
+}
+
+/// The settings, ready for use.
+#[derive(Clone)]
+pub struct Authority {
+    pub(super) options: AcmeOptions,
+    pub(super) tls: TlsConnector,
+    pub(super) http_port: u16,
+}
+
+impl std::fmt::Debug for Authority {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.options.fmt(f)
+    }
+}

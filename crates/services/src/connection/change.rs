@@ -1,0 +1,214 @@
+//! Turns a request into the command that changes a connection. Nothing is proposed that has not
+//! passed its test.
+
+use firstcome_api_types::connection::ConnectionChange;
+use firstcome_domain::command::{ConnectionRemove, ConnectionSet};
+use firstcome_domain::connection::{Connection, Service};
+use firstcome_domain::effect::row::AdminNotice;
+use firstcome_domain::order::Order;
+use firstcome_domain::payment::Provider;
+use firstcome_domain::{Millis, PaymentId, UserId, View as _};
+use firstcome_input::secret;
+use firstcome_raft::Failure;
+use firstcome_secrets::seal::{SealError, seal_credentials};
+use zeroize::Zeroizing;
+
+use super::Connections;
+use crate::mail::RelayLogin;
+use crate::outbound::check::{Invalid, TestFailure};
+use crate::payment::connection::{ProviderKeys, find_orders, is_open, is_refundable, reference};
+
+/// The most bytes of a field other than the authorities.
+const FIELD_BYTES_MAX: usize = 1024;
+const CA_BYTES_MAX: usize = 32 * 1024;
+
+/// Why a connection stays as it is.
+#[derive(Debug)]
+pub enum ChangeError {
+    /// A field cannot be right.
+    Invalid(Invalid),
+    /// The service did not pass its test.
+    Failed(TestFailure),
+    /// The new key does not find the newest payment.
+    OtherAccount(PaymentId),
+    /// This many payments still need the provider; the newest of them.
+    PaymentsOpen(usize, PaymentId),
+    /// The rows cannot be read.
+    Node(Failure),
+    /// The settings cannot be sealed.
+    Seal(SealError),
+}
+
+impl From<Invalid> for ChangeError {
+    fn from(invalid: Invalid) -> Self {
+        Self::Invalid(invalid)
+    }
+}
+
+impl From<Failure> for ChangeError {
+    fn from(failure: Failure) -> Self {
+        Self::Node(failure)
+    }
+}
+
+impl Connections {
+    /// Applies a change to the stored settings, and tests the result. For a new account, it also
+    /// returns how many payments stay behind in the old one.
+    pub async fn prepare(
+        &self,
+        service: Service,
+        change: &ConnectionChange,
+    ) -> Result<(ConnectionSet, Option<usize>), ChangeError> {
+        require_fields(service, change)?;
+        let row = self.node.read(|rows| rows.get::<Connection>(service.number()))?;
+        let (if_version, since) =
+            row.as_ref().map(|it| (it.row.version, it.account_since)).unwrap_or_default();
+        let (plain, left_behind) = if let Some(provider) = service.provider() {
+            let before = row.map(|row| self.open(&row)).unwrap_or_default();
+            let keys = changed_keys(before, change, self.node.log_time())?;
+            let may_differ = change.new_account == Some(true);
+            let left_behind = self.test_keys(provider, &keys, since, may_differ).await?;
+            (serde_json::to_vec(&keys), left_behind)
+        } else {
+            let login = changed_login(row.map(|row| self.open(&row)).unwrap_or_default(), change);
+            login.route(self.mailer.configured())?.test().await.map_err(ChangeError::Failed)?;
+            (serde_json::to_vec(&login), None)
+        };
+        let plain = Zeroizing::new(plain.map_err(|_| ChangeError::Seal(SealError::Failed))?);
+        let sealed = seal_credentials(&self.keyring.keys(), service.as_str(), &plain);
+        let (sealed, is_new_account) = (sealed.map_err(ChangeError::Seal)?, left_behind.is_some());
+        let told = self.tell_through_old_relay(service).await;
+        Ok((ConnectionSet { service, if_version, sealed, is_new_account, told }, left_behind))
+    }
+
+    /// Checks that no payment needs a connection any more.
+    pub async fn prepare_removal(&self, service: Service) -> Result<ConnectionRemove, ChangeError> {
+        let Some(row) = self.node.read(|rows| rows.get::<Connection>(service.number()))? else {
+            return Ok(ConnectionRemove { service, told: Vec::new() });
+        };
+        if let Some(provider) = service.provider().filter(|it| !self.providers.is_configured(*it)) {
+            let is_wanted = |order: &Order| is_open(order, provider);
+            let open = find_orders(&self.node, row.account_since, usize::MAX, is_wanted).await?;
+            if let (count, Some(newest)) = open {
+                return Err(ChangeError::PaymentsOpen(count, newest.payment_id()));
+            }
+        }
+        Ok(ConnectionRemove { service, told: self.tell_through_old_relay(service).await })
+    }
+
+    /// Payments do not record their account, so the newest one tells whether the keys belong to it.
+    async fn test_keys(
+        &self,
+        provider: Provider,
+        keys: &ProviderKeys,
+        since: Millis,
+        may_differ: bool,
+    ) -> Result<Option<usize>, ChangeError> {
+        let account = self.providers.account_of(provider, keys)?;
+        let (_, newest) =
+            find_orders(&self.node, since, 1, |order| reference(order, provider).is_some()).await?;
+        let name = newest.as_deref().and_then(|order| reference(order, provider));
+        let is_found = self.providers.test((provider, &account), name).await;
+        match (is_found.map_err(ChangeError::Failed)?, &newest) {
+            (true, _) | (_, None) => Ok(may_differ.then_some(0)),
+            (false, Some(order)) if !may_differ => {
+                Err(ChangeError::OtherAccount(order.payment_id()))
+            }
+            (false, Some(_)) => {
+                let is_wanted = |order: &Order| is_refundable(order, provider);
+                Ok(Some(find_orders(&self.node, since, usize::MAX, is_wanted).await?.0))
+            }
+        }
+    }
+
+    /// The mail about a new relay must not depend on that relay, so it leaves before the change.
+    async fn tell_through_old_relay(&self, service: Service) -> Vec<UserId> {
+        if service != Service::Smtp {
+            return Vec::new();
+        }
+        let notice = AdminNotice::ConnectionChanged(service);
+        self.mailer.route().tell_admins(&self.node, &self.keyring.keys(), notice).await
+    }
+}
+
+/// Refuses fields of another service, and those that are too long or have several lines.
+fn require_fields(service: Service, change: &ConnectionChange) -> Result<(), Invalid> {
+    let (is_smtp, is_stripe) = (service == Service::Smtp, service == Service::Stripe);
+    let present = |is_sent: bool| is_sent.then_some("");
+    for (pointer, belongs, value) in [
+        ("/secret_key", !is_smtp, change.secret_key.as_ref().map(AsRef::as_ref)),
+        ("/client_key", !is_smtp, change.client_key.as_deref()),
+        ("/api_url", !is_smtp, change.api_url.as_deref()),
+        ("/new_account", !is_smtp, present(change.new_account.is_some())),
+        ("/webhook_secret", is_stripe, change.webhook_secret.as_ref().map(AsRef::as_ref)),
+        ("/host", is_smtp, change.host.as_deref()),
+        ("/port", is_smtp, present(change.port.is_some())),
+        ("/tls", is_smtp, change.tls.as_deref()),
+        ("/user", is_smtp, change.user.as_deref()),
+        ("/password", is_smtp, change.password.as_ref().map(AsRef::as_ref)),
+        ("/from", is_smtp, change.from.as_deref()),
+        ("/ca", is_smtp, present(change.ca.is_some())),
+        ("/dns_checked", is_smtp, present(change.dns_checked.is_some())),
+    ] {
+        let Some(value) = value else { continue };
+        if !belongs {
+            return Err(Invalid::new(
+                pointer,
+                &format!("is not a setting of {}", service.as_str()),
+            ));
+        }
+        if value.len() > FIELD_BYTES_MAX || value.trim().contains(char::is_control) {
+            return Err(Invalid::new(pointer, &"must be one line of at most 1024 bytes"));
+        }
+    }
+    let fits = change.ca.as_ref().is_none_or(|ca| ca.len() <= CA_BYTES_MAX);
+    if fits { Ok(()) } else { Err(Invalid::new("/ca", &"must be at most 32 KiB")) }
+}
+
+fn changed_keys(
+    mut keys: ProviderKeys,
+    change: &ConnectionChange,
+    now: Millis,
+) -> Result<ProviderKeys, Invalid> {
+    let key = |pointer, text: &str| match secret::key(text) {
+        Err(secret::SecretError::Empty) => Ok(String::new()),
+        read => read.map(str::to_owned).map_err(|why| Invalid::new(pointer, &why)),
+    };
+    if let Some(text) = &change.secret_key {
+        keys.secret_key = key("/secret_key", text.as_ref())?;
+    }
+    if let Some(text) = &change.client_key {
+        keys.client_key = key("/client_key", text)?;
+    }
+    if let Some(text) = &change.webhook_secret {
+        keys.set_webhook_secret(key("/webhook_secret", text.as_ref())?, now);
+    }
+    set(&mut keys.url, change.api_url.as_deref());
+    Ok(keys)
+}
+
+fn changed_login(mut login: RelayLogin, change: &ConnectionChange) -> RelayLogin {
+    // Another relay must not get the password of the old one.
+    if change.host.as_ref().is_some_and(|host| host.trim() != login.host) {
+        login = RelayLogin { from: login.from, ..RelayLogin::default() };
+    }
+    set(&mut login.host, change.host.as_deref());
+    set(&mut login.tls, change.tls.as_deref());
+    set(&mut login.user, change.user.as_deref());
+    set(&mut login.from, change.from.as_deref());
+    set(&mut login.ca, change.ca.as_deref());
+    if let Some(password) = &change.password {
+        password.as_ref().clone_into(&mut login.password);
+    } else if login.user.is_empty() {
+        login.password.clear();
+    }
+    login.port = change.port.unwrap_or(login.port);
+    login.dns_checked = change.dns_checked.unwrap_or(login.dns_checked);
+    login
+}
+
+fn set(field: &mut String, change: Option<&str>) {
+    if let Some(text) = change {
+        text.trim().clone_into(field);
+    }
+}

@@ -1,0 +1,204 @@
+//! Connections: the payment providers and the mail relay that the cluster stores for all its nodes.
+//!
+//! Every node follows the rows, so a change needs no restart. A node whose `cluster.toml` has a
+//! section for a service uses that instead, whole.
+//!
+//! - `change`: tests and seals new settings
+
+mod change;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_api_types::connection::ConnectionBody;
+use firstcome_api_types::rfc3339;
+use firstcome_domain::connection::{Connection, Service};
+use firstcome_domain::{Millis, View as _};
+use firstcome_raft::Node;
+use firstcome_secrets::keyring::KeyLoader;
+use firstcome_secrets::keys::Keys;
+use firstcome_secrets::seal::open_credentials;
+use firstcome_storage::query::ReadView;
+use parking_lot::Mutex;
+use serde::de::DeserializeOwned;
+
+pub use self::change::ChangeError;
+use crate::mail::{self, Mailer, RelayLogin};
+pub use crate::outbound::check::{Invalid, TestFailure};
+use crate::payment::{self, Providers};
+
+/// The shortest time between two looks at the rows.
+const PERIOD: Duration = Duration::from_millis(50);
+
+/// The connections of one node.
+pub struct Connections {
+    node: Node,
+    keyring: KeyLoader,
+    providers: Arc<Providers>,
+    mailer: Arc<Mailer>,
+    /// The rows that are in use, by the number of their service.
+    followed: Mutex<[Option<Arc<Connection>>; Service::ALL.len()]>,
+}
+
+impl std::fmt::Debug for Connections {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Connections")
+    }
+}
+
+impl Connections {
+    /// Starts to use what the rows hold now.
+    pub fn new(node: Node, keys: &Keys, providers: Arc<Providers>, mailer: Arc<Mailer>) -> Self {
+        let keyring = KeyLoader::new(node.clone(), keys);
+        let all = Self { node, keyring, providers, mailer, followed: Mutex::default() };
+        all.follow();
+        all.describe();
+        all
+    }
+
+    /// Follows the rows for as long as the node runs. Never returns.
+    pub async fn run(&self) {
+        loop {
+            self.node.pause(PERIOD, |_| false).await;
+            self.follow();
+        }
+    }
+
+    /// Uses the connections that this node has applied. Calls under way end with the old ones.
+    pub fn follow(&self) {
+        if !matches!(self.keyring.follow(), Ok(true)) {
+            return;
+        }
+        for (service, followed) in Service::ALL.into_iter().zip(&mut *self.followed.lock()) {
+            let Ok(row) = self.node.read(|rows| rows.get::<Connection>(service.number())) else {
+                return;
+            };
+            if row == *followed {
+                continue;
+            }
+            if let Err(Invalid { pointer, what, .. }) = self.switch(service, row.as_deref()) {
+                let name = service.as_str();
+                tracing::error!("this node cannot use the connection {name}: {pointer} {what}");
+            }
+            *followed = row;
+            self.describe();
+        }
+    }
+
+    fn switch(&self, service: Service, row: Option<&Connection>) -> Result<(), Invalid> {
+        if let Some(provider) = service.provider() {
+            let account = row.map(|row| self.providers.account_of(provider, &self.open(row)));
+            self.providers.connect(provider, account.transpose()?);
+        } else {
+            let route = row.map(|row| self.open::<RelayLogin>(row).route(self.mailer.configured()));
+            self.mailer.connect(route.transpose()?);
+        }
+        Ok(())
+    }
+
+    /// The settings in a row; empty ones if it is damaged.
+    fn open<T: DeserializeOwned + Default>(&self, row: &Connection) -> T {
+        let plain = open_credentials(&self.keyring.keys(), row.service.as_str(), &row.sealed);
+        plain.and_then(|plain| serde_json::from_slice(&plain).ok()).unwrap_or_default()
+    }
+
+    /// Where this node has its settings for a service from, and what of them is no secret.
+    fn in_use(&self, service: Service) -> Option<(Source, String)> {
+        let (is_in_file, summary) = match service.provider() {
+            Some(it) => (self.providers.is_configured(it), self.providers.client_key(it)?),
+            None => (self.mailer.is_configured(), self.mailer.route().summary()?),
+        };
+        Some((if is_in_file { Source::File } else { Source::Cluster }, summary))
+    }
+
+    /// Lets other members compare their connections with those of this node.
+    fn describe(&self) {
+        let described = Service::ALL.into_iter().filter_map(|service| {
+            let text = match self.in_use(service)? {
+                (Source::File, summary) => format!("cluster.toml ({summary})"),
+                (Source::Cluster, _) => "the cluster's connection".to_owned(),
+            };
+            Some((service.as_str().to_owned(), text))
+        });
+        self.node.describe_settings(described.collect());
+    }
+
+    /// A connection as this node uses it.
+    pub fn status(&self, rows: &ReadView, service: Service, now: Millis) -> ConnectionBody {
+        let in_use = self.in_use(service);
+        let problem = in_use.as_ref().and_then(|_| match service.provider() {
+            Some(provider) => payment::alarms::of_provider(rows, Some(provider), now),
+            None => mail::alarms::held(rows, now),
+        });
+        let row = rows.get::<Connection>(service.number());
+        ConnectionBody {
+            object: "connection".into(),
+            name: service.as_str().into(),
+            state: match (&in_use, &problem) {
+                (None, _) => "unset".into(),
+                (Some(_), None) => "set".into(),
+                (Some(_), Some(_)) => "failing".into(),
+            },
+            source: in_use.as_ref().map(|(source, _)| source.word().into()),
+            summary: in_use.map(|(_, summary)| summary),
+            problem,
+            stored_at: row.map(|row| rfc3339::format(row.row.updated.now)),
+            unrefundable_payments: None,
+        }
+    }
+
+    /// Tests what this node uses.
+    pub async fn test(&self, service: Service) -> Result<(), TestFailure> {
+        let name = service.as_str();
+        let detail = format!("{name} is not set: run `firstcome connection set {name}`");
+        let unset = TestFailure { code: "not_configured", detail };
+        match service.provider() {
+            Some(provider) => {
+                let account = self.providers.account(provider).ok_or(unset)?;
+                self.providers.test((provider, &account), None).await.map(drop)
+            }
+            None if self.in_use(service).is_none() => Err(unset),
+            None => self.mailer.route().test().await,
+        }
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Source {
+    File,
+    Cluster,
+}
+
+impl Source {
+    const fn word(self) -> &'static str {
+        match self {
+            Self::File => "file",
+            Self::Cluster => "cluster",
+        }
+    }
+}
+
+/// Advice for each service that the members reach in different ways.
+pub async fn differences(node: &Node) -> Vec<String> {
+    let members = node.poll_settings().await;
+    let advise = |service: Service| {
+        let mut users = BTreeMap::<&str, BTreeSet<&str>>::new();
+        for (name, settings) in &members {
+            let used = settings.get(service.as_str()).map_or("nothing", String::as_str);
+            users.entry(used).or_default().insert(name);
+        }
+        let group = |(used, names): (&&str, &BTreeSet<&str>)| {
+            format!("{used} on {}", names.iter().copied().collect::<Vec<_>>().join(", "))
+        };
+        let (name, groups) = (service.as_str(), users.iter().map(group).collect::<Vec<_>>());
+        (groups.len() > 1).then(|| {
+            format!(
+                "The nodes differ in {name}: {}. Run `firstcome connection set {name}`, and remove its \
+                 section from each cluster.toml.",
+                groups.join("; ")
+            )
+        })
+    };
+    Service::ALL.into_iter().filter_map(advise).collect()
+}

@@ -1,0 +1,151 @@
+//! The relay as a connection of the cluster: its settings, their test, and the mail about a change.
+
+use std::time::Duration;
+
+use firstcome_domain::effect::row::AdminNotice;
+use firstcome_domain::user::{User, active_admins};
+use firstcome_domain::{UserId, View as _};
+use firstcome_raft::Node;
+use firstcome_secrets::account::UnlockedAccount;
+use firstcome_secrets::keys::Keys;
+use futures_util::future::join_all;
+use serde::{Deserialize, Serialize};
+use tokio::time::timeout;
+use tokio_rustls::rustls::pki_types::pem::PemObject as _;
+use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
+
+use super::options::{MailOptions, MailTransport, SmtpOptions, SmtpTls};
+use super::route::{Route, Transport};
+use super::smtp::SmtpTransport;
+use super::{Letter, Storefront, Template};
+use crate::outbound::check::{Invalid, TestFailure};
+
+/// How long the old relay gets to take the mail about its own replacement.
+const NOTICE_TIME: Duration = Duration::from_secs(10);
+/// Characters of a relay's reply that are reported.
+const REPLY_CHARS_MAX: usize = 300;
+
+/// The settings of a relay. They are stored as sealed JSON, so the names are a stored format.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct RelayLogin {
+    pub(crate) host: String,
+    /// 0 for the usual one.
+    pub(crate) port: u16,
+    /// Empty for STARTTLS, or implicit TLS on port 465.
+    pub(crate) tls: String,
+    pub(crate) user: String,
+    pub(crate) password: String,
+    /// Empty for `mail.from`.
+    pub(crate) from: String,
+    /// Authorities in PEM; empty for those of the operating system.
+    pub(crate) ca: String,
+    pub(crate) dns_checked: bool,
+}
+
+impl RelayLogin {
+    /// The way to this relay. `file` has the settings that are not part of a connection.
+    pub(crate) fn route(&self, file: &MailOptions) -> Result<Route, Invalid> {
+        let options = self.options(file)?;
+        if let Some((key, what)) = options.contradiction() {
+            return Err(Invalid::new(if key == "mail.smtp.tls" { "/tls" } else { "/host" }, &what));
+        }
+        let login = match (self.user.as_str(), self.password.as_str()) {
+            ("", "") => None,
+            ("", _) => return Err(Invalid::required("/user")),
+            (_, "") => return Err(Invalid::required("/password")),
+            (user, password) => Some((user.to_owned(), password.to_owned())),
+        };
+        let authorities = CertificateDer::pem_slice_iter(self.ca.as_bytes()).flatten().collect();
+        let authorities = (!self.ca.is_empty()).then_some(authorities);
+        let domain = options.from.mailbox.email.domain();
+        let server = SmtpTransport::with(&options.smtp, domain, login, authorities);
+        let server =
+            server.map_err(|_| Invalid::new("/ca", &"must be certificates in PEM form"))?;
+        Ok(Route { options, transport: Transport::Smtp(server) })
+    }
+
+    fn options(&self, file: &MailOptions) -> Result<MailOptions, Invalid> {
+        if self.host.is_empty() {
+            return Err(Invalid::required("/host"));
+        }
+        ServerName::try_from(self.host.as_str()).map_err(|_| {
+            Invalid::new("/host", &"must be a name or an IP address, without a port")
+        })?;
+        let tls = match self.tls.as_str() {
+            "" if self.port == SmtpTls::Implicit.port() => SmtpTls::Implicit,
+            "" => SmtpTls::StartTls,
+            mode => mode.parse().map_err(|why| Invalid::new("/tls", &why))?,
+        };
+        let from = match self.from.as_str() {
+            "" if file.from == MailOptions::default().from => {
+                return Err(Invalid::required("/from"));
+            }
+            "" => file.from.clone(),
+            from => from.parse().map_err(|why| Invalid::new("/from", &why))?,
+        };
+        let SmtpOptions { timeout, data_timeout, .. } = file.smtp;
+        let (host, port) = (self.host.clone(), self.port.into());
+        Ok(MailOptions {
+            transport: MailTransport::Smtp,
+            from,
+            smtp: SmtpOptions { host, port, tls, timeout, data_timeout, ..SmtpOptions::default() },
+            dns_checked: self.dns_checked || file.dns_checked,
+            ..file.clone()
+        })
+    }
+}
+
+impl Route {
+    /// The relay and the sender; `None` without a relay.
+    pub(crate) fn summary(&self) -> Option<String> {
+        let Transport::Smtp(server) = &self.transport else { return None };
+        Some(format!("{}, from {}", server.address(), self.options.from))
+    }
+
+    /// Connects, logs in, and names the sender. No mail is sent.
+    pub(crate) async fn test(&self) -> Result<(), TestFailure> {
+        let Transport::Smtp(server) = &self.transport else { return Ok(()) };
+        server.test(&self.options.from.mailbox.email).await.map_err(|error| {
+            let (code, address) = (error.code, server.address());
+            let remedy = match code {
+                "smtp_login" => "refuses the login: check user and password",
+                "smtp_tls" | "smtp_no_starttls" => {
+                    "offers no trusted encryption there: check port, TLS mode and authority"
+                }
+                "smtp_unreachable" | "smtp_timeout" | "smtp_broken" => {
+                    "cannot be reached from this node: check host and port, which some hosters block"
+                }
+                _ => "takes no mail from this sender: check the sender and the account",
+            };
+            let reply = error.explanation().unwrap_or_else(|| code.to_owned());
+            let reply: String = reply.replace(char::is_control, " ").chars().take(REPLY_CHARS_MAX).collect();
+            TestFailure { code, detail: format!("{address} {remedy} ({reply})") }
+        })
+    }
+
+    /// Mails all admins through this relay now, and returns those whose mail it has accepted.
+    pub(crate) async fn tell_admins(
+        &self,
+        node: &Node,
+        keys: &Keys,
+        what: AdminNotice,
+    ) -> Vec<UserId> {
+        let read = node.read(|rows| {
+            let admins = active_admins(rows).into_iter().filter_map(|id| rows.get::<User>(id));
+            (rows.shop(), admins.collect::<Vec<_>>())
+        });
+        let (Ok((shop, admins)), Transport::Smtp(_)) = (read, &self.transport) else {
+            return Vec::new();
+        };
+        let shop = &Storefront::new(&self.options, &shop.profile);
+        let sends = admins.iter().map(async |admin| {
+            let opened = UnlockedAccount::of(keys, admin).ok()??;
+            let recipient = opened.email().ok()?.as_str().to_owned();
+            let (language, template) = (opened.account.language, Template::Admin(what));
+            let email = Letter { recipient, language, template }.render(shop);
+            timeout(NOTICE_TIME, self.send_at_once(&email)).await.ok()?.ok().map(|_| admin.id)
+        });
+        join_all(sends).await.into_iter().flatten().collect()
+    }
+}

@@ -1,0 +1,87 @@
+//! The way that mail takes: a transport, and the sender that goes with it.
+
+use idna::domain_to_ascii;
+use lettre::message::header::{ContentTransferEncoding, HeaderName, HeaderValue};
+use lettre::message::{Body, Mailbox, MultiPart};
+use lettre::{Address, Message};
+
+use super::email::Email;
+use super::error::MailError;
+use super::file::FileTransport;
+use super::options::MailOptions;
+use super::smtp::SmtpTransport;
+
+/// What `cluster.toml` says, or the cluster's connection.
+pub(crate) struct Route {
+    pub(super) options: MailOptions,
+    pub(super) transport: Transport,
+}
+
+pub(super) enum Transport {
+    File(FileTransport),
+    Smtp(SmtpTransport),
+    None,
+}
+
+impl Route {
+    /// Builds the MIME message.
+    pub(super) fn message(&self, effect: &str, email: &Email) -> Result<Message, MailError> {
+        // The id becomes a file name and part of a header, so its characters are restricted.
+        if effect.is_empty()
+            || !effect.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
+        {
+            return Err(MailError::refused("effect_invalid"));
+        }
+        let recipient = address(&email.recipient).ok_or(MailError::refused("recipient_invalid"))?;
+        let from = self.options.from.mailbox_of(email.sender_name.as_deref());
+        let mut builder = Message::builder().from(from.clone());
+        // A server may refuse non-ASCII characters in a header, and then every mail would fail.
+        let seller = email.reply_to.as_deref().and_then(address).filter(|it| it.user().is_ascii());
+        if let Some(seller) = seller {
+            builder = builder.reply_to(Mailbox::new(None, seller));
+        }
+        builder
+            .to(Mailbox::new(None, recipient))
+            .subject(&email.subject)
+            .message_id(Some(format!("<{effect}@{}>", from.email.domain())))
+            .raw_header(HeaderValue::new(
+                HeaderName::new_from_ascii_str("Auto-Submitted"),
+                "auto-generated".to_owned(),
+            ))
+            .multipart(MultiPart::alternative_plain_html(
+                searchable(&email.text),
+                Body::new(email.html.clone()),
+            ))
+            .map_err(|_| MailError::refused("recipient_invalid"))
+    }
+
+    /// Sends a mail that bypasses the outbox, over a new connection. Returns the server's reply.
+    pub(super) async fn send_at_once(&self, email: &Email) -> Result<Option<String>, MailError> {
+        let id = format!("test_{:032x}", rand::random::<u128>());
+        let message = self.message(&id, email)?;
+        match &self.transport {
+            Transport::None => Err(MailError::not_configured()),
+            Transport::File(folder) => folder.send(&id, message.formatted()).await.map(|()| None),
+            Transport::Smtp(server) => {
+                server.send_unpooled(message.envelope(), &message.formatted()).await.map(Some)
+            }
+        }
+    }
+}
+
+/// Encodes a text so that its codes and links stay readable in a mail file. lettre would choose base64
+/// for a text that is mostly not ASCII.
+fn searchable(text: &str) -> Body {
+    let body = Body::new(text.to_owned());
+    if body.encoding() != ContentTransferEncoding::Base64 {
+        return body;
+    }
+    Body::new_with_encoding(text.to_owned(), ContentTransferEncoding::QuotedPrintable)
+        .unwrap_or(body)
+}
+
+/// An address with its domain in ASCII, as every server takes it.
+fn address(text: &str) -> Option<Address> {
+    let (user, domain) = text.rsplit_once('@')?;
+    Address::new(user, domain_to_ascii(domain).ok()?).ok()
+}

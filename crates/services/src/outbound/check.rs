@@ -1,0 +1,33 @@
+//! Why the settings for a service outside are not taken.
+
+use std::fmt::Display;
+
+/// A field that cannot be right. The message never repeats a secret.
+#[derive(Debug)]
+pub struct Invalid {
+    /// The field of the request.
+    pub pointer: &'static str,
+    /// `required` or `invalid`.
+    pub code: &'static str,
+    /// What is wrong with it.
+    pub what: String,
+}
+
+impl Invalid {
+    pub(crate) fn new(pointer: &'static str, what: &impl Display) -> Self {
+        Self { pointer, code: "invalid", what: what.to_string() }
+    }
+
+    pub(crate) fn required(pointer: &'static str) -> Self {
+        Self { pointer, code: "required", what: "is required".to_owned() }
+    }
+}
+
+/// The service did not pass a test.
+#[derive(Debug)]
+pub struct TestFailure {
+    /// Stable, for programs.
+    pub code: &'static str,
+    /// What happened, and the remedy.
+    pub detail: String,
+}

@@ -1,0 +1,178 @@
+//! A provider as a connection of the cluster: its keys, their test, and the payments that depend on them.
+
+use std::sync::Arc;
+
+use firstcome_domain::Millis;
+use firstcome_domain::order::{Order, Status};
+use firstcome_domain::payment::{CallKind, Provider};
+use firstcome_raft::{Failure, Node};
+use firstcome_storage::query::{Direction, OrderFilter};
+use serde::{Deserialize, Serialize};
+use zeroize::Zeroizing;
+
+use super::Providers;
+use super::gateway::Gateway;
+use super::options::{PaymentSetupError, ProviderUrl};
+use super::stripe::Stripe;
+use super::toss::Toss;
+use crate::outbound::check::{Invalid, TestFailure};
+
+/// How long the previous webhook secret is still accepted: for as long as Stripe retries an event.
+const FORMER_SECRET_MS: i64 = 3 * 24 * 3_600_000;
+const FORMER_SECRETS_MAX: usize = 4;
+/// Orders that are read at once.
+const ORDERS_AT_ONCE: usize = 500;
+
+/// The keys of a provider. They are stored as sealed JSON, so the names are a stored format.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ProviderKeys {
+    pub(crate) secret_key: String,
+    pub(crate) client_key: String,
+    /// Empty for `payments.*.url`.
+    pub(crate) url: String,
+    pub(crate) webhook_secret: String,
+    /// Earlier webhook secrets, each after the time at which it ends.
+    former_webhook_secrets: Vec<(Millis, String)>,
+}
+
+impl ProviderKeys {
+    /// Replaces the webhook secret. Events that were signed with the old one may still be on their way.
+    pub(crate) fn set_webhook_secret(&mut self, secret: String, now: Millis) {
+        let former = std::mem::replace(&mut self.webhook_secret, secret);
+        let all = &mut self.former_webhook_secrets;
+        all.insert(0, (now.plus(FORMER_SECRET_MS), former));
+        all.retain(|(until, it)| now < *until && !it.is_empty() && *it != self.webhook_secret);
+        all.truncate(FORMER_SECRETS_MAX);
+    }
+}
+
+/// A provider with keys, whether or not they are in use.
+#[derive(Clone)]
+pub(crate) struct Account {
+    pub(super) gateway: Arc<dyn Gateway>,
+    pub(crate) client_key: String,
+}
+
+impl Providers {
+    /// Checks keys for the usual mix-ups.
+    pub(crate) fn account_of(
+        &self,
+        provider: Provider,
+        keys: &ProviderKeys,
+    ) -> Result<Account, Invalid> {
+        let ProviderKeys { secret_key, client_key, url, webhook_secret, .. } = keys;
+        for (pointer, key) in [("/secret_key", secret_key), ("/client_key", client_key)] {
+            if key.is_empty() {
+                return Err(Invalid::required(pointer));
+            }
+        }
+        let is_stripe = provider == Provider::Stripe;
+        let url: ProviderUrl = match url.as_str() {
+            "" if is_stripe => self.options.stripe.url.clone(),
+            "" => self.options.toss.url.clone(),
+            url => url.parse().map_err(|why| Invalid::new("/api_url", &why))?,
+        };
+        let secrets = [(Millis::MAX, webhook_secret.clone())].into_iter();
+        let secrets = secrets.chain(keys.former_webhook_secrets.clone());
+        let secrets = secrets.filter(|(_, it)| !it.is_empty());
+        let gateway: Arc<dyn Gateway> = if is_stripe {
+            let secrets = secrets.map(|(until, it)| (until, Zeroizing::new(it))).collect();
+            Arc::new(Stripe::of(&url, secret_key, client_key, secrets).map_err(invalid)?)
+        } else {
+            Arc::new(Toss::of(&url, secret_key, client_key).map_err(invalid)?)
+        };
+        Ok(Account { gateway, client_key: client_key.clone() })
+    }
+
+    /// Asks the provider for a payment, or for none. Returns whether it has the payment.
+    pub(crate) async fn test(
+        &self,
+        (provider, account): (Provider, &Account),
+        payment: Option<&str>,
+    ) -> Result<bool, TestFailure> {
+        let permit = self.link(provider).limiter.permit(CallKind::Lookup);
+        account.gateway.has_payment(&permit, payment).await.map_err(|error| {
+            let remedy = match error.code {
+                "secret_key_refused" => "refuses the secret key: copy it again from its dashboard",
+                "permission_missing" => {
+                    "does not let this key read payments: give it that permission"
+                }
+                "connect_failed" | "connect_timeout" | "tls_failed" => {
+                    "cannot be reached from this node: check its firewall, DNS and ca-certificates"
+                }
+                _ => "gave no usable answer: try again later",
+            };
+            TestFailure { code: error.code, detail: format!("{} {remedy}", provider.as_str()) }
+        })
+    }
+}
+
+/// Names the field instead of the setting.
+fn invalid(error: PaymentSetupError) -> Invalid {
+    let (key, what) = match error {
+        PaymentSetupError::Contradiction { key, what } => (key, what),
+        PaymentSetupError::Secret { key, expected } => (key, format!("must be {expected}")),
+        other => ("", other.to_string()),
+    };
+    let pointer = match key.rsplit('.').next() {
+        Some("client_key") => "/client_key",
+        Some("webhook_secret_file") => "/webhook_secret",
+        _ => "/secret_key",
+    };
+    Invalid::new(pointer, &what)
+}
+
+/// The provider's name for a payment that it is certain to have.
+pub(crate) fn reference(order: &Order, provider: Provider) -> Option<&str> {
+    let capture = order.payment.captures.iter().rev().find(|it| it.provider == Some(provider));
+    // Other references come from a browser, which may have made them up.
+    let created =
+        order.payment.method.as_ref().filter(|it| it.provider == provider && it.two_phase);
+    capture.map(|it| it.provider_ref.as_str()).or_else(|| created?.reference.as_deref())
+}
+
+/// Whether a buyer is paying at the provider, or a call to it is still to be made.
+pub(crate) fn is_open(order: &Order, provider: Provider) -> bool {
+    let payment = &order.payment;
+    let is_chosen = payment.method.as_ref().is_some_and(|it| it.provider == provider);
+    (is_chosen && order.status == Status::PaymentPending)
+        || payment.next_call().and_then(|call| payment.provider_of(call)) == Some(provider)
+}
+
+/// Whether the provider holds money of the order that has not been refunded.
+pub(crate) fn is_refundable(order: &Order, provider: Provider) -> bool {
+    let mut captures = (0..).zip(&order.payment.captures);
+    captures.any(|(at, it)| {
+        it.provider == Some(provider) && order.payment.refunded_or_pending(at) < it.amount
+    })
+}
+
+/// The orders since a time that `is_wanted` picks, newest first, up to a limit.
+pub(crate) async fn find_orders(
+    node: &Node,
+    since: Millis,
+    limit: usize,
+    is_wanted: impl Fn(&Order) -> bool,
+) -> Result<(usize, Option<Arc<Order>>), Failure> {
+    let (mut count, mut newest, mut after) = (0, None, None);
+    loop {
+        let all = OrderFilter::default();
+        let page =
+            node.read(|rows| rows.orders(all, Direction::Descending, after, ORDERS_AT_ONCE))?;
+        for order in &page.items {
+            if order.ticket.now < since || count == limit {
+                return Ok((count, newest));
+            }
+            if is_wanted(order) {
+                count += 1;
+                newest.get_or_insert_with(|| Arc::clone(order));
+            }
+        }
+        after = page.next;
+        if after.is_none() {
+            return Ok((count, newest));
+        }
+        tokio::task::yield_now().await;
+    }
+}

@@ -1,0 +1,45 @@
+//! The state of each connection, and the command that changes it. A change needs the master key.
+
+use firstcome_api_types::connection::ConnectionBody;
+use firstcome_api_types::op;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::titled;
+use crate::error::PageError;
+use crate::format::time;
+use crate::page::Page;
+use crate::visit::Visit;
+use crate::words::{badge, word};
+
+pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
+    let all = v.send(op::list_connections().local()).await?;
+    let body = html! {
+        p { (text!(v, "console-connections-intro")) }
+        ul.checklist data-live { @for connection in &all.data { (item(v, connection)) } }
+    };
+    Ok(titled(&word(v, "connections"), &body))
+}
+
+fn item(v: &Visit, connection: &ConnectionBody) -> Markup {
+    let ConnectionBody { name, state, source, summary, problem, stored_at, .. } = connection;
+    let title = match &**name {
+        "stripe" => "Stripe".to_owned(),
+        "toss" => "Toss Payments".to_owned(),
+        "smtp" => text!(v, "console-connections-smtp"),
+        other => other.to_owned(),
+    };
+    html! {
+        li id=(name) {
+            h2 { (title) " " (badge(v, state)) }
+            @if let Some(summary) = summary { p { samp { (summary) } } }
+            @if let Some(problem) = problem { p.refused { (problem) } }
+            @if source.as_deref() == Some("file") {
+                p.hint { (text!(v, "console-connections-in-file")) }
+            } @else if let Some(at) = stored_at {
+                p.hint { (text!(v, "console-connections-changed")) ": " (time(v, at)) }
+            }
+            p.hint { (text!(v, "console-connections-change")) " " code { "sudo firstcome connection set " (name) } }
+        }
+    }
+}

@@ -1,0 +1,220 @@
+//! `init --address` and `join` without systemd, each host at a loopback address of its own.
+//! `tests/browser/hosts.js` has them on real hosts, with a certificate.
+
+use std::fs;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpListener;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use serde_json::Value;
+
+use crate::support::cluster::{free_ports, until};
+use crate::support::http::Request;
+use crate::support::new_shop::Started;
+use crate::support::process::{code, firstcome, ok, stderr, stdout};
+use crate::support::transcript::own_host;
+
+/// A server that counts its callers, and says yes to whatever a relay is asked.
+fn server() -> (u16, Arc<AtomicUsize>) {
+    let (listener, calls) =
+        (TcpListener::bind("127.0.0.1:0").expect("a port"), Arc::new(AtomicUsize::new(0)));
+    let (port, counted) = (listener.local_addr().expect("an address").port(), Arc::clone(&calls));
+    std::thread::spawn(move || {
+        for stream in listener.incoming().flatten() {
+            counted.fetch_add(1, Ordering::SeqCst);
+            std::thread::spawn(move || {
+                drop((&stream).write_all(b"220 yes\r\n"));
+                for _ in BufReader::new(&stream).lines().map_while(Result::ok) {
+                    drop((&stream).write_all(b"250 yes\r\n"));
+                }
+            });
+        }
+    });
+    (port, calls)
+}
+
+/// Runs a command with this standard input, and returns its exit code and all that it printed.
+fn typed(here: &Path, line: &str, input: &str) -> (i32, String) {
+    fs::write(here.join("input"), input).expect("a file");
+    let mut command = firstcome(here, &line.split(' ').collect::<Vec<_>>());
+    let output = command
+        .stdin(fs::File::open(here.join("input")).expect("the file"))
+        .output()
+        .expect("it starts");
+    (code(&output), stdout(&output) + &stderr(&output))
+}
+
+/// The first host, in the folder `a`.
+struct Shop {
+    node: Option<Started>,
+    init: String,
+    start: String,
+    /// The arguments for commands at this host.
+    remote: String,
+    api: String,
+    acme_calls: Arc<AtomicUsize>,
+    here: tempfile::TempDir,
+}
+
+impl Shop {
+    fn start() -> Self {
+        let (here, host, (acme, acme_calls)) =
+            (tempfile::tempdir().expect("a directory"), own_host(), server());
+        let [https, http] = free_ports(2)[..] else { unreachable!() };
+        // Outside production, so that the clock can be moved.
+        let init = format!(
+            "init --json --dir a --address {host} --url localhost:{https} --accept-acme-terms \
+             --set node.listen.http={host}:{http} --set tls.acme.url=https://127.0.0.1:{acme}/dir \
+             --set node.production=false --set beacon.relays= --set autopilot.promote_after=0s \
+             --set raft.election_min=1500ms --set raft.election_max=2500ms --provider stripe \
+             --provider-secret-file stripe.key --provider-client-key pk_test_1 \
+             --set payments.stripe.url=http://127.0.0.1:1"
+        );
+        fs::write(here.path().join("stripe.key"), "sk_test_1").expect("a file");
+        let written: Value = serde_json::from_str(&ok(here.path(), &init)).expect("JSON");
+        let start =
+            format!("{} --test-clock", written["start_command"].as_str().expect("a command"));
+        let (api, remote) =
+            (format!("{host}:7400"), format!("--url http://{host}:7400 --key-file a/master.key"));
+        let mut shop = Self { node: None, init, start, remote, api, acme_calls, here };
+        shop.run();
+        shop
+    }
+
+    fn run(&mut self) {
+        self.node = Some(Started::run(self.here.path(), &self.start, "a.log"));
+        until("it is ready", || {
+            Request::get("/readyz").send(&self.api).ok().filter(|it| it.status == 200)
+        });
+    }
+
+    fn ok(&self, line: &str) -> String {
+        ok(self.here.path(), &format!("{line} {}", self.remote))
+    }
+
+    /// Runs `join` for the folder `b`, which must be refused and leave nothing.
+    #[track_caller]
+    fn refuses(&self, arguments: &str, token: &str, words: &str) {
+        let (code, printed) =
+            typed(self.here.path(), &format!("join --dir b --address {arguments}"), token);
+        assert!(
+            code != 0 && printed.contains(words) && !printed.contains(token),
+            "{code} {printed}"
+        );
+        assert!(!self.here.path().join("b").exists());
+    }
+}
+
+#[test]
+fn a_token_lets_one_host_join_and_each_mistake_gets_its_remedy() {
+    let shop = Shop::start();
+    let (here, host) = (shop.here.path(), own_host());
+    let finished: Value = serde_json::from_str(&ok(here, &shop.init)).expect("JSON");
+    let [token, late] = [0, 1].map(|at| finished["tokens"][at].as_str().expect("a token"));
+    assert!(finished["setup_url"].as_str().expect("a link").contains("/setup?token="));
+
+    shop.refuses(&format!("{host} {token}"), token, "other users can see arguments");
+    shop.refuses(&host, &token.replacen('_', "_A", 1), "was altered");
+    let other_shop = Shop::start();
+    let (stranger, theirs) =
+        (other_shop.ok("cluster invite"), other_shop.api.replace(":7400", ":7410"));
+    drop(other_shop);
+    shop.refuses(&host, stranger.trim(), &format!("{theirs}: "));
+    let listener = TcpListener::bind((host.as_str(), 7410)).expect("the port");
+    shop.refuses(&host, token, "port 7410");
+    drop(listener);
+
+    // The reply was lost, or the command was interrupted.
+    let join =
+        format!("join --json --dir c --address {host} --set payments.stripe.client_key=pk_test_2");
+    fs::create_dir(here.join("c")).expect("a folder");
+    for _ in 0..2 {
+        drop(fs::remove_file(here.join("c/cluster.toml")));
+        fs::write(here.join("c/join.secret"), "known to this host").expect("a file");
+        let (code, printed) = typed(here, &join, token);
+        assert!(code == 0 && printed.contains("\"node\":\"n2\""), "{printed}");
+    }
+    let written: Value = serde_json::from_str(&ok(here, &join)).expect("JSON");
+    let second = Started::run(here, written["start_command"].as_str().expect("a command"), "c.log");
+    until("it votes", || ok(here, &join).contains("\"voters\":[\"n1\",\"n2\"]").then_some(()));
+    for file in ["master.key", "payments.stripe.secret"] {
+        let [own, copy] = ["a", "c"].map(|dir| fs::read(here.join(dir).join(file)).expect(file));
+        assert_eq!(own, copy);
+    }
+    let (_, advice) = typed(here, &format!("doctor {}", shop.remote), "");
+    assert!(advice.contains("(pk_test_1) on n1; cluster.toml (pk_test_2) on n2"), "{advice}");
+    assert!(shop.ok("audit list --json").contains(&format!("n2 at {host}:7410")));
+    assert!(!(second.log() + &shop.node.as_ref().expect("a node").log()).contains(token));
+
+    shop.refuses(&own_host(), token, "another host has used this token");
+    shop.ok("clock advance 1h");
+    shop.refuses(&own_host(), late, "has expired");
+    let (code, printed) = typed(here, &shop.init.replace("localhost", "shop.localhost"), "");
+    assert!(code == 1 && printed.contains("set up with another --url"), "{printed}");
+    let (code, printed) = typed(here, "join --dir a", late);
+    assert!(code == 1 && printed.contains("has founded a shop"), "{printed}");
+}
+
+#[test]
+fn init_with_a_taken_port_or_a_wrong_setting_writes_nothing() {
+    let (here, host) = (tempfile::tempdir().expect("a directory"), own_host());
+    let _taken = TcpListener::bind((host.as_str(), 7410)).expect("the port");
+    let init = format!("init --dir a --address {host} --accept-acme-terms --url");
+    for (rest, exit, words) in [
+        ("localhost:8443", 75, "port 7410"),
+        ("203.0.113.1", 64, "needs the shop's name"),
+        ("localhost --set tls.acme.url=http://127.0.0.1:1", 78, "https URL"),
+        ("localhost --set tls.acme.ca_file=missing.pem", 78, "cannot read missing.pem"),
+        ("localhost --set tls.api.cert=a.pem", 78, "excludes tls.api.cert"),
+        ("localhost --set node.listen.http=", 78, "needs node.listen.https and node.listen.http"),
+        ("localhost --nodes 3", 64, "cannot be used with"),
+    ] {
+        let (code, printed) = typed(here.path(), &format!("{init} {rest}"), "");
+        assert!(code == exit && printed.contains(words), "{rest}: {code} {printed}");
+        assert!(!here.path().join("a").exists());
+    }
+}
+
+#[test]
+fn a_restored_copy_calls_nobody_unless_it_keeps_the_connections() {
+    let (mut shop, (relay, relay_calls)) = (Shop::start(), server());
+    let here = shop.here.path().to_owned();
+    shop.ok(&format!(
+        "connection set smtp --host 127.0.0.1 --port {relay} --tls none --from a@shop.example"
+    ));
+    until("the authority is called", || (shop.acme_calls.load(Ordering::SeqCst) > 0).then_some(()));
+    until("that has failed", || {
+        typed(&here, &format!("certs status {}", shop.remote), "")
+            .1
+            .contains("next order")
+            .then_some(())
+    });
+    let token = shop.ok("cluster invite");
+    shop.ok("backup save shop.backup");
+
+    let restore = "backup restore shop.backup --config a/cluster.toml --key-file a/master.key";
+    for (choice, is_kept) in [("drop", false), ("keep", true)] {
+        shop.node = None;
+        fs::remove_dir_all(here.join("a/data/n1")).expect("the data");
+        let (code, printed) = typed(&here, restore, "");
+        assert!(code == 64 && printed.contains("holds connections (smtp)"), "{printed}");
+        ok(&here, &format!("{restore} --connections {choice}"));
+        let counters = [Arc::clone(&relay_calls), Arc::clone(&shop.acme_calls)];
+        let calls = || counters.each_ref().map(|it| it.load(Ordering::SeqCst));
+        let before = calls();
+        shop.run();
+        shop.refuses(&own_host(), token.trim(), "has expired");
+        shop.ok("clock advance 1h");
+        let (_, status) = typed(&here, &format!("certs status {}", shop.remote), "");
+        assert_eq!(status.contains("not renewed before"), !is_kept, "{status}");
+        assert_eq!(
+            typed(&here, &format!("connection test smtp {}", shop.remote), "").0,
+            i32::from(!is_kept)
+        );
+        until("each is called, or none", || {
+            calls().iter().zip(before).all(|(now, then)| (*now > then) == is_kept).then_some(())
+        });
+    }
+}
