@@ -33,6 +33,9 @@ async function startStripe() {
       captured.push(Number(form.get("amount_to_capture")));
       intent.status = "succeeded";
     }
+    if (/^\/v1\/payment_intents\/(?!pi_1)/.test(request.url)) {
+      return response.writeHead(404).end(JSON.stringify({ error: { type: "invalid_request_error", code: "resource_missing" } }));
+    }
     const isList = request.url.match(/^\/v1\/\w+\?/);
     response.end(JSON.stringify(isList ? { data: [], has_more: false } : intent));
   });
