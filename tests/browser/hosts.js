@@ -96,8 +96,13 @@ async function buyerPays(world) {
   await page.close();
 }
 
-/** Opens a new sale at this host, makes the fault, and clicks at once. */
-async function buysDuring(world, host, what, fault) {
+async function buy(page) {
+  await page.click("[data-buy]");
+  await page.getByText("You got it").waitFor({ timeout: 240_000 });
+}
+
+/** Opens a new sale at this host, makes the fault, and acts at once. */
+async function during(world, host, what, fault, act = buy) {
   await serving(world);
   const [sale, others] = [await newSale(world.hosts), world.hosts.filter((it) => it !== host)];
   const page = await visitor(SHOP, { hosts: ["shop.example"], storageState: world.cookies });
@@ -108,8 +113,7 @@ async function buysDuring(world, host, what, fault) {
   const isLeader = JSON.parse(await host.run("firstcome cluster status --json")).leader === host.name;
   await timed(`${host.name}, ${isLeader ? "the leader" : "a follower"}, ${what}`, async () => {
     await fault(others.map((it) => it.address));
-    await page.click("[data-buy]");
-    await page.getByText("You got it").waitFor({ timeout: 240_000 });
+    await act(page, sale.split("/").pop());
   });
   world.cookies = await page.context().storageState();
   await page.close();
@@ -118,19 +122,25 @@ async function buysDuring(world, host, what, fault) {
 async function hostsFail(world) {
   for (const host of world.hosts) {
     const unit = `firstcome@${host.name}`;
-    await buysDuring(world, host, "is killed", () => host.run(`systemctl kill --signal KILL ${unit}; systemctl stop ${unit}`));
+    await during(world, host, "is killed", () => host.run(`systemctl kill --signal KILL ${unit}; systemctl stop ${unit}`));
     await host.run(`systemctl start ${unit}`);
   }
   for (const host of world.hosts) {
-    await buysDuring(world, host, "is cut off from its peers", (peers) => host.loses(peers));
+    await during(world, host, "is cut off from its peers", (peers) => host.loses(peers));
     await assert.rejects(host.get("/", world.pebble.root), { code: "ECONNREFUSED" });
     host.loses([]);
   }
   const [host, other] = world.hosts;
-  await buysDuring(world, host, "is drained", () => other.run(`firstcome node drain ${host.name} --yes`));
+  await during(world, host, "is drained", () => other.run(`firstcome node drain ${host.name} --yes`));
   await assert.rejects(host.get("/", world.pebble.root), { code: "ECONNREFUSED" });
   await other.run(`firstcome node undrain ${host.name}`);
-  await buysDuring(world, host, "is silent", (peers) => host.loses([...peers, OUTSIDE]));
+  const silence = (peers) => host.loses([...peers, OUTSIDE]);
+  await during(world, host, "is silent", silence);
+  host.loses([]);
+  await during(world, host, "is silent, and a page that only watches shows a pause", silence, async (page, sale) => {
+    await until("the sale is paused", () => other.run(`firstcome sale pause ${sale}`));
+    await page.waitForSelector("[data-state=paused]", { timeout: 240_000 });
+  });
   host.loses([]);
 }
 
@@ -174,9 +184,7 @@ async function firstHostIsWiped(world) {
   await first.run("until journalctl -u firstcome@n1 | grep -q 'forms no cluster'; do sleep 0.1; done");
   await first.refuses(INIT, /does not found a second shop/);
   const [token] = tokensIn(`${await second.run("firstcome cluster invite")}\n`);
-  await first.refuses("firstcome join", /firstcome cluster remove n1/, token);
-  await second.run("firstcome cluster remove n1 --yes");
-  assert.match(await first.run("firstcome join", token), /joined as n4/);
+  assert.match(await first.run("firstcome join", token), /n1 had this address.*joined as n4. The voters are n2, n3, n4/s);
   first.name = "n4";
   await serving(world);
   await until("the admin is told", () => world.relay.mails.some((mail) => mail.includes("A host has joined")));

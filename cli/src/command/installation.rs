@@ -20,21 +20,19 @@ use crate::node;
 pub(super) const PAUSE: Duration = Duration::from_millis(250);
 /// How long a node may take to answer after it was started.
 const START_TIME: Duration = Duration::from_secs(30);
-/// Longer than `RestartSec` of the unit.
+/// A new node may have to fetch all data first.
+const READY_TIME: Duration = Duration::from_mins(10);
+/// Longer than `RestartSec` of the unit: before that, systemd may still show an earlier failure.
 const RESTART_TIME: Duration = Duration::from_secs(4);
 const RESPONSE_TIME: Duration = Duration::from_secs(15);
 /// Longer than either command waits.
 const TOKEN_SECONDS: u64 = 3600;
 
 /// Reads new settings as their node will, before any file is in place, and returns them.
-pub(super) fn check(
-    text: &str,
-    settings: &SettingsFile,
-    master: &MasterKey,
-) -> anyhow::Result<Config> {
+pub(super) fn check(text: &str, settings: &SettingsFile) -> anyhow::Result<Config> {
     let draft = tempfile::tempdir()?;
     let place = Place::new(Some(draft.path()))?;
-    place.write_files(settings, master)?;
+    place.write_files(settings, &credentials::generate()?)?;
     let mut config = Config::default();
     let checked =
         config.read_text(&place.settings_file(), text).and_then(|()| node::check(&config));
@@ -78,29 +76,28 @@ pub(super) async fn start(
         {
             return Ok(Some(Started { client, master, installation }));
         }
-        // The first look may still see an earlier run.
-        if let Some(log) = (place.has_systemd() && since.elapsed() > RESTART_TIME)
-            .then(|| unit::failure(name))
-            .flatten()
-        {
+        let (waited, is_live) = (since.elapsed(), is_live().await);
+        let fail = |why: String| {
             let message =
-                format!("{name} has stopped. Repair this, and repeat the command:\n{log}");
-            return Err(ExitError::new(Exit::Unavailable, message).into());
-        }
-        if !place.has_systemd()
-            && !is_live().await
-            && (output::is_json() || since.elapsed() > START_TIME)
-        {
+                format!("{name} is not ready. Repair this, and repeat the command:\n{why}");
+            Err(ExitError::new(Exit::Unavailable, message).into())
+        };
+        if !is_live && !place.has_systemd() && (output::is_json() || waited > START_TIME) {
             say("When it runs, repeat this command to finish.");
             return Ok(None);
         }
-        if since.elapsed() > START_TIME {
+        if !is_live
+            && place.has_systemd()
+            && waited > RESTART_TIME
+            && let Some(log) = unit::failure(name)
+        {
+            return fail(log);
+        }
+        if waited > START_TIME {
             let why = client.send_ok(op::ready()).await.err();
             let why = why.map_or_else(|| "it has not caught up".to_owned(), |it| it.to_string());
-            if since.elapsed() > 20 * START_TIME || !is_live().await {
-                let message =
-                    format!("{name} is not ready: read its log, and repeat this command\n{why}");
-                return Err(ExitError::new(Exit::Unavailable, message).into());
+            if waited > READY_TIME {
+                return fail(why);
             } else if !std::mem::replace(&mut has_said, true) {
                 output::note(&format!("Waiting for {name}: {why}"));
             }

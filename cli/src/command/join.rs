@@ -160,7 +160,7 @@ async fn install(place: &Place, args: &Args, lost: Option<&Config>) -> anyhow::R
     };
     let (settings, master) = (own.over(settings), MasterKey::parse(&master_key)?);
     let text = settings.text(&node, &members, &place.data);
-    let config = installation::check(&text, &settings, &master)?;
+    let config = installation::check(&text, &settings)?;
     place.install(
         (&text, &config),
         &settings,

@@ -5,10 +5,10 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use firstcome_config::Config;
-use firstcome_domain::command::InvitationRedeem;
+use firstcome_domain::command::{ClusterChange, ClusterRequest, InvitationRedeem};
 use firstcome_domain::invitation::{Guest, Invitations};
-use firstcome_domain::{Action, Actor, Command, Outcome, Refusal, View as _};
-use firstcome_raft::{Failure, GuestRequest, Member, Node};
+use firstcome_domain::{Action, Actor, Command, Outcome, Refusal, Role, View as _};
+use firstcome_raft::{Failure, FailureReason, GuestRequest, Member, MembershipChange, Node};
 use firstcome_secrets::keys::MasterKey;
 use sha2::{Digest as _, Sha256};
 use tokio::io::AsyncReadExt as _;
@@ -17,6 +17,7 @@ use tokio::sync::mpsc;
 
 use crate::host::exchange::{JoinError, JoinRequest, Welcome};
 use crate::host::settings::{BrowserPorts, SettingsFile};
+use firstcome_domain::audit::AuditEntry;
 
 /// Guests are answered one after the other, and this many may wait.
 const WAITING_MAX: usize = 16;
@@ -32,8 +33,11 @@ pub(super) struct Reception {
 }
 
 impl From<Failure> for JoinError {
-    fn from(_: Failure) -> Self {
-        Self::Later("it has no leader".to_owned())
+    fn from(failure: Failure) -> Self {
+        let FailureReason::Rejected(why) = failure.reason else {
+            return Self::Later("it has no leader".to_owned());
+        };
+        Self::Later(why)
     }
 }
 
@@ -61,15 +65,10 @@ impl Reception {
         let address = SocketAddr::new(request.address.unwrap_or(from), request.peer_port);
         let members = node.cluster(true).await?.members;
         let is_other = |it: &&Member| earlier.is_none_or(|guest| guest.name() != it.name);
-        let others: Vec<&Member> = members.iter().filter(is_other).collect();
-        if let Some(Member { name, .. }) = others.iter().find(|it| it.peer == address.to_string()) {
-            return Err(JoinError::Refused(format!(
-                "{address} belongs to the member {name}. If that has lost its data, log in, run \
-                 `firstcome cluster remove {name}`, and join again with the same token"
-            )));
-        }
+        let (gone, others): (Vec<&Member>, Vec<_>) =
+            members.iter().filter(is_other).partition(|it| it.peer == address.to_string());
         let ports = BrowserPorts::of(&self.config.settings);
-        let warnings = check_ports(node.name(), address, ports, &request).await?;
+        let mut warnings = check_ports(node.name(), address, ports, &request).await?;
         let settings = SettingsFile::of(&self.config, |_| None);
         let settings = settings.map_err(|why| JoinError::Later(why.message))?.shared();
 
@@ -87,11 +86,26 @@ impl Reception {
         };
         let name = guest_of(node, &key, id)?.ok_or_else(expired)?.name();
         tracing::info!(name, %address, "a new host has used an invitation, and gets the master key");
+        // The guest has answered at that address, so the member no longer does.
+        for member in gone {
+            remove(node, member).await?;
+            warnings.push(format!("{} had this address, so it is no longer a member", member.name));
+        }
         let entry = |it: &&Member| [it.name.clone(), it.api.clone(), it.peer.clone()];
         let (members, master_key) =
             (others.iter().map(entry).collect(), self.master.to_file_text());
         Ok(Welcome { name, address: address.ip(), members, master_key, ports, settings, warnings })
     }
+}
+
+async fn remove(node: &Node, member: &Member) -> Result<(), JoinError> {
+    let request = ClusterRequest::RemoveMember(member.id);
+    let (actor, action) = (
+        Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin },
+        Action::ClusterChange(ClusterChange { request }),
+    );
+    node.propose(Command { actor, receipt: None, newcomer: None, action }).await?;
+    Ok(node.change(MembershipChange::Remove(member.id)).await?)
 }
 
 /// What the invitation says about this guest; `None` if nobody has used it yet.
@@ -139,7 +153,7 @@ async fn check_ports(
 
 async fn echoes(address: SocketAddr, echo: &str) -> bool {
     let hear = async {
-        let mut heard = vec![0; echo.len()];
+        let mut heard = vec![0; echo.len().max(1)];
         TcpStream::connect(address).await.ok()?.read_exact(&mut heard).await.ok().map(|_| heard)
     };
     tokio::time::timeout(DIAL_TIME, hear)

@@ -101,7 +101,8 @@ routes! {
     get_sale_stock { is_direct: true } => sale_stock;
 
     /// Streams what happens to a sale, as server-sent events: its stock, and when it opens, sells
-    /// out or closes. The first event shows how it is now.
+    /// out or closes. The first event shows how it is now. After 15 quiet seconds comes the event
+    /// `heartbeat`, with `{}` as its data.
     watch_sale { is_cacheable: false } => sale_events;
 }
 

@@ -105,16 +105,16 @@ fn checked_url(answers: &Answers) -> Result<&ShopUrl, ExitError> {
 fn resume(place: &Place, config: Config, url: &ShopUrl, address: IpAddr) -> anyhow::Result<Config> {
     let (file, data) = (place.settings_file(), config.settings.data_dir());
     let peer = config.settings.own_entry().and_then(|it| it.peer.parse::<SocketAddr>().ok());
-    let edit = |what: &str, keys: &str| {
+    let differs = |what: &str, keys: &str| {
         let file = file.display();
         format!(
             "this host is set up with another {what}: to change it, edit {keys} in {file}, restart the node, and run this again"
         )
     };
     let (exit, why) = if config.settings.shop_url().as_ref() != Some(url) {
-        (Exit::Refused, edit("--url", "setup.url and tls.acme.name"))
+        (Exit::Refused, differs("--url", "setup.url and tls.acme.name"))
     } else if peer.is_none_or(|it| it.ip() != address) {
-        (Exit::Refused, edit("--address", "cluster.nodes"))
+        (Exit::Refused, differs("--address", "cluster.nodes"))
     } else if DataDir::is_vacant(&data)? && !permit::is_any(&data) {
         let why = "this host has lost its data, and does not found a second shop. Run `sudo firstcome \
                    cluster invite` on another host, and `sudo firstcome join` here. If there is no \
@@ -145,7 +145,7 @@ async fn install(
     let (text, key) = (settings.text(&own, &[], &place.data), place.key_file());
     // The key of an interrupted run, or of the package, may have been copied already.
     let master = if key.exists() { credentials::load(&key)? } else { credentials::generate()? };
-    let config = installation::check(&text, &settings, &master)?;
+    let config = installation::check(&text, &settings)?;
     node::check_ports(&config.settings).await?;
     check_records(&url.host, address).await?;
     place.install(
