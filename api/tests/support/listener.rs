@@ -41,7 +41,7 @@ impl Listener {
             match line.split_once(": ") {
                 Some(("id", id)) => id.clone_into(&mut heard.id),
                 Some(("event", name)) => name.clone_into(&mut heard.name),
-                Some(("data", data)) => {
+                Some(("data", data)) if heard.name != "heartbeat" => {
                     heard.data = serde_json::from_str(data).unwrap();
                     return heard;
                 }

@@ -2,6 +2,8 @@
 
 mod crowd;
 
+use std::time::Duration;
+
 use serde_json::json;
 
 use crate::buying::path;
@@ -34,6 +36,19 @@ async fn buyers_hear_when_a_sale_sells_out_and_has_units_again() {
     let mut listener = Listener::open(&site, &at, &last).await;
     assert_eq!(listener.next().await.data["stock"]["available"], 1);
     site.get("/v1/sales/sal_1/events").send().await.is_problem(404, "not_found");
+}
+
+/// A page's script cannot see a comment, and must notice a connection that has gone silent.
+#[tokio::test]
+async fn a_quiet_sale_has_a_heartbeat_that_is_an_event() {
+    let site = Site::start().await;
+    let at = path(&site.sale(1, 1).await, "/v1/sales", "/events");
+    let mut lines = Listener::open(&site, &at, "").await.lines;
+    let heartbeat =
+        async { while lines.next_line().await.unwrap().unwrap() != "event: heartbeat" {} };
+    tokio::time::timeout(Duration::from_mins(1), heartbeat).await.unwrap();
+    // Browsers drop an event without data.
+    assert_eq!(lines.next_line().await.unwrap().unwrap(), "data: {}");
 }
 
 #[tokio::test]
