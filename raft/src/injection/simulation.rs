@@ -111,6 +111,12 @@ impl TcpStream {
     pub(crate) const fn set_nodelay(&self, _: bool) -> io::Result<()> {
         Ok(())
     }
+
+    /// Only guests are asked for it, and no simulated node takes them.
+    #[expect(clippy::unused_self, reason = "the real one has an address")]
+    pub(crate) fn peer_addr(&self) -> io::Result<std::net::SocketAddr> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
 }
 
 impl AsyncRead for TcpStream {
