@@ -148,7 +148,7 @@ async function lastHostShowsTheOutage(world) {
   const [last, ...others] = world.hosts;
   await serving(world);
   for (const host of others) await host.run(`systemctl stop firstcome@${host.name}`);
-  await last.run(`systemctl --no-block restart firstcome@${last.name}; until journalctl -n 30 -u firstcome@${last.name} | grep -q '"stopped"'; do sleep 0.1; done`);
+  await last.run(`systemctl stop firstcome@${last.name}; systemctl --no-block start firstcome@${last.name}`);
   await until("the outage shows", async () => (await last.get("/readyz", world.pebble.root)).body.includes("no leader"));
   for (const host of others) await host.run(`systemctl --no-block start firstcome@${host.name}`);
   await serving(world);
@@ -181,7 +181,7 @@ async function renewalUnderLoad({ hosts, pebble }) {
 async function firstHostIsWiped(world) {
   const [first, second] = world.hosts;
   await first.run("systemctl stop firstcome@n1; rm -r /var/lib/firstcome; systemctl --no-block start firstcome@n1");
-  await first.run("until journalctl -u firstcome@n1 | grep -q 'forms no cluster'; do sleep 0.1; done");
+  await until("it forms no cluster", async () => (await first.run("journalctl -u firstcome@n1")).includes("forms no cluster"));
   await first.refuses(INIT, /does not found a second shop/);
   const [token] = tokensIn(`${await second.run("firstcome cluster invite")}\n`);
   assert.match(await first.run("firstcome join", token), /n1 had this address.*joined as n4. The voters are n2, n3, n4/s);
