@@ -1,6 +1,7 @@
 //! Passwords, from a file, from standard input, or from a terminal without an echo. Never from an
 //! argument: other users of the machine can see those.
 
+use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, IsTerminal as _};
 use std::path::Path;
@@ -12,7 +13,6 @@ use firstcome_input::secret::{self, SecretError};
 use firstcome_terminal::client::Response;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output;
-use std::fmt::Display;
 
 /// Longer than any password that a node takes.
 const BYTES_MAX: usize = 4096;

@@ -1,12 +1,11 @@
 //! Settings of the HTTP side of one node.
 
-use firstcome_http::BrowserTokens;
-use firstcome_services::sale_feed::SaleFeed;
 use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::country::Country;
 use firstcome_domain::draw::Chain;
+use firstcome_http::BrowserTokens;
 use firstcome_secrets::password::pool::PasswordPool;
 use firstcome_services::backup::Backups;
 use firstcome_services::certificate::Certificates;
@@ -14,6 +13,7 @@ use firstcome_services::issuer::Issuers;
 use firstcome_services::load_shedding::LoadShedder;
 use firstcome_services::mail::{MailOptions, Mailer};
 use firstcome_services::payment::Providers;
+use firstcome_services::sale_feed::SaleFeed;
 use firstcome_services::webhook::WebhookSender;
 use firstcome_services::{beacon, connection};
 use http::HeaderMap;

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use firstcome_api_types::op;
 use firstcome_domain::draw::plan::Chain;
 use firstcome_domain::image::Image;
+use firstcome_domain::payment::Provider;
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{ImageId, Millis, View as _};
 use firstcome_http::{
@@ -15,6 +16,7 @@ use firstcome_http::{
 };
 use firstcome_secrets::seal;
 use firstcome_services::outbound::{self, Connection, WebUrl};
+use firstcome_services::payment::PaymentOptions;
 use futures_util::future::BoxFuture;
 use http::{Request, StatusCode};
 use http_body_util::{BodyExt as _, Limited};
@@ -24,8 +26,6 @@ use super::direct::Endpoints;
 use super::{bearer, identity, loser, polling, priority};
 use crate::app::App;
 use crate::request::body;
-use firstcome_domain::payment::Provider;
-use firstcome_services::payment::PaymentOptions;
 
 /// An upper bound on the size of a node's metrics.
 const METRICS_BYTES_MAX: usize = 4 << 20;

@@ -11,6 +11,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use socket2::SockRef;
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::{TcpListener, TcpStream};
@@ -22,7 +23,6 @@ use crate::limit::connections::{Slot, Slots};
 use crate::problem::{Code, Problem};
 use crate::server::connection::FULL;
 use crate::server::startup_gate::StartupGate;
-use futures_util::future::BoxFuture;
 
 const DRAIN_TIME: Duration = Duration::from_secs(10);
 const HANDSHAKE_TIME: Duration = Duration::from_secs(5);

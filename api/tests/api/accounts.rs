@@ -1,13 +1,13 @@
 //! Accounts and sessions: from the first mail to the last logout.
 
 use firstcome_api::ApiOptions;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::user::User;
 use firstcome_domain::{Role, View as _};
 use serde_json::{Value, json};
 
 use crate::site::{Ask, Reply, Site, written};
 pub(crate) use crate::support::sign_up::{PASSWORD, code, post, sign_up_body, signed_up, verified};
-use firstcome_domain::kernel::version::Level;
 
 pub(crate) fn login<'s>(site: &'s Site, email: &str, password: &str) -> Ask<'s> {
     post(site, "/v1/auth/login", &json!({ "email": email, "password": password }))

@@ -1,6 +1,7 @@
 //! `firstcome certs ...`: a cluster's own authority, and the certificates that its members use.
 
 use std::path::PathBuf;
+use std::time::{Duration, Instant};
 
 use clap::value_parser;
 use firstcome_api_types::certificate::{AcmeBody, CertificatesBody, MemberCertificates};
@@ -12,7 +13,6 @@ use firstcome_terminal::client::{Client, Remote, print};
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format, cells, labeled, table};
 use serde_json::{Value, json};
-use std::time::{Duration, Instant};
 
 /// A first order may wait ten minutes for the hosts.
 const ORDER_TIME: Duration = Duration::from_mins(15);

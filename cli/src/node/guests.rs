@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use firstcome_config::Config;
+use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{ClusterChange, ClusterRequest, InvitationRedeem};
 use firstcome_domain::invitation::{Guest, Invitations};
 use firstcome_domain::{Action, Actor, Command, Outcome, Refusal, Role, View as _};
@@ -17,7 +18,6 @@ use tokio::sync::mpsc;
 
 use crate::host::exchange::{JoinError, JoinRequest, Welcome};
 use crate::host::settings::{BrowserPorts, SettingsFile};
-use firstcome_domain::audit::AuditEntry;
 
 /// Guests are answered one after the other, and this many may wait.
 const WAITING_MAX: usize = 16;

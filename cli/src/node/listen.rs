@@ -2,13 +2,13 @@
 
 use std::io::{self, ErrorKind};
 use std::net::{Ipv4Addr, SocketAddr};
+use std::pin::Pin;
 use std::time::{Duration, Instant};
 
 use firstcome_config::settings::Settings;
 use firstcome_config::{self};
 use firstcome_terminal::exit::{Exit, ExitError};
 use rustix::io::Errno;
-use std::pin::Pin;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;

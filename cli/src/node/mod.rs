@@ -21,31 +21,30 @@ mod systemd;
 
 use std::future::pending;
 use std::path::Path;
+use std::sync::{Arc, OnceLock};
 
 use anyhow::Context as _;
+use firstcome_api::ApiOptions;
 use firstcome_api::StartupGate;
+use firstcome_config::Config;
+use firstcome_config::settings::Settings;
 use firstcome_raft::{JoinOptions, Node, Options};
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_services::application::Shop;
 use firstcome_storage::DataDir;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::{credentials, rfc3339};
 
 use self::announce::{announce, welcome};
+use self::browsers::Browsers;
+use self::guests::Reception;
 use self::listen::{Addresses, Server, listen};
 pub(crate) use self::listen::{bind, check_ports};
 use self::master_key::{development_key, shared_key};
 use self::running::Running;
 use self::runtimes::Runtimes;
 pub(crate) use self::signals::Signals;
-use firstcome_config::Config;
-use firstcome_terminal::exit::{Exit, ExitError};
-use firstcome_terminal::{credentials, rfc3339};
-
-use self::browsers::Browsers;
-use self::guests::Reception;
 use self::signals::exit_with_parent;
-use firstcome_api::ApiOptions;
-use firstcome_config::settings::Settings;
-use std::sync::{Arc, OnceLock};
 
 /// Builders' clocks may differ by this much: a day.
 const CLOCK_SLACK_MS: i64 = 24 * 60 * 60 * 1000;
@@ -192,7 +191,8 @@ async fn serve(
     }
 }
 
-/// Opens the ports for health checks and challenges. That for browsers is only tried: it opens later.
+/// Opens the ports for health checks and challenges. The port for browsers is only tested
+/// here, and opens later.
 fn open_side_ports(
     settings: &Settings,
     addresses: &Addresses,

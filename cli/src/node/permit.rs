@@ -9,11 +9,11 @@
 use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::Context as _;
 use firstcome_raft::{Member, MemberRole, Node};
 use firstcome_storage::DataDir;
-use std::time::Duration;
 
 /// Where the permit for a data directory is.
 pub(crate) fn path(data_dir: &Path) -> PathBuf {

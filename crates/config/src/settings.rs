@@ -10,6 +10,7 @@ use std::time::Duration;
 use firstcome_api::{ApiOptions, Consistency, Origins, RateLimits};
 use firstcome_api_types::country::Country;
 use firstcome_raft::{ArchiveOptions, Options};
+use firstcome_services::acme::AcmeOptions;
 use firstcome_services::backup::BackupOptions;
 use firstcome_services::beacon::BeaconOptions;
 use firstcome_services::certificate::TlsFiles;
@@ -23,7 +24,6 @@ use ipnet::IpNet;
 use super::field::Field;
 use super::shop_url::ShopUrl;
 use super::tls::Tls;
-use firstcome_services::acme::AcmeOptions;
 
 /// A node of `cluster.nodes`: first contact and `--bootstrap` only.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

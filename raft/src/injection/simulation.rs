@@ -114,7 +114,7 @@ impl TcpStream {
 
     /// Only guests are asked for it, and no simulated node takes them.
     #[expect(clippy::unused_self, reason = "the real one has an address")]
-    pub(crate) fn peer_addr(&self) -> io::Result<std::net::SocketAddr> {
+    pub(crate) fn peer_addr(&self) -> io::Result<SocketAddr> {
         Err(io::ErrorKind::Unsupported.into())
     }
 }

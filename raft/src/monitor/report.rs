@@ -1,5 +1,6 @@
 //! Cluster status: collects a report from each member.
 
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -16,7 +17,6 @@ use crate::interface::status::{ClusterStatus, Member, MemberRole, NodeReport};
 use crate::interface::vitals::Vitals;
 use crate::monitor::pings;
 use crate::network::protocol::{Request, Response};
-use std::collections::BTreeMap;
 
 /// Timeout of one status request to a member, on top of the round trip.
 pub(crate) const STATUS_MAX: Duration = Duration::from_millis(500);

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use firstcome_domain::View as _;
 use firstcome_domain::audit::AuditEntry;
+use firstcome_domain::kernel::version::Level;
 use firstcome_raft::{FailureReason, JoinOptions, MemberRole, MembershipChange, Node, StartError};
 use firstcome_storage::Error;
 use futures_util::future::join_all;
 
 use crate::cluster::{Cluster, balances, eventually, insist, metric, open_sale, order};
 use crate::shop::Shop;
-use firstcome_domain::kernel::version::Level;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_new_node_catches_up_by_snapshot_and_becomes_a_voter() {

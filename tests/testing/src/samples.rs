@@ -8,8 +8,10 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
+use firstcome_domain::acme::{Acme, AcmeAccount, AcmeCertificate};
 use firstcome_domain::api_key::Network;
 use firstcome_domain::command::*;
+use firstcome_domain::connection::{Connection, Service};
 use firstcome_domain::draw::report::row::{
     DrawPlace, DrawReport, DrawTerms, EarlyStatus, PlaceStatus, RemovedAhead, ReportState, Term,
     TermsChange, Units,
@@ -22,6 +24,7 @@ use firstcome_domain::id::{
     SaleId, SessionId, UserId, WaitlistEntryId, WebhookId,
 };
 use firstcome_domain::image::row::{ImageFormat, SmallImage};
+use firstcome_domain::invitation::{Guest, Invitation, Invitations};
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::keyring::{ClusterKey, Purpose};
@@ -42,6 +45,7 @@ use firstcome_domain::shop::{Pages, Profile, Seller, ShippingRule};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user;
+use firstcome_domain::value::RowStamp;
 use firstcome_domain::value::{
     CountryCode, Currency, EmailIndex, Language, Millis, Money, Revision, Sealed,
 };
@@ -49,10 +53,6 @@ use firstcome_domain::waitlist::row::EntryRemoval;
 use firstcome_domain::webhook::Delivery;
 
 use crate::fixture;
-use firstcome_domain::acme::{Acme, AcmeAccount, AcmeCertificate};
-use firstcome_domain::connection::{Connection, Service};
-use firstcome_domain::invitation::{Guest, Invitation, Invitations};
-use firstcome_domain::value::RowStamp;
 
 pub const PRODUCT: ProductId = ProductId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ab);
 pub const SALE: SaleId = SaleId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ac);

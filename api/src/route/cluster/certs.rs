@@ -7,8 +7,10 @@ use firstcome_api_types::certificate::{
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
+use firstcome_domain::Action;
 use firstcome_domain::command::{CertificateRenew, ClusterRequest};
 use firstcome_raft::{CertificateInfo, ClusterStatus, Member};
+use firstcome_services::acme;
 
 use super::{CHANGE, READ, record, rejected};
 use crate::openapi::spec::MasterKey;
@@ -17,8 +19,6 @@ use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
-use firstcome_domain::Action;
-use firstcome_services::acme;
 
 routes! {
     with { ..READ }

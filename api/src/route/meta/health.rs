@@ -1,5 +1,7 @@
 //! Health and counters, for monitoring. Tokens are ignored.
 
+use std::net::SocketAddr;
+
 use firstcome_api_types::health::HealthBody;
 use firstcome_api_types::op;
 use firstcome_domain::kernel::version::RELEASE;
@@ -14,7 +16,6 @@ use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 use crate::telemetry::metrics::{process, sales};
-use std::net::SocketAddr;
 
 routes! {
     with { tag: "health", permission: Open, budget: Unbounded, reads: Reads::None }

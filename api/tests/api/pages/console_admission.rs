@@ -3,13 +3,13 @@
 use firstcome_api::ApiOptions;
 use firstcome_domain::Role;
 use firstcome_domain::kernel::version::Level;
+use firstcome_services::payment::Providers;
 use serde_json::{Value, json};
 
 use super::Browser;
 use super::console::{read, staff};
 use crate::provider::Provider;
 use crate::site::{Site, path};
-use firstcome_services::payment::Providers;
 
 async fn current(site: &Site, sale: &Value) -> Value {
     read(site, &path(sale, "/v1/sales", "?consistency=linearizable")).await

@@ -3,7 +3,9 @@
 use std::path::Path;
 
 use firstcome_api_types::rfc3339;
+use firstcome_domain::View as _;
 use firstcome_domain::command::RestoreSource;
+use firstcome_domain::connection::{Connection, Service};
 use firstcome_raft::{Peer, Restore, next_node_id};
 use firstcome_services::after_restore::{AfterRestore, Revocations, Revoked};
 use firstcome_services::application::has_admin;
@@ -16,8 +18,6 @@ use serde_json::json;
 use super::key_file::{self, Fit};
 use super::source::{Source, SourceArgs};
 use crate::command::serve::NodeArgs;
-use firstcome_domain::View as _;
-use firstcome_domain::connection::{Connection, Service};
 
 /// What an operator must know after a restore or a recovery.
 pub(crate) const NEXT_STEPS: &str = "\

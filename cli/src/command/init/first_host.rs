@@ -8,6 +8,7 @@ use firstcome_api_types::op;
 use firstcome_config::{Config, ShopUrl};
 use firstcome_domain::Millis;
 use firstcome_storage::DataDir;
+use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format};
 use firstcome_terminal::{credentials, rfc3339};
@@ -20,7 +21,6 @@ use crate::host::place::Place;
 use crate::host::settings::{API_PORT, BrowserPorts, OwnNode, PEER_PORT};
 use crate::host::token::Token;
 use crate::node::{self, permit};
-use firstcome_terminal::client::Client;
 
 /// With this many, any one may fail.
 const HOSTS: usize = 3;
@@ -75,7 +75,7 @@ pub(super) async fn run(
             |link| {
                 format!(
                     "Open this link within an hour to create the first admin:\n\n  {link}\n\n\
-                 Then run `sudo firstcome connection set smtp`, and the same for stripe or toss."
+                     Then run `sudo firstcome connection set smtp`, and the same for stripe or toss."
                 )
             },
         ));

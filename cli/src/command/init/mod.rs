@@ -19,6 +19,7 @@ mod settings;
 mod steps;
 
 use std::io::{self, IsTerminal as _};
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
@@ -38,7 +39,6 @@ use super::wait;
 use crate::host::settings::KEY_FILE;
 use crate::host::settings::parse_address;
 use crate::node;
-use std::net::IpAddr;
 
 const SETTINGS_FILE: &str = "cluster.toml";
 const DATA_DIR: &str = "data";
