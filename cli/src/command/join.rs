@@ -61,7 +61,7 @@ pub(crate) struct Args {
     /// A setting in which this host differs; may be repeated.
     #[arg(long, value_name = "SECTION.KEY=VALUE")]
     set: Vec<String>,
-    /// Only to refuse it without showing it again.
+    /// A token as an argument is refused here, because the error of clap would print it.
     #[arg(hide = true)]
     token: Option<String>,
 }

@@ -146,7 +146,7 @@ impl Place {
         replace(&self.settings_file(), text, 0o644, None)
     }
 
-    /// Writes a file that only the node's user, or this one before there is such a user, may read.
+    /// Writes a file that only the node's user may read. Until that user exists, root owns it.
     pub(crate) fn write_private(&self, file: &Path, text: &str) -> anyhow::Result<()> {
         replace(file, text, 0o600, self.owner().ok().flatten())
     }
@@ -161,7 +161,7 @@ impl Place {
         create().with_context(|| format!("cannot create {}", dir.display()))
     }
 
-    /// User and group of the node, unless it runs as whoever runs this.
+    /// The ids of the user `firstcome` and its group; `None` with `--dir`, which installs no user.
     fn owner(&self) -> anyhow::Result<Option<(u32, u32)>> {
         let id = |which| anyhow::Ok(unit::run("id", &[which, USER])?.parse()?);
         self.is_system.then(|| Ok((id("-u")?, id("-g")?))).transpose()
