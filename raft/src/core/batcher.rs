@@ -2,7 +2,7 @@
 //!
 //! Much of a command's cost is per batch: a sync on each node, frames, acknowledgements, wake-ups. With
 //! fast disks, batches that form by themselves stay small and use up the CPU. So while a batch is
-//! undecided, what arrives forms the next one. A batch also stays open while the threads that
+//! undecided, what arrives forms the next one. A small batch also stays open while the threads that
 //! take requests have more to do, as Redis syncs once per turn of its loop. An idle node waits for nothing.
 
 use std::sync::Arc;
@@ -26,6 +26,10 @@ const WAIT_MAX: Duration = Duration::from_millis(4);
 
 /// The longest that a batch then waits for busy threads to add to it.
 const FILL_MAX: Duration = Duration::from_millis(10);
+
+/// A batch of this size waits no longer. One that took in every client would leave the request threads
+/// idle while it is decided.
+const ENOUGH: usize = 24;
 
 /// Proposals that may wait, and the size of the largest batch.
 pub(crate) const QUEUE_MAX: usize = 4096;
@@ -75,13 +79,17 @@ pub(crate) async fn run(
         // A single node has little cost per batch, and would only leave a core idle.
         let has_peers =
             || raft.metrics().borrow_watched().membership_config.nodes().nth(1).is_some();
+        batch.push(first);
         if let Some(idle) = &idle
             && has_peers()
         {
-            idle.any().await;
+            tokio::select! {
+                biased;
+                () = idle.any() => {}
+                () = fill(&mut queue, &mut batch) => {}
+            }
         }
-        let waiting = std::iter::from_fn(|| queue.try_recv().ok());
-        batch.extend(std::iter::once(first).chain(waiting).take(QUEUE_MAX));
+        batch.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(QUEUE_MAX - batch.len()));
         for (proposal, answer) in batch.drain(..) {
             // The first proposal of a batch holds the turn until it is decided or dropped.
             let turn = turn.take();
@@ -92,6 +100,11 @@ pub(crate) async fn run(
             drop(raft.client_write_ff(proposal, Some(responder)).await);
         }
     }
+}
+
+/// Adds proposals until the batch is large enough, or the node stops.
+async fn fill<T>(queue: &mut mpsc::Receiver<T>, batch: &mut Vec<T>) {
+    while batch.len() < ENOUGH && queue.recv_many(batch, ENOUGH).await > 0 {}
 }
 
 #[cfg(test)]
@@ -111,5 +124,19 @@ mod tests {
         assert!(was_waiting && waiting.now_or_never().is_some(), "however short the pause");
         let busy_for_good = tokio::time::timeout(Duration::from_secs(30), idle.any());
         assert!(busy_for_good.await.is_ok());
+    }
+
+    #[tokio::test]
+    async fn a_batch_waits_only_until_it_is_large_enough() {
+        let ((sender, mut queue), mut batch) = (mpsc::channel(QUEUE_MAX), Vec::new());
+        (1..ENOUGH).for_each(|number| sender.try_send(number).unwrap());
+        assert!(fill(&mut queue, &mut batch).now_or_never().is_none());
+        sender.try_send(ENOUGH).unwrap();
+        assert!(fill(&mut queue, &mut batch).now_or_never().is_some());
+        assert_eq!(
+            batch,
+            (1..=ENOUGH).collect::<Vec<_>>(),
+            "none is lost when the wait ends early"
+        );
     }
 }
