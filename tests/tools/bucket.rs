@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::hash::{BuildHasher as _, RandomState};
-use std::net::TcpStream;
+use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 use std::process::Stdio;
 
@@ -11,8 +11,8 @@ use serde_json::json;
 
 use crate::install::{from_pypi, require};
 use crate::support::cluster::{free_ports, until};
-use crate::support::process::{Running, code, firstcome, ok, program, stderr, stdout};
-use crate::support::serve::{SERVE, development_node, terminate};
+use crate::support::process::{Running, code, firstcome, ok, program, run, stderr, stdout};
+use crate::support::serve::{SERVE, development_node, serving, terminate};
 
 /// `SeaweedFS`, with the Unix sockets that it always makes in `/tmp`.
 struct Weed {
@@ -69,6 +69,23 @@ fn fill_shop(here: &Path) {
         ok(here, &format!("import products lamps.csv --url http://{address}"));
     }
     assert_eq!(terminate(node), 0);
+}
+
+#[test]
+fn backups_count_as_scheduled_while_the_bucket_does_not_answer() {
+    let here = tempfile::tempdir().expect("a directory");
+    let (here, silent) = (here.path(), TcpListener::bind("127.0.0.1:0").expect("a port"));
+    fs::write(here.join("secret"), "secret").expect("a file");
+    let url =
+        format!("--set=backup.s3.url=http://{}/shop", silent.local_addr().expect("an address"));
+    let key = [&*url, "--set=backup.s3.key_id=id", "--set=backup.s3.secret_file=secret"];
+    let (_node, address, _log) = serving(firstcome(here, &[SERVE, &key].concat()));
+    let _asked = silent.accept().expect("the node lists the bucket");
+    let shown = until("doctor answers", || {
+        let shown = stdout(&run(here, &["doctor", "--url", &format!("http://{address}")]));
+        shown.contains("The seller has no").then_some(shown)
+    });
+    assert!(!shown.contains("No backups are scheduled"), "{shown}");
 }
 
 #[test]

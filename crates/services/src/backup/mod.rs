@@ -94,6 +94,8 @@ impl Backups {
     pub async fn run(&self, node: &Node) {
         let Some(store) = &self.store else { return };
         let BackupOptions { every, keep, .. } = &self.options;
+        // A bucket that cannot be reached takes long to list, and backups are scheduled meanwhile too.
+        self.note_backup(node, None);
         let known = store.list(node.name()).await.unwrap_or_default();
         let age = newest_age(&known, node.incarnation(), node.log_time());
         self.note_backup(node, age);

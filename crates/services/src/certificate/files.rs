@@ -15,7 +15,7 @@ use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::danger::ClientCertVerifier;
-use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
+use rustls::server::{NoServerSessionStorage, ParsedCertificate, WebPkiClientVerifier};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{RootCertStore, ServerConfig};
 use sha2::{Digest as _, Sha256};
@@ -113,6 +113,7 @@ impl ApiCertificate {
         key: CertifiedKey,
         clients: Arc<dyn ClientCertVerifier>,
     ) -> Result<Self, String> {
+        let checks_clients = clients.offer_client_auth();
         let mut config =
             ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
                 .with_safe_default_protocol_versions()
@@ -120,11 +121,18 @@ impl ApiCertificate {
                 .with_client_cert_verifier(clients)
                 .with_cert_resolver(Arc::new(SingleCertAndKey::from(key)));
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        // Stateless session tickets, because the default session cache is far too small for a
-        // crowd. The ticket key is new with each certificate, so no ticket outlives a change of
-        // `client_ca`.
-        config.ticketer = aws_lc_rs::Ticketer::new()
-            .map_err(|error| format!("tls.api: cannot make a key for session tickets: {error}"))?;
+        if checks_clients {
+            // A resumed session shows no certificate, so it would outlast one that has expired.
+            config.session_storage = Arc::new(NoServerSessionStorage {});
+            config.send_tls13_tickets = 0;
+        } else {
+            // Stateless session tickets, because the default session cache is far too small for a
+            // crowd. A browser needs one, for its one connection.
+            config.ticketer = aws_lc_rs::Ticketer::new().map_err(|error| {
+                format!("tls.api: cannot make a key for session tickets: {error}")
+            })?;
+            config.send_tls13_tickets = 1;
+        }
         Ok(Self { config: Arc::new(config), der: own.der.clone() })
     }
 

@@ -87,7 +87,7 @@ impl IssuerKeys {
         // Each is parsed alone, so that one key of a new type does not invalidate the others.
         let keys: Vec<Key> = found
             .into_iter()
-            .filter_map(|key| usable(&serde_json::from_value(key).ok()?))
+            .filter_map(|key| usable(&serde_json::from_value(with_known_name(key)).ok()?))
             .filter(|key| algorithms.contains(&key.algorithm))
             .collect();
         if keys.is_empty() {
@@ -133,6 +133,14 @@ impl IssuerKeys {
     pub const fn key_count(&self) -> usize {
         self.keys.len()
     }
+}
+
+/// The library knows an algorithm by one of its names.
+fn with_known_name(mut key: Value) -> Value {
+    if let Some(algorithm) = key["alg"].as_str().and_then(IssuerAlgorithm::of) {
+        key["alg"] = algorithm.as_str().into();
+    }
+    key
 }
 
 fn usable(jwk: &Jwk) -> Option<Key> {

@@ -78,8 +78,9 @@ impl IssuerAlgorithm {
         }
     }
 
-    /// The algorithm with this `alg`.
+    /// The algorithm with this `alg`. RFC 9864 calls `EdDSA` on our one curve `Ed25519`.
     pub fn of(word: &str) -> Option<Self> {
+        let word = if word == "Ed25519" { "EdDSA" } else { word };
         Self::ALL.into_iter().find(|algorithm| algorithm.as_str() == word)
     }
 

@@ -447,6 +447,22 @@ fn without_keys_nothing_is_accepted() {
     refused(issuers.verify(&token, NOW), "not known");
 }
 
+/// RFC 9864 renames `EdDSA`, in tokens and in key sets.
+#[test]
+fn ed25519_is_another_name_of_eddsa() {
+    let algorithm = IssuerAlgorithm::EdDsa;
+    let mut keys = all_keys();
+    for key in keys["keys"].as_array_mut().unwrap().iter_mut().filter(|it| it["kty"] == "OKP") {
+        key["alg"] = json!("Ed25519");
+    }
+    let issuers = Issuers { issuers: vec![Arc::new(of_shop(&keys))], client: None };
+    for name in ["Ed25519", "EdDSA"] {
+        let mut head = header(algorithm);
+        head["alg"] = json!(name);
+        assert!(issuers.verify(&sign(algorithm, &head, &claims()), NOW).is_ok(), "{name}");
+    }
+}
+
 fn write_secret(path: &Path, text: &str) {
     std::fs::write(path, text).unwrap();
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o600)).unwrap();
