@@ -19,6 +19,7 @@ Examples:
   firstcome rehearse --mail-delay 1s --set mail.connections=64
   firstcome rehearse --provider toss --buyers 3000 --units 3000 --skip-accounts --together
   firstcome rehearse --opening draw --scripts 10 --buyers 10000 --units 500 --skip-accounts
+  firstcome rehearse --sign-in code --crowd 100000 --mail-delay 500ms --mail-rate 14
   firstcome rehearse --json | jq .bottleneck
 
 Starts nodes in a temporary directory, and stand-ins for the payment provider and the mail server on
@@ -37,6 +38,9 @@ pub(crate) struct Args {
     /// Number of buyers; each wants one unit.
     #[arg(long, default_value_t = 200, value_parser = parse::between::<usize>(1, 100_000))]
     buyers: usize,
+    /// Buyers of the real drop, to work out how long its last code would wait [default: --buyers].
+    #[arg(long, value_name = "N", conflicts_with = "skip_accounts", value_parser = parse::between::<usize>(1, 100_000_000))]
+    crowd: Option<usize>,
     /// Units on sale.
     #[arg(long, default_value_t = 100, value_parser = parse::between::<usize>(1, 100_000))]
     units: usize,
@@ -111,6 +115,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     let provider_rate = args.provider_rate.unwrap_or(args.provider.rate());
     let plan = Plan {
         buyers: args.buyers,
+        crowd: args.crowd.unwrap_or(args.buyers),
         units: args.units,
         opening: args.opening,
         scripts: args.scripts.or_else(|| (args.opening == Opening::Draw).then_some(SCRIPTS)),

@@ -47,7 +47,7 @@ pub(super) fn page(report: &Report) -> String {
                         (finding.explanation) " " (finding.advice)
                     }
                 }
-                @if let Some(advice) = report.hold_advice() { p.finding { (advice) } }
+                @for advice in report.further_advice() { p.finding { (advice) } }
                 @if let Some((heading, rows)) = report.who_won() {
                     h2 { (heading) }
                     div.wide {

@@ -18,6 +18,7 @@ mod by_api;
 mod by_pages;
 mod chart;
 mod checks;
+mod codes;
 mod crowd;
 mod html;
 mod meter;

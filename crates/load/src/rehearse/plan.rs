@@ -13,6 +13,8 @@ const REACTION_MS: Range<u64> = 200..1000;
 #[derive(Clone)]
 pub struct Plan {
     pub buyers: usize,
+    /// The buyers of the real drop, for whom the wait of the last code is worked out.
+    pub crowd: usize,
     pub units: usize,
     pub opening: Opening,
     /// The share of buyers that are scripts, in basis points. `None`: nobody needs time to react.

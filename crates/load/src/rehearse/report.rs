@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use super::advice::{self, Finding};
 use super::checks::{Check, Evidence};
+use super::codes::CodeWait;
 use super::meter::Traffic;
 use super::plan::{Opening, Plan, Speed, counted, real};
 use super::settings::NodeSettings;
@@ -26,6 +27,7 @@ pub(super) struct Report {
     mail: Traffic,
     /// Seconds to the last payment, if there was one.
     paying: Option<f64>,
+    codes: Option<CodeWait>,
     /// The bottleneck comes first.
     pub(super) findings: Vec<Finding>,
     pub(super) checks: Vec<Check>,
@@ -42,8 +44,8 @@ impl Report {
         paying: Option<f64>,
     ) -> Self {
         let findings = advice::findings(&plan, settings, &evidence.stages, (&provider, &mail));
-        let checks = evidence.checks();
-        Self { plan, evidence, provider, mail, paying, findings, checks, first_come: None }
+        let (checks, codes) = (evidence.checks(), CodeWait::of(&plan, settings, &evidence.stages));
+        Self { plan, evidence, provider, mail, paying, codes, findings, checks, first_come: None }
     }
 
     /// Adds the run to compare with. A check passes only if it passed in both.
@@ -142,6 +144,7 @@ impl Report {
             let (sent, refused) = (counted(mails.calls, "message"), mails.rate_limited);
             totals.push(("mail", format!("{sent}, {refused} throttled, up to {at_once} at once")));
         }
+        totals.extend(self.codes.as_ref().map(|codes| ("codes", codes.to_text(plan))));
         if let Some(pages) = &self.evidence.pages {
             let (Waits { p50, p99, max, .. }, counts) = (pages.winner_seconds, pages.counts);
             let refused: usize = pages.winner_refusals.values().sum();
@@ -164,8 +167,16 @@ impl Report {
         totals
     }
 
-    /// What to do about orders that expired, if some did.
-    pub(super) fn hold_advice(&self) -> Option<String> {
+    /// What to do about codes that wait long, and orders that expired.
+    pub(super) fn further_advice(&self) -> impl Iterator<Item = String> {
+        let codes = self.codes.as_ref().and_then(|codes| codes.advice.as_ref());
+        codes
+            .map(|advice| format!("Codes wait long. {advice}"))
+            .into_iter()
+            .chain(self.hold_advice())
+    }
+
+    fn hold_advice(&self) -> Option<String> {
         let expired = self.evidence.orders.values().filter(|it| it.status == "expired").count();
         (expired > 0).then(|| {
             format!(
@@ -185,7 +196,7 @@ impl Report {
             let Finding { stage, explanation, advice, .. } = finding;
             lines.push(format!("\n{lead}: {}\n  {explanation}\n  {advice}", stage.name()));
         }
-        lines.extend(self.hold_advice().map(|advice| format!("\n{advice}")));
+        lines.extend(self.further_advice().map(|advice| format!("\n{advice}")));
         if let Some((heading, rows)) = self.who_won() {
             lines.push(format!("\n{heading}\n{}", table(&shares::COLUMNS, &rows).trim_end()));
         }
@@ -245,6 +256,7 @@ impl Report {
             "stock": evidence.stocks,
             "provider": provider,
             "mail": plan.has_accounts.then(|| stand_in(plan.mail, &self.mail)),
+            "codes": self.codes,
             "bottleneck": self.findings.first(),
             "also_slow": self.findings.get(1..).unwrap_or_default(),
             "hold_advice": self.hold_advice(),

@@ -1,0 +1,80 @@
+//! How long the last code waits: in this rehearsal, and in the crowd that the owner expects.
+
+use serde::Serialize;
+
+use super::plan::{Plan, counted, real};
+use super::settings::NodeSettings;
+use super::timeline::{Stage, Summary, rounded};
+
+const SETTING: &str = "mail.connections";
+/// People ask again, or give up, after about this many seconds.
+const PATIENCE_SECONDS: f64 = 60.0;
+/// A code that has waited this long is no longer sent.
+const LIFE_SECONDS: f64 = 2.0 * 3600.0;
+
+/// The wait of the last code, if all ask at once.
+#[derive(Serialize)]
+pub(super) struct CodeWait {
+    /// As it was measured.
+    last_wait_seconds: f64,
+    crowd: usize,
+    /// Worked out from the relay's speed and the nodes' settings.
+    crowd_wait_seconds: f64,
+    per_second: f64,
+    pub(super) advice: Option<String>,
+}
+
+impl CodeWait {
+    /// `None` if nobody asked for a code.
+    pub(super) fn of(plan: &Plan, settings: &NodeSettings, stages: &[Summary]) -> Option<Self> {
+        let stage = stages.iter().find(|it| it.stage == Stage::Code && it.done > 0)?;
+        let (connections, delay) = (settings.number(SETTING)?, plan.mail.delay.as_secs_f64());
+        let (ours, theirs) = (f64::from(connections) / delay, plan.mail.limit(1));
+        let limit = ours.min(theirs.unwrap_or(f64::INFINITY));
+        // A relay without delay or limit is as fast as this machine was.
+        let per_second = if limit.is_finite() { limit } else { stage.per_second };
+        let (crowd, last) = (plan.crowd, stage.wait_seconds.max);
+        let wait = if crowd == plan.buyers { last } else { (real(crowd) / per_second).max(delay) };
+        let advice = (wait > PATIENCE_SECONDS).then(|| {
+            let needed = (real(crowd) / PATIENCE_SECONDS).ceil();
+            let more = settings.raised(SETTING, connections.saturating_mul(4));
+            let change = match more {
+                _ if theirs.is_some_and(|theirs| theirs <= ours) => {
+                    format!(
+                        "The relay's rate limit decides: a minute needs {needed} mails a second."
+                    )
+                }
+                Some(more) => format!("If the relay allows it, try --set {SETTING}={more}."),
+                None => format!("{SETTING} is at its maximum: only a faster relay would help."),
+            };
+            let warning =
+                if wait > LIFE_SECONDS { " Codes expire unsent after two hours." } else { "" };
+            let wait = spoken(wait);
+            format!("{change} Ask buyers to sign in at least {wait} before the opening.{warning}")
+        });
+        Some(Self {
+            last_wait_seconds: last,
+            crowd,
+            crowd_wait_seconds: rounded(wait),
+            per_second: rounded(per_second),
+            advice,
+        })
+    }
+
+    pub(super) fn to_text(&self, plan: &Plan) -> String {
+        let measured = format!("the last code waited {}", spoken(self.last_wait_seconds));
+        if self.crowd == plan.buyers {
+            return format!("{measured}; --crowd works it out for more buyers");
+        }
+        let (crowd, wait) = (counted(self.crowd, "buyer"), spoken(self.crowd_wait_seconds));
+        format!("{measured}; with {crowd} it would wait {wait}, at {:.0} a second", self.per_second)
+    }
+}
+
+fn spoken(seconds: f64) -> String {
+    if seconds < 120.0 {
+        format!("{seconds:.1} s")
+    } else {
+        format!("{} minutes", (seconds / 60.0).ceil())
+    }
+}
