@@ -4,7 +4,7 @@
 //   plans SCREENSHOTS
 
 const assert = require("node:assert/strict");
-const { ADMIN, Cluster, PHONE, customers, run, tomorrow } = require("./cluster");
+const { ADMIN, Cluster, PHONE, customers, run, tomorrow, until } = require("./cluster");
 const { record, tour } = require("./tour");
 const { complaints, logIn, sees, submit, visitor } = require("./visitor");
 
@@ -63,6 +63,52 @@ async function aCountdownShowsACorrectedPrice({ cluster, buyer }) {
   await sees(buyer, "₩890,000");
 }
 
+async function anOpenRoomShowsAPostponement({ cluster, buyer, changed, rooms }) {
+  await buyer.goto(rooms.changed);
+  const opens_at = new Date(Date.parse(changed.opens_at) + 3 * 86_400_000).toISOString();
+  await change(cluster, "sales", changed.id, { opens_at });
+  await until("the countdown has the new time", async () => {
+    // This ends the wait for the next poll.
+    await buyer.evaluate(() => dispatchEvent(new Event("visibilitychange")));
+    return Date.parse(await buyer.getAttribute(".timing [data-until]", "data-until")) === Date.parse(opens_at);
+  });
+}
+
+async function aChangeOfStateCostsNoRequest({ cluster, buyer }) {
+  const product = await cluster.api("POST admin/products", { name: NAME, price: { amount: 89_000, currency: "KRW" }, stock: 0, no_shipping: true });
+  const variants = [];
+  for (let size = 36; size < 46; size++) variants.push({ product_id: (await cluster.api("POST admin/products", { parent_id: product.id, options: { Size: `${size}` }, stock: 1 })).id, units: 1 });
+  const sale = await cluster.api("POST admin/sales", { product_id: product.id, title: NAME, variants, opens_at: new Date().toISOString(), allow_past: true, per_customer_limit: 2 });
+  const [protocol, requests, bytes] = [await buyer.context().newCDPSession(buyer), [], []];
+  await protocol.send("Network.enable");
+  protocol.on("Network.eventSourceMessageReceived", ({ data }) => bytes.push(data.length));
+  await Promise.all([buyer.waitForResponse(/\/events/), buyer.goto(`/sales/${sale.id}`)]);
+  await buyer.check(`[value=${sale.variants[3].sale_id}]`);
+  await buyer.selectOption("[name=quantity]", "2");
+  const note = (request) => requests.push(request.url());
+  buyer.on("request", note);
+  const shows = async (state, buttons) => {
+    await buyer.waitForSelector(`.offer[data-state=${state}] .standing`);
+    assert.equal(await buyer.locator("[data-buy]:visible:enabled").count(), buttons, state);
+  };
+  const orders = await Promise.all(customers(10).map((token, at) => cluster.api("POST orders", { lines: [{ sale_id: sale.variants[at].sale_id, quantity: 1 }] }, token)));
+  await shows("sold_out", 0);
+  await cluster.api(`POST admin/orders/${orders[3].id}/cancellations`, {});
+  await shows("open", 1);
+  await cluster.api(`POST admin/sales/${sale.id}/pauses`, {});
+  await shows("paused", 0);
+  await cluster.api(`POST admin/sales/${sale.id}/resumptions`, {});
+  await shows("open", 1);
+  assert.equal(await buyer.inputValue(".size :checked"), sale.variants[3].sale_id);
+  assert.equal(await buyer.inputValue("[name=quantity]"), "2");
+  assert.equal(await buyer.locator(".size [data-gone]").count(), 9);
+  await cluster.api(`POST admin/sales/${sale.id}/cancellations`, { reason: "The workshop cannot deliver." });
+  await shows("called_off", 0);
+  buyer.off("request", note);
+  assert.deepEqual(requests.filter((url) => !url.endsWith(".ico")), []);
+  assert(bytes.length >= 5 && Math.max(...bytes) < 400, `${bytes}`);
+}
+
 async function theCountFollowsTheSaleWhileItsFormIsOpen({ cluster, staff, gig }) {
   await staff.goto(`/console/sales/${gig.id}`);
   await unfold("/closures")(staff);
@@ -116,7 +162,7 @@ run(async () => {
   const world = { cluster, buyer: await visitor(node), staff: await visitor(node), ...(await prepare(cluster, token)) };
   await world.buyer.context().addCookies([{ name: "fc_at", value: token, url: node.url }]);
   await logIn(world.staff, ADMIN, "/console");
-  for (const step of [anOpenRoomLearnsOfAWithdrawal, aCountdownShowsACorrectedPrice, theCountFollowsTheSaleWhileItsFormIsOpen, aMessageGoesOut]) await step(world);
+  for (const step of [anOpenRoomShowsAPostponement, aChangeOfStateCostsNoRequest, anOpenRoomLearnsOfAWithdrawal, aCountdownShowsACorrectedPrice, theCountFollowsTheSaleWhileItsFormIsOpen, aMessageGoesOut]) await step(world);
   await cluster.api(`POST admin/sales/${world.sizes.id}/pauses`, {});
   const [buyer, admin] = [await world.buyer.context().storageState(), await world.staff.context().storageState()];
   await tour(node, [["plans-console", admin, staff(world)]]);

@@ -11,6 +11,7 @@ use firstcome_raft::{ClusterStatus, Failure, Node};
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
 use firstcome_secrets::password::pool::PasswordPool;
+use firstcome_services::mail::CodeWait;
 use http::HeaderValue;
 use parking_lot::Mutex;
 
@@ -21,6 +22,7 @@ use crate::openapi::spec::Spec;
 use crate::response::cache::ResponseCache;
 use crate::response::coalesce::SharedRound;
 use crate::response::outcomes::Outcomes;
+use crate::response::pictures::PictureCache;
 use crate::response::stream::Streams;
 use crate::telemetry::metrics::Metrics;
 
@@ -37,7 +39,9 @@ pub(crate) struct App {
     pub(crate) passwords: Arc<PasswordPool>,
     pub(crate) streams: Streams,
     pub(crate) responses: ResponseCache,
+    pub(crate) pictures: PictureCache,
     pub(crate) outcomes: Outcomes,
+    pub(crate) code_wait: CodeWait,
     /// When a slow request was last logged.
     pub(crate) slow_logged_at: Mutex<Option<Instant>>,
     /// Asks every member for its replication progress.
@@ -65,7 +69,9 @@ impl App {
             passwords: Arc::clone(&options.passwords),
             streams: Streams::new(options.max_connections, options.max_connections_ip),
             responses: ResponseCache::new(),
+            pictures: PictureCache::default(),
             outcomes: Outcomes::default(),
+            code_wait: CodeWait::default(),
             slow_logged_at: Mutex::default(),
             cluster_status: SharedRound::new(),
             served_by: served_by.unwrap_or(HeaderValue::from_static("unnamed")),

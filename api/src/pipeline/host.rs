@@ -1,6 +1,7 @@
 //! The node's implementation of `Host`, through which the pages reach the API.
 
 use std::sync::{Arc, LazyLock};
+use std::time::Duration;
 
 use axum::body::Body;
 use axum::response::Response;
@@ -10,11 +11,12 @@ use firstcome_domain::draw::plan::Chain;
 use firstcome_domain::image::Image;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{ImageId, Millis, View as _};
+use firstcome_domain::{ImageId, Millis, Revision, View as _};
 use firstcome_http::{
     BrowserTokens, Click, DefaultAddress, Host, Priority, ProviderRate, ShopDefaults, ShopState,
 };
 use firstcome_secrets::seal;
+use firstcome_secrets::token::access::Bearer;
 use firstcome_services::outbound::{self, Connection, WebUrl};
 use firstcome_services::payment::PaymentOptions;
 use futures_util::future::BoxFuture;
@@ -29,6 +31,11 @@ use crate::request::body;
 
 /// An upper bound on the size of a node's metrics.
 const METRICS_BYTES_MAX: usize = 4 << 20;
+
+/// A node that has heard from its leader within this time is about as current as the leader.
+const IN_TOUCH: Duration = Duration::from_secs(2);
+/// How long a page waits for this node to catch up, before it asks the leader.
+const CATCH_UP_WAIT: Duration = Duration::from_secs(1);
 
 static TLS: LazyLock<Option<TlsConnector>> = LazyLock::new(outbound::tls);
 
@@ -90,8 +97,25 @@ impl Host for NodeHost {
         self.app.options.shedder.load() > 0
     }
 
-    fn poll_seconds(&self, opens_at: Option<Millis>) -> u32 {
-        polling::interval_seconds(&self.app, opens_at)
+    fn poll_seconds(&self, opens_at: Option<Millis>, in_line: u32) -> u32 {
+        polling::interval_seconds(&self.app, opens_at, in_line)
+    }
+
+    fn catch_up(&self, revision: Revision) -> BoxFuture<'_, bool> {
+        let node = &self.app.node;
+        Box::pin(async move {
+            node.heard_leader_within(IN_TOUCH)
+                && node.wait_applied(revision, CATCH_UP_WAIT).await.is_ok()
+        })
+    }
+
+    fn code_wait_seconds(&self) -> Option<u32> {
+        self.app.code_wait.seconds(&self.app.node)
+    }
+
+    fn token_ends_at(&self, token: &str) -> Option<Millis> {
+        let bearer = bearer::verify(&self.app.keys, &self.app.options.issuers, token).ok()?;
+        if let Bearer::Session(claim) = bearer { Some(claim.life.ends_at()) } else { None }
     }
 
     fn read_body(&self, body: Body, bytes_max: usize) -> BoxFuture<'_, Result<Bytes, StatusCode>> {

@@ -488,13 +488,15 @@ fn success(
 ) -> Result<Response, Problem> {
     let mut response = Response::new(Body::empty());
     *response.status_mut() = answer.status;
-    if let Some(typed) = answer.typed {
-        response.extensions_mut().insert(typed);
-        response.headers_mut().insert(REQUEST_ID, request_id(sent, None));
-        return Ok(response);
-    }
     let headers = response.headers_mut();
     headers.reserve(HEADERS_USUAL);
+    headers.insert(REQUEST_ID, request_id(sent, None));
+    let revision = answer.revision.unwrap_or_else(|| app.node.applied().revision);
+    headers.insert(X_REVISION, HeaderValue::from(revision.get()));
+    if let Some(typed) = answer.typed {
+        response.extensions_mut().insert(typed);
+        return Ok(response);
+    }
     if answer.status != StatusCode::NO_CONTENT {
         headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(answer.media));
     }
@@ -522,15 +524,13 @@ fn success(
     if let Some(control) = answer.cache_control.or(for_good) {
         headers.insert(header::CACHE_CONTROL, HeaderValue::from_static(control));
     }
-    if let Some(opens_at) = answer.polled_opening {
-        headers.insert(X_POLL_INTERVAL, polling::interval_seconds(app, Some(opens_at)).into());
+    if let Some((opens_at, crowd)) = answer.polled {
+        headers
+            .insert(X_POLL_INTERVAL, polling::interval_seconds(app, Some(opens_at), crowd).into());
     }
     if answer.replayed {
         headers.insert(IDEMPOTENCY_REPLAYED, HeaderValue::from_static("true"));
     }
-    headers.insert(REQUEST_ID, request_id(sent, None));
-    let revision = answer.revision.unwrap_or_else(|| app.node.applied().revision);
-    headers.insert(X_REVISION, HeaderValue::from(revision.get()));
     *response.body_mut() = if let Some(stream) = answer.stream {
         if sent.accept.is_unmodified(&mut response) {
             return Ok(response);

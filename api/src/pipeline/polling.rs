@@ -15,16 +15,18 @@ const POLLS_PER_SECOND: usize = 1000;
 /// The seconds added at full load. Behind a proxy, the number of connections says little.
 const LOAD_SECONDS: u32 = 20;
 
-/// The interval for a sale with this opening.
-pub(super) fn interval_seconds(app: &App, opens_at: Option<Millis>) -> u32 {
+/// The interval for a sale with this opening, and this many people in line. A proxy hides the
+/// connections of those.
+pub(super) fn interval_seconds(app: &App, opens_at: Option<Millis>, in_line: u32) -> u32 {
     let ahead_ms = opens_at.map_or(0, |at| at.get().saturating_sub(app.node.log_time().get()));
-    interval(ahead_ms, app.options.connections.open(), app.options.shedder.load())
+    let crowd = app.options.connections.open().max(in_line as usize);
+    interval(ahead_ms, crowd, app.options.shedder.load())
 }
 
 /// `load` is from 0 to 1000. Halving the time that is left never skips the opening.
-fn interval(ahead_ms: i64, connections: usize, load: u32) -> u32 {
+fn interval(ahead_ms: i64, crowd: usize, load: u32) -> u32 {
     let early = u32::try_from(ahead_ms.max(0) / 2000).unwrap_or(u32::MAX);
-    let crowd = u32::try_from(connections / POLLS_PER_SECOND).unwrap_or(u32::MAX);
+    let crowd = u32::try_from(crowd / POLLS_PER_SECOND).unwrap_or(u32::MAX);
     let busy = crowd.max(SECONDS_MIN).saturating_add(load * LOAD_SECONDS / 1000);
     early.max(busy).min(SECONDS_MAX)
 }

@@ -5,6 +5,7 @@ pub(crate) mod cluster;
 pub(crate) mod coalesce;
 pub(crate) mod cors;
 pub(crate) mod outcomes;
+pub(crate) mod pictures;
 pub(crate) mod stream;
 pub(crate) mod success;
 pub(crate) mod user;

@@ -173,8 +173,12 @@ impl Drop for StreamSlot {
 /// One event; `name` says what happened.
 pub(crate) fn event(id: &str, name: &str, data: &impl Serialize) -> String {
     // JSON has no line feeds, so one line of data is enough.
-    let data = serde_json::to_string(data).unwrap_or_default();
-    format!("id: {id}\nevent: {name}\ndata: {data}\n\n")
+    event_of_json(id, name, &serde_json::to_string(data).unwrap_or_default())
+}
+
+/// Like `event`, for data that is serialised already.
+pub(crate) fn event_of_json(id: &str, name: &str, data: &str) -> String {
+    ["id: ", id, "\nevent: ", name, "\ndata: ", data, "\n\n"].concat()
 }
 
 /// The heartbeat as an event too, because a page's script cannot see a comment.

@@ -38,8 +38,8 @@ pub(crate) struct ApiResponse {
     pub(crate) cache_control: Option<&'static str>,
     /// The `ETag`, if it is already computed.
     pub(crate) known_tag: Option<HeaderValue>,
-    /// For a response that a waiting crowd polls: when its sale opens.
-    pub(crate) polled_opening: Option<Millis>,
+    /// For a response that a waiting crowd polls: when its sale opens, and how many are in line.
+    pub(crate) polled: Option<(Millis, u32)>,
 }
 
 /// A response to a public read, for many clients.
@@ -48,14 +48,15 @@ pub(crate) struct SharedResponse {
     typed: Option<TypedBody>,
     revision: Option<Revision>,
     tag: Option<HeaderValue>,
-    polled_opening: Option<Millis>,
+    immutable_tag: Option<String>,
+    polled: Option<(Millis, u32)>,
 }
 
 impl From<ApiResponse> for SharedResponse {
     fn from(response: ApiResponse) -> Self {
         let tag = response.tag();
-        let ApiResponse { body, typed, revision, polled_opening, .. } = response;
-        Self { body: body.shared(), typed, revision, tag, polled_opening }
+        let ApiResponse { body, typed, revision, immutable_tag, polled, .. } = response;
+        Self { body: body.shared(), typed, revision, tag, immutable_tag, polled }
     }
 }
 
@@ -66,7 +67,8 @@ impl SharedResponse {
             typed: self.typed.clone(),
             revision: self.revision,
             known_tag: self.tag.clone(),
-            polled_opening: self.polled_opening,
+            immutable_tag: self.immutable_tag.clone(),
+            polled: self.polled,
             is_cacheable: true,
             ..ApiResponse::media(&Spec::GET, "application/json", Bytes::new())
         }
@@ -101,7 +103,7 @@ impl ApiResponse {
             immutable_tag: None,
             cache_control: None,
             known_tag: None,
-            polled_opening: None,
+            polled: None,
         }
     }
 
@@ -152,10 +154,10 @@ impl ApiResponse {
         self
     }
 
-    /// Adds the poll interval for a sale that opens at this time.
+    /// Adds the poll interval for a sale that opens at this time, with this many people in line.
     #[must_use]
-    pub(crate) fn polled(mut self, opens_at: Millis) -> Self {
-        self.polled_opening = Some(opens_at);
+    pub(crate) fn polled(mut self, opens_at: Millis, crowd: u32) -> Self {
+        self.polled = Some((opens_at, crowd));
         self
     }
 

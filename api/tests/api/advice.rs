@@ -119,7 +119,7 @@ async fn the_checklist_names_what_is_missing_until_it_is_set() {
 #[tokio::test]
 async fn a_test_mail_reports_what_the_relay_said_also_at_level_1() {
     let (site, relay) = crate::mail::start_at(Level::FIRST, |_| ()).await;
-    assert!(missing(&site).await.contains(&"mail: sender".to_owned()));
+    assert!(missing(&site).await.contains(&"mail: sender notices_per_day".to_owned()));
     let send = async |token: &str, to: &str| {
         site.post("/v1/admin/mail-tests").token(token).json(&json!({ "to": to })).send().await
     };
@@ -141,6 +141,7 @@ async fn a_test_mail_reports_what_the_relay_said_also_at_level_1() {
 async fn the_checklist_asks_for_spf_dkim_and_dmarc() {
     let (site, _relay) = crate::mail::start_at(Level::KNOWN, |api| {
         api.mail.from = "shop@shop.example".parse().unwrap();
+        api.mail.notices_per_day = 200;
     })
     .await;
     assert!(missing(&site).await.contains(&"mail: dns".to_owned()));

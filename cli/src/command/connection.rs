@@ -106,6 +106,15 @@ struct Options {
     /// A mail of the shop has passed SPF, DKIM and DMARC.
     #[arg(long, help_heading = "Relay")]
     dns_checked: bool,
+    /// The most mails to many people in 24 hours. Leave room in the relay's quota for codes.
+    #[arg(long, value_name = "COUNT", help_heading = "Relay")]
+    notices_per_day: Option<u32>,
+    /// Another sender for mails to many people; "" for none.
+    #[arg(long, value_name = "ADDRESS", help_heading = "Relay")]
+    bulk_from: Option<String>,
+    /// A further header of those mails, as "Name: value". Repeat it for more; "" for none.
+    #[arg(long, value_name = "HEADER", help_heading = "Relay")]
+    bulk_header: Option<Vec<String>>,
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
@@ -201,6 +210,9 @@ impl Options {
                 .transpose()?
                 .map(|it| it.as_str().to_owned()),
             dns_checked: self.dns_checked.then_some(true),
+            notices_per_day: self.notices_per_day,
+            bulk_from: self.bulk_from,
+            bulk_headers: self.bulk_header,
         })
     }
 }

@@ -121,3 +121,12 @@ pub struct ResetRequest {
     #[schema(value_type = String, min_length = 8, max_length = 128)]
     pub new_password: Password,
 }
+
+/// A code was asked for.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = CodeQueued)]
+pub struct CodeQueuedBody {
+    /// About how long a new code waits for the mail before it; absent if that is not long.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wait_seconds: Option<u32>,
+}

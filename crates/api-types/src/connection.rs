@@ -78,6 +78,14 @@ patch! {
         pub ca: String,
         /// For `smtp`: a mail of the shop has passed SPF, DKIM and DMARC.
         pub dns_checked: bool,
+        /// For `smtp`: the most notices and messages to many people in 24 hours; 0 for `mail.notices_per_day`.
+        pub notices_per_day: u32,
+        /// For `smtp`: the sender of those, if not `from`.
+        #[schema(example = "Shop <news@shop.example>")]
+        pub bulk_from: String,
+        /// For `smtp`: their further headers, each as `Name: value`.
+        #[schema(max_items = 10, example = json!(["X-PM-Message-Stream: broadcast"]))]
+        pub bulk_headers: Vec<String>,
     }
 }
 

@@ -187,6 +187,17 @@ pub struct WaitlistsBody {
     pub admit_per_second: Option<u32>,
     /// One for each variant, or the sale's only one.
     pub lines: Vec<WaitlistBody>,
+    /// The whole sale, as its brief event stream shows it.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub brief: crate::brief::SaleBrief,
+}
+
+impl WaitlistsBody {
+    /// The entries in all lines.
+    pub fn waiting(&self) -> u32 {
+        self.lines.iter().fold(0, |sum, line| sum.saturating_add(line.waiting))
+    }
 }
 
 /// One line of a sale.

@@ -25,6 +25,7 @@ pub mod api_key;
 pub mod audit;
 pub mod auth;
 pub mod bench;
+pub mod brief;
 pub mod certificate;
 pub mod cluster;
 pub mod code;

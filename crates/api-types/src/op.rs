@@ -95,14 +95,15 @@ operations! {
         => address::AddressBody;
     remove_address(id): Delete "/v1/me/addresses/{id}";
     request_email_verification(): Post "/v1/auth/email-verifications", auth::EmailRequest
-        => empty::EmptyBody;
+        => auth::CodeQueuedBody;
     confirm_email_verification(): Post "/v1/auth/email-verifications/confirm", auth::CodeRequest
         => session::VerificationBody<'static>;
     sign_up(): Post "/v1/auth/sign-up", auth::SignUpRequest => user::UserBody;
     #[since(SecondFactors: code)]
     log_in(): Post "/v1/auth/login", auth::LoginRequest => session::LoginBody;
     #[since(CodeLogin)]
-    request_sign_in_code(): Post "/v1/auth/sign-in-codes", auth::EmailRequest => empty::EmptyBody;
+    request_sign_in_code(): Post "/v1/auth/sign-in-codes", auth::EmailRequest
+        => auth::CodeQueuedBody;
     #[since(CodeLogin)]
     log_in_with_code(): Post "/v1/auth/code-logins", auth::CodeLoginRequest => session::LoginBody;
     refresh_session(): Post "/v1/auth/refresh", auth::RefreshRequest => session::TokensBody;

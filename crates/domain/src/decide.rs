@@ -283,7 +283,7 @@ pub fn early_refusal(
 
 /// Whether a command adds lasting rows, and is not a retry of a decided command. Such a command can
 /// wait until there is disk space; payments, cancellations and deadlines cannot.
-pub fn adds_rows(view: &impl View, command: &Command) -> bool {
+pub fn adds_rows(view: &impl View, command: &Command, now: Millis) -> bool {
     let adds = matches!(
         command.action,
         Action::OrderCreate(_)
@@ -301,7 +301,7 @@ pub fn adds_rows(view: &impl View, command: &Command) -> bool {
             | Action::SaleVariantAdd(_)
             | Action::MessageSend(_)
             | Action::ImageChunkPut(_)
-    ) || matches!(&command.action, Action::SignIn(it) if it.creates_account(view));
+    ) || matches!(&command.action, Action::SignIn(it) if it.creates_account(view, now));
     adds && receipt_key(command).is_none_or(|key| find_receipt(view, key.scope).is_none())
 }
 

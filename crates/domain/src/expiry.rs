@@ -7,11 +7,13 @@ use crate::api_key::row::{ApiKey, ApiKeysByEnd};
 use crate::draft::Draft;
 use crate::effect::row::EffectsFailed;
 use crate::effect::rules as effect;
-use crate::email_code::row::{EmailCode, EmailCodesByEnd};
+use crate::email_code::issued::{IssuedCodes, IssuedCodesByEnd};
+use crate::email_code::row::{EmailCode, EmailCodeKey, EmailCodesByEnd};
 use crate::extension::lazy;
 use crate::extension::row::Extension;
 use crate::image::rules as image;
 use crate::kernel::id::{ApiKeyId, EffectId, SessionId, WaitlistEntryId};
+use crate::kernel::row::Index;
 use crate::kernel::value::Millis;
 use crate::session::row::{Session, SessionsByEnd};
 use crate::throttle::row::{LoginFailures, LoginFailuresByEnd};
@@ -28,7 +30,8 @@ const ENDED_ENTRY_LIFE_MS: i64 = 30 * 24 * 60 * 60 * 1000;
 pub fn is_due(view: &impl View, now: Millis) -> bool {
     !sessions(view, now, 1).is_empty()
         || !api_keys(view, now, 1).is_empty()
-        || !codes(view, now, 1).is_empty()
+        || !codes::<EmailCodesByEnd>(view, now, 1).is_empty()
+        || !codes::<IssuedCodesByEnd>(view, now, 1).is_empty()
         || !effects(view, now, 1).is_empty()
         || !entries(view, now, 1).is_empty()
         || !lazy::over(view, 1).is_empty()
@@ -47,8 +50,12 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> usize {
         draft.delete::<ApiKey>(id);
         left = left.saturating_sub(1);
     }
-    for (_, key) in codes(draft.base(), now, left) {
+    for (_, key) in codes::<EmailCodesByEnd>(draft.base(), now, left) {
         draft.delete::<EmailCode>(key);
+        left = left.saturating_sub(1);
+    }
+    for (_, key) in codes::<IssuedCodesByEnd>(draft.base(), now, left) {
+        draft.delete::<IssuedCodes>(key);
         left = left.saturating_sub(1);
     }
     for (_, id) in effects(draft.base(), now, left) {
@@ -81,9 +88,13 @@ fn api_keys(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, ApiKeyI
     view.scan::<ApiKeysByEnd>((FIRST, ApiKeyId::new(0)), last, limit)
 }
 
-fn codes(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, (u8, [u8; 32]))> {
+fn codes<I: Index<Key = (Millis, EmailCodeKey)>>(
+    view: &impl View,
+    now: Millis,
+    limit: usize,
+) -> Vec<I::Key> {
     let last = (now, (u8::MAX, [u8::MAX; 32]));
-    view.scan::<EmailCodesByEnd>((FIRST, (0, [0; 32])), last, limit)
+    view.scan::<I>((FIRST, (0, [0; 32])), last, limit)
 }
 
 fn effects(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, EffectId)> {

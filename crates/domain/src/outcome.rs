@@ -483,10 +483,17 @@ impl Refusal {
         matches!(self, Self::NotFound(_) | Self::InvalidField { .. } | Self::AccessCodeInvalid)
     }
 
-    /// Whether a rule may write although it refuses: a wrong code is counted, and a reused refresh
-    /// token closes its session.
+    /// Whether a rule may write although it refuses: a wrong code is counted, an account gets its
+    /// code beyond its mailbox's limit, and a reused refresh token closes its session.
     pub(crate) const fn may_write(&self) -> bool {
-        matches!(self, Self::CodeInvalid | Self::SecondFactorInvalid | Self::SessionReuse)
+        matches!(
+            self,
+            Self::CodeInvalid
+                | Self::CodeTooSoon { .. }
+                | Self::CodeTooMany { .. }
+                | Self::SecondFactorInvalid
+                | Self::SessionReuse
+        )
     }
 
     /// Whether the refusal is stored in a receipt. Temporary refusals are not, because a retry may

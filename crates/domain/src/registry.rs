@@ -21,6 +21,7 @@ use crate::draw::report::row::{
 use crate::draw::row::{Draw, DrawLeaf, DrawsAwaited, Entrant};
 use crate::effect::queue::MailByPriority;
 use crate::effect::row::{CallsByQueue, Effect, EffectsByNext, EffectsByTicket, EffectsFailed};
+use crate::email_code::issued::{IssuedCodes, IssuedCodesByEnd, IssuedCodesByMail};
 use crate::email_code::row::{EmailCode, EmailCodesByEnd};
 use crate::extension::row::Extension;
 use crate::image::row::{Image, ImageChunk, ImageUpload, ImagesByTicket, ProductsByImage};
@@ -139,6 +140,8 @@ pub const INDEXES: &[IndexDef] = &[
     IndexDef::of::<ExchangedOrdersByPool>(),
     IndexDef::of::<DrawsPastEntrants>(),
     IndexDef::of::<ImagesBySmall>(),
+    IndexDef::of::<IssuedCodesByEnd>(),
+    IndexDef::of::<IssuedCodesByMail>(),
     #[cfg(feature = "next")]
     IndexDef::of::<crate::next::index::OrdersByTotal>(),
     #[cfg(feature = "next")]
@@ -275,6 +278,7 @@ rows! {
     Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
     MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawReport, DrawPlace, EarlyStatus,
     RemovedAhead, EntryRemoval, Revenue, SmallImage, Incidents, Connection, Invitations, Acme,
+    IssuedCodes,
     #[cfg(feature = "next")]
     OrderNote
 }

@@ -1,14 +1,21 @@
 //! The bytes of a response. Shared content is compressed only once, however many clients get it.
 
+use std::cell::RefCell;
 use std::io::Write as _;
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use zstd::bulk::Compressor;
 
 /// A fast level, to leave CPU time for purchases.
 const ZSTD_LEVEL: i32 = 1;
+
+thread_local! {
+    /// Kept, because setting one up allocates and clears its tables.
+    static ZSTD: RefCell<Option<Compressor<'static>>> = const { RefCell::new(None) };
+}
 
 /// A value of `Content-Encoding`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -27,7 +34,10 @@ impl Encoding {
 
     fn compress(self, body: &[u8]) -> Option<Bytes> {
         let compressed = match self {
-            Self::Zstd => zstd::bulk::compress(body, ZSTD_LEVEL),
+            Self::Zstd => ZSTD.with_borrow_mut(|kept| match kept {
+                Some(compressor) => compressor.compress(body),
+                None => kept.insert(Compressor::new(ZSTD_LEVEL)?).compress(body),
+            }),
             Self::Gzip => {
                 let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
                 encoder.write_all(body).and_then(|()| encoder.finish())

@@ -12,7 +12,7 @@ use firstcome_domain::kernel::version::Level;
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::shop::row::Shop;
 use firstcome_domain::value::CountryCode;
-use firstcome_domain::{AddressId, ImageId, Millis};
+use firstcome_domain::{AddressId, ImageId, Millis, Revision};
 use futures_util::future::BoxFuture;
 use http::{HeaderMap, Request, StatusCode};
 
@@ -39,8 +39,15 @@ pub trait Host: Send + Sync {
     fn hold_back(&self) -> BoxFuture<'_, ()>;
     /// Whether the node's threads are overloaded.
     fn is_busy(&self) -> bool;
-    /// The poll interval in seconds, for a page about a sale that opens at this time.
-    fn poll_seconds(&self, opens_at: Option<Millis>) -> u32;
+    /// The poll interval in seconds, for a page about a sale that opens at this time, with this many
+    /// people in line.
+    fn poll_seconds(&self, opens_at: Option<Millis>, in_line: u32) -> u32;
+    /// Whether this node follows its leader, and has applied this revision. It may wait for that.
+    fn catch_up(&self, revision: Revision) -> BoxFuture<'_, bool>;
+    /// About how long a new code waits for the mail before it, unless that is not long.
+    fn code_wait_seconds(&self) -> Option<u32>;
+    /// When the access token of a session expires.
+    fn token_ends_at(&self, token: &str) -> Option<Millis>;
     /// Reads a whole body, within the API's time limits.
     fn read_body(&self, body: Body, bytes_max: usize) -> BoxFuture<'_, Result<Bytes, StatusCode>>;
     /// Encrypts a form so that every node can open it, for this action only.

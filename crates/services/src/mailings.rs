@@ -22,8 +22,9 @@ const PAUSE_PER_MAIL: Duration = Duration::from_millis(4);
 const STEP_TIME: Duration = Duration::from_secs(10);
 
 /// Takes steps while the node leads. `per_day` is `mail.notices_per_day`. Never returns.
-pub(crate) async fn walk_mailings(node: Node, per_day: Option<u32>) {
+pub(crate) async fn walk_mailings(node: Node, per_day: impl Fn() -> Option<u32>) {
     loop {
+        let per_day = per_day();
         let ready = node.read(|rows| ready(rows, node.log_time(), per_day));
         let ready = ready.ok().filter(|_| runs_effects(&node)).unwrap_or_default();
         if ready.is_empty() {

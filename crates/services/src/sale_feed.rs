@@ -1,8 +1,10 @@
-//! Live updates of sales: one read of the rows serves everyone who watches a sale.
+//! Live updates of sales: one read of the rows, serialised once, serves everyone who watches a sale.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use firstcome_api_types::brief::SaleBrief;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::{SaleContext, SaleUpdate, SaleVariantBody, phase, stock};
@@ -29,8 +31,10 @@ pub struct SaleState {
     pub revision: Revision,
     /// Whether it is open, and if not, why.
     pub phase: Phase,
-    /// What watchers are sent.
-    pub update: SaleUpdate,
+    /// A [`SaleUpdate`] in JSON.
+    pub full: Arc<str>,
+    /// A [`SaleBrief`] in JSON.
+    pub brief: Arc<str>,
 }
 
 /// The sales that somebody watches.
@@ -84,7 +88,7 @@ impl Topic {
         }
         (self.read_at, self.sent_at) = (applied, Instant::now());
         self.sender.send_if_modified(|last| {
-            let has_changed = last.update != state.update;
+            let has_changed = (&last.full, &last.brief) != (&state.full, &state.brief);
             if has_changed {
                 *last = state;
             }
@@ -98,6 +102,7 @@ fn read(node: &Node, id: SaleId) -> Option<SaleState> {
     let now = node.log_time();
     let state = node.read(|view| {
         let sale = view.get::<Sale>(id)?;
+        let brief = serde_json::to_string(&SaleBrief::read(view, &sale, now)?).ok()?.into();
         // Staff may watch a draft, which the route hides from others. All watchers get the public
         // figures.
         SaleContext::read(view, &sale, now, true, |context| {
@@ -111,8 +116,14 @@ fn read(node: &Node, id: SaleId) -> Option<SaleState> {
                 stock: stock(&context),
                 variants: SaleVariantBody::all_of(&context),
             };
-            SaleState { revision: view.applied().revision.unwrap_or_default(), phase, update }
-        })
+            let revision = view.applied().revision.unwrap_or_default();
+            Some(SaleState {
+                revision,
+                phase,
+                full: serde_json::to_string(&update).ok()?.into(),
+                brief,
+            })
+        })?
     });
     state.ok()?
 }

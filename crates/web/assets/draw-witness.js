@@ -43,7 +43,7 @@ export function witness(entry, isFixed = false) {
   if (!entry?.line || !entry.receipt) return;
   const [line, receipt] = [entry.line, JSON.parse(entry.receipt)];
   if (kept(line).receipt?.id !== receipt.id) keep(line, { receipt });
-  opensAt ||= Date.parse(`${entry.opensAt}`);
+  opensAt = Math.max(opensAt, Date.parse(`${entry.opensAt}`));
   saveIn(line, isFixed ? 0 : opensAt + DELAY_MS - Date.now() - ahead());
 }
 

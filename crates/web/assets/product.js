@@ -1,8 +1,5 @@
 // The size picker, the access code, the gallery and the address form. shop.js calls this; the pages work without it.
 
-/** @typedef {{ available?: number, level?: string }} Stock */
-/** @typedef {{ sale_id: string, state: string, stock: Stock }} Variant */
-
 /** @type {(selector: string, from?: ParentNode) => HTMLElement[]} */
 const all = (selector, from = document) => [...from.querySelectorAll(selector)].filter((it) => it instanceof HTMLElement);
 const sizes = () => all(".size input").filter((it) => it instanceof HTMLInputElement);
@@ -90,26 +87,6 @@ export function showOwnCopy(page) {
     if (costs) size.dataset.costs = costs;
   }
   showSize();
-}
-
-/**
- * Shows what is left of a sale, and of each of its sizes.
- * @param {HTMLElement} offer
- * @param {{ state: string, stock: Stock, variants?: Variant[] }} sale
- */
-export function showStock(offer, sale) {
-  const texts = offer.dataset;
-  /** @param {{ state: string, stock: Stock }} pool */
-  const textOf = ({ state, stock: { available, level = "" } }) => {
-    if (state === "sold_out" || state === "discontinued" || available === 0) return texts.none;
-    return available === undefined ? texts[level] : texts.left?.replace("{}", `${available}`);
-  };
-  offer.querySelector(".standing [data-stock]")?.replaceChildren(textOf(sale) ?? "");
-  for (const variant of sale.variants ?? []) {
-    const text = textOf(variant) ?? "";
-    offer.querySelector(`[data-stock="${variant.sale_id}"]`)?.replaceChildren(text);
-    offer.querySelector(`.size [value="${variant.sale_id}"]`)?.toggleAttribute("data-gone", text === texts.none);
-  }
 }
 
 /**

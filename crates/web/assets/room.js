@@ -1,5 +1,6 @@
 // The waiting room. It follows the one response that a whole sale shares and any cache may keep, and
-// asks for the buyer's own page only when the draw has happened or their turn may have come.
+// asks for the buyer's own page only when the offer has changed, the draw has happened or their turn may
+// have come.
 
 import { witness } from "./draw-witness.js";
 import { nextInterval, rest } from "./polling.js";
@@ -13,6 +14,8 @@ const HIDDEN_SECONDS = 10;
 const WINDOW_MS = 60_000;
 /** After the draw, a crowd asks for its places at about this rate, within a minute. */
 const PAGES_PER_SECOND = 500;
+/** A change shows within this time, the wait for the next poll included. */
+const CHANGE_SECONDS = 55;
 /** The same within this time when the line is gone, and its length with it. */
 const WITHDRAWN_MS = 20_000;
 
@@ -105,8 +108,9 @@ function isDue(entry, state, line) {
   return hasChanged && mayBeServed;
 }
 
-async function readOwnPage() {
-  const answer = await fetch(location.pathname, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+/** @param {Response} line No node shows the entry as older than this. */
+async function readOwnPage(line) {
+  const answer = await fetch(`${location.pathname}?revision=${line.headers.get("x-revision") ?? 0}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
   // The session has ended, or the entry is gone.
   if (answer.redirected || answer.status === 404) return location.reload();
   const page = new DOMParser().parseFromString(await answer.text(), "text/html");
@@ -122,20 +126,23 @@ async function readOwnPage() {
 /** @type {(entry: DOMStringMap, answer: Response) => Promise<void>} */
 async function step(entry, answer) {
   // Staff have withdrawn the sale, and the buyer's own page says so. Everybody sees that at once.
-  if (answer.status === 404) return pause(Math.random() * WITHDRAWN_MS).then(readOwnPage);
+  if (answer.status === 404) return pause(Math.random() * WITHDRAWN_MS).then(() => location.reload());
   if (!answer.ok) throw new Error(answer.statusText);
-  /** @type {{ state: string, lines: Line[] }} */
-  const { state, lines } = await answer.json();
+  /** @type {{ state: string, lines: Line[], brief?: { offer_version: string } }} */
+  const { state, lines, brief } = await answer.json();
   const line = lines.find((it) => it.sale_id === entry.line);
   // A cache may still have a line from before this page.
   if (!line || line.stock.revision < revision()) return;
   show(entry, state, line);
   witness(entry, line.draw !== "collecting");
-  if (!isDue(entry, state, line)) return;
-  // Everybody sees the draw, and the end of the sale, at the same instant.
-  const isCrowd = "undrawn" in entry || state === "closed";
-  if (isCrowd) await pause(Math.random() * Math.min(line.waiting / PAGES_PER_SECOND, 60) * 1000);
-  await readOwnPage();
+  const hasChanged = brief !== undefined && brief.offer_version !== entry.version;
+  if (!hasChanged && !isDue(entry, state, line)) return;
+  // Everybody in the whole sale sees a change, the draw and the end at the same instant.
+  const isCrowd = hasChanged || "undrawn" in entry || state === "closed";
+  const most = hasChanged ? Math.max(0, CHANGE_SECONDS - 1.25 * nextInterval(answer, 2)) : 60;
+  const people = lines.reduce((sum, it) => sum + Math.max(it.waiting, it.entries), 0);
+  if (isCrowd) await pause(Math.random() * Math.min(people / PAGES_PER_SECOND, most) * 1000);
+  await readOwnPage(answer);
 }
 
 async function follow() {

@@ -2,7 +2,8 @@
 // the same.
 
 import { nextInterval, rest } from "./polling.js";
-import { chosenSize, prepareProduct, showOwnCopy, showSize, showStock } from "./product.js";
+import { chosenSize, prepareProduct, showOwnCopy, showSize } from "./product.js";
+import { openSale, showSale } from "./sale.js";
 import { expect, fetchExpecting } from "./silence.js";
 
 const all = (selector, from = document) => [...from.querySelectorAll(selector)];
@@ -18,7 +19,23 @@ const loadAgain = () => isSending || location.reload();
 let ahead = 0;
 let isClockSet = false;
 
+// What an earlier page of this tab has measured holds for a few minutes.
+function recallClock() {
+  try {
+    const [at, measured] = JSON.parse(sessionStorage.clock);
+    return Math.abs(Date.now() - at) < 300_000 ? measured : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 async function setClock() {
+  ahead = recallClock() ?? (await measureClock());
+  isClockSet = true;
+  document.documentElement.dataset.ahead = ahead;
+}
+
+async function measureClock() {
   const sent = Date.now();
   const answer = await fetch("/v1/time?consistency=local");
   if (!answer.ok) {
@@ -27,10 +44,15 @@ async function setClock() {
     if (!Number.isNaN(rough)) [ahead, isClockSet] = [rough, true];
     throw new Error(answer.statusText);
   }
-  const { now } = await answer.json();
-  ahead = Date.parse(now) - (sent + Date.now()) / 2;
-  isClockSet = true;
-  document.documentElement.dataset.ahead = ahead;
+  const { now, test_clock } = await answer.json();
+  const measured = Date.parse(now) - (sent + Date.now()) / 2;
+  try {
+    // A slow response says little, and a test clock jumps.
+    if (Date.now() - sent < 500 && !test_clock) sessionStorage.clock = JSON.stringify([sent, measured]);
+  } catch {
+    // Storage is turned off.
+  }
+  return measured;
 }
 
 const keepClock = () => setClock().catch(() => pause(1000 + Math.random() * 2000).then(keepClock));
@@ -51,16 +73,7 @@ function show() {
   for (const clock of all("[data-until]")) clock.textContent = left(msUntil(clock));
 }
 
-// The button stays where it is: somebody is about to press it.
-function openSale() {
-  const height = document.querySelector(".opening")?.offsetHeight;
-  for (const button of all("[data-opens]")) button.disabled = isSending;
-  for (const early of all(".opening, #ready")) early.remove();
-  for (const standing of all(".standing")) {
-    standing.hidden = false;
-    if (height) standing.style.minHeight = `${height}px`;
-  }
-}
+let isAnonymous = false;
 
 // The cached page does not know who reads it. In the last seconds nobody asks: it is too late to prepare.
 async function showReadiness() {
@@ -68,6 +81,8 @@ async function showReadiness() {
   if (!link) return;
   if (msUntil(document.querySelector(":is(.opening, .timing) [data-until]")) < 10_000) return document.querySelector("#ready")?.remove();
   const answer = await fetch(link.dataset.own ?? link.href, { redirect: "manual", signal: AbortSignal.timeout(10_000) }).catch(() => {});
+  // Somebody who logs in later gets a new session, which needs no renewal.
+  isAnonymous = answer?.type === "opaqueredirect";
   const page = answer?.ok && (await parse(answer).catch(() => {}));
   if (page && link.isConnected) showOwnCopy(page);
 }
@@ -76,14 +91,16 @@ function tick() {
   show();
   const clock = document.querySelector(".opening [data-until]");
   const ms = clock ? msUntil(clock) : 1000;
-  if (ms <= 0 && isClockSet) openSale();
+  if (ms <= 0 && isClockSet && !clock?.closest("[hidden].opening")) openSale(isSending);
   // An order whose time is up no longer says that it is held.
   if (all(".won [data-until]").some((clock) => msUntil(clock) < -2000) && isClockSet && performance.now() > 5000) return loadAgain();
   setTimeout(tick, ms > 0 ? ms % 1000 || 1000 : 1000);
 }
 
-// Sessions are renewed within the last two minutes before the opening, and not by everyone at once.
+// Sessions are renewed within the last two minutes before the opening, and not by everyone at once. One
+// that lasts well beyond the opening is left alone.
 function renewBefore(clock) {
+  if (isAnonymous || document.querySelector("#ready")?.dataset.loginEnds - Date.parse(clock.dataset.until) > 300_000) return;
   const at = msUntil(clock) - 5000 - Math.random() * 115000;
   const renew = () => fetch("/login/renewal", { method: "POST", redirect: "manual", keepalive: true }).catch(() => {});
   if (at < 2 ** 31) setTimeout(renew, Math.max(0, at));
@@ -114,30 +131,21 @@ function watch() {
   const page = document.querySelector("[data-sale]");
   stopWatching();
   if (!page || document.hidden || isSending) return;
-  const own = (events = new EventSource(`/v1/sales/${page.dataset.sale}/events?consistency=local`));
-  for (const name of ["stock.changed", "sale.opened", "sale.sold_out", "sale.available_again", "sale.paused", "sale.resumed", "sale.updated", "sale.closed"]) {
-    own.addEventListener(name, expectHeartbeat);
-    own.addEventListener(name, ({ data }) => showSale(page, JSON.parse(data)));
-  }
+  const own = (events = new EventSource(`/v1/sales/${page.dataset.sale}/events?consistency=local&view=brief`));
+  own.addEventListener("brief", expectHeartbeat);
+  own.addEventListener("brief", ({ data }) => showOrRenew(page, JSON.parse(data)));
   own.addEventListener("heartbeat", expectHeartbeat);
   own.onerror = () => own.readyState === EventSource.CLOSED && poll(page, own);
   expectHeartbeat();
 }
 
-function showSale(page, sale) {
-  const { state, opens_at } = sale;
-  const isRepriced = sale.price && [sale, ...(sale.variants ?? [])].map((it) => it.price.amount).join() !== page.dataset.prices;
-  showStock(page, sale);
-  if (page.dataset.state === "scheduled" && state === "open") {
-    page.dataset.state = state;
-    openSale();
-  } else if (isRepriced || state !== page.dataset.state || (state === "scheduled" && opens_at !== page.dataset.opensAt)) {
-    stopWatching();
-    renewSale(page);
-  }
+function showOrRenew(page, brief) {
+  if (brief && showSale(page, brief, isSending)) return;
+  stopWatching();
+  renewSale(page);
 }
 
-// A page that was refused a stream reads the sale, which any cache may keep for a second. After 5 to
+// A page that was refused a stream reads the sale's line, which any cache may keep for a second. After 5 to
 // 10 minutes it asks for a stream again.
 async function poll(page, refused) {
   stopExpecting();
@@ -146,10 +154,12 @@ async function poll(page, refused) {
   for (const end = performance.now() + 300_000 * (1 + Math.random()); performance.now() < end; ) {
     await rest(seconds);
     if (!isCurrent()) return;
-    const answer = await fetch(`/v1/sales/${page.dataset.sale}?consistency=local`, { signal: AbortSignal.timeout(10_000) }).catch(() => {});
-    const sale = answer?.ok && (await answer.json().catch(() => {}));
+    const answer = await fetch(`/v1/sales/${page.dataset.sale}/line?consistency=local`, { signal: AbortSignal.timeout(10_000) }).catch(() => {});
+    const line = answer?.ok && (await answer.json().catch(() => {}));
     seconds = nextInterval(answer, seconds);
-    if (sale && isCurrent()) showSale(page, sale);
+    // The sale is withdrawn, or the cluster's feature level has no line.
+    const isMissing = [404, 409].includes(answer?.status);
+    if ((line || isMissing) && isCurrent()) showOrRenew(page, line?.brief);
   }
   if (isCurrent()) watch();
 }
@@ -158,7 +168,11 @@ async function poll(page, refused) {
 async function renewSale(page) {
   // Everybody sees a change at the same instant.
   await pause(300 + Math.random() * 1500);
-  const now = (await fetchExpecting(`/sales/${page.dataset.sale}`).then(parse).catch(() => {}))?.querySelector("[data-sale]");
+  const answer = await fetchExpecting(`/sales/${page.dataset.sale}`).catch(() => {});
+  const fetched = answer && (await parse(answer).catch(() => {}));
+  // Staff have withdrawn it, or made it a draw, which has another kind of page.
+  if (answer?.status === 404 || fetched?.querySelector(".offer[data-live]")) return loadAgain();
+  const now = fetched?.querySelector("[data-sale]");
   const size = chosenSize();
   if (now && !isSending) page.replaceWith(now);
   show();
@@ -173,6 +187,8 @@ const versionOf = (part) => part.dataset.live || part.outerHTML;
 let versions;
 
 function takeOver(page) {
+  // A first-come sale has taken its place, which has another kind of page.
+  if (page.querySelector("[data-sale]")) return loadAgain();
   const parts = all("[data-live]", page);
   all("[data-live]").forEach((part, at) => {
     const now = parts[at];
@@ -197,7 +213,7 @@ async function follow() {
     if (document.hidden || isSending) continue;
     try {
       const answer = await fetch(location.href, { signal: AbortSignal.timeout(10_000) });
-      if (answer.redirected) return loadAgain();
+      if (answer.redirected || answer.status === 404) return loadAgain();
       setOffline(!answer.ok);
       if (answer.ok && own === versions) takeOver(await parse(answer));
     } catch {

@@ -9,14 +9,16 @@ use http::{StatusCode, header};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::accent::Color;
+use crate::bundle::bundle;
 use crate::favicon;
 
 const STYLE: &str = "text/css; charset=utf-8";
 const SCRIPT: &str = "text/javascript; charset=utf-8";
-const FILES: [(&str, &str, &str); 15] = [
+const FILES: [(&str, &str, &str); 16] = [
     ("shop.css", STYLE, include_str!("../assets/shop.css")),
     ("shop.js", SCRIPT, include_str!("../assets/shop.js")),
     ("product.js", SCRIPT, include_str!("../assets/product.js")),
+    ("sale.js", SCRIPT, include_str!("../assets/sale.js")),
     ("silence.js", SCRIPT, include_str!("../assets/silence.js")),
     ("polling.js", SCRIPT, include_str!("../assets/polling.js")),
     ("room.js", SCRIPT, include_str!("../assets/room.js")),
@@ -31,12 +33,23 @@ const FILES: [(&str, &str, &str); 15] = [
     ("pictures.js", SCRIPT, include_str!("../assets/pictures.js")),
 ];
 
+/// The script of every page comes last, and is served with the modules before it.
+const SHOP_MODULES: [&str; 5] = ["polling.js", "silence.js", "product.js", "sale.js", "shop.js"];
+
 static HASH: LazyLock<u64> =
     LazyLock::new(|| xxh3_64(FILES.map(|(_, _, text)| text).concat().as_bytes()));
 
 /// Every new visitor asks for them, so each is compressed once.
 static CONTENTS: LazyLock<[Content; FILES.len()]> =
-    LazyLock::new(|| FILES.map(|(_, _, text)| Content::from(text).shared()));
+    LazyLock::new(|| FILES.map(|(name, _, text)| content(name, text).shared()));
+
+fn content(name: &str, text: &'static str) -> Content {
+    if Some(&name) != SHOP_MODULES.last() {
+        return text.into();
+    }
+    let module = |name| FILES.iter().find(|file| file.0 == name).map(|file| (name, file.2));
+    bundle(SHOP_MODULES.into_iter().filter_map(module)).into()
+}
 
 /// The URL of a file.
 pub(super) fn path(name: &str) -> String {

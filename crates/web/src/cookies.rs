@@ -1,4 +1,5 @@
-//! Cookies: the tokens of a login, and a click that waits for a login. All are hidden from scripts.
+//! Cookies: the tokens of a login, a click that waits for a login, and how far a buyer has seen their
+//! entries. All are hidden from scripts.
 
 use std::net::IpAddr;
 
@@ -14,7 +15,10 @@ const ACCESS: &str = "fc_at";
 const DEVICE: &str = "fc_dt";
 /// An [`intent`](crate::intent).
 const INTENT: &str = "fc_in";
-const NAMES: [&str; 4] = [ACCESS, REFRESH, DEVICE, INTENT];
+/// The revision at which the browser was last shown an entry or an order. No node shows an older one.
+const SEEN: &str = "fc_sn";
+const SEEN_SECONDS: u64 = 24 * 60 * 60;
+const NAMES: [&str; 5] = [ACCESS, REFRESH, DEVICE, INTENT, SEEN];
 /// No other site can set a cookie with this prefix, not even one below the same domain.
 const PREFIX: &str = "__Host-";
 /// The longest that a session can last without a visit.
@@ -30,6 +34,10 @@ pub(super) struct Cookies {
     pub(super) refresh: Option<String>,
     pub(super) device: Option<String>,
     pub(super) intent: Option<String>,
+    /// The revision that the browser sent.
+    pub(super) seen: u64,
+    /// The one that this request has reached.
+    pub(super) reached: Option<u64>,
     /// Whether this request has logged the browser in.
     pub(super) is_new_login: bool,
     set: Vec<HeaderValue>,
@@ -48,7 +56,7 @@ impl Cookies {
             || uses_tls(headers)
             || (may_hide_tls && !starts_with(headers, "origin", "http://"));
         let mut cookies = Self { is_secure, ..Self::default() };
-        let [access, refresh, device, intent] = NAMES.map(|name| cookies.name(name));
+        let [access, refresh, device, intent, seen] = NAMES.map(|name| cookies.name(name));
         for (name, value) in pairs(headers) {
             let kept = Some(value.trim().to_owned()).filter(|value| !value.is_empty());
             match name.trim() {
@@ -56,6 +64,7 @@ impl Cookies {
                 name if name == refresh => cookies.refresh = kept,
                 name if name == device => cookies.device = kept,
                 name if name == intent => cookies.intent = kept,
+                name if name == seen => cookies.seen = value.trim().parse().unwrap_or(0),
                 _ => {}
             }
         }
@@ -107,7 +116,10 @@ impl Cookies {
     }
 
     /// The `Set-Cookie` headers of the response.
-    pub(super) fn changes(&self) -> impl Iterator<Item = &HeaderValue> {
+    pub(super) fn changes(&mut self) -> impl Iterator<Item = &HeaderValue> {
+        if let Some(revision) = self.reached.take().filter(|it| *it != self.seen) {
+            self.set(SEEN, &revision.to_string(), SEEN_SECONDS);
+        }
         self.set.iter()
     }
 }

@@ -25,7 +25,6 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
                 link rel="stylesheet" href=(assets::path("shop.css"));
                 @if let Some(accent) = v.shop.accent { link rel="stylesheet" href=(assets::accent_path(accent)); }
                 script type="module" src=(assets::path("shop.js")) {}
-                @for name in ["product.js", "polling.js", "silence.js"] { link rel="modulepreload" href=(assets::path(name)); }
                 @if is_console {
                     link rel="stylesheet" href=(assets::path("console.css"));
                     script type="module" src=(assets::path("charts.js")) {}

@@ -11,6 +11,7 @@
 mod accent;
 mod assets;
 mod auth;
+mod bundle;
 mod console;
 mod cookies;
 mod error;

@@ -145,7 +145,8 @@ async fn route(v: &Visit) -> Result<Page, PageError> {
     let parts: Vec<&str> = path.split('/').collect();
     let is_form = v.method() == Method::POST;
     match (is_form, parts.as_slice()) {
-        (false, ["login"] | ["login", "code" | "code-session"]) => Ok(auth::login_page(v, None)),
+        (false, ["login"]) => Ok(auth::login_page(v, None)),
+        (false, ["login", "code" | "code-session"]) => Ok(auth::code::reopened(v)),
         (true, ["login"]) => auth::log_in(v).await,
         (true, ["login", "code"]) => auth::code::request(v).await,
         (true, ["login", "code-session"]) => auth::code::log_in(v).await,

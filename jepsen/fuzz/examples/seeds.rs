@@ -990,6 +990,7 @@ fn resealed(shop: &[u8]) -> std::io::Result<()> {
     write("resealed_with_rows_of_level_4", &|records| {
         let (connection, invitations, acme) = samples::host_rows();
         records.rows.extend([record(&connection), record(&invitations), record(&acme)]);
+        records.rows.push(record(&samples::issued_codes()));
     })?;
     write("resealed_without_an_index", &|records| records.leave_out(OrdersByTicket::TABLE.0))?;
     write("resealed_with_an_unknown_index", &|records| {

@@ -10,6 +10,7 @@ use firstcome_domain::draw::report::row::DrawsPastEntrants;
 use firstcome_domain::draw::row::DrawsAwaited;
 use firstcome_domain::effect::queue::MailByPriority;
 use firstcome_domain::effect::row::{CallsByQueue, EffectsByNext, EffectsByTicket, EffectsFailed};
+use firstcome_domain::email_code::issued::{IssuedCodesByEnd, IssuedCodesByMail};
 use firstcome_domain::email_code::row::EmailCodesByEnd;
 use firstcome_domain::id::{
     AddressId, ApiKeyId, EffectId, MessageId, OrderId, ProductId, SaleId, SessionId, UserId,
@@ -208,6 +209,8 @@ fn index_rows(view: &ReadView) -> Vec<(TableId, Key)> {
         ExchangedOrdersByPool,
         DrawsPastEntrants,
         ImagesBySmall,
+        IssuedCodesByEnd,
+        IssuedCodesByMail,
     )
 }
 
@@ -235,6 +238,7 @@ ends! {
     bool: false, true;
     u8: 0, u8::MAX;
     u16: 0, u16::MAX;
+    u64: 0, u64::MAX;
     u32: 0, u32::MAX;
     u128: 0, u128::MAX;
     NamePart: [0; 22], [u8::MAX; 22];

@@ -17,6 +17,8 @@ use firstcome_domain::draw::report::row::{
     TermsChange, Units,
 };
 use firstcome_domain::email_code::CodePurpose;
+use firstcome_domain::email_code::issued::{IssuedCode, IssuedCodes};
+use firstcome_domain::email_code::row::Sends;
 use firstcome_domain::event::EventPosition;
 use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::id::{
@@ -928,5 +930,20 @@ pub fn level_4_actions() -> Vec<Action> {
         Action::CredentialsDrop(CredentialsDrop { keeps_connections: true }),
     ];
     all.extend(reports.into_iter().flatten().map(Action::AcmeReport));
+    let attempt = Attempt::Sent(Millis::new(191));
+    all.push(Action::EffectReport(EffectReport { id: EffectId::new(192), attempts: 193, attempt }));
     all
+}
+
+/// The codes of an address: one that is unsent, and one that was sent.
+pub fn issued_codes() -> IssuedCodes {
+    let mail = Some(EffectId::new(194));
+    let unsent = IssuedCode { mac: [195; 32], attempts: 1, expires_at: Millis::new(196), mail };
+    IssuedCodes {
+        purpose: CodePurpose::SignIn,
+        email: EmailIndex([197; 32]),
+        codes: vec![IssuedCode { mail: None, ..unsent }, unsent],
+        sends: Sends { last_at: Millis::new(198), counted_from: Millis::new(199), count: 2 },
+        row: host_rows().0.row,
+    }
 }

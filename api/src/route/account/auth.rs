@@ -15,7 +15,7 @@ use firstcome_domain::command::{
     AddressAdd, EmailCodeConfirm, EmailCodeRequest, PasswordReset, SessionClose, SessionRotate,
     UserSignUp,
 };
-use firstcome_domain::email_code::{CodePurpose, EmailCode};
+use firstcome_domain::email_code::{CodePurpose, EmailCode, TypedCode};
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::User;
 use firstcome_domain::value::EmailIndex;
@@ -40,7 +40,7 @@ use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
 use crate::route::account::TAG;
-use crate::route::account::code::{CodeScope, sealed_letter};
+use crate::route::account::code::{CodeScope, queued, sealed_letter};
 use crate::route::account::credentials::{
     NewAccount, email_index, limited, mailbox, new_password_hash, read_email, seal_password,
 };
@@ -100,7 +100,7 @@ async fn verify(call: Call) -> Result<ApiResponse, Problem> {
         let (code, mac) = CodeScope::sign_up(index).draw(&call)?;
         let template = Template::SignUpCode { code: code.as_str().to_owned() };
         let reply = request(&call, CodePurpose::SignUp, (&email, index), mac, template).await?;
-        call.wrote(&EmptyBody {}, &reply)
+        call.wrote(&queued(&call), &reply)
     };
     limited(&call, (index, Device::Unknown), work).await
 }
@@ -268,13 +268,10 @@ async fn confirm_reset(call: Call) -> Result<ApiResponse, Problem> {
     let read = call.read_current(|rows| {
         let user = rows.get::<User>(id)?;
         let email = user.account.as_ref()?.email_index;
-        let code = EmailCode::key_of((CodePurpose::PasswordReset, email));
-        Some((user, rows.get::<EmailCode>(code)?))
+        let link = TypedCode::of(CodePurpose::PasswordReset, email, secret);
+        link.is_right(rows, call.now()).then_some(user)
     });
-    let (user, code) = read.await?.value.ok_or_else(invalid)?;
-    if !code.is_live(call.now()) || !code.matches(&secret) {
-        return Err(invalid());
-    }
+    let user = read.await?.value.ok_or_else(invalid)?;
     let opened = UnlockedAccount::of(&call.app.keys, &user)?.ok_or_else(invalid)?;
     let hash = new_password_hash(&call, new_password, "/new_password", &opened).await?;
     let password = seal_password(&opened.key, &hash)?;

@@ -1,16 +1,18 @@
 //! Codes, and the sealed letters that carry them.
 
+use firstcome_api_types::auth::CodeQueuedBody;
 use firstcome_domain::command::SignInCode;
-use firstcome_domain::email_code::{CodePurpose, EmailCode};
+use firstcome_domain::email_code::{CodePurpose, TypedCode};
 use firstcome_domain::kernel::identity::Digest;
 use firstcome_domain::value::{EmailIndex, Language, Sealed};
-use firstcome_domain::{EffectId, UserId, View as _};
+use firstcome_domain::{EffectId, UserId};
 use firstcome_secrets::account::UnlockedAccount;
 use firstcome_secrets::email::EmailAddress;
 use firstcome_secrets::keys::Mac;
 use firstcome_secrets::seal::seal_letter;
 use firstcome_secrets::token::one_time::OneTimeCode;
 use firstcome_services::mail::{Letter, Template};
+use firstcome_storage::query::ReadView;
 use uuid::Uuid;
 
 use crate::pipeline::call::Call;
@@ -19,14 +21,16 @@ use crate::problem::{Code, Problem};
 /// What a code is valid for. Its MAC covers the whole scope.
 pub(super) struct CodeScope {
     purpose: CodePurpose,
+    /// What its requests are counted under.
     email: EmailIndex,
+    address: EmailIndex,
     context: String,
 }
 
 impl CodeScope {
     /// Signing up with this address.
     pub(super) fn sign_up(email: EmailIndex) -> Self {
-        Self { purpose: CodePurpose::SignUp, email, context: "sign_up".to_owned() }
+        Self { purpose: CodePurpose::SignUp, email, address: email, context: "sign_up".to_owned() }
     }
 
     /// Moving one account to this address, while it keeps its present address and password.
@@ -37,14 +41,14 @@ impl CodeScope {
     ) -> Result<Self, Problem> {
         let (password_version, from) = (opened.account.password_version, opened.email()?);
         let context = format!("email_change {user} {password_version} {}", from.as_str());
-        Ok(Self { purpose: CodePurpose::EmailChange, email, context })
+        Ok(Self { purpose: CodePurpose::EmailChange, email, address: email, context })
     }
 
     /// Signing in with this address, which belongs to this mailbox.
-    pub(super) fn sign_in(mailbox: Digest, address: &EmailAddress) -> Self {
+    pub(super) fn sign_in(mailbox: Digest, (address, index): (&EmailAddress, EmailIndex)) -> Self {
         let (email, context) =
             (SignInCode::row_index(mailbox), format!("sign_in {}", address.as_str()));
-        Self { purpose: CodePurpose::SignIn, email, context }
+        Self { purpose: CodePurpose::SignIn, email, address: index, context }
     }
 
     /// Sign-in codes are longer: one is enough to log in, and anybody can request one.
@@ -72,10 +76,11 @@ impl CodeScope {
         if !ring.own.code.is_changing() {
             return Ok(newest);
         }
-        let key = EmailCode::key_of((self.purpose, self.email));
-        let sent = call.read_current(|rows| rows.get::<EmailCode>(key)).await?.value;
-        let right =
-            sent.and_then(|sent| ring.own.code.all().map(mac).find(|mac| sent.matches(mac)));
+        let typed = |mac| TypedCode::counted_under(self.purpose, self.email, self.address, mac);
+        let find = |rows: &ReadView| {
+            ring.own.code.all().map(mac).find(|mac| typed(*mac).is_right(rows, call.now()))
+        };
+        let right = call.read_current(find).await?.value;
         Ok(right.unwrap_or(newest))
     }
 
@@ -95,4 +100,9 @@ pub(super) fn sealed_letter(
     let letter = Letter { recipient: to.as_str().to_owned(), language, template };
     let letter = serde_json::to_vec(&letter).map_err(|_| Problem::new(Code::Internal))?;
     Ok((effect, seal_letter(&call.app.keys, effect, &letter)?))
+}
+
+/// The response to a request for a code. It depends on the whole queue alone.
+pub(super) fn queued(call: &Call) -> CodeQueuedBody {
+    CodeQueuedBody { wait_seconds: call.app.code_wait.seconds(&call.app.node) }
 }

@@ -2,7 +2,7 @@
 
 use firstcome_api_types::password::Password;
 use firstcome_domain::command::LoginFail;
-use firstcome_domain::email_code::{CodePurpose, EmailCode};
+use firstcome_domain::email_code::{CodePurpose, EmailCode, IssuedCodes};
 use firstcome_domain::kernel::identity::Digest;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::throttle::{Device, LoginFailures};
@@ -80,9 +80,9 @@ pub(crate) async fn email_index(call: &Call, email: &EmailAddress) -> Result<Ema
     let found = call.app.node.read(|rows| {
         let has_code = |index: &&EmailIndex| {
             let key = |purpose| EmailCode::key_of((purpose, **index));
-            CodePurpose::ALL
-                .into_iter()
-                .any(|purpose| rows.get::<EmailCode>(key(purpose)).is_some())
+            CodePurpose::ALL.into_iter().chain([CodePurpose::SignIn]).map(key).any(|key| {
+                rows.get::<EmailCode>(key).is_some() || rows.get::<IssuedCodes>(key).is_some()
+            })
         };
         let with_account = all.iter().find(|index| by_email(rows, **index).is_some());
         with_account.or_else(|| all.iter().find(has_code)).copied()

@@ -1,11 +1,11 @@
 //! Sign-in by code. No response shows whether an address has an account, and no password is hashed.
 
 use firstcome_api_types::auth::{CodeLoginRequest, EmailRequest};
-use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::session::LoginBody;
 use firstcome_domain::command::{SignIn, SignInCode, SignInConfirm, SignInRequest};
 use firstcome_domain::email_code::row::CODE_LIFE_MS;
+use firstcome_domain::value::EmailIndex;
 use firstcome_domain::{Action, Actor, SessionId, UserId};
 use firstcome_secrets::account::{self, Profile};
 use firstcome_secrets::email::EmailAddress;
@@ -16,8 +16,8 @@ use firstcome_services::mail::Template;
 use uuid::Uuid;
 
 use super::TAG;
-use super::code::{CodeScope, sealed_letter};
-use super::credentials::read_email;
+use super::code::{CodeScope, queued, sealed_letter};
+use super::credentials::{email_index, read_email};
 use super::tokens::{decided_session, tokens_of};
 use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::Call;
@@ -29,7 +29,9 @@ routes! {
     with { tag: TAG, permission: AuthPublic, budget: SignIn }
 
     /// Mails a code that signs in, whether or not the address has an account. Staff and accounts
-    /// with a second factor are told by mail to use their password.
+    /// with a second factor are told by mail to use their password. While the last code is unsent,
+    /// nothing more is queued. All spellings of a mailbox share a limit; an existing account gets its
+    /// code despite that 429, so ask for the code anyway.
     request_sign_in_code {
         key: KeyRule::Unused,
         status: 202,
@@ -45,18 +47,18 @@ async fn request(call: Call) -> Result<ApiResponse, Problem> {
     let EmailRequest { email } = call.json()?;
     let (address, email) = read_email(&call, &email).await?;
     let mailbox = account::mailbox(&call.ring()?.own, &address);
-    let (code, mac) = CodeScope::sign_in(mailbox, &address).draw(&call)?;
+    let (code, mac) = CodeScope::sign_in(mailbox, (&address, email)).draw(&call)?;
     let template = Template::SignInCode { code: code.as_str().to_owned() };
     let (effect, letter) = sealed_letter(&call, &address, call.language(), template)?;
     let ask = SignInRequest { email, code: SignInCode { mailbox, mac }, effect, letter };
     let reply = call.propose_as(Actor::Anyone, &email.0, Action::SignInRequest(ask)).await?;
-    call.wrote(&EmptyBody {}, &reply)
+    call.wrote(&queued(&call), &reply)
 }
 
 async fn log_in(call: Call) -> Result<ApiResponse, Problem> {
     let CodeLoginRequest { email, code, terms_version } = call.json()?;
     let (address, email) = read_email(&call, &email).await?;
-    let code = typed(&call, &address, &code).await?;
+    let code = typed(&call, (&address, email), &code).await?;
     let (keys, ring, user) = (&call.app.keys, call.ring()?, UserId::new(Uuid::now_v7().as_u128()));
     // Prepare a new account in any case: only the rules can tell whether one exists.
     let (key, profile) =
@@ -84,12 +86,16 @@ pub(super) async fn confirm(
     address: &EmailAddress,
     code: &str,
 ) -> Result<(), Problem> {
-    let code = typed(call, address, code).await?;
+    let code = typed(call, (address, email_index(call, address).await?), code).await?;
     call.propose(Action::SignInConfirm(SignInConfirm { code })).await.map(drop)
 }
 
-async fn typed(call: &Call, address: &EmailAddress, code: &str) -> Result<SignInCode, Problem> {
-    let mailbox = account::mailbox(&call.ring()?.own, address);
+async fn typed(
+    call: &Call,
+    address: (&EmailAddress, EmailIndex),
+    code: &str,
+) -> Result<SignInCode, Problem> {
+    let mailbox = account::mailbox(&call.ring()?.own, address.0);
     let scope = CodeScope::sign_in(mailbox, address);
     let Some(code) = OneTimeCode::parse(code, scope.digits()) else {
         // A malformed code cannot be correct, so it needs no log entry.

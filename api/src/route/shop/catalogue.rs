@@ -19,7 +19,6 @@ use firstcome_domain::sale::{Phase, Sale};
 use firstcome_domain::stock::{Balances, Pool, PoolId};
 use firstcome_domain::value::{RowStamp, VARIANTS_MAX};
 use firstcome_domain::{Permission, Revision, View as _};
-use firstcome_services::sale_feed;
 use firstcome_storage::query::ReadView;
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -31,7 +30,6 @@ use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
 use crate::request::query::wrong;
 use crate::response::cache::ReadTime;
-use crate::response::stream;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
@@ -99,11 +97,6 @@ routes! {
 
     /// Returns the stock of a sale, as far as it is disclosed.
     get_sale_stock { is_direct: true } => sale_stock;
-
-    /// Streams what happens to a sale, as server-sent events: its stock, and when it opens, sells
-    /// out or closes. The first event shows how it is now. After 15 quiet seconds comes the event
-    /// `heartbeat`, with `{}` as its data.
-    watch_sale { is_cacheable: false } => sale_events;
 }
 
 pub(crate) fn time_body(call: &Call, revision: Revision) -> TimeBody {
@@ -264,7 +257,7 @@ async fn sale(call: Call) -> Result<ApiResponse, Problem> {
         let sale = view.get::<Sale>(id).ok_or_else(|| missing("sale"))?;
         let shown = show_sale(view, &sale, time, staff, SaleBody::of);
         let response = call.typed(shown.ok_or_else(|| missing("sale"))?)?;
-        Ok(response.tagged(sale.row.version).polled(sale.opens_at))
+        Ok(response.tagged(sale.row.version).polled(sale.opens_at, 0))
     })
     .await
 }
@@ -277,43 +270,6 @@ async fn sale_stock(call: Call) -> Result<ApiResponse, Problem> {
         ApiResponse::json(call.route, &shown.ok_or_else(|| missing("sale"))?)
     })
     .await
-}
-
-/// A client that reconnects and is up to date gets no event until something changes.
-async fn sale_events(call: Call) -> Result<ApiResponse, Problem> {
-    let id: SaleId = call.id()?;
-    let staff = is_staff(&call);
-    let read = call.read(|view| visible(view, view.get::<Sale>(id)?.product, staff)).await?;
-    read.value.ok_or_else(|| missing("sale"))?;
-    let updates =
-        call.app.options.sale_feed.watch(&call.app.node, id).ok_or_else(|| missing("sale"))?;
-    let place = call.app.streams.enter(call.caller, call.address)?;
-    let last_seen: Option<u64> = call.last_event_id().and_then(|id| id.parse().ok());
-    let body = stream::body(
-        place,
-        (updates, None, last_seen),
-        |(mut updates, mut before, mut last_seen)| async move {
-            loop {
-                let seen = updates.borrow_and_update().clone();
-                let is_new = last_seen.is_none_or(|last| last < seen.revision.get());
-                let name = sale_feed::event_name(before, seen.phase);
-                before = Some(seen.phase);
-                if is_new {
-                    last_seen = Some(seen.revision.get());
-                    let id = seen.revision.get().to_string();
-                    let text = stream::event(&id, name, &seen.update);
-                    return Some((text, (updates, before, last_seen)));
-                }
-                match tokio::time::timeout(stream::HEARTBEAT, updates.changed()).await {
-                    Ok(changed) => changed.ok()?,
-                    Err(_) => {
-                        return Some((stream::heartbeat_event(), (updates, before, last_seen)));
-                    }
-                }
-            }
-        },
-    );
-    Ok(ApiResponse::stream(call.route, stream::MEDIA, body))
 }
 
 /// Whether the caller sees exact stock.

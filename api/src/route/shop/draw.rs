@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use bytes::Bytes;
+use firstcome_api_types::brief::SaleBrief;
 use firstcome_api_types::draw::{DrawBody, LeafBody, WaitlistBody, WaitlistsBody};
 use firstcome_api_types::op;
 use firstcome_api_types::sale::{SaleContext, phase, stock};
@@ -44,7 +45,7 @@ routes! {
 
     /// Returns the draw of a sale or of one variant: its state, root, randomness and signature.
     /// Once drawn, it never changes.
-    get_draw => draw;
+    get_draw { is_polled: true, is_direct: true } => draw;
 
     /// Lists the leaves of a draw, oldest first.
     list_draw_leaves { query: &[LIMIT] } => leaves;
@@ -107,15 +108,19 @@ fn statement(sale: &Sale, draw: &Draw) -> Option<Statement> {
     })
 }
 
+/// Every waiting room fetches it at the opening, so it is signed once for all of them.
 async fn draw(call: Call) -> Result<ApiResponse, Problem> {
-    let read = read_sale(&call, |view, sale| Ok((draw_of(view, &sale)?, sale))).await?;
-    let (draw, sale) = read.value;
-    let keyring = call.ring()?;
-    let keys = &keyring.own.fairness;
-    let signature = statement(&sale, &draw).map(|statement| keys.sign(&statement));
-    let shown = DrawBody::of(&sale, &draw, keys.public_key(), signature.as_deref());
-    let immutable_tag = draw.randomness.and(draw.root).map(hex::encode);
-    Ok(ApiResponse { immutable_tag, ..call.shown(&shown, read.revision)? })
+    let (id, staff) = (call.id()?, is_staff(&call));
+    call.read_shared(|view, _| {
+        let sale = visible_sale(view, id, staff)?;
+        let (draw, keyring) = (draw_of(view, &sale)?, call.ring()?);
+        let keys = &keyring.own.fairness;
+        let signature = statement(&sale, &draw).map(|statement| keys.sign(&statement));
+        let shown = DrawBody::of(&sale, &draw, keys.public_key(), signature.as_deref());
+        let immutable_tag = draw.randomness.and(draw.root).map(hex::encode);
+        Ok(ApiResponse { immutable_tag, ..call.typed(shown)? })
+    })
+    .await
 }
 
 /// The leaves with these indexes, which the draw must have.
@@ -208,8 +213,10 @@ async fn line(call: Call) -> Result<ApiResponse, Problem> {
             state: phase_word(state.ok_or_else(|| missing("sale"))?),
             admit_per_second: whole.extra.admission.per_second,
             lines: whole.sales_with_stock().filter_map(show).collect(),
+            brief: SaleBrief::read(view, &whole, now).ok_or_else(|| missing("sale"))?,
         };
-        Ok(call.typed(line)?.polled(whole.opens_at))
+        let crowd = line.waiting();
+        Ok(call.typed(line)?.polled(whole.opens_at, crowd))
     })
     .await
 }

@@ -30,6 +30,7 @@ routes! {
     /// Returns a picture. It never changes, so caches may keep it for good.
     get_image {
         reads: Reads::Local,
+        is_direct: true,
         query: &[parameter(
             "size",
             Form::Words(&["small"]),
@@ -68,6 +69,6 @@ async fn chunk(app: Arc<App>, image: ImageId, number: u8) -> io::Result<Bytes> {
         let chunk = app.node.read(|rows| rows.get::<ImageChunk>((image, number))).ok()??;
         Some(Bytes::from(Arc::unwrap_or_clone(chunk).bytes.0))
     };
-    let chunk = app.budgets.unsent_chunk(read).await;
+    let chunk = app.budgets.unsent_chunk(|| app.pictures.get((image, number), read)).await;
     chunk.ok_or_else(|| io::Error::other("the picture was removed, or the node is overloaded"))
 }

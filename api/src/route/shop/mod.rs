@@ -11,6 +11,7 @@ pub(crate) mod payment;
 pub(crate) mod payment_callback;
 pub(crate) mod payment_method;
 pub(crate) mod profile;
+mod sale_events;
 pub(crate) mod waitlist;
 pub(crate) mod wishlist;
 
@@ -19,6 +20,7 @@ use super::table::Route;
 /// The route tables of this folder.
 pub(super) static TABLES: &[&[Route]] = &[
     catalogue::ROUTES,
+    sale_events::ROUTES,
     draw::ROUTES,
     image::ROUTES,
     order::ROUTES,

@@ -1,5 +1,6 @@
 //! The outbox, from a request to an SMTP server that is slow, busy, or refuses.
 
+pub(crate) mod codes;
 pub(crate) mod relay;
 
 use std::sync::Arc;
@@ -40,7 +41,7 @@ async fn start() -> (Site, Arc<Relay>) {
 }
 
 #[track_caller]
-fn until(what: &str, holds: impl AsyncFn() -> bool) -> impl Future<Output = ()> {
+pub(crate) fn until(what: &str, holds: impl AsyncFn() -> bool) -> impl Future<Output = ()> {
     let caller = std::panic::Location::caller();
     async move {
         let deadline = tokio::time::Instant::now() + Duration::from_mins(1);
@@ -94,15 +95,15 @@ async fn resend(site: &Site, mail: &Value, role: Role) -> Reply {
 }
 
 #[tokio::test]
-async fn sixteen_mails_are_sent_at_once_and_each_only_once() {
+async fn many_mails_are_sent_at_once_and_each_only_once() {
     let (site, relay) = start().await;
     relay.stalls.send_replace(true);
-    ask_for_codes(&site, 20).await;
-    until("the pool is full", async || relay.received.lock().len() >= 16).await;
-    assert_eq!(relay.received.lock().len(), 16);
+    ask_for_codes(&site, 70).await;
+    until("the pool is full", async || relay.received.lock().len() >= 64).await;
+    assert_eq!(relay.received.lock().len(), 64);
     relay.stalls.send_replace(false);
     none_waits(&site).await;
-    assert_eq!(relay.received.lock().len(), 20);
+    assert_eq!(relay.received.lock().len(), 70);
 }
 
 #[tokio::test]
@@ -161,6 +162,46 @@ async fn a_refused_account_holds_all_mail_and_loses_none() {
         hold("RCPT", "550 5.7.1 Daily SMTP relay limit exceeded", "smtp_quota"),
         hold("MAIL", "553 5.7.1 Not your address", "smtp_account"),
     );
+}
+
+#[tokio::test]
+async fn a_relay_that_refuses_everybody_holds_all_mail_whatever_it_says() {
+    let hold = async |stage: &'static str, reply: &'static str, has_worked: bool, lost: usize| {
+        let (site, relay) = start().await;
+        if has_worked {
+            ask_for_code(&site, "first").await;
+            none_waits(&site).await;
+        }
+        relay.refuse(move |step, _| (step == stage).then_some(reply));
+        ask_for_codes(&site, 10).await;
+        until("the alarm is raised", async || has_alarm(&site, "mail_held").await).await;
+        relay.accept_all();
+        none_waits(&site).await;
+        assert_eq!(mails(&site, "failed").await.len(), lost, "{reply}");
+    };
+    tokio::join!(
+        hold("RCPT", "450 4.2.1 this recipient, later", true, 0),
+        hold("RCPT", "450 4.2.1 this recipient, later", false, 0),
+        hold("RCPT", "550 5.1.1 no such mailbox", true, 0),
+        // Until several are refused, nothing contradicts these words.
+        hold("RCPT", "550 5.1.1 no such mailbox", false, 4),
+        hold(".", "552 5.3.4 too large", true, 4),
+    );
+}
+
+#[tokio::test]
+async fn a_run_of_refused_recipients_holds_nothing_whatever_the_relay_says() {
+    let (site, relay) = start().await;
+    relay.refuse(|step, to| {
+        (step == "RCPT" && to.starts_with("buyer")).then_some("554 5.7.1 Access denied")
+    });
+    ask_for_code(&site, "first").await;
+    none_waits(&site).await;
+    ask_for_codes(&site, 20).await;
+    none_waits(&site).await;
+    let failed = mails(&site, "failed").await;
+    assert!(failed.len() == 20 && failed.iter().all(|mail| mail["attempts"] == 1), "{failed:?}");
+    assert_eq!(*relay.received.lock(), ["first@example.com"]);
 }
 
 #[tokio::test]

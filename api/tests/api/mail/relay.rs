@@ -19,6 +19,8 @@ pub(crate) struct Relay {
     /// Recipients of the mails whose content has arrived, answered or not.
     pub(crate) received: Mutex<Vec<String>>,
     pub(crate) accepted: Mutex<Vec<String>>,
+    /// The recipient and the subject of each accepted mail.
+    pub(crate) subjects: Mutex<Vec<(String, String)>>,
     /// While it is true, no content is answered.
     pub(crate) stalls: watch::Sender<bool>,
     open: AtomicUsize,
@@ -34,6 +36,7 @@ impl Relay {
             turned_away: 0.into(),
             received: Mutex::default(),
             accepted: Mutex::default(),
+            subjects: Mutex::default(),
             stalls: watch::Sender::new(false),
             open: 0.into(),
             policy: Mutex::new(Box::new(|_, _| None)),
@@ -74,12 +77,19 @@ impl Relay {
         let (mut lines, mut recipient) = (BufReader::new(reading).lines(), String::new());
         writing.write_all(b"220 test\r\n").await?;
         while let Some(line) = lines.next_line().await? {
-            let mut step = line.get(..4).unwrap_or_default();
+            let (mut step, mut subject) = (line.get(..4).unwrap_or_default(), String::new());
             if let Some(address) = line.strip_prefix("RCPT TO:<") {
                 address.trim_end_matches('>').clone_into(&mut recipient);
             } else if step == "DATA" {
                 writing.write_all(b"354 go ahead\r\n").await?;
-                while lines.next_line().await?.ok_or(std::io::ErrorKind::UnexpectedEof)? != "." {}
+                loop {
+                    let line = lines.next_line().await?.ok_or(std::io::ErrorKind::UnexpectedEof)?;
+                    if let Some(text) = line.strip_prefix("Subject: ") {
+                        text.clone_into(&mut subject);
+                    } else if line == "." {
+                        break;
+                    }
+                }
                 self.received.lock().push(recipient.clone());
                 drop(self.stalls.subscribe().wait_for(|stalls| !stalls).await);
                 step = ".";
@@ -87,6 +97,7 @@ impl Relay {
             let refusal = (self.policy.lock())(step, &recipient);
             if step == "." && refusal.is_none() {
                 self.accepted.lock().push(recipient.clone());
+                self.subjects.lock().push((recipient.clone(), subject));
             }
             writing.write_all(format!("{}\r\n", refusal.unwrap_or("250 fine")).as_bytes()).await?;
         }

@@ -192,6 +192,16 @@ async fn a_shared_page_and_its_polls_are_never_refused_and_follow_the_sale() {
     .await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_witness_of_a_draw_is_refused() {
+    let (site, shedder) = shop().await;
+    let draw = json!({ "opens_at": site.instant(3_600_000), "opening": { "mode": "draw" } });
+    let sale = site.sale_of(&site.product("Lamp", 1).await, draw).await;
+    overload(&shedder);
+    let list = path(&sale, "/v1/sales", "/draw?consistency=local");
+    are_served(&ask_often(&site, &list, "", TRIES).await, &list);
+}
+
 /// Story: the watchers of a campus used up the limit of its address, and its winners could not pay.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn watchers_at_the_same_address_take_neither_the_order_page_nor_a_cached_one() {

@@ -38,6 +38,41 @@ async fn buyers_hear_when_a_sale_sells_out_and_has_units_again() {
     site.get("/v1/sales/sal_1/events").send().await.is_problem(404, "not_found");
 }
 
+#[tokio::test]
+async fn the_brief_stream_has_what_a_page_needs_and_discloses_no_more() {
+    let site = Site::start().await;
+    let lamp = site.product("Lamp", 1).await;
+    let sale = site.sale_of(&lamp, json!({ "units": 1, "disclosure": "bucketed" })).await;
+    let mut brief =
+        Listener::open(&site, &path(&sale, "/v1/sales", "/events?view=brief"), "").await;
+    let mut full = Listener::open(&site, &path(&sale, "/v1/sales", "/events"), "").await;
+    let first = brief.next().await;
+    let version = &first.data["offer_version"];
+    assert_eq!(first.name, "brief");
+    assert_eq!(first.data, json!({ "state": "open", "offer_version": version, "left": "low" }));
+    assert_eq!(
+        site.get(&path(&sale, "/v1/sales", "/line")).send().await.is(200)["brief"],
+        first.data
+    );
+    let page = site.get(&path(&sale, "/sales", "")).send().await.body;
+    assert!(String::from_utf8(page).unwrap().contains(&format!("data-version={version}")));
+
+    crate::second_factor::patch(&site, "shop", &json!({ "name": "Lux" })).await;
+    let changed = brief.next().await.data["offer_version"].take();
+    assert_ne!(&changed, version);
+    site.order(1, "k", &sale, 1).send().await.is(201);
+    assert_eq!(
+        brief.next().await.data,
+        json!({ "state": "sold_out", "offer_version": changed, "left": 0 })
+    );
+    assert_eq!(
+        [full.next().await.name, full.next().await.name],
+        ["stock.changed", "sale.sold_out"]
+    );
+    let wrong = site.get(&path(&sale, "/v1/sales", "/events?view=short")).send().await;
+    wrong.is_problem(422, "validation_failed");
+}
+
 /// A page's script cannot see a comment, and must notice a connection that has gone silent.
 #[tokio::test]
 async fn a_quiet_sale_has_a_heartbeat_that_is_an_event() {

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::id::EffectId;
+use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
 
 /// What the leader reports of an attempt.
@@ -25,6 +26,8 @@ pub enum Attempt {
         /// Why.
         code: String,
     },
+    /// Like `Done`, for a mail that has left at this instant. From level 4 on.
+    Sent(Millis),
 }
 
 /// Reports an attempt.

@@ -4,6 +4,7 @@ use super::command::{Attempt, EffectReport};
 use super::queue::MailBlocker;
 use super::row::{AdminNotice, Effect, Mail, Notice, OrderNotice, PaymentCall, Work};
 use crate::draft::Draft;
+use crate::email_code::life;
 use crate::field;
 use crate::kernel::actor::Actor;
 use crate::kernel::feature::Feature;
@@ -31,6 +32,10 @@ const CODE_CHARS_MAX: usize = 64;
 const HOUR: i64 = 60 * 60 * 1000;
 
 impl Rule for EffectReport {
+    fn since(&self) -> Level {
+        Feature::LastingCodes.level_if(matches!(self.attempt, Attempt::Sent(_)))
+    }
+
     fn needs(&self) -> Needs {
         Needs::Node
     }
@@ -191,10 +196,12 @@ fn report<V: View>(draft: &mut Draft<'_, V>, command: &EffectReport) -> Result<D
             }
             return Ok(Done::Accepted);
         }
-        (Attempt::Done, Some(effect)) => {
+        (Attempt::Done | Attempt::Sent(_), Some(effect)) => {
             // A payment's result is recorded on its order, which then updates the effect.
             if matches!(effect.work, Work::Mail(_)) {
                 draft.delete::<Effect>(command.id);
+                let at = if let Attempt::Sent(at) = command.attempt { at.min(now) } else { now };
+                life::sent(draft, command.id, at);
             }
             return Ok(Done::Accepted);
         }

@@ -5,7 +5,13 @@
 //! the log, so all nodes share one count.
 
 pub mod command;
+pub mod issued;
+pub(crate) mod life;
+pub(crate) mod request;
 pub mod row;
 pub(crate) mod rules;
+pub(crate) mod typed;
 
+pub use issued::IssuedCodes;
 pub use row::{CodePurpose, EmailCode};
+pub use typed::TypedCode;

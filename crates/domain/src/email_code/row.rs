@@ -1,4 +1,4 @@
-//! The code that was sent to an e-mail address.
+//! The requests for codes to an e-mail address, its proof, and its code below level 4.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,7 +6,7 @@ use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{EmailIndex, Millis, RowStamp, constant_time_eq};
 use crate::kernel::version::Versioned;
 
-/// How long a code can be used.
+/// How long a code can be used after it was sent.
 pub const CODE_LIFE_MS: i64 = 10 * MINUTE;
 /// How long the proof of an address can be used.
 pub const PROOF_LIFE_MS: i64 = 30 * MINUTE;
@@ -48,7 +48,26 @@ pub struct Proof {
     pub expires_at: Millis,
 }
 
-/// One row per address and purpose.
+/// How many codes were requested lately.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Sends {
+    /// When the last one was.
+    pub last_at: Millis,
+    /// The start of the period that `count` covers.
+    pub counted_from: Millis,
+    /// Requests since then.
+    pub count: u32,
+}
+
+impl Sends {
+    /// When the period ends.
+    pub(super) fn over_at(self) -> Millis {
+        self.counted_from.plus(SENDS_WITHIN_MS)
+    }
+}
+
+/// One row per address and purpose. From level 4 on, new codes are in
+/// [`IssuedCodes`](super::IssuedCodes).
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EmailCode {
     /// What it is for.
@@ -88,6 +107,32 @@ impl EmailCode {
         (place, email.0)
     }
 
+    /// A row without a code, which has counted nothing.
+    pub(super) fn blank(purpose: CodePurpose, email: EmailIndex) -> Self {
+        let never = Millis::new(0);
+        Self {
+            purpose,
+            email,
+            mac: [0; 32],
+            attempts: 0,
+            sent_at: never,
+            expires_at: never,
+            counted_from: never,
+            sends: 0,
+            proof: None,
+            row: RowStamp::default(), // The draft sets it.
+        }
+    }
+
+    pub(super) const fn sends(&self) -> Sends {
+        Sends { last_at: self.sent_at, counted_from: self.counted_from, count: self.sends }
+    }
+
+    pub(super) const fn with_sends(self, sends: Sends) -> Self {
+        let Sends { last_at, counted_from, count } = sends;
+        Self { sent_at: last_at, counted_from, sends: count, ..self }
+    }
+
     /// Whether the code can be tried.
     pub fn is_live(&self, now: Millis) -> bool {
         now < self.expires_at && self.attempts < ATTEMPTS_MAX
@@ -107,7 +152,7 @@ impl EmailCode {
     /// When the row can be dropped.
     pub fn over_at(&self) -> Millis {
         let proof = self.proof.map_or(self.expires_at, |proof| proof.expires_at);
-        proof.max(self.expires_at).max(self.counted_from.plus(SENDS_WITHIN_MS))
+        proof.max(self.expires_at).max(self.sends().over_at())
     }
 }
 

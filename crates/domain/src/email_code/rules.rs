@@ -1,26 +1,23 @@
-//! Requesting and confirming codes.
+//! The commands about codes, and what ends or moves the codes of an address.
 
 use std::sync::Arc;
 
 use super::command::{EmailCodeConfirm, EmailCodeRequest};
-use super::row::{
-    CODE_LIFE_MS, CodePurpose, EmailCode, PROOF_LIFE_MS, Proof, RESEND_AFTER_MS, SENDS_MAX,
-    SENDS_WITHIN_MS,
-};
+use super::issued::IssuedCodes;
+use super::life;
+use super::request::request;
+use super::row::{CodePurpose, EmailCode, PROOF_LIFE_MS, Proof};
+use super::typed::TypedCode;
 use crate::draft::Draft;
-use crate::effect::row::{Effect, Mail, Notice};
-use crate::effect::rules as effect;
 use crate::field;
 use crate::kernel::actor::Actor;
 use crate::kernel::feature::Feature;
-use crate::kernel::value::{EmailIndex, Millis, RowStamp, SEALED_BYTES_MAX, Sealed};
+use crate::kernel::row::Row as _;
+use crate::kernel::value::{EmailIndex, Sealed};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::seeded::accounts as seeded;
-use crate::user::find::by_email;
-use crate::user::row::User;
 use crate::view::View;
 
 impl Rule for EmailCodeRequest {
@@ -58,123 +55,45 @@ impl Rule for EmailCodeConfirm {
     }
 }
 
-/// Sends a code and invalidates the previous one. An existing proof stays valid, because anybody
-/// can request a code. For a sign-up or a change of address, an address that has an account gets a
-/// notice instead; for a password reset, an address without an account gets nothing. The outcome is
-/// the same in all cases.
-pub(crate) fn request<V: View>(
-    draft: &mut Draft<'_, V>,
-    command: &EmailCodeRequest,
-) -> Result<Done, Refusal> {
-    request_for(draft, command, command.email)
-}
-
-/// Like `request`, but looks up the account by `account`, which may differ from the hash that keys
-/// the code's row.
-pub(crate) fn request_for<V: View>(
-    draft: &mut Draft<'_, V>,
-    command: &EmailCodeRequest,
-    account: EmailIndex,
-) -> Result<Done, Refusal> {
-    field::require(command.letter.0.len() <= SEALED_BYTES_MAX, "", "too_long")?;
-    let now = draft.now();
-    let before = draft.get::<EmailCode>(EmailCode::key_of((command.purpose, command.email)));
-    let (counted_from, sends) = may_send(before.as_deref(), draft)?;
-    if draft.get::<Effect>(command.effect).is_some() {
-        return Err(Refusal::IdInUse);
-    }
-    let owner = by_email(draft.base(), account).and_then(|id| draft.get::<User>(id));
-    let is_sent = match command.purpose {
-        CodePurpose::SignUp | CodePurpose::EmailChange => owner.is_none(),
-        CodePurpose::SignIn => owner.as_deref().is_none_or(User::takes_codes),
-        CodePurpose::PasswordReset => match &owner {
-            Some(user) => user.is_active(),
-            None => return Ok(Done::Accepted),
-        },
-    };
-    // A code that is not sent expires at once, but the request still counts.
-    let expires_at = if is_sent { now.plus(CODE_LIFE_MS) } else { now };
-    draft.put(EmailCode {
-        purpose: command.purpose,
-        email: command.email,
-        mac: command.mac,
-        attempts: 0,
-        sent_at: now,
-        expires_at,
-        counted_from,
-        sends,
-        proof: before.and_then(|row| row.proof),
-        row: RowStamp::default(), // The draft sets it.
-    });
-    if is_sent {
-        let letter = Mail::Letter { sealed: command.letter.clone(), expires_at };
-        effect::mail(draft, command.effect, letter);
-    } else if let Some(user) = owner {
-        match command.purpose {
-            CodePurpose::SignUp | CodePurpose::EmailChange => {
-                effect::notify(draft, user.id, Notice::AlreadyRegistered);
-            }
-            CodePurpose::SignIn if user.is_active() => {
-                effect::notify(draft, user.id, Notice::UsePassword);
-            }
-            CodePurpose::SignIn | CodePurpose::PasswordReset => {}
-        }
-    }
-    Ok(Done::Accepted)
-}
-
-/// The start of the counting period, and the number of codes in it including this one.
-fn may_send<V: View>(
-    before: Option<&EmailCode>,
-    draft: &Draft<'_, V>,
-) -> Result<(Millis, u32), Refusal> {
-    let now = draft.now();
-    let Some(before) = before else { return Ok((now, 1)) };
-    let next = before.sent_at.plus(RESEND_AFTER_MS);
-    if now < next {
-        return Err(Refusal::CodeTooSoon { until: next });
-    }
-    let counted_until = before.counted_from.plus(SENDS_WITHIN_MS);
-    if counted_until <= now {
-        return Ok((now, 1));
-    }
-    if before.sends >= SENDS_MAX {
-        return Err(Refusal::CodeTooMany { until: counted_until });
-    }
-    Ok((before.counted_from, before.sends.saturating_add(1)))
-}
-
 /// Exchanges the right code for a proof, once.
 fn confirm<V: View>(draft: &mut Draft<'_, V>, command: &EmailCodeConfirm) -> Result<Done, Refusal> {
-    let now = draft.now();
-    let code = require_code(draft, (CodePurpose::SignUp, command.email), &command.mac)?;
-    let proof = Proof { hash: command.proof, expires_at: now.plus(PROOF_LIFE_MS) };
-    let code = Arc::unwrap_or_clone(code);
-    draft.put(EmailCode { proof: Some(proof), expires_at: now, ..code });
+    let typed = TypedCode::of(CodePurpose::SignUp, command.email, command.mac);
+    typed.require(draft)?;
+    typed.use_up(draft);
+    let row = draft.get::<EmailCode>(typed.counted).map(Arc::unwrap_or_clone);
+    let row = row.unwrap_or_else(|| EmailCode::blank(CodePurpose::SignUp, command.email));
+    let proof = Proof { hash: command.proof, expires_at: draft.now().plus(PROOF_LIFE_MS) };
+    draft.put(EmailCode { proof: Some(proof), ..row });
     Ok(Done::Accepted)
 }
 
-/// Returns the row of a correctly typed code. A wrong code is counted, whichever node received it.
-pub(crate) fn require_code<V: View>(
-    draft: &mut Draft<'_, V>,
-    sent_for: (CodePurpose, EmailIndex),
-    mac: &[u8; 32],
-) -> Result<Arc<EmailCode>, Refusal> {
-    let now = draft.now();
-    let code = draft.get::<EmailCode>(EmailCode::key_of(sent_for)).filter(|code| code.is_live(now));
-    let code = code.ok_or(Refusal::CodeInvalid)?;
-    if !code.matches(mac) {
-        let attempts = code.attempts.saturating_add(seeded::one_try());
-        draft.put(EmailCode { attempts, ..(*code).clone() });
-        return Err(Refusal::CodeInvalid);
-    }
-    Ok(code)
-}
-
-/// Voids the code or link of an address, and its proof.
+/// Voids the codes or links of an address, and its proof.
 pub(crate) fn revoke<V: View>(draft: &mut Draft<'_, V>, sent_for: (CodePurpose, EmailIndex)) {
-    let key = EmailCode::key_of(sent_for);
+    let (key, now) = (EmailCode::key_of(sent_for), draft.now());
     if draft.get::<EmailCode>(key).is_some() {
         draft.delete::<EmailCode>(key);
+    }
+    if draft.get::<IssuedCodes>(key).is_some() {
+        life::change(draft, key, |code| code.expires_at = now);
+        draft.delete::<IssuedCodes>(key);
+    }
+}
+
+/// Moves an account's reset links and sign-in codes to the new hash of its address, so that they still
+/// work.
+pub(crate) fn move_codes<V: View>(draft: &mut Draft<'_, V>, from: EmailIndex, to: EmailIndex) {
+    if from == to {
+        return;
+    }
+    let key = |purpose| EmailCode::key_of((purpose, from));
+    if let Some(sent) = draft.get::<EmailCode>(key(CodePurpose::PasswordReset)) {
+        draft.delete::<EmailCode>(sent.key());
+        draft.put(EmailCode { email: to, ..(*sent).clone() });
+    }
+    for purpose in [CodePurpose::PasswordReset, CodePurpose::SignIn] {
+        if let Some(sent) = draft.get::<IssuedCodes>(key(purpose)) {
+            draft.delete::<IssuedCodes>(sent.key());
+            draft.put(IssuedCodes { email: to, ..(*sent).clone() });
+        }
     }
 }

@@ -108,6 +108,8 @@ features! {
     Invitations,
     /// The cluster orders and stores its own certificate.
     Acme,
+    /// A mailed code lasts from its sending, and a new one voids no other.
+    LastingCodes,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

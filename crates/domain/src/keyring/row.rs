@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::email_code::row::{CODE_LIFE_MS, PROOF_LIFE_MS};
+use crate::email_code::row::PROOF_LIFE_MS;
 use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{Millis, RowStamp, Sealed};
 
@@ -101,18 +101,19 @@ impl Purpose {
 
     /// Whether keys for this purpose are ever rotated.
     pub const fn is_replaced(self) -> bool {
-        self.needed_for_ms(0).is_some()
+        self.needed_for_ms(0, 0).is_some()
     }
 
     /// How long a key is needed after its last use, until everything made with it has expired;
-    /// `None` for keys that are never rotated. `session_ms` is the maximum lifetime of a session.
-    pub const fn needed_for_ms(self, session_ms: i64) -> Option<i64> {
+    /// `None` for keys that are never rotated. `session_ms` and `code_ms` are how long a session and
+    /// a mailed code may still last.
+    pub const fn needed_for_ms(self, session_ms: i64, code_ms: i64) -> Option<i64> {
         match self {
             Self::AccessToken => Some(ACCESS_TOKEN_MS_MAX),
             Self::RefreshToken => Some(session_ms),
-            Self::EmailCode => Some(CODE_LIFE_MS),
+            Self::EmailCode => Some(code_ms),
             // The proof of an address is looked up by this hash too.
-            Self::EmailIndex => Some(CODE_LIFE_MS.saturating_add(PROOF_LIFE_MS)),
+            Self::EmailIndex => Some(code_ms.saturating_add(PROOF_LIFE_MS)),
             Self::RequestFingerprint | Self::AuditReason | Self::WebhookSecret => None,
         }
     }

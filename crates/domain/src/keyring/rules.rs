@@ -10,11 +10,14 @@ use super::row::{
     MasterState, MasterVersion, Purpose,
 };
 use crate::draft::Draft;
-use crate::email_code::row::{CodePurpose, EmailCode};
+use crate::email_code::issued::CODE_LIFE_MAX_MS;
+use crate::email_code::life;
+use crate::email_code::row::CODE_LIFE_MS;
+use crate::email_code::rules::move_codes;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::id::UserId;
-use crate::kernel::value::{EmailIndex, Millis, RowStamp, SEALED_BYTES_MAX, Sealed};
+use crate::kernel::value::{Millis, RowStamp, SEALED_BYTES_MAX, Sealed};
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
 use crate::restore::hold as restore;
@@ -193,12 +196,17 @@ impl Rule for ClusterKeysStep {
         if !keyring.is_due(now) {
             return Ok(Done::Accepted);
         }
+        let code_ms = if life::any_unsent(draft.base()) { CODE_LIFE_MAX_MS } else { CODE_LIFE_MS };
         let is_due = |kept: &KeyringEntry| kept.until.is_some_and(|until| until <= now);
         for purpose in Purpose::ALL {
             let next = |kept: &KeyringEntry| kept.state == KeyState::Next && is_due(kept);
             if keyring.keys_of(purpose).any(next) {
                 let of_purpose = |kept: &&mut KeyringEntry| kept.key.purpose == purpose;
-                keyring.keys.iter_mut().filter(of_purpose).for_each(|k| step(k, session_ms, now));
+                keyring
+                    .keys
+                    .iter_mut()
+                    .filter(of_purpose)
+                    .for_each(|k| step(k, (session_ms, code_ms), now));
             }
         }
         keyring.keys.retain_mut(|kept| {
@@ -215,11 +223,11 @@ impl Rule for ClusterKeysStep {
 }
 
 /// The next key becomes active, and the active one retires.
-fn step(kept: &mut KeyringEntry, session_ms: i64, now: Millis) {
+fn step(kept: &mut KeyringEntry, (session_ms, code_ms): (i64, i64), now: Millis) {
     (kept.state, kept.until) = match kept.state {
         KeyState::Next => (KeyState::Active, None),
         KeyState::Active => {
-            let needed = kept.key.purpose.needed_for_ms(session_ms).unwrap_or_default();
+            let needed = kept.key.purpose.needed_for_ms(session_ms, code_ms).unwrap_or_default();
             (KeyState::Retiring, Some(now.plus(needed.saturating_add(SLACK_MS))))
         }
         KeyState::Retiring => return,
@@ -256,7 +264,7 @@ impl Rule for UsersRekey {
             let Some(user) = user.filter(|user| user.data_key.is_some()) else { continue };
             let account = user.account.clone().map(|account| match new.email {
                 Some((email_key, email_index)) => {
-                    move_reset_code(draft, account.email_index, email_index);
+                    move_codes(draft, account.email_index, email_index);
                     Account { email_index, email_key, ..account }
                 }
                 None => account,
@@ -264,18 +272,6 @@ impl Rule for UsersRekey {
             draft.put(User { data_key: Some(new.data_key.clone()), account, ..(*user).clone() });
         }
         Ok(Done::Accepted)
-    }
-}
-
-/// Moves a pending password reset to the new hash of its address, so that its link still works.
-fn move_reset_code<V: View>(draft: &mut Draft<'_, V>, from: EmailIndex, to: EmailIndex) {
-    let key = |email| EmailCode::key_of((CodePurpose::PasswordReset, email));
-    if from == to {
-        return;
-    }
-    if let Some(sent) = draft.get::<EmailCode>(key(from)) {
-        draft.delete::<EmailCode>(key(from));
-        draft.put(EmailCode { email: to, ..(*sent).clone() });
     }
 }
 

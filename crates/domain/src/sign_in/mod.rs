@@ -1,7 +1,8 @@
 //! Sign-in by code: a mailed code opens the account of that address, and creates it if needed.
 //!
-//! It is for customers without a second factor. A code's row is keyed by the mailbox, so all
-//! spellings of an address share one rate limit, while its MAC covers the exact address.
+//! It is for customers without a second factor. All spellings of an address share their
+//! mailbox's rate limit, which decides the response. An existing account gets its code beyond that
+//! limit too, within one of its own.
 
 pub mod command;
 pub(crate) mod rules;

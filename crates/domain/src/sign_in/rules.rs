@@ -5,11 +5,12 @@ use std::sync::Arc;
 use super::command::{SignIn, SignInCode, SignInConfirm, SignInRequest};
 use crate::draft::Draft;
 use crate::email_code::command::EmailCodeRequest;
-use crate::email_code::row::{CodePurpose, EmailCode};
-use crate::email_code::rules as email_code;
+use crate::email_code::request::request_for;
+use crate::email_code::row::CodePurpose;
+use crate::email_code::typed::TypedCode;
 use crate::kernel::actor::Actor;
 use crate::kernel::feature::Feature;
-use crate::kernel::value::Sealed;
+use crate::kernel::value::{EmailIndex, Millis, Sealed};
 use crate::kernel::version::Level;
 use crate::keyring::rules::require_email_key;
 use crate::outcome::{Done, Refusal};
@@ -46,7 +47,7 @@ impl Rule for SignInRequest {
             effect: self.effect,
             letter: self.letter.clone(),
         };
-        email_code::request_for(draft, &request, self.email)
+        request_for(draft, &request, self.email)
     }
 }
 
@@ -65,7 +66,8 @@ impl Rule for SignIn {
         users::require_fits(&self.data_key, &self.account)?;
         let owner = by_email(draft.base(), self.account.email_index);
         let owner = owner.and_then(|id| draft.get::<User>(id));
-        let code = require_code(draft, self.code, owner.as_deref())?;
+        let code = self.code.typed_for(self.account.email_index);
+        require_code(draft, code, owner.as_deref())?;
         if owner.is_none() {
             users::require_terms(draft, self.terms_version)?;
             require_email_key(draft, &self.account)?;
@@ -73,7 +75,7 @@ impl Rule for SignIn {
         if draft.get::<Session>(self.session).is_some() || draft.get::<User>(self.user).is_some() {
             return Err(Refusal::IdInUse);
         }
-        use_up(draft, &code);
+        use_up(draft, code);
         let mut user = Arc::unwrap_or_clone(owner.unwrap_or_else(|| self.sign_up(draft)));
         let session = session::log_in(draft, &user, self.session, self.refresh_key);
         let open = closing::open_of(draft, user.id, SessionKind::Login);
@@ -87,11 +89,9 @@ impl Rule for SignIn {
 impl SignIn {
     /// Whether the code is correct and the address has no account. All wrong codes get the same
     /// answer, so they do not reveal which addresses have an account.
-    pub(crate) fn creates_account(&self, view: &impl View) -> bool {
-        let sent_for = (CodePurpose::SignIn, SignInCode::row_index(self.code.mailbox));
-        let code = view.get::<EmailCode>(EmailCode::key_of(sent_for));
-        code.is_some_and(|it| it.matches(&self.code.mac))
-            && by_email(view, self.account.email_index).is_none()
+    pub(crate) fn creates_account(&self, view: &impl View, now: Millis) -> bool {
+        let address = self.account.email_index;
+        self.code.typed_for(address).is_right(view, now) && by_email(view, address).is_none()
     }
 
     fn sign_up<V: View>(&self, draft: &mut Draft<'_, V>) -> Arc<User> {
@@ -110,9 +110,10 @@ impl Rule for SignInConfirm {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
-        let (owner, _) = users::with_account(draft, user(actor)?)?;
-        let code = require_code(draft, self.code, Some(&owner))?;
-        use_up(draft, &code);
+        let (owner, account) = users::with_account(draft, user(actor)?)?;
+        let code = self.code.typed_for(account.email_index);
+        require_code(draft, code, Some(&owner))?;
+        use_up(draft, code);
         Ok(Done::Accepted)
     }
 }
@@ -121,21 +122,27 @@ fn is_on<V: View>(draft: &mut Draft<'_, V>) -> bool {
     draft.get::<SettingsExtra>(()).is_some_and(|it| it.code_login)
 }
 
-/// The row of a code that is right, and whose owner may still use it.
-fn require_code<V: View>(
-    draft: &mut Draft<'_, V>,
-    code: SignInCode,
-    owner: Option<&User>,
-) -> Result<Arc<EmailCode>, Refusal> {
-    let sent_for = (CodePurpose::SignIn, SignInCode::row_index(code.mailbox));
-    let row = email_code::require_code(draft, sent_for, &code.mac)?;
-    let is_allowed = is_on(draft) && owner.is_none_or(User::takes_codes);
-    if is_allowed { Ok(row) } else { Err(Refusal::CodeInvalid) }
+impl SignInCode {
+    /// This code, as typed for an address of its mailbox.
+    pub fn typed_for(self, address: EmailIndex) -> TypedCode {
+        let mailbox = Self::row_index(self.mailbox);
+        TypedCode::counted_under(CodePurpose::SignIn, mailbox, address, self.mac)
+    }
 }
 
-/// Expires the code. Its row stays, because it counts the codes sent to the mailbox.
-fn use_up<V: View>(draft: &mut Draft<'_, V>, code: &EmailCode) {
+/// Refuses a code that is wrong, or whose owner may no longer use it.
+fn require_code<V: View>(
+    draft: &mut Draft<'_, V>,
+    code: TypedCode,
+    owner: Option<&User>,
+) -> Result<(), Refusal> {
+    code.require(draft)?;
+    let is_allowed = is_on(draft) && owner.is_none_or(User::takes_codes);
+    if is_allowed { Ok(()) } else { Err(Refusal::CodeInvalid) }
+}
+
+fn use_up<V: View>(draft: &mut Draft<'_, V>, code: TypedCode) {
     if !seeded::keeps_code() {
-        draft.put(EmailCode { expires_at: draft.now(), ..code.clone() });
+        code.use_up(draft);
     }
 }

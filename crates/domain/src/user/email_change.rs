@@ -9,8 +9,10 @@ use crate::draft::Draft;
 use crate::effect::row::{Effect, Mail};
 use crate::effect::rules as effect;
 use crate::email_code::command::EmailCodeRequest;
+use crate::email_code::request::request;
 use crate::email_code::row::CodePurpose;
 use crate::email_code::rules as email_code;
+use crate::email_code::typed::TypedCode;
 use crate::field;
 use crate::journal::event::{Event, UserEvent};
 use crate::kernel::actor::Actor;
@@ -52,7 +54,7 @@ impl Rule for EmailChangeRequest {
             effect: self.effect,
             letter: self.letter.clone(),
         };
-        email_code::request(draft, &code)
+        request(draft, &code)
     }
 }
 
@@ -79,7 +81,7 @@ impl Rule for EmailChangeConfirm {
         if draft.get::<Effect>(self.effect).is_some() {
             return Err(Refusal::IdInUse);
         }
-        email_code::require_code(draft, (CodePurpose::EmailChange, email_index), &self.mac)?;
+        TypedCode::of(CodePurpose::EmailChange, email_index, self.mac).require(draft)?;
         // Checked after the code, so that only the owner of that address can learn that it is
         // taken.
         if by_email(draft.base(), email_index).is_some() {

@@ -15,6 +15,7 @@ use crate::effect::row::Notice;
 use crate::effect::rules as effect;
 use crate::email_code::row::{CodePurpose, EmailCode};
 use crate::email_code::rules as email_code;
+use crate::email_code::typed::TypedCode;
 use crate::field;
 use crate::journal::event::{Event, UserEvent};
 use crate::kernel::actor::{Actor, Permission, Role};
@@ -146,7 +147,7 @@ fn sign_up<V: View>(draft: &mut Draft<'_, V>, command: &UserSignUp) -> Result<Do
     if let Some(first) = &command.address {
         address::add(draft, command.id, first)?;
     }
-    draft.delete::<EmailCode>(EmailCode::key_of(code));
+    email_code::revoke(draft, code);
     let extra = UserExtra { terms_version, mailbox: command.mailbox, ..UserExtra::default() };
     let user = User { extra, ..User::unknown(command.id) };
     Ok(create(draft, user, &command.data_key, &command.account))
@@ -250,15 +251,12 @@ fn reset_password<V: View>(
     command: &PasswordReset,
 ) -> Result<Done, Refusal> {
     require_sealed(&command.password)?;
-    let now = draft.now();
     let (user, account) = with_account(draft, command.user).map_err(|_| Refusal::CodeInvalid)?;
-    let key = EmailCode::key_of((CodePurpose::PasswordReset, account.email_index));
-    let code = draft.get::<EmailCode>(key);
-    let is_right = code.is_some_and(|row| row.is_live(now) && row.matches(&command.secret));
-    if !is_right || !user.is_active() {
+    let link = TypedCode::of(CodePurpose::PasswordReset, account.email_index, command.secret);
+    if !link.holds(draft) || !user.is_active() {
         return Err(Refusal::CodeInvalid);
     }
-    draft.delete::<EmailCode>(key);
+    email_code::revoke(draft, (CodePurpose::PasswordReset, account.email_index));
     seeded::at_reset(|| session::close_all(draft, command.user, None));
     let next = with_password(draft, &account, &command.password);
     draft.put(User { account: Some(next), ..seeded::after_reset(&user, next_epoch(&user, draft)) });

@@ -3,7 +3,7 @@
 
 use firstcome_domain::command::*;
 use firstcome_domain::effect::Effect;
-use firstcome_domain::email_code::{CodePurpose, EmailCode};
+use firstcome_domain::email_code::{CodePurpose, EmailCode, IssuedCodes};
 use firstcome_domain::session::Session;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::{User, UserStatus};
@@ -205,13 +205,15 @@ pub(crate) fn asked(memory: &Memory, operation: Personal, fresh: u128) -> (Actor
 
 fn next(memory: &Memory, user: u8) -> What {
     let id = UserId::new(user.into());
-    let code = memory.get::<EmailCode>(EmailCode::key_of((CodePurpose::SignUp, email(user))));
+    let key = EmailCode::key_of((CodePurpose::SignUp, email(user)));
+    let (code, issued) = (memory.get::<EmailCode>(key), memory.get::<IssuedCodes>(key));
+    let has_live = |now| issued.iter().flat_map(|row| &row.codes).any(|code| code.is_live(now));
     let is_known = memory.get::<User>(id).is_some();
     match code {
         _ if is_known && memory.all::<Session>().any(|session| session.user == id) => What::Rotate,
         _ if is_known => What::LogIn,
         Some(code) if code.proof.is_some() => What::SignUp,
-        Some(code) if code.is_live(code.sent_at) => What::Confirm,
+        Some(code) if code.is_live(code.sent_at) || has_live(code.sent_at) => What::Confirm,
         _ => What::Send,
     }
 }

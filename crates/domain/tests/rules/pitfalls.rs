@@ -386,6 +386,7 @@ fn tick_reads_only_due_rows() {
         "sessions_by_end",
         "api_keys_by_end",
         "email_codes_by_end",
+        "issued_codes_by_end",
         "effects_failed",
         "waitlist_ended",
         "extensions",

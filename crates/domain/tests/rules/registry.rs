@@ -208,6 +208,7 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(connection);
     memory.put(invitations);
     memory.put(acme);
+    memory.put(firstcome_testing::samples::issued_codes());
 }
 
 /// Every row of one table.

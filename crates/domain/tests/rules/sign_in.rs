@@ -3,7 +3,7 @@
 use firstcome_domain::command::*;
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{EffectId, SessionId, UserId, adds_rows};
+use firstcome_domain::{EffectId, Millis, SessionId, UserId, adds_rows};
 
 use crate::shop::*;
 
@@ -38,6 +38,7 @@ fn only_a_right_code_for_a_new_account_waits_for_disk_space() {
         adds_rows(
             &shop.memory,
             &Command { actor: Actor::Anyone, receipt: None, newcomer: None, action },
+            Millis::new(shop.now),
         )
     };
     assert!(waits(2, 7), "it would create an account");

@@ -3,7 +3,7 @@
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::*;
 use firstcome_domain::effect::{Effect, Mail, Notice, Work};
-use firstcome_domain::email_code::{CodePurpose, EmailCode};
+use firstcome_domain::email_code::{CodePurpose, EmailCode, IssuedCodes};
 use firstcome_domain::outcome::{Done, Kind};
 use firstcome_domain::session::Session;
 use firstcome_domain::throttle::{Device, LoginFailures};
@@ -86,6 +86,12 @@ fn with_user_at(level: Level) -> Shop {
     shop
 }
 
+/// Reports that the mail of `send_code` with this MAC has left.
+fn sent(shop: &mut Shop, mac: u8) {
+    let (id, attempt) = (EffectId::new(mac.into()), Attempt::Sent(Millis::new(shop.now)));
+    shop.done(Actor::Node, Action::EffectReport(EffectReport { id, attempts: 0, attempt }));
+}
+
 fn join(shop: &mut Shop, number: u8) {
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, number, number));
     shop.done(Actor::Anyone, confirm_code(number, number, number));
@@ -155,6 +161,7 @@ fn a_proof_lasts_half_an_hour() {
 fn a_code_expires_counts_its_tries_and_survives_a_restart() {
     let mut shop = Shop::empty();
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
+    sent(&mut shop, 5);
     shop.now = 10 * MINUTE - 1;
     for _ in 0..4 {
         assert_eq!(shop.refused(Actor::Anyone, confirm_code(1, 4, 6)), Refusal::CodeInvalid);
@@ -175,7 +182,7 @@ fn a_code_expires_counts_its_tries_and_survives_a_restart() {
         Refusal::CodeInvalid,
         "not sent"
     );
-    // A new code starts anew, and makes the one before useless.
+    // A new code starts anew, and does not bring the one before back.
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 6));
     assert_eq!(shop.refused(Actor::Anyone, confirm_code(1, 5, 6)), Refusal::CodeInvalid);
     shop.done(Actor::Anyone, confirm_code(1, 6, 6));
@@ -186,6 +193,7 @@ fn codes_are_sent_once_a_minute_and_five_times_an_hour() {
     let mut shop = Shop::empty();
     for mac in 1..=5 {
         shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, mac));
+        sent(&mut shop, mac);
         let until = Millis::new(shop.now + MINUTE);
         shop.now += MINUTE - 1;
         let refusal = shop.refused(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 9));
@@ -219,7 +227,7 @@ fn an_address_with_an_account_is_told_by_mail_and_the_asker_is_not() {
         Mail::Letter { sealed, .. } => Some(sealed),
         Mail::Notice { .. } => None,
     });
-    assert_eq!(letters.collect::<Vec<_>>(), [sealed(1), sealed(6)], "no code for a known address");
+    assert_eq!(letters.collect::<Vec<_>>(), [sealed(6)], "no code for a known address");
     assert_eq!(shop.refused(Actor::Anyone, confirm_code(1, 5, 5)), Refusal::CodeInvalid);
 }
 
@@ -435,6 +443,7 @@ fn a_change_of_address_voids_what_was_sent_to_either_address() {
     let moved = Account { email_index: email(2), email: Sealed(vec![2; 66]), ..account(1) };
     assert_eq!(user(&shop, 1).account, Some(moved));
     assert_eq!(shop.memory.all::<EmailCode>().count(), 0);
+    assert_eq!(shop.memory.all::<IssuedCodes>().count(), 0);
     for secret in [6, 8] {
         assert_eq!(shop.refused(Actor::Anyone, reset(1, secret)), Refusal::CodeInvalid);
     }
@@ -677,6 +686,7 @@ fn a_reset_needs_the_link_and_ends_every_session() {
     let mut shop = with_user();
     assert_eq!(shop.refused(Actor::Anyone, reset(1, 5)), Refusal::CodeInvalid);
     shop.done(Actor::Anyone, send_code(CodePurpose::PasswordReset, 1, 5));
+    sent(&mut shop, 5);
     assert_eq!(shop.refused(Actor::Anyone, reset(1, 6)), Refusal::CodeInvalid);
     assert_eq!(shop.refused(Actor::Anyone, reset(2, 5)), Refusal::CodeInvalid);
     assert_eq!(
@@ -881,6 +891,7 @@ fn what_is_over_is_dropped_by_a_tick() {
     assert!(!over(&shop));
     assert_eq!(sessions(&shop), []);
     assert_eq!(shop.memory.all::<EmailCode>().count(), 0);
+    assert_eq!(shop.memory.all::<IssuedCodes>().count(), 0);
     assert_eq!(shop.memory.all::<User>().count(), 1);
 }
 
@@ -911,10 +922,10 @@ fn a_mail_is_tried_until_it_is_sent_or_its_time_is_over() {
     let mut sent = Shop { memory: shop.memory.clone(), now: shop.now };
     sent.done(Actor::Node, report(1, Attempt::Done));
     assert_eq!(effect(&sent), None);
-    // A code is of no use after ten minutes, so neither is another attempt.
-    shop.done(Actor::Node, report(1, retry(10 * MINUTE)));
+    // A code is of no use after two hours, so neither is another attempt.
+    shop.done(Actor::Node, report(1, retry(119 * MINUTE)));
     assert!(effect(&shop).unwrap().failed);
-    shop.now = 10 * MINUTE;
+    shop.now = 119 * MINUTE;
     shop.tick();
     let row = effect(&shop).unwrap();
     let kept = matches!(&row.work, Work::Mail(Mail::Letter { sealed, .. }) if sealed.0.is_empty());
@@ -936,9 +947,9 @@ fn a_failed_code_keeps_its_content_until_it_expires() {
         let row = shop.memory.get::<Effect>(id)?;
         Some(matches!(&row.work, Work::Mail(Mail::Letter { sealed, .. }) if !sealed.0.is_empty()))
     };
-    assert_eq!(has_content_at(10 * MINUTE - 1), Some(true));
-    assert_eq!(has_content_at(10 * MINUTE), Some(false));
-    assert_eq!(has_content_at(7 * DAY + 10 * MINUTE), None);
+    assert_eq!(has_content_at(119 * MINUTE - 1), Some(true));
+    assert_eq!(has_content_at(119 * MINUTE), Some(false));
+    assert_eq!(has_content_at(7 * DAY + 119 * MINUTE), None);
 }
 
 #[test]

@@ -183,6 +183,7 @@ console-message-sending = Mails queued so far: { $count }.
 console-message-sent = All mails are queued: { $count }.
 console-message-edit = Edit
 console-message-outbox = See what is still in the outbox
+console-message-no-promotions = Write only about this order or sale. These mails have no way to unsubscribe, so promotions do not belong in them, and can get your codes treated as spam.
 console-message-no-account = People without an account get no mail.
 
 console-new-sale-no-variant = Enter the units of at least one variant.

@@ -68,6 +68,7 @@ refusal-changed-title = Changed in the meantime
 refusal-changed-kept = It was changed while you were editing. The form has your changes, and the newest values in its other fields. Check it, and send it again.
 refusal-sent-before = This form was already sent with other values. Load the page again to see what was saved.
 refusal-form-too-large = This form is too long: it may have at most { $kib } KiB. Go back and shorten it.
+refusal-wrong-code = That code did not work. Check it and try again. After five wrong tries, or ten minutes after its mail, you need a new one.
 refusal-wrong-password = The password is wrong.
 refusal-wait-seconds = Try again in { $count ->
         [one] 1 second

@@ -20,7 +20,7 @@ mail-test-body =
 
     If it was in your spam folder, check the SPF and DKIM records of the sender's domain.
 
-mail-sign-up-code-subject = Your code for { $shop }
+mail-sign-up-code-subject = Your code for { $shop }: { $code }
 mail-sign-up-code-intro = Use this code to sign up at { $shop }:
 # Follows the code.
 mail-sign-up-code-outro =
@@ -28,7 +28,7 @@ mail-sign-up-code-outro =
 
     If you did not want to sign up, you can ignore this mail. Nothing happens without the code.
 
-mail-sign-in-code-subject = Your sign-in code for { $shop }
+mail-sign-in-code-subject = Your sign-in code for { $shop }: { $code }
 mail-sign-in-code-intro = Use this code to sign in at { $shop }:
 # Follows the code.
 mail-sign-in-code-outro =
@@ -71,7 +71,7 @@ mail-password-changed-body =
 
     If it was not you, reset your password at once, and tell { $shop }.
 
-mail-email-change-code-subject = Confirm your new e-mail address at { $shop }
+mail-email-change-code-subject = Confirm your new e-mail address at { $shop }: { $code }
 mail-email-change-code-intro = Use this code to make this the e-mail address of your account at { $shop }:
 # Follows the code.
 mail-email-change-code-outro =

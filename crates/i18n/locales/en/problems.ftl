@@ -20,7 +20,7 @@ problem-idempotency_key_invalid-title = Invalid Idempotency-Key
 problem-idempotency_key_invalid-detail = Send one Idempotency-Key of 1 to 255 visible ASCII characters.
 
 problem-code_invalid-title = Invalid code
-problem-code_invalid-detail = The code is wrong, used up or expired. Ask for a new one.
+problem-code_invalid-detail = The code is wrong, used up or expired. Check it and try again, or ask for a new one.
 
 problem-second_factor_invalid-title = Wrong code
 problem-second_factor_invalid-detail = The code is wrong, or was used already. Wait for the next one in your app, or use a recovery code.
@@ -290,10 +290,10 @@ problem-login_throttled-title = Too many wrong attempts
 problem-login_throttled-detail = Too many wrong passwords or codes were tried. Retry after the time in Retry-After.
 
 problem-code_too_soon-title = Code sent just now
-problem-code_too_soon-detail = A code was sent to this address less than a minute ago. Retry after the time in Retry-After.
+problem-code_too_soon-detail = A code was requested for this mailbox less than a minute ago. If that was for another spelling, a sign-in code comes only if this address has an account. Otherwise retry after the time in Retry-After.
 
 problem-code_too_many-title = Too many codes
-problem-code_too_many-detail = Too many codes were sent to this address. Retry after the time in Retry-After.
+problem-code_too_many-detail = Too many codes were requested for this mailbox. A sign-in code comes only if this address has an account. Otherwise retry after the time in Retry-After.
 
 problem-internal-title = Internal error
 problem-internal-detail = This node failed unexpectedly. Report the request_id to its operators.

@@ -35,6 +35,7 @@ checklist-no-client-key = A provider has no key for the browser, so its payment 
 checklist-test-keys = A provider has test keys, so no money is taken.
 checklist-no-relay = No mail is sent, so buyers cannot sign up.
 checklist-no-sender = Mail has no sender address of your own.
+checklist-no-mail-cap = One message to buyers can use up the relay’s quota, and then no sign-in code leaves. Set a cap below the quota with “firstcome connection set smtp --notices-per-day COUNT”, or with mail.notices_per_day.
 checklist-mail-held = The relay does not take the shop’s mail. A test mail shows why.
 checklist-no-backups = No backups are scheduled.
 checklist-no-url = The shop has no web address, so mails cannot link to an order.

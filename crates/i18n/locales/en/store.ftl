@@ -34,8 +34,14 @@ auth-check-mail = Check your mail
 auth-code-first = To confirm that it is you, we first mail a code to { $email }
 auth-code-from-mail = Code from the mail
 auth-code-intro = We mail you a code, so you need no password. If you are new here, it also creates your account.
-auth-code-just-sent = A code was sent to { $email } less than a minute ago. Enter that one. If you have used it already, ask for another in a minute.
-auth-code-sent = We have mailed a code to { $email }
+auth-code-if-account = This mailbox has had its codes for this hour. Earlier ones still work, and a new one comes only if { $email } has an account.
+auth-code-just-sent = A code was requested for this mailbox less than a minute ago. Enter that one, or ask again in a minute. If it was for another spelling, a code comes now only if { $email } has an account.
+auth-code-sent = A code is on its way to { $email }.
+auth-code-wait = Many mails are waiting, so it takes about { $count ->
+        [one] a minute
+       *[other] { $count } minutes
+    }. It will still work when it arrives, and asking again does not make it faster.
+auth-have-code = I already have a code
 auth-create-my-account = Create my account
 auth-current-password = Current password
 auth-e-mail = E-mail

@@ -180,6 +180,7 @@ console-message-sending = 지금까지 등록된 메일: { $count }통.
 console-message-sent = 모든 메일이 발송 대기열에 등록되었습니다: { $count }통.
 console-message-edit = 수정
 console-message-outbox = 발송 대기열 보기
+console-message-no-promotions = 이 주문이나 판매에 관한 내용만 적어 주세요. 이 메일에는 수신 거부 기능이 없으므로 광고를 보내면 안 되며, 인증 코드까지 스팸으로 분류될 수 있습니다.
 console-message-no-account = 계정이 없는 고객에게는 메일이 발송되지 않습니다.
 
 console-new-sale-no-variant = 옵션 하나 이상의 수량을 입력하세요.

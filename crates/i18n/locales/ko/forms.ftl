@@ -68,6 +68,7 @@ refusal-changed-title = 그사이 내용이 바뀌었습니다
 refusal-changed-kept = 수정하는 동안 내용이 바뀌었습니다. 수정한 항목은 그대로 두고 나머지 항목에는 최신 값을 불러왔습니다. 확인한 후 다시 보내 주세요.
 refusal-sent-before = 이미 다른 내용으로 보낸 양식입니다. 페이지를 새로 고쳐 저장된 내용을 확인해 주세요.
 refusal-form-too-large = 입력한 내용이 너무 깁니다. 최대 { $kib } KiB까지 보낼 수 있습니다. 돌아가서 줄여 주세요.
+refusal-wrong-code = 코드가 맞지 않습니다. 확인하고 다시 입력해 주세요. 다섯 번 틀렸거나 메일을 받은 지 10분이 지났다면 새 코드가 필요합니다.
 refusal-wrong-password = 비밀번호가 올바르지 않습니다.
 refusal-wait-seconds = { $count }초 후에 다시 시도해 주세요.
 refusal-wait-minutes = { $count }분 후에 다시 시도해 주세요.

@@ -15,14 +15,14 @@ mail-test-body =
 
     스팸함에서 발견하셨다면 발신 도메인의 SPF와 DKIM 레코드를 확인하세요.
 
-mail-sign-up-code-subject = { $shop } 인증 코드
+mail-sign-up-code-subject = { $shop } 인증 코드: { $code }
 mail-sign-up-code-intro = { $shop }에 가입하려면 아래 코드를 입력하세요.
 mail-sign-up-code-outro =
     코드는 10분 동안 쓸 수 있습니다. 다른 사람에게 알려 주지 마세요. { $shop }에서는 이 코드를 절대 묻지 않습니다.
 
     가입을 요청하지 않으셨다면 이 메일을 무시하셔도 됩니다. 코드가 없으면 아무 일도 일어나지 않습니다.
 
-mail-sign-in-code-subject = { $shop } 로그인 코드
+mail-sign-in-code-subject = { $shop } 로그인 코드: { $code }
 mail-sign-in-code-intro = 아래 코드로 { $shop }에 로그인하세요.
 mail-sign-in-code-outro =
     코드는 10분 동안 유효합니다. 다른 사람에게 알려 주지 마세요. { $shop }에서는 코드를 묻지 않습니다.
@@ -63,7 +63,7 @@ mail-password-changed-body =
 
     직접 변경하지 않으셨다면 바로 비밀번호를 재설정하고 { $shop } 측에 알려 주세요.
 
-mail-email-change-code-subject = { $shop } 새 이메일 주소 인증 코드
+mail-email-change-code-subject = { $shop } 새 이메일 주소 인증 코드: { $code }
 mail-email-change-code-intro = { $shop } 계정의 이메일 주소를 이 주소로 변경하려면 아래 코드를 입력하세요.
 mail-email-change-code-outro =
     코드는 10분 동안 쓸 수 있습니다. 다른 사람에게 알려 주지 마세요. { $shop }에서는 이 코드를 절대 묻지 않습니다.

@@ -17,7 +17,7 @@ problem-idempotency_key_invalid-title = 잘못된 Idempotency-Key
 problem-idempotency_key_invalid-detail = Idempotency-Key는 한 번만, 보이는 ASCII 문자 1~255자로 보내세요.
 
 problem-code_invalid-title = 잘못된 코드
-problem-code_invalid-detail = 코드가 틀렸거나, 이미 쓰였거나, 만료되었습니다. 새 코드를 요청하세요.
+problem-code_invalid-detail = 코드가 틀렸거나, 이미 쓰였거나, 만료되었습니다. 확인하고 다시 입력하거나 새 코드를 요청하세요.
 
 problem-second_factor_invalid-title = 잘못된 인증 코드
 problem-second_factor_invalid-detail = 코드가 틀렸거나 이미 사용되었습니다. 앱에 다음 코드가 나올 때까지 기다리거나 복구 코드를 사용하세요.
@@ -287,10 +287,10 @@ problem-login_throttled-title = 잘못된 시도가 너무 많음
 problem-login_throttled-detail = 틀린 비밀번호나 인증 코드를 너무 많이 입력했습니다. Retry-After에 적힌 시간 뒤에 다시 시도하세요.
 
 problem-code_too_soon-title = 방금 보낸 코드
-problem-code_too_soon-detail = 이 주소로 코드를 보낸 지 1분이 지나지 않았습니다. Retry-After에 적힌 시간 뒤에 다시 시도하세요.
+problem-code_too_soon-detail = 이 메일함으로 코드를 요청한 지 1분이 지나지 않았습니다. 다른 표기의 주소로 요청했다면 로그인 코드는 이 주소의 계정이 있을 때만 발송됩니다. 그렇지 않으면 Retry-After에 적힌 시간 뒤에 다시 시도하세요.
 
 problem-code_too_many-title = 코드를 너무 많이 보냄
-problem-code_too_many-detail = 이 주소로 코드를 너무 많이 보냈습니다. Retry-After에 적힌 시간 뒤에 다시 시도하세요.
+problem-code_too_many-detail = 이 메일함으로 코드를 너무 많이 요청했습니다. 로그인 코드는 이 주소의 계정이 있을 때만 발송됩니다. 그렇지 않으면 Retry-After에 적힌 시간 뒤에 다시 시도하세요.
 
 problem-internal-title = 내부 오류
 problem-internal-detail = 노드에 오류가 발생했습니다. 운영자에게 request_id를 알려 주세요.

@@ -35,6 +35,7 @@ checklist-no-client-key = 결제 대행사의 클라이언트 키가 없어 결�
 checklist-test-keys = 결제 대행사의 테스트 키를 쓰고 있어 실제 결제가 이루어지지 않습니다.
 checklist-no-relay = 메일이 발송되지 않아 구매자가 회원 가입을 할 수 없습니다.
 checklist-no-sender = 보내는 사람 주소가 설정되지 않았습니다.
+checklist-no-mail-cap = 구매자에게 보내는 메시지 한 번으로 메일 서버의 발송 한도를 모두 써서 로그인 코드가 나가지 못할 수 있습니다. “firstcome connection set smtp --notices-per-day COUNT” 또는 mail.notices_per_day로 한도보다 낮은 상한을 정하세요.
 checklist-mail-held = 메일 서버가 쇼핑몰의 메일을 받지 않습니다. 테스트 메일을 보내 원인을 확인하세요.
 checklist-no-backups = 정기 백업이 설정되지 않았습니다.
 checklist-no-url = 웹 주소가 없어 메일에 주문 링크를 넣을 수 없습니다.

@@ -28,7 +28,7 @@ impl Tab {
             let polled = match sale {
                 Some(sale) => {
                     listen(&browser, &sale).await;
-                    op::get_sale(&sale).local().target()
+                    op::get_line(&sale).local().target()
                 }
                 None => line.unwrap_or(own),
             };
@@ -43,7 +43,8 @@ async fn listen(browser: &Browser, sale: &str) -> Option<()> {
     let site = &browser.site;
     let _file = site.streams.try_acquire().ok()?;
     let mut connection = site.nodes.connect(browser.number).await.ok()?;
-    let request = browser.request(&op::watch_sale(sale).local().target(), None);
+    let request =
+        browser.request(&op::watch_sale(sale).local().query("view", "brief").target(), None);
     connection.subscribe(request.as_bytes()).await.ok().filter(|status| *status == 200)?;
     site.count(|counts| counts.streams += 1);
     connection.drain().await;

@@ -55,6 +55,11 @@ impl Validity {
         Self { from, until: from.saturating_add(seconds) }
     }
 
+    /// When it ends.
+    pub fn ends_at(self) -> Millis {
+        Millis::new(i64::try_from(self.until).unwrap_or(i64::MAX).saturating_mul(1000))
+    }
+
     /// Refuses a token that is not valid at this instant.
     pub fn check(self, now: Millis) -> Result<(), TokenError> {
         self.check_at(seconds_of(now))

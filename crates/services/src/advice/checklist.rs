@@ -112,7 +112,11 @@ fn relay(options: &MailOptions, held: Option<String>) -> Vec<ChecklistFinding> {
     let held = held.map(|why| {
         finding("held", format!("Mail waits, as {why}. Run `firstcome mail test --to ADDRESS`."))
     });
-    sender.into_iter().chain(held).collect()
+    let advice = "One message to buyers can use up the relay's quota, and then no code leaves. Set a cap \
+                  below it: `firstcome connection set smtp --notices-per-day COUNT`, or \
+                  mail.notices_per_day.";
+    let cap = (options.notices_per_day == 0).then(|| finding("notices_per_day", advice));
+    sender.into_iter().chain(held).chain(cap).collect()
 }
 
 fn backups(cluster: &ClusterStatus) -> Vec<ChecklistFinding> {

@@ -149,6 +149,9 @@ fn require_fields(service: Service, change: &ConnectionChange) -> Result<(), Inv
         ("/from", is_smtp, change.from.as_deref()),
         ("/ca", is_smtp, present(change.ca.is_some())),
         ("/dns_checked", is_smtp, present(change.dns_checked.is_some())),
+        ("/notices_per_day", is_smtp, present(change.notices_per_day.is_some())),
+        ("/bulk_from", is_smtp, change.bulk_from.as_deref()),
+        ("/bulk_headers", is_smtp, present(change.bulk_headers.is_some())),
     ] {
         let Some(value) = value else { continue };
         if !belongs {
@@ -203,6 +206,9 @@ fn changed_login(mut login: RelayLogin, change: &ConnectionChange) -> RelayLogin
         login.password.clear();
     }
     login.port = change.port.unwrap_or(login.port);
+    set(&mut login.bulk_from, change.bulk_from.as_deref());
+    set(&mut login.bulk_headers, change.bulk_headers.as_ref().map(|it| it.join("\n")).as_deref());
+    login.notices_per_day = change.notices_per_day.unwrap_or(login.notices_per_day);
     login.dns_checked = change.dns_checked.unwrap_or(login.dns_checked);
     login
 }

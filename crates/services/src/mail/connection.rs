@@ -1,5 +1,6 @@
 //! The relay as a connection of the cluster: its settings, their test, and the mail about a change.
 
+use std::str::FromStr;
 use std::time::Duration;
 
 use firstcome_domain::effect::row::AdminNotice;
@@ -17,7 +18,7 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use super::options::{MailOptions, MailTransport, SmtpOptions, SmtpTls};
 use super::route::{Route, Transport};
 use super::smtp::SmtpTransport;
-use super::{Letter, Storefront, Template};
+use super::{InvalidText, Letter, Storefront, Template};
 use crate::outbound::check::{Invalid, TestFailure};
 
 /// How long the old relay gets to take the mail about its own replacement.
@@ -41,6 +42,10 @@ pub(crate) struct RelayLogin {
     /// Authorities in PEM; empty for those of the operating system.
     pub(crate) ca: String,
     pub(crate) dns_checked: bool,
+    /// These three are 0 or empty for what `cluster.toml` says.
+    pub(crate) notices_per_day: u32,
+    pub(crate) bulk_from: String,
+    pub(crate) bulk_headers: String,
 }
 
 impl RelayLogin {
@@ -62,7 +67,7 @@ impl RelayLogin {
         let server = SmtpTransport::with(&options.smtp, domain, login, authorities);
         let server =
             server.map_err(|_| Invalid::new("/ca", &"must be certificates in PEM form"))?;
-        Ok(Route { options, transport: Transport::Smtp(server) })
+        Ok(Route { options, transport: Transport::Smtp(server.into()) })
     }
 
     fn options(&self, file: &MailOptions) -> Result<MailOptions, Invalid> {
@@ -77,13 +82,10 @@ impl RelayLogin {
             "" => SmtpTls::StartTls,
             mode => mode.parse().map_err(|why| Invalid::new("/tls", &why))?,
         };
-        let from = match self.from.as_str() {
-            "" if file.from == MailOptions::default().from => {
-                return Err(Invalid::required("/from"));
-            }
-            "" => file.from.clone(),
-            from => from.parse().map_err(|why| Invalid::new("/from", &why))?,
-        };
+        if self.from.is_empty() && file.from == MailOptions::default().from {
+            return Err(Invalid::required("/from"));
+        }
+        let from = parsed_or("/from", &self.from, &file.from)?;
         let SmtpOptions { timeout, data_timeout, .. } = file.smtp;
         let (host, port) = (self.host.clone(), self.port.into());
         Ok(MailOptions {
@@ -91,8 +93,26 @@ impl RelayLogin {
             from,
             smtp: SmtpOptions { host, port, tls, timeout, data_timeout, ..SmtpOptions::default() },
             dns_checked: self.dns_checked || file.dns_checked,
+            notices_per_day: match self.notices_per_day {
+                0 => file.notices_per_day,
+                most => most.into(),
+            },
+            bulk_from: parsed_or("/bulk_from", &self.bulk_from, &file.bulk_from)?,
+            bulk_headers: parsed_or("/bulk_headers", &self.bulk_headers, &file.bulk_headers)?,
             ..file.clone()
         })
+    }
+}
+
+fn parsed_or<T: FromStr<Err = InvalidText> + Clone>(
+    pointer: &'static str,
+    text: &str,
+    unset: &T,
+) -> Result<T, Invalid> {
+    if text.is_empty() {
+        Ok(unset.clone())
+    } else {
+        text.parse().map_err(|why| Invalid::new(pointer, &why))
     }
 }
 
@@ -103,10 +123,12 @@ impl Route {
         Some(format!("{}, from {}", server.address(), self.options.from))
     }
 
-    /// Connects, logs in, and names the sender. No mail is sent.
+    /// Connects, logs in, and names the senders. No mail is sent.
     pub(crate) async fn test(&self) -> Result<(), TestFailure> {
         let Transport::Smtp(server) = &self.transport else { return Ok(()) };
-        server.test(&self.options.from.mailbox.email).await.map_err(|error| {
+        let senders = [&self.options.from].into_iter().chain(&self.options.bulk_from.0);
+        let senders: Vec<_> = senders.map(|sender| &sender.mailbox.email).collect();
+        server.test(&senders).await.map_err(|error| {
             let (code, address) = (error.code, server.address());
             let remedy = match code {
                 "smtp_login" => "refuses the login: check user and password",
@@ -116,6 +138,7 @@ impl Route {
                 "smtp_unreachable" | "smtp_timeout" | "smtp_broken" => {
                     "cannot be reached from this node: check host and port, which some hosters block"
                 }
+                "smtp_busy" | "smtp_quota" => "takes no mail for now: try again later",
                 _ => "takes no mail from this sender: check the sender and the account",
             };
             let reply = error.explanation().unwrap_or_else(|| code.to_owned());

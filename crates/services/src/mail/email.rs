@@ -17,6 +17,8 @@ pub struct Email {
     pub(super) subject: String,
     pub(super) text: String,
     pub(super) html: String,
+    /// Whether it is one of a mailing to many people.
+    pub(super) is_bulk: bool,
 }
 
 impl Email {
@@ -47,6 +49,7 @@ impl Email {
             subject,
             text: plain.join("\n\n") + "\n",
             html,
+            is_bulk: false,
         }
     }
 }

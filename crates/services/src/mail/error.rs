@@ -26,6 +26,7 @@ pub enum Cause {
 /// Why a mail was not sent. It never prints the recipient or a value of the letter. Of a server's
 /// reply it prints only the numbers, because servers echo addresses.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts about one reply")]
 pub struct MailError {
     /// Stable, for people and programs.
     pub code: &'static str,
@@ -37,6 +38,10 @@ pub struct MailError {
     pub retry_in: Option<Duration>,
     /// Fewer connections may help.
     pub(super) is_overload: bool,
+    /// The server reports a limit of the account.
+    pub(super) is_limit: bool,
+    /// The server refused a recipient or the content, and nothing shows yet whether it refuses others.
+    is_unclear: bool,
     scope: Scope,
     /// The reply of the server.
     reply: Option<u16>,
@@ -74,6 +79,8 @@ impl MailError {
             cause,
             retry_in: None,
             is_overload: false,
+            is_limit: false,
+            is_unclear: false,
             scope: Scope::Connection,
             reply: None,
             detail: None,
@@ -89,6 +96,16 @@ impl MailError {
     /// The server is overloaded.
     pub(super) fn busy() -> Self {
         Self { is_overload: true, ..Self::server("smtp_busy") }
+    }
+
+    /// The server limits the rate of mails or logins.
+    pub(super) fn rate_limit() -> Self {
+        Self { is_limit: true, ..Self::busy() }
+    }
+
+    /// The account has sent too much.
+    pub(super) fn quota() -> Self {
+        Self { is_limit: true, ..Self::setup("smtp_quota") }
     }
 
     /// The server has the whole mail, and did not say whether it accepts it.
@@ -118,7 +135,7 @@ impl MailError {
 
     /// No attempt was made.
     pub(super) fn breaker_open(retry_in: Duration) -> Self {
-        Self { retry_in: Some(retry_in), ..Self::server("breaker_open") }
+        Self::server("breaker_open").without_verdict(retry_in)
     }
 
     /// Marks an error that happened while connecting, when an overloaded server may just hang up or
@@ -150,6 +167,45 @@ impl MailError {
             Scope::FailsOne => Self::refused("smtp_refused"),
         };
         Some(Self { reply: self.reply, ..alone })
+    }
+
+    /// This refusal, if the server gives it to everybody.
+    pub(super) fn of_everybody(self) -> Self {
+        let is_final = self.is_final();
+        let all = if is_final { Self::setup("smtp_account") } else { Self::quota() };
+        Self { reply: self.reply, reply_text: self.reply_text, ..all }.final_for_one_mail(is_final)
+    }
+
+    /// This refusal of a recipient, now that the server has answered for another one too.
+    pub(super) fn compared(self, accepts_other: bool) -> Self {
+        if !accepts_other {
+            return Self { scope: Scope::Connection, ..self.of_everybody() };
+        }
+        let alone = if self.is_final() {
+            Self::refused("smtp_refused")
+        } else {
+            Self::delayed("smtp_temporary")
+        };
+        Self { reply: self.reply, reply_text: self.reply_text, ..alone }
+    }
+
+    /// Marks a reply to a recipient or to the content, which may concern that mail or all.
+    pub(super) fn unclear(self) -> Self {
+        Self { is_unclear: !self.is_limit && self.cause != Cause::Server, ..self }
+    }
+
+    pub(super) const fn is_unclear(&self) -> bool {
+        self.is_unclear
+    }
+
+    /// The attempt does not count, and is repeated after this time.
+    pub(super) fn without_verdict(self, retry_in: Duration) -> Self {
+        Self { retry_in: Some(retry_in), ..self }
+    }
+
+    /// Whether the server's reply was a permanent one.
+    pub(super) fn is_final(&self) -> bool {
+        self.reply.is_some_and(|reply| reply >= 500)
     }
 
     /// Whether the mail is held until the server or the account works again, without expiring.

@@ -4,35 +4,41 @@
 //! An error says whether a retry can help and whether other mails would fail too, and a circuit
 //! breaker pauses sending while the server fails. No error or log line holds an address or a value.
 //!
-//! - `worker`: the outbox; `options`, `connection`: the settings, from the file or the rows
+//! - `worker`: the outbox; `options`, `sender`, `invalid`, `connection`: the settings, from the file or the rows
 //! - `letter`, `render`: mails about accounts; `order`: mails about orders; `mailing`: notices and messages
 //! - `storefront`, `accent`: the shop's look and links; `email`, `block`: the text and the HTML of a mail
 //! - `test_mail`: the one mail that bypasses the outbox
 //! - `route`, `file`, `smtp`: the transports; `error`: why a mail was not sent
 //! - `reply`, `poison`: whether a rejection concerns one mail or all
-//! - `throttle`: the concurrency limit; `alarms`: when an operator is needed
+//! - `throttle`: the concurrency limit; `bulk`, `pace`: the sender, headers and rate of mass mail
+//! - `wait`: how long a new code waits; `alarms`: when an operator is needed
 //!
 //! The domain's effects decide which mail is sent, and when it is given up.
 
 mod accent;
 pub mod alarms;
 mod block;
+mod bulk;
 mod connection;
 mod email;
 mod error;
 mod file;
+mod invalid;
 mod letter;
 mod mailing;
 mod options;
 mod order;
+mod pace;
 mod poison;
 mod render;
 mod reply;
 mod route;
+mod sender;
 mod smtp;
 mod storefront;
 mod test_mail;
 mod throttle;
+mod wait;
 mod worker;
 
 use std::path::Path;
@@ -46,20 +52,23 @@ use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
 use tokio::time::Instant;
 
+pub use self::bulk::{BulkHeaders, BulkSender};
 pub(crate) use self::connection::RelayLogin;
 pub use self::email::Email;
 pub use self::error::{Cause, MailError, MailSetupError};
 use self::file::FileTransport;
+pub use self::invalid::InvalidText;
 pub use self::letter::{Letter, Template};
-pub use self::options::{
-    InvalidText, MailOptions, MailTransport, ResetUrl, Sender, ShopName, SmtpOptions, SmtpTls,
-};
+pub use self::options::{MailOptions, MailTransport, ResetUrl, ShopName, SmtpOptions, SmtpTls};
+use self::pace::Pacer;
 use self::poison::PoisonDetector;
 use self::route::{Route, Transport};
+pub use self::sender::Sender;
 use self::smtp::SmtpTransport;
 pub use self::storefront::Storefront;
 pub use self::test_mail::TestReport;
 use self::throttle::Throttle;
+pub use self::wait::CodeWait;
 pub use self::worker::MailWorker;
 use crate::outbound::breaker::{Attempt, Breaker, BreakerState, BreakerView, Verdict};
 
@@ -76,6 +85,7 @@ pub struct Mailer {
     breaker: Mutex<Breaker>,
     throttle: Mutex<Throttle>,
     poison: Mutex<PoisonDetector>,
+    pacer: Mutex<Pacer>,
 }
 
 /// How many mails the mailer currently accepts.
@@ -85,6 +95,8 @@ pub(crate) enum Capacity {
     Connections(usize),
     /// One, to see whether a hold can end.
     Probe,
+    /// The same, after the server has reported a limit.
+    ProbeOfLimit,
     /// None: all mail is held.
     Held,
 }
@@ -124,7 +136,9 @@ impl Mailer {
         let domain = options.from.mailbox.email.domain();
         let transport = match options.transport {
             MailTransport::File => Transport::File(FileTransport::new(data_dir)),
-            MailTransport::Smtp => Transport::Smtp(SmtpTransport::new(&options.smtp, domain)?),
+            MailTransport::Smtp => {
+                Transport::Smtp(SmtpTransport::new(&options.smtp, domain)?.into())
+            }
             MailTransport::None => Transport::None,
         };
         Ok(Self {
@@ -133,6 +147,7 @@ impl Mailer {
             breaker: Mutex::new(Breaker::pausing_between(PAUSE_MIN, PAUSE_MAX)),
             throttle: Mutex::new(Throttle::new(options.connections.try_into().unwrap_or(1))),
             poison: Mutex::default(),
+            pacer: Mutex::default(),
         })
     }
 
@@ -140,6 +155,7 @@ impl Mailer {
     pub(crate) fn connect(&self, route: Option<Route>) {
         *self.stored.write() = route.map(Arc::new);
         self.breaker.lock().reset();
+        (*self.poison.lock(), *self.pacer.lock()) = Default::default();
     }
 
     /// The settings of `cluster.toml`.
@@ -171,9 +187,20 @@ impl Mailer {
             BreakerView { state: BreakerState::Closed, .. } => {
                 Capacity::Connections(self.throttle.lock().allowed(Instant::now()))
             }
-            BreakerView { retry_in: Some(Duration::ZERO), .. } => Capacity::Probe,
+            BreakerView { retry_in: Some(Duration::ZERO), .. } => {
+                if self.pacer.lock().is_limited() {
+                    Capacity::ProbeOfLimit
+                } else {
+                    Capacity::Probe
+                }
+            }
             BreakerView { .. } => Capacity::Held,
         }
+    }
+
+    /// How many of `wanted` mass mails may start now.
+    pub(crate) fn room_for_bulk(&self, wanted: usize) -> usize {
+        self.pacer.lock().take(wanted, Instant::now())
     }
 
     /// Sends the mail of an effect, or says why not. A retry has the same `Message-ID`.
@@ -191,22 +218,27 @@ impl Mailer {
         let Err(error) = sent else {
             self.poison.lock().accepted(effect, began);
             self.throttle.lock().accepted(now);
+            self.pacer.lock().accepted(began, now);
             attempt.end(Verdict::Works);
             return Ok(());
         };
-        let mut error = self.poison.lock().failed(effect, error, now);
+        let error = self.poison.lock().failed((effect, &email.recipient), error, now);
         if error.is_overload && self.throttle.lock().back_off(now) {
-            error.retry_in = Some(Duration::ZERO);
-        } else {
+            return Err(error.without_verdict(Duration::ZERO));
+        }
+        if error.retry_in.is_none() {
             attempt.end(error.verdict());
+            if error.is_limit && self.breaker().state != BreakerState::Closed {
+                self.pacer.lock().limited(now);
+            }
         }
         Err(error)
     }
 
     /// Closes the connections that have been idle for this long.
-    pub(crate) fn close_idle(&self, time: Duration) {
+    pub(crate) async fn close_idle(&self, time: Duration) {
         if let Transport::Smtp(server) = &self.route().transport {
-            server.close_idle(time);
+            server.close_idle(time).await;
         }
     }
 

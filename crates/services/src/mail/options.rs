@@ -5,7 +5,9 @@ use std::net::IpAddr;
 use std::str::FromStr;
 use std::time::Duration;
 
-use lettre::message::Mailbox;
+use super::bulk::{BulkHeaders, BulkSender};
+use super::invalid::{InvalidText, invalid};
+use super::sender::Sender;
 
 /// Longer names are a mistake, and would not fit into a subject.
 const SHOP_NAME_CHARS_MAX: usize = 60;
@@ -13,8 +15,6 @@ const SHOP_NAME_CHARS_MAX: usize = 60;
 const RESET_URL_BYTES_MAX: usize = 500;
 /// No mail provider allows more, and each connection takes a file descriptor.
 const CONNECTIONS_MAX: u64 = 256;
-/// `mail.from` unless it is set.
-const DEFAULT_SENDER: &str = "firstcome <no-reply@localhost>";
 /// The placeholder for the reset token in the URL.
 pub(super) const TOKEN: &str = "{token}";
 
@@ -37,6 +37,10 @@ pub struct MailOptions {
     pub dns_checked: bool,
     /// The most notices and messages to many people that are queued in 24 hours; 0: any number.
     pub notices_per_day: u64,
+    /// Who those are from.
+    pub bulk_from: BulkSender,
+    /// Their further headers.
+    pub bulk_headers: BulkHeaders,
 }
 
 impl Default for MailOptions {
@@ -47,9 +51,11 @@ impl Default for MailOptions {
             shop_name: ShopName::default(),
             reset_url: ResetUrl::default(),
             smtp: SmtpOptions::default(),
-            connections: 16,
+            connections: 64,
             dns_checked: false,
             notices_per_day: 0,
+            bulk_from: BulkSender::default(),
+            bulk_headers: BulkHeaders::default(),
         }
     }
 }
@@ -135,18 +141,6 @@ fn is_loopback(host: &str) -> bool {
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
 
-/// An invalid value of a setting. The message says which values are valid.
-#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("invalid value {text:?}: {expected}")]
-pub struct InvalidText {
-    text: String,
-    expected: &'static str,
-}
-
-fn invalid(text: &str, expected: &'static str) -> InvalidText {
-    InvalidText { text: text.to_owned(), expected }
-}
-
 /// Which way mail leaves a node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum MailTransport {
@@ -227,54 +221,6 @@ impl fmt::Display for SmtpTls {
     }
 }
 
-/// Who mail is from: an address, with or without a name.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Sender {
-    text: String,
-    pub(super) mailbox: Mailbox,
-}
-
-impl Sender {
-    /// The mailbox for the `From` header, with the shop's name unless the settings give a name.
-    pub(super) fn mailbox_of(&self, shop_name: Option<&str>) -> Mailbox {
-        let is_named = self.mailbox.name.is_some() && self.text != DEFAULT_SENDER;
-        // lettre reads the header back, so a name that it cannot parse would fail every mail.
-        let name = shop_name.filter(|name| !is_named && !name.contains(char::is_control));
-        let named =
-            name.map(|name| Mailbox::new(Some(name.to_owned()), self.mailbox.email.clone()));
-        let named = named.filter(|mailbox| mailbox.to_string().parse::<Mailbox>().is_ok());
-        named.unwrap_or_else(|| self.mailbox.clone())
-    }
-}
-
-impl FromStr for Sender {
-    type Err = InvalidText;
-
-    fn from_str(text: &str) -> Result<Self, InvalidText> {
-        let mailbox = text.parse::<Mailbox>().ok();
-        // A server may refuse non-ASCII characters in an address, and then every mail would fail.
-        let mailbox = mailbox.filter(|found| {
-            let (user, domain) = (found.email.user(), found.email.domain());
-            user.is_ascii() && domain.is_ascii() && !text.contains(char::is_control)
-        });
-        let expected = "use for example Shop <no-reply@shop.example>, with an address in ASCII";
-        let mailbox = mailbox.ok_or_else(|| invalid(text, expected))?;
-        Ok(Self { text: text.to_owned(), mailbox })
-    }
-}
-
-impl fmt::Display for Sender {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text)
-    }
-}
-
-impl Default for Sender {
-    fn default() -> Self {
-        DEFAULT_SENDER.parse().expect("a constant, and a test reads it")
-    }
-}
-
 /// What the texts of mails call the shop; empty if it has no name.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ShopName(String);
@@ -343,32 +289,6 @@ impl fmt::Display for ResetUrl {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn senders_are_addresses_with_or_without_a_name() {
-        for text in [
-            "firstcome <no-reply@localhost>",
-            "no-reply@shop.example",
-            "\"Shop, Inc.\" <a@b.example>",
-            "\u{c0c1}\u{c810} <a@xn--3e0b707e.example>",
-        ] {
-            let sender: Sender = text.parse().expect(text);
-            assert_eq!(sender.to_string(), text);
-        }
-        assert_eq!(Sender::default().mailbox.email.to_string(), "no-reply@localhost");
-        for text in [
-            "",
-            "shop",
-            "a@",
-            "@b",
-            "Shop <a@b.example",
-            "a@b.example, c@d.example",
-            "Shop <a@\u{d55c}\u{ad6d}.example>",
-            "Shop\r\nBcc: x@y.example <a@b.example>",
-        ] {
-            assert!(text.parse::<Sender>().is_err(), "{text:?}");
-        }
-    }
 
     #[test]
     fn a_reset_url_has_one_place_for_the_token() {

@@ -1,23 +1,36 @@
-//! Poison message detection: finds the one mail behind an error that seemed to concern all.
+//! Tells a refusal of one mail from a refusal of all, by what happens to the others.
 //!
-//! Without this, one such mail would stop all others each time it is tried. A mail is singled out
-//! if the server accepts another between two of its failures.
+//! A refusal that seems to concern all is about one mail, if the server accepts another between two
+//! of its failures. Without this, one such mail would stop all others each time it is tried. And
+//! refusals that each seem to concern one mail are about all, if the server accepts nobody.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use tokio::time::Instant;
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::error::MailError;
 
 /// How many mails are tracked. The one whose last failure is oldest is evicted first.
-const WATCHED_MAX: usize = 32;
+const WATCHED_MAX: usize = 256;
+/// So many recipients in a row stand for everybody: fewer if they were only deferred.
+const REFUSED_MIN: usize = 5;
+const DEFERRED_MIN: usize = 3;
+/// How long other mails get to show that the server works, before all are held.
+const DOUBT_TIME: Duration = Duration::from_secs(2);
 
-/// Mails whose last attempt failed with an error that seemed to concern all.
+/// What the server has accepted and refused lately.
 #[derive(Default)]
 pub(super) struct PoisonDetector {
+    /// Mails whose last attempt failed with an error that seemed to concern all.
     watched: VecDeque<FailedMail>,
     /// When the latest successful attempt began.
     accepted: Option<Instant>,
+    /// Hashes of the first recipients that were refused since a mail was accepted.
+    refused: Vec<u64>,
+    /// Since when it has looked as if all mail were refused.
+    doubted_since: Option<Instant>,
 }
 
 struct FailedMail {
@@ -32,10 +45,20 @@ impl PoisonDetector {
     pub(super) fn accepted(&mut self, effect: &str, began: Instant) {
         self.take(effect);
         self.accepted = self.accepted.max(Some(began));
+        self.refused.clear();
+        self.doubted_since = None;
     }
 
-    /// Records a failure. Returns the error, narrowed to this mail if other mails get through.
-    pub(super) fn failed(&mut self, effect: &str, error: MailError, now: Instant) -> MailError {
+    /// Records a failure. Returns the error as the other mails make it look.
+    pub(super) fn failed(
+        &mut self,
+        (effect, recipient): (&str, &str),
+        error: MailError,
+        now: Instant,
+    ) -> MailError {
+        let is_unclear = error.is_unclear();
+        let is_everybody = is_unclear && self.is_everybody(recipient, &error);
+        let error = if is_everybody && !error.is_hold() { error.of_everybody() } else { error };
         let Some(alone) = error.of_one_mail() else { return error };
         let before = self.take(effect).filter(|it| self.accepted > Some(it.failed_at));
         let strikes = before.map_or(0, |it| it.strikes.saturating_add(1));
@@ -45,7 +68,21 @@ impl PoisonDetector {
         self.watched.push_back(FailedMail { effect: effect.to_owned(), failed_at: now, strikes });
         // A rate-limiting server may reject the same mail twice by chance.
         let enough = if alone.permanent { 1 } else { 2 };
-        if strikes >= enough { alone } else { error }
+        if strikes >= enough {
+            alone
+        } else if is_unclear && now < *self.doubted_since.get_or_insert(now) + DOUBT_TIME {
+            error.without_verdict(DOUBT_TIME)
+        } else {
+            error
+        }
+    }
+
+    fn is_everybody(&mut self, recipient: &str, error: &MailError) -> bool {
+        let hash = xxh3_64(recipient.as_bytes());
+        if self.refused.len() < REFUSED_MIN && !self.refused.contains(&hash) {
+            self.refused.push(hash);
+        }
+        self.refused.len() >= if error.is_final() { REFUSED_MIN } else { DEFERRED_MIN }
     }
 
     fn take(&mut self, effect: &str) -> Option<FailedMail> {
@@ -56,8 +93,6 @@ impl PoisonDetector {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
     use crate::mail::error::Cause;
     use crate::mail::reply::{Step, classify};
@@ -67,11 +102,11 @@ mod tests {
         let (mut poison, start) = (PoisonDetector::default(), Instant::now());
         let at = |seconds| start + Duration::from_secs(seconds);
         let unclear = || classify(Step::Content, 554, "no").in_transaction();
-        assert_eq!(poison.failed("a", unclear(), at(1)).cause, Cause::Setup);
+        assert_eq!(poison.failed(("a", "a"), unclear(), at(1)).cause, Cause::Setup);
         poison.accepted("b", at(0));
-        assert_eq!(poison.failed("a", unclear(), at(2)).cause, Cause::Setup);
+        assert_eq!(poison.failed(("a", "a"), unclear(), at(2)).cause, Cause::Setup);
         poison.accepted("c", at(3));
-        let error = poison.failed("a", unclear(), at(4));
+        let error = poison.failed(("a", "a"), unclear(), at(4));
         assert_eq!((error.code, error.permanent, error.cause), ("smtp_refused", true, Cause::Mail));
     }
 
@@ -82,7 +117,7 @@ mod tests {
         let errors = [0, 2, 4].map(|seconds| {
             let now = start + Duration::from_secs(seconds);
             let quota = classify(Step::Content, 550, "5.4.5 Daily limit").in_transaction();
-            let error = poison.failed("a", quota, now);
+            let error = poison.failed(("a", "a"), quota, now);
             poison.accepted("b", now + Duration::from_secs(1));
             (error.code, error.permanent)
         });
@@ -90,5 +125,20 @@ mod tests {
             errors,
             [("smtp_quota", false), ("smtp_quota", false), ("smtp_temporary", false)]
         );
+    }
+
+    #[test]
+    fn one_recipient_is_never_everybody_and_several_are_after_a_moment() {
+        let (mut poison, start) = (PoisonDetector::default(), Instant::now());
+        let mut refuse = |recipient, seconds| {
+            let error = classify(Step::Recipient, 450, "4.2.1 later").in_transaction();
+            let now = start + Duration::from_secs(seconds);
+            let error = poison.failed(("mail", recipient), error, now);
+            (error.code, error.retry_in.is_some())
+        };
+        for recipient in ["a", "a", "a", "a", "b"] {
+            assert_eq!(refuse(recipient, 0), ("smtp_temporary", false));
+        }
+        assert_eq!([refuse("c", 1), refuse("c", 3)], [("smtp_quota", true), ("smtp_quota", false)]);
     }
 }

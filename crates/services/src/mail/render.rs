@@ -22,10 +22,14 @@ impl Letter {
 
 /// The subject, and the blocks that follow the greeting.
 fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, Vec<Block>) {
-    // Codes and tokens are blocks, so that no translation can drop them or put them in a subject.
+    // Codes and tokens are blocks, so that no translation can drop them. A code is in the subject too,
+    // where a phone shows it without opening the mail.
     let mut variables = Args::new();
     variables.set("shop", shop.name.as_str());
     match template {
+        Template::SignUpCode { code }
+        | Template::SignInCode { code }
+        | Template::EmailChangeCode { code } => variables.set("code", code.as_str()),
         Template::Admin(AdminNotice::ConnectionChanged(it)) => variables.set("name", it.as_str()),
         Template::Admin(AdminNotice::HostJoined(number)) => {
             variables.set("name", format!("n{number}"));
@@ -187,12 +191,12 @@ mod tests {
     }
 
     #[test]
-    fn codes_and_links_are_shown_but_not_in_the_subject() {
+    fn codes_are_in_the_text_and_the_subject_and_links_in_the_text() {
         for language in languages() {
             let [code, _, reset, ..] = all();
             let code = render(&letter(language, code), &options());
             assert!(code.text.contains("\n012345\n") && code.html.contains("<b>012345</b>"));
-            assert!(!code.subject.contains("012345"));
+            assert!(code.subject.contains("012345"));
 
             let url = format!("https://shop.example/reset/{}?a", "T".repeat(43));
             let linked = render(&letter(language, reset.clone()), &options());

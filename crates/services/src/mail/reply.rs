@@ -4,8 +4,8 @@
 //! message that is too long, and Google says 550 for a used-up quota as well as for an unknown
 //! mailbox. So the step, the enhanced status code (RFC 3463) and the text count too.
 //!
-//! An unclear reply is blamed on the account, because holding mail loses nothing. `poison` corrects
-//! a wrong guess when other mails get through.
+//! That is only a first guess, which blames the account when in doubt: holding mail loses nothing.
+//! `smtp` and `poison` correct it by what happens to other recipients.
 
 use super::error::MailError;
 
@@ -45,6 +45,7 @@ const QUOTA: &[&str] = &[
     "submission quota",
     "credits",
     "throttling",
+    "too many recipients from",
 ];
 /// Phrases that mean that the account may not send.
 const ACCOUNT: &[&str] =
@@ -71,12 +72,12 @@ pub(super) fn classify(step: Step, code: u16, text: &str) -> MailError {
     let names_a_mail = matches!(step, Step::Recipient | Step::Content);
     let error = match step {
         _ if code != 421 && names_a_mail && reply.has_status_of_one_mail(step) => this_mail(),
-        _ if reply.says(RATE) => MailError::busy(),
-        _ if reply.status() == Some((4, 5)) && is_final || reply.says(QUOTA) => {
-            MailError::setup("smtp_quota")
-        }
+        _ if reply.says(RATE) => MailError::rate_limit(),
+        _ if reply.status() == Some((4, 5)) && is_final || reply.says(QUOTA) => MailError::quota(),
         _ if code == 421 => MailError::busy(),
-        Step::Login => MailError::setup("smtp_login"),
+        Step::Login if is_final => MailError::setup("smtp_login"),
+        // A wrong password is no temporary failure (RFC 4954, section 6).
+        Step::Login => MailError::rate_limit(),
         _ if matches!(code, 530 | 534 | 535 | 538) => MailError::setup("smtp_login"),
         // Microsoft could not take the mail from the sender's own mailbox, which may be full.
         _ if reply.says(&["storedrv.submission"]) && !reply.says(&["invalidrecipient", "size"]) => {
@@ -84,6 +85,8 @@ pub(super) fn classify(step: Step, code: u16, text: &str) -> MailError {
         }
         _ if reply.says(ACCOUNT) => account,
         Step::Greeting | Step::Sender if is_final || reply.says(SENDER) => account,
+        // A policy that defers a client before it has named a recipient.
+        Step::Sender if matches!(reply.status(), Some((7, _))) => MailError::quota(),
         Step::Greeting | Step::Sender => MailError::server("smtp_busy"),
         _ if reply.says(SENDER) => account.final_for_one_mail(is_final),
         _ if reply.says(RECIPIENT) => this_mail(),
@@ -97,7 +100,7 @@ pub(super) fn classify(step: Step, code: u16, text: &str) -> MailError {
         Step::Content if is_final => account.final_for_one_mail(true),
         Step::Content => MailError::server("smtp_busy"),
     };
-    error.with_reply(code)
+    if names_a_mail { error.unclear() } else { error }.with_reply(code)
 }
 
 /// The text of a reply in lower case, without addresses, hosts and links: a customer chooses those.
@@ -168,7 +171,7 @@ mod tests {
         ] {
             check(&[Greeting, Sender, Recipient, Content], line, (code, false, Cause::Setup));
         }
-        for line in ["535 5.7.8 wrong", "454 Temporary authentication failure", "500 what?"] {
+        for line in ["535 5.7.8 wrong", "500 what?"] {
             check(&[Login], line, ("smtp_login", false, Cause::Setup));
         }
         check(&[Greeting, Sender, Content], "550 no", ("smtp_account", false, Cause::Setup));
@@ -208,6 +211,12 @@ mod tests {
                 assert!(error.is_overload && !error.permanent, "{step:?}: {line}");
             }
         }
+        check(
+            &[Login],
+            "450 4.7.1 Error: too many AUTH commands",
+            ("smtp_busy", false, Cause::Server),
+        );
+        check(&[Sender], "450 4.7.1 Error: too much mail", ("smtp_quota", false, Cause::Setup));
         check(&[Sender, Content], "451 Try later", ("smtp_busy", false, Cause::Server));
     }
 }

@@ -1,5 +1,7 @@
 //! The way that mail takes: a transport, and the sender that goes with it.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use idna::domain_to_ascii;
 use lettre::message::header::{ContentTransferEncoding, HeaderName, HeaderValue};
 use lettre::message::{Body, Mailbox, MultiPart};
@@ -11,6 +13,9 @@ use super::file::FileTransport;
 use super::options::MailOptions;
 use super::smtp::SmtpTransport;
 
+/// The bytes of an encoded word that fits on a line of 76 characters, after the header's name.
+const WORD_BYTES_MAX: usize = 39;
+
 /// What `cluster.toml` says, or the cluster's connection.
 pub(crate) struct Route {
     pub(super) options: MailOptions,
@@ -19,7 +24,7 @@ pub(crate) struct Route {
 
 pub(super) enum Transport {
     File(FileTransport),
-    Smtp(SmtpTransport),
+    Smtp(Box<SmtpTransport>),
     None,
 }
 
@@ -33,14 +38,15 @@ impl Route {
             return Err(MailError::refused("effect_invalid"));
         }
         let recipient = address(&email.recipient).ok_or(MailError::refused("recipient_invalid"))?;
-        let from = self.options.from.mailbox_of(email.sender_name.as_deref());
+        let own = self.options.bulk_from.0.as_ref().filter(|_| email.is_bulk);
+        let from = own.unwrap_or(&self.options.from).mailbox_of(email.sender_name.as_deref());
         let mut builder = Message::builder().from(from.clone());
         // A server may refuse non-ASCII characters in a header, and then every mail would fail.
         let seller = email.reply_to.as_deref().and_then(address).filter(|it| it.user().is_ascii());
         if let Some(seller) = seller {
             builder = builder.reply_to(Mailbox::new(None, seller));
         }
-        builder
+        let mut message = builder
             .to(Mailbox::new(None, recipient))
             .subject(&email.subject)
             .message_id(Some(format!("<{effect}@{}>", from.email.domain())))
@@ -52,7 +58,27 @@ impl Route {
                 searchable(&email.text),
                 Body::new(email.html.clone()),
             ))
-            .map_err(|_| MailError::refused("recipient_invalid"))
+            .map_err(|_| MailError::refused("recipient_invalid"))?;
+        let headers = message.headers_mut();
+        let mut set = |name: &str, text: String| {
+            if let Ok(name) = HeaderName::new_from_ascii(name.to_owned()) {
+                headers.insert_raw(HeaderValue::dangerous_new_pre_encoded(
+                    name,
+                    text.clone(),
+                    text,
+                ));
+            }
+        };
+        if let Some(subject) = protected(&email.subject) {
+            set("Subject", subject);
+        }
+        if let Some(name) = from.name.as_deref().and_then(protected) {
+            set("From", format!("{name}\r\n <{}>", from.email));
+        }
+        for (name, value) in self.options.bulk_headers.0.iter().filter(|_| email.is_bulk) {
+            set(name, value.clone());
+        }
+        Ok(message)
     }
 
     /// Sends a mail that bypasses the outbox, over a new connection. Returns the server's reply.
@@ -67,6 +93,21 @@ impl Route {
             }
         }
     }
+}
+
+/// A text as encoded words (RFC 2047), if a reader would take a part of it for one, and decode that.
+/// lettre encodes only what is not ASCII.
+fn protected(text: &str) -> Option<String> {
+    if !text.contains("=?") {
+        return None;
+    }
+    let (mut words, mut rest) = (Vec::new(), text);
+    while !rest.is_empty() {
+        let (word, later) = rest.split_at(rest.floor_char_boundary(WORD_BYTES_MAX));
+        words.push(format!("=?utf-8?b?{}?=", STANDARD.encode(word)));
+        rest = later;
+    }
+    Some(words.join("\r\n "))
 }
 
 /// Encodes a text so that its codes and links stay readable in a mail file. lettre would choose base64

@@ -10,13 +10,14 @@ use std::time::Duration;
 
 use firstcome_input::secret;
 use firstcome_secrets::keys::read_secret_file;
+use futures_util::future::join_all;
 use lettre::address::{Address, Envelope};
 use lettre::transport::smtp::Error;
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{
     AsyncSmtpConnection, Certificate, CertificateStore, TlsParameters,
 };
-use lettre::transport::smtp::commands::{Data, Mail, Noop, Rcpt};
+use lettre::transport::smtp::commands::{Data, Mail, Noop, Rcpt, Rset};
 use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter, MailParameter};
 use lettre::transport::smtp::response::Response;
 use parking_lot::Mutex;
@@ -25,7 +26,7 @@ use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::{self, RootCertStore};
 
-use super::error::{MailError, MailSetupError};
+use super::error::{Cause, MailError, MailSetupError};
 use super::options::{SmtpOptions, SmtpTls};
 use super::reply::{self, Step};
 
@@ -47,6 +48,8 @@ pub(super) struct SmtpTransport {
     timeout: Duration,
     data_timeout: Duration,
     idle: Mutex<Vec<Idle>>,
+    /// The recipient that the server accepted last, to compare a refused one with.
+    welcome: Mutex<Option<Address>>,
 }
 
 enum Encryption {
@@ -55,7 +58,7 @@ enum Encryption {
     None,
 }
 
-/// An idle connection, after a complete mail.
+/// An idle connection, between two mails.
 struct Idle {
     connection: AsyncSmtpConnection,
     since: Instant,
@@ -95,6 +98,7 @@ impl SmtpTransport {
             timeout: options.timeout,
             data_timeout: options.data_timeout,
             idle: Mutex::default(),
+            welcome: Mutex::default(),
         })
     }
 
@@ -103,27 +107,34 @@ impl SmtpTransport {
         format!("{}:{}", self.host, self.port)
     }
 
-    /// Connects, logs in and names the sender, and then leaves.
-    pub(super) async fn test(&self, sender: &Address) -> Result<(), MailError> {
-        let connected = self.within_timeout(self.connect()).await;
-        let mut connection = connected.map_err(MailError::in_greeting)?;
-        self.within_timeout(async {
-            let named = connection.command(Mail::new(Some(sender.clone()), Vec::new())).await;
-            named.map_err(|error| classify(Step::Sender, &error))
-        })
-        .await?;
-        drop(timeout(WAKE_TIME, connection.quit()).await);
-        Ok(())
+    /// Connects, logs in and names each sender, and then leaves.
+    pub(super) async fn test(&self, senders: &[&Address]) -> Result<(), MailError> {
+        let mut connection = self.open().await?;
+        let named = self.within_timeout(async {
+            for (number, &sender) in senders.iter().enumerate() {
+                if number > 0 {
+                    drop(connection.command(Rset).await);
+                }
+                let named = connection.command(Mail::new(Some(sender.clone()), Vec::new())).await;
+                named.map_err(|error| classify(Step::Sender, &error))?;
+            }
+            Ok(())
+        });
+        let named = named.await;
+        quit(connection).await;
+        named
     }
 
-    /// Hands a mail over to the server. On any error its connection is dropped, and thereby closed.
+    /// Hands a mail over to the server.
     pub(super) async fn send(&self, envelope: &Envelope, message: &[u8]) -> Result<(), MailError> {
-        let (mut connection, mails) = self.begin(envelope).await?;
-        self.transfer(&mut connection, message).await?;
-        if mails + 1 < MAILS_MAX {
-            self.idle.lock().push(Idle { connection, since: Instant::now(), mails: mails + 1 });
+        if let Some(Idle { connection, mails, .. }) = self.wake().await {
+            match self.send_over(connection, mails, envelope, message).await {
+                // The server is closing this connection, but a new one may work.
+                Err(error) if error.is_closing() => {}
+                sent => return sent.map(drop),
+            }
         }
-        Ok(())
+        self.send_over(self.open().await?, 0, envelope, message).await.map(drop)
     }
 
     /// Like `send`, but over a new connection outside the pool. Returns the server's reply.
@@ -132,35 +143,96 @@ impl SmtpTransport {
         envelope: &Envelope,
         message: &[u8],
     ) -> Result<String, MailError> {
-        let reply = self.transfer(&mut self.begin_anew(envelope).await?, message).await?;
+        let reply = self.send_over(self.open().await?, MAILS_MAX, envelope, message).await?;
         Ok(format!("{} {}", reply.code(), reply.message().collect::<Vec<_>>().join(" ")))
     }
 
     /// Closes the connections that have been idle for this long.
-    pub(super) fn close_idle(&self, time: Duration) {
-        self.idle.lock().retain(|idle| idle.since.elapsed() < time);
+    pub(super) async fn close_idle(&self, time: Duration) {
+        let old: Vec<_> =
+            self.idle.lock().extract_if(.., |it| it.since.elapsed() >= time).collect();
+        join_all(old.into_iter().map(|idle| quit(idle.connection))).await;
     }
 
-    /// A connection on which the server waits for the content, and how many mails it has carried.
-    async fn begin(&self, envelope: &Envelope) -> Result<(AsyncSmtpConnection, u32), MailError> {
-        if let Some(Idle { mut connection, mails, .. }) = self.wake().await {
-            match self.within_timeout(announce(&mut connection, envelope)).await {
-                Ok(()) => return Ok((connection, mails)),
-                // The server is closing this connection, but a new one may work.
-                Err(error) if error.is_closing() => {}
-                Err(error) => return Err(error.in_transaction()),
+    async fn open(&self) -> Result<AsyncSmtpConnection, MailError> {
+        self.within_timeout(self.connect()).await.map_err(MailError::in_greeting)
+    }
+
+    /// Sends a mail over a connection that has carried some, and then pools or closes it.
+    async fn send_over(
+        &self,
+        mut connection: AsyncSmtpConnection,
+        mails: u32,
+        envelope: &Envelope,
+        message: &[u8],
+    ) -> Result<Response, MailError> {
+        let sent = match self.within_timeout(self.announce(&mut connection, envelope)).await {
+            Ok(()) => self.transfer(&mut connection, message).await,
+            Err(error) => Err(error),
+        };
+        let is_usable = match &sent {
+            Ok(_) => true,
+            // A refused mail does not cost a login, which the server may limit.
+            Err(error) if error.cause == Cause::Mail => {
+                matches!(timeout(WAKE_TIME, connection.command(Rset)).await, Ok(Ok(_)))
+            }
+            Err(_) => false,
+        };
+        if is_usable && mails + 1 < MAILS_MAX {
+            self.idle.lock().push(Idle { connection, since: Instant::now(), mails: mails + 1 });
+        } else if !sent.as_ref().is_err_and(MailError::may_have_arrived) {
+            quit(connection).await;
+        }
+        sent
+    }
+
+    /// Names sender and recipient, and asks to send the content.
+    async fn announce(
+        &self,
+        connection: &mut AsyncSmtpConnection,
+        envelope: &Envelope,
+    ) -> Result<(), MailError> {
+        let refusal = |step, error: Error| classify(step, &error).in_transaction();
+        let mut parameters = Vec::new();
+        if !envelope.to().iter().all(|address| address.user().is_ascii()) {
+            if !connection.server_info().supports_feature(Extension::SmtpUtfEight) {
+                return Err(MailError::refused("smtp_ascii_only"));
+            }
+            parameters.push(MailParameter::SmtpUtfEight);
+            parameters.push(MailParameter::Body(MailBodyParameter::EightBitMime));
+        }
+        let sender = connection.command(Mail::new(envelope.from().cloned(), parameters)).await;
+        sender.map_err(|error| refusal(Step::Sender, error))?;
+        for address in envelope.to() {
+            if let Err(error) = connection.command(Rcpt::new(address.clone(), Vec::new())).await {
+                return Err(self
+                    .compare(connection, address, refusal(Step::Recipient, error))
+                    .await);
+            }
+            if address.user().is_ascii() {
+                *self.welcome.lock() = Some(address.clone());
             }
         }
-        Ok((self.begin_anew(envelope).await?, 0))
+        connection.command(Data).await.map(drop).map_err(|error| refusal(Step::Content, error))
     }
 
-    /// A new connection on which the server waits for the content.
-    async fn begin_anew(&self, envelope: &Envelope) -> Result<AsyncSmtpConnection, MailError> {
-        let connected = self.within_timeout(self.connect()).await;
-        let mut connection = connected.map_err(MailError::in_greeting)?;
-        let announced = self.within_timeout(announce(&mut connection, envelope)).await;
-        announced.map_err(MailError::in_transaction)?;
-        Ok(connection)
+    /// Finds out whether a refusal concerns this recipient or all, by naming one that the server has
+    /// accepted before. That one gets no mail: the transaction is given up.
+    async fn compare(
+        &self,
+        connection: &mut AsyncSmtpConnection,
+        refused: &Address,
+        error: MailError,
+    ) -> MailError {
+        let other = self.welcome.lock().clone().filter(|it| it != refused && error.is_unclear());
+        let Some(other) = other else { return error };
+        match connection.command(Rcpt::new(other, Vec::new())).await {
+            Ok(_) => error.compared(true),
+            Err(reply) if reply.status().is_some_and(|it| u16::from(it) != 421) => {
+                error.compared(false)
+            }
+            Err(_) => error,
+        }
     }
 
     /// Sends the content. From here on the server may deliver the mail, so giving up early sends it
@@ -208,42 +280,34 @@ impl SmtpTransport {
         let connected =
             AsyncSmtpConnection::connect_tokio1(server, None, &self.hello, implicit, None).await;
         let mut connection = connected.map_err(greeting)?;
+        if let Err(error) = self.secure(&mut connection).await {
+            quit(connection).await;
+            return Err(error);
+        }
+        Ok(connection)
+    }
+
+    async fn secure(&self, connection: &mut AsyncSmtpConnection) -> Result<(), MailError> {
         if let Encryption::StartTls(parameters) = &self.encryption {
             if !connection.can_starttls() {
                 return Err(MailError::setup("smtp_no_starttls"));
             }
-            connection.starttls(parameters.clone(), &self.hello).await.map_err(greeting)?;
+            let upgraded = connection.starttls(parameters.clone(), &self.hello).await;
+            upgraded.map_err(|error| classify(Step::Greeting, &error))?;
         }
         if let Some(credentials) = &self.credentials {
             let mechanisms = [Mechanism::Plain, Mechanism::Login];
             let login = connection.auth(&mechanisms, credentials).await;
             login.map_err(|error| classify(Step::Login, &error))?;
         }
-        Ok(connection)
+        Ok(())
     }
 }
 
-/// Names sender and recipient, and asks to send the content.
-async fn announce(
-    connection: &mut AsyncSmtpConnection,
-    envelope: &Envelope,
-) -> Result<(), MailError> {
-    let mut parameters = Vec::new();
-    if !envelope.to().iter().all(|address| address.user().is_ascii()) {
-        if !connection.server_info().supports_feature(Extension::SmtpUtfEight) {
-            return Err(MailError::refused("smtp_ascii_only"));
-        }
-        parameters.push(MailParameter::SmtpUtfEight);
-        parameters.push(MailParameter::Body(MailBodyParameter::EightBitMime));
-    }
-    let sender = connection.command(Mail::new(envelope.from().cloned(), parameters)).await;
-    sender.map_err(|error| classify(Step::Sender, &error))?;
-    for address in envelope.to() {
-        let recipient = connection.command(Rcpt::new(address.clone(), Vec::new())).await;
-        recipient.map_err(|error| classify(Step::Recipient, &error))?;
-    }
-    connection.command(Data).await.map_err(|error| classify(Step::Content, &error))?;
-    Ok(())
+/// Ends a connection with `QUIT`, also after an error (RFC 5321, section 4.1.1.10). Servers count a
+/// client that just hangs up against it.
+async fn quit(mut connection: AsyncSmtpConnection) {
+    drop(timeout(WAKE_TIME, Box::pin(connection.abort())).await);
 }
 
 /// What an error at this step is about.

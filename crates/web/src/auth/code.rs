@@ -22,8 +22,26 @@ pub(super) fn address_form(v: &Visit) -> Markup {
             (hidden("next", &v.next())) (intent::marker(v))
             (field(v, &text!(v, "auth-e-mail"), "email", "email", v.form_value("email"), "email"))
             button.big { (text!(v, "auth-send-me-code")) }
-            p.hint { (text!(v, "auth-code-intro")) }
+            p.hint {
+                (text!(v, "auth-code-intro")) " "
+                a href={ "/login/code?next=" (url::encode(&v.next())) } { (text!(v, "auth-have-code")) }
+            }
         }
+    }
+}
+
+/// Says that a code is on its way, and how long the queue of all codes is. It says the same for every
+/// address.
+pub(crate) fn on_its_way(v: &Visit, email: &str) -> String {
+    with_wait(v, text!(v, "auth-code-sent", email = email))
+}
+
+pub(super) fn with_wait(v: &Visit, text: String) -> String {
+    match v.host.code_wait_seconds() {
+        Some(seconds) => {
+            format!("{text} {}", text!(v, "auth-code-wait", count = seconds.div_ceil(60)))
+        }
+        None => text,
     }
 }
 
@@ -32,39 +50,56 @@ pub(super) fn address_form(v: &Visit) -> Markup {
 pub(crate) async fn mail(v: &Visit, email: &str) -> Result<String, PageError> {
     let body = EmailRequest { email: email.to_owned() };
     match v.send_public(op::request_sign_in_code(&body)).await {
-        Ok(_) => Ok(text!(v, "auth-code-sent", email = email)),
+        Ok(_) => Ok(on_its_way(v, email)),
         Err(error) if error.code() == Some(Code::EmailCodeTooSoon) => {
-            Ok(text!(v, "auth-code-just-sent", email = email))
+            Ok(with_wait(v, text!(v, "auth-code-just-sent", email = email)))
         }
         Err(error) => Err(error),
     }
 }
 
-/// Shows the second step, even if the mailbox has reached its limit of codes: the last one may
-/// still work.
+/// Shows the second step, even if the mailbox has reached its limit of codes: an earlier one may
+/// still work, and an account gets a new one.
 pub(crate) async fn request(v: &Visit) -> Result<Page, PageError> {
-    match mail(v, v.form_value("email")).await {
+    let email = v.form_value("email");
+    match mail(v, email).await {
         Ok(sent) => Ok(code_page(v, Some(&sent), None)),
         Err(error) => redisplay(v, error, |problem| match problem.code {
-            Code::EmailCodeTooMany => code_page(v, None, Some(problem)),
+            Code::EmailCodeTooMany => {
+                let note = with_wait(v, text!(v, "auth-code-if-account", email = email));
+                code_page(v, Some(&note), Some(problem))
+            }
             _ => login_page(v, Some(problem)),
         }),
     }
 }
 
-fn code_page(v: &Visit, sent: Option<&str>, problem: Option<&Problem>) -> Page {
+/// The second step for somebody who comes back to it, and whose address is not known.
+pub(crate) fn reopened(v: &Visit) -> Page {
+    if v.shop.details.code_login { code_page(v, None, None) } else { login_page(v, None) }
+}
+
+/// Without a `note`, which names the address, the form asks for that.
+fn code_page(v: &Visit, note: Option<&str>, problem: Option<&Problem>) -> Page {
     let (next, email) = (v.next(), v.form_value("email"));
-    let kept = html! { (hidden("next", &next)) (hidden("email", email)) (intent::marker(v)) };
+    let kept = html! { (hidden("next", &next)) (intent::marker(v)) };
     let form = html! {
         form method="post" action="/login/code-session" {
             (kept) (form::key())
-            p { (sent.unwrap_or(email)) }
+            @if let Some(note) = note { p { (note) } (hidden("email", email)) }
+            @else { (field(v, &text!(v, "auth-e-mail"), "email", "email", email, "email")) }
             (field(v, &text!(v, "auth-code-from-mail"), "code", "numeric", "", "one-time-code"))
             button.big { (text!(v, "checkout-continue")) }
             div.hint { (legal_notes(v)) }
         }
-        form method="post" action="/login/code" { (kept) button.big.quiet { (text!(v, "auth-send-another-code")) } }
-        p { a href=(url::login(&next)) { (text!(v, "auth-other-address")) } }
+        @if !email.is_empty() {
+            form method="post" action="/login/code" {
+                (kept) (hidden("email", email)) button.big.quiet { (text!(v, "auth-send-another-code")) }
+            }
+        }
+        p { a href=(url::login(&next)) {
+            @if email.is_empty() { (text!(v, "auth-send-me-code")) } @else { (text!(v, "auth-other-address")) }
+        } }
     };
     form_page(v, &text!(v, "auth-check-mail"), problem, &intent::around(v, &form))
 }
@@ -80,6 +115,9 @@ pub(crate) async fn log_in(v: &Visit) -> Result<Page, PageError> {
             v.log_in(&login);
             Ok(Page::Redirect(v.next()))
         }
-        Err(error) => redisplay(v, error, |problem| code_page(v, None, Some(problem))),
+        Err(error) => redisplay(v, error, |problem| {
+            let is_address = problem.code != Code::ValidationFailed;
+            code_page(v, is_address.then_some(&*body.email), Some(problem))
+        }),
     }
 }

@@ -142,7 +142,7 @@ fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Pa
             (form::key()) (intent::marker(v))
             @if let Some(proof) = proof { input type="hidden" name="proof" value=(proof); }
             @else {
-                p { (text!(v, "auth-code-sent", email = v.form_value("email"))) }
+                p { (code::on_its_way(v, v.form_value("email"))) }
                 (field(v, &text!(v, "auth-code-from-mail"), "code", "numeric", v.form_value("code"), "one-time-code"))
             }
             (field(v, &text!(v, "auth-name"), "name", "text", v.form_value("name"), "name"))
@@ -182,7 +182,13 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
         let body = EmailRequest { email: email.to_owned() };
         return match v.send_public(op::request_email_verification(&body)).await {
             Ok(_) => Ok(details_page(v, None, None)),
-            Err(error) => redisplay(v, error, |problem| email_page(v, Some(problem))),
+            Err(error) => redisplay(v, error, |problem| match problem.code {
+                // An earlier code still works.
+                Code::EmailCodeTooSoon | Code::EmailCodeTooMany => {
+                    details_page(v, None, Some(problem))
+                }
+                _ => email_page(v, Some(problem)),
+            }),
         };
     }
     let terms_version = form::hidden_number(v, "terms_version")?;
@@ -245,7 +251,7 @@ pub(super) async fn request_reset(v: &Visit) -> Result<Page, PageError> {
             v,
             &text!(v, "auth-check-mail"),
             None,
-            &html! { p { (text!(v, "auth-reset-link-sent")) } },
+            &html! { p { (code::with_wait(v, text!(v, "auth-reset-link-sent"))) } },
         )),
         Err(error) => redisplay(v, error, |problem| forgot_password_page(v, Some(problem))),
     }

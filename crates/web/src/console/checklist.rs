@@ -136,6 +136,7 @@ fn finding(v: &Visit, finding: &ChecklistFinding) -> String {
         "relay" => text!(v, "checklist-no-relay"),
         "sender" => text!(v, "checklist-no-sender"),
         "dns" => text!(v, "checklist-no-dns"),
+        "notices_per_day" => text!(v, "checklist-no-mail-cap"),
         "held" => text!(v, "checklist-mail-held"),
         "schedule" => text!(v, "checklist-no-backups"),
         "url" => text!(v, "checklist-no-url"),

@@ -78,7 +78,7 @@ fn editor(v: &Visit, people: &AudienceBody) -> Markup {
     let input = |field: Field| field.input(v, v.form_value(field.0), true);
     html! {
         form.message method="post" action=(v.path()) {
-            p.hint { (text!(v, "console-message-no-account")) }
+            p.hint { (text!(v, "console-message-no-promotions")) " " (text!(v, "console-message-no-account")) }
             div.fields {
                 div.field { label { span { (text!(v, "console-message-to")) }
                     select name="to" aria-invalid=[form::is_invalid(v, "to")] { @for (name, _, label) in audiences(v, people) {

@@ -1,5 +1,7 @@
-//! How often a waiting page polls. The node sets the interval; `polling.js` adds the jitter.
+//! How often a waiting page polls, and for what. The node sets the interval; `polling.js` adds the jitter.
 
+use firstcome_api_types::brief::offer_version;
+use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::SaleBody;
 
@@ -9,9 +11,14 @@ use crate::visit::Visit;
 /// A whole page costs more than a poll of the API.
 const PAGE_SECONDS_MIN: u32 = 5;
 
-/// The seconds between two polls of a sale.
-pub(super) fn seconds(v: &Visit, sale: &SaleBody) -> u32 {
-    v.host.poll_seconds(rfc3339::parse(&sale.opens_at))
+/// The seconds between two polls of a sale with this many people in line.
+pub(super) fn seconds(v: &Visit, sale: &SaleBody, in_line: u32) -> u32 {
+    v.host.poll_seconds(rfc3339::parse(&sale.opens_at), in_line)
+}
+
+/// What a page compares with the sale's brief, to see whether it has to be read again.
+pub(super) fn version(v: &Visit, sale: &SaleBody, product: &ProductBody) -> String {
+    offer_version(sale, product.version, (v.shop.details.version, v.shop.pay_within_seconds))
 }
 
 /// The seconds between reloads of a page that changes at `until`. A page without script has no
@@ -19,5 +26,5 @@ pub(super) fn seconds(v: &Visit, sale: &SaleBody) -> u32 {
 pub(super) fn page_seconds(v: &Visit, until: Option<&str>) -> u32 {
     let until = until.and_then(rfc3339::parse);
     let left = until.and_then(|at| u32::try_from(at.get() / 1000 - sealed_form::now()).ok());
-    v.host.poll_seconds(until).min(left.unwrap_or(u32::MAX)).max(PAGE_SECONDS_MIN)
+    v.host.poll_seconds(until, 0).min(left.unwrap_or(u32::MAX)).max(PAGE_SECONDS_MIN)
 }

@@ -1,6 +1,7 @@
 //! The in-process API client: calls this node as the visitor, and refreshes the session.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use axum::body::Body;
 use axum::response::Response;
@@ -12,6 +13,7 @@ use firstcome_api_types::operation::{Call, Document, JSON, Request, Verb};
 use firstcome_api_types::session::{LoginBody, TokensBody};
 use firstcome_client::{Client, decode, encode};
 use firstcome_domain::command::RequestedLine;
+use firstcome_domain::{Millis, Revision};
 use firstcome_http::{AcceptTyped, BrowserTokens, Click, TypedBody};
 use http::{HeaderMap, header};
 use http_body_util::BodyExt as _;
@@ -99,6 +101,33 @@ impl Visit {
         request: Request<T>,
     ) -> Result<Arc<T>, PageError> {
         self.api(true).send_typed(request).await
+    }
+
+    /// Lets [`Self::read_own`] read from this node, if it has all that the browser has seen: in its
+    /// cookie, or at this revision.
+    pub(crate) async fn catch_up(&self, seen: u64) {
+        let seen = Revision::new(self.cookies.lock().seen.max(seen));
+        self.is_caught_up.store(self.host.catch_up(seen).await, Ordering::Relaxed);
+    }
+
+    /// Reads something of the logged-in user. After [`Self::catch_up`], the leader is asked only if
+    /// this node does not have it.
+    pub(crate) async fn read_own<T: Object>(
+        &self,
+        request: Request<T>,
+    ) -> Result<Arc<T>, PageError> {
+        if self.is_caught_up.load(Ordering::Relaxed) {
+            match self.send_typed(request.clone().local()).await {
+                Err(PageError::Refused(problem)) if problem.status == 404 => {}
+                answer => return answer,
+            }
+        }
+        self.send_typed(request).await
+    }
+
+    /// When the browser's access token expires.
+    pub(crate) fn login_ends_at(&self) -> Option<Millis> {
+        self.host.token_ends_at(self.cookies.lock().access.as_ref()?)
     }
 
     /// Gives a request the idempotency key of this request's form, if that has one.
@@ -267,6 +296,12 @@ impl Visit {
         }
         let response = self.host.call(request).await;
         if response.status().is_success() {
+            if token.is_some() && shows_entry(call) {
+                let revision = response.headers().get("x-revision");
+                let revision = revision.and_then(|it| it.to_str().ok()?.parse().ok());
+                let mut cookies = self.cookies.lock();
+                cookies.reached = cookies.reached.max(revision);
+            }
             Ok(response)
         } else {
             let wait = response.headers().get(header::RETRY_AFTER);
@@ -285,6 +320,12 @@ impl Visit {
             Err(PageError::Refused(Box::new(problem)))
         }
     }
+}
+
+/// Whether a call reads or changes an entry, or reads the order that one may have become.
+fn shows_entry(call: &Call) -> bool {
+    let operation = call.operation;
+    operation.path.contains("/waitlist-entries") || operation.name == op::get_order::OPERATION.name
 }
 
 async fn collect(response: Response) -> Result<Response<Bytes>, PageError> {

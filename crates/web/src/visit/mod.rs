@@ -3,6 +3,7 @@
 mod client;
 mod refusal;
 
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 
 use axum::body::Body;
@@ -43,7 +44,8 @@ pub(super) struct Visit {
     pub(super) priority: Option<Priority>,
     /// Whether its form is a click that has waited for the login.
     pub(super) is_resumed: bool,
-
+    /// Whether this node is known to have all that the browser has seen.
+    is_caught_up: AtomicBool,
     pub(super) shop: Arc<Profile>,
     peer: Option<PeerAddress>,
     method: Method,
@@ -102,7 +104,7 @@ impl Visit {
             host: Arc::clone(&pages.host),
             priority: None,
             is_resumed: false,
-
+            is_caught_up: AtomicBool::new(false),
             shop: pages.profile.current(),
             peer,
             method: parts.method,

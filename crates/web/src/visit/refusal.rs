@@ -143,6 +143,9 @@ fn for_everyone(v: &Visit, code: Code) -> Option<String> {
         Code::LoginRefused if v.form().contains_key("current_password") => {
             text!(v, "refusal-wrong-password")
         }
+        Code::EmailCodeInvalid if !v.path().starts_with("/password/") => {
+            text!(v, "refusal-wrong-code")
+        }
         Code::OutcomeUnknown => text!(v, "error-outcome-unknown"),
         Code::VersionMismatch => text!(v, "error-version-mismatch"),
         Code::PermissionDenied => text!(v, "error-permission-denied"),

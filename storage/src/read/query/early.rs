@@ -17,6 +17,6 @@ impl ReadView {
     /// See [`adds_rows`].
     #[inline(never)]
     pub fn adds_rows(&self, command: &Command) -> bool {
-        adds_rows(self, command)
+        adds_rows(self, command, self.applied().now)
     }
 }

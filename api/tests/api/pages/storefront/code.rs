@@ -6,6 +6,8 @@ use serde_json::{Value, json};
 use super::{BERLIN, nordkick, runner, set_profile, shop};
 use crate::accounts::{PASSWORD, code, login};
 use crate::clock::advance;
+use crate::mail::codes::{ask, codes};
+use crate::mail::{start_at, until};
 use crate::order_mails::Mail;
 use crate::pages::Browser;
 use crate::pages::orders::shop_at;
@@ -157,4 +159,41 @@ async fn the_login_asks_for_a_password_where_no_code_would_do() {
     ann.submit("/login/code", &[("email", EMAIL)]).await;
     ann.shows("data-code=\"code_login_off\"");
     ann.lacks("action=\"/login/code");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_page_names_the_wait_and_takes_a_code_when_it_is_opened_again() {
+    let (site, relay) = start_at(Level::KNOWN, |_| ()).await;
+    relay.stalls.send_replace(true);
+    ask(&site, "bo@example.com").await.is(202);
+    advance(&site, 150).await;
+    until("the API names the wait", async || {
+        ask(&site, "bo@example.com").await.is(202)["wait_seconds"].is_u64()
+    })
+    .await;
+    let mut ann = Browser::new(&site);
+    ann.open("/login").await;
+    ann.submit("/login/code", &[("email", EMAIL)]).await;
+    ann.shows(" minutes. It will still work when it arrives");
+    relay.stalls.send_replace(false);
+    let code = codes(&site, &relay, EMAIL).await.remove(0);
+    ann.open("/login/code").await;
+    ann.submit("/login/code-session", &[("email", EMAIL), ("code", "1234")]).await;
+    ann.shows("Check it and try again");
+    ann.submit("/login/code-session", &[("code", &code)]).await;
+    assert!(ann.cookies.contains_key("__Host-fc_at"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn beyond_its_mailboxs_limit_the_page_still_takes_a_code() {
+    let site = shop().await;
+    for tag in 0..5 {
+        ask(&site, &format!("ann+{tag}@example.com")).await.is(202);
+        advance(&site, 61).await;
+    }
+    let mut ann = Browser::new(&site);
+    ann.open("/login").await;
+    ann.submit("/login/code", &[("email", EMAIL)]).await;
+    ann.shows("comes only if ann@example.com has an account");
+    ann.shows("autocomplete=\"one-time-code\"");
 }

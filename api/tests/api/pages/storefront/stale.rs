@@ -47,6 +47,32 @@ async fn the_page_of_a_size_that_was_changed_leads_to_the_entry_that_counts() {
     ann.shows("You gave up your place");
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_room_asks_the_leader_only_if_its_node_lacks_what_the_buyer_has_seen() {
+    let site = nordkick().await;
+    let draw = json!({ "opens_at": site.instant(3_600_000), "opening": { "mode": "draw" } });
+    let (page, sizes) = sale_in_sizes(&site, draw).await;
+    let mut ann = Browser::of_customer(&site, 1);
+    ann.open(&page).await;
+    ann.submit("/places", &[("target", &sizes[0])]).await;
+    let (room, seen) = (ann.path.clone(), "__Host-fc_sn");
+    let asks = async |ann: &mut Browser<'_>, page: &str| {
+        let before = std::time::Instant::now();
+        ann.open(page).await;
+        assert_eq!(ann.status, 200);
+        site.node.is_current_since(before)
+    };
+    assert!(!asks(&mut ann, &room).await);
+    assert!(asks(&mut ann, &format!("{room}?revision=999999999")).await);
+    ann.cookies.insert(seen.to_owned(), "999999999".to_owned());
+    assert!(asks(&mut ann, &room).await);
+    assert!(!asks(&mut ann, &room).await, "a revision that the cluster never had is forgotten");
+
+    let before: u64 = ann.cookies[seen].parse().unwrap();
+    ann.send(&format!("{room}/removal"), "next=/legal/none").await;
+    assert!(ann.cookies[seen].parse::<u64>().unwrap() > before, "the redirect names the write");
+}
+
 /// Story: the button of a second tab led to an error page, for an order that was paid.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn buttons_of_an_old_order_page_lead_to_the_order_as_it_is() {

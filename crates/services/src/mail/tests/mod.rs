@@ -164,7 +164,7 @@ async fn a_connection_that_the_server_is_tired_of_is_replaced_at_once() {
         mailer.send(EFFECT, &letter()).await.unwrap();
     }
     assert_eq!(server.seen.lock().connections, 3);
-    assert_eq!(mailer.capacity(), Capacity::Connections(16));
+    assert_eq!(mailer.capacity(), Capacity::Connections(64));
 }
 
 #[tokio::test(start_paused = true)]
@@ -315,7 +315,7 @@ async fn starttls_is_required() {
     let error = error_of(&options).await;
     assert_eq!(facts(&error), ("smtp_no_starttls", false, Cause::Setup));
     // Neither the password nor the mail went over the wire.
-    assert_eq!(server.seen.lock().commands, ["EHLO shop.example"]);
+    assert_eq!(server.seen.lock().commands, ["EHLO shop.example", "QUIT"]);
 }
 
 #[tokio::test]

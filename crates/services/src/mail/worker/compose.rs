@@ -67,6 +67,7 @@ impl MailWorker {
             Notice::AlreadyRegistered => Template::AlreadyRegistered,
             Notice::PasswordChanged => Template::PasswordChanged,
             Notice::Admin(what) => Template::Admin(what),
+            Notice::UsePassword if !user.is_active() => return Err(ComposeError::Obsolete),
             Notice::UsePassword => Template::UsePassword,
             Notice::SessionReuse => Template::SessionReuse,
             Notice::SecondFactorChanged => Template::SecondFactorChanged,

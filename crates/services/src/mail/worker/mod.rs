@@ -15,7 +15,7 @@ use std::time::Duration;
 use firstcome_domain::command::{Attempt, EffectReport};
 use firstcome_domain::effect::{Effect, Lane, Priority};
 use firstcome_domain::kernel::version::Level;
-use firstcome_domain::{Action, Actor, Command, EffectId, Outcome, View as _};
+use firstcome_domain::{Action, Actor, Command, EffectId, Feature, Outcome, View as _};
 use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
@@ -25,17 +25,20 @@ use tokio::time::{Instant, sleep};
 
 use self::compose::ComposeError;
 use crate::after_restore::runs_effects;
-use crate::mail::{Capacity, MailError, Mailer};
+use crate::mail::{Capacity, Email, MailError, Mailer};
 use crate::mailings::walk_mailings;
 use crate::outbound::breaker::wait_ms;
 
 /// How often the leader looks for new mail, unless an attempt ends sooner.
 const PERIOD: Duration = Duration::from_millis(250);
+/// How often idle connections are looked at.
+const IDLE_PERIOD: Duration = Duration::from_secs(1);
 /// Sending pauses while this many results are unrecorded, because the next leader would send those
 /// mails again.
 const UNSETTLED_MAX: usize = 128;
 /// How long a mail waits after an attempt that does not count.
 const REQUEUE_WAIT: Duration = Duration::from_millis(500);
+const REQUEUE_WAIT_MAX: Duration = Duration::from_secs(2);
 /// How long a held mail waits. The mailer's breaker decides when it is really tried.
 const HELD_WAIT_MS: i64 = 1_000;
 /// How long a parked mail waits at most: longer than the breaker pauses, so that others get a turn.
@@ -63,8 +66,8 @@ impl std::fmt::Debug for MailWorker {
 enum Next {
     /// The cluster records it.
     Report(Attempt),
-    /// The attempt does not count: the mail keeps its position, and is skipped for a moment.
-    Requeue,
+    /// The attempt does not count: the mail keeps its position, and is skipped for this long.
+    Requeue(Duration),
     /// Like `Requeue`, but the mail is skipped until the hold ends, or for [`PARKED_TIME`].
     Park,
 }
@@ -78,9 +81,19 @@ impl MailWorker {
 
     /// Sends mail and advances mailings for as long as the node runs. Never returns.
     pub async fn run(&self) {
-        let per_day =
-            u32::try_from(self.mailer.configured().notices_per_day).ok().filter(|most| *most > 0);
-        tokio::join!(self.send(), walk_mailings(self.node.clone(), per_day));
+        let per_day = || {
+            u32::try_from(self.mailer.route().options.notices_per_day).ok().filter(|most| *most > 0)
+        };
+        tokio::join!(self.send(), self.close_idle(), walk_mailings(self.node.clone(), per_day));
+    }
+
+    async fn close_idle(&self) {
+        loop {
+            sleep(IDLE_PERIOD).await;
+            // The server may count a former leader's connections against the next one's limit.
+            let time = if runs_effects(&self.node) { Mailer::IDLE_TIME } else { Duration::ZERO };
+            self.mailer.close_idle(time).await;
+        }
     }
 
     async fn send(&self) {
@@ -88,11 +101,8 @@ impl MailWorker {
         let mut taken = BTreeSet::new();
         let (mut sending, mut settling) = (FuturesUnordered::new(), FuturesUnordered::new());
         loop {
-            if !runs_effects(&self.node) {
-                // Closes idle connections, which the server may count against the next leader's
-                // limit.
-                self.mailer.close_idle(Duration::ZERO);
-            } else if settling.len() < UNSETTLED_MAX && matches!(self.keyring.follow(), Ok(true)) {
+            let has_room = runs_effects(&self.node) && settling.len() < UNSETTLED_MAX;
+            if has_room && matches!(self.keyring.follow(), Ok(true)) {
                 for effect in self.due(&taken, sending.len()) {
                     taken.insert(effect.id);
                     sending.push(async move { (self.attempt(&effect).await, effect) });
@@ -102,9 +112,7 @@ impl MailWorker {
                 biased;
                 Some(id) = settling.next() => drop(taken.remove(&id)),
                 Some((next, effect)) = sending.next() => settling.push(self.settle(effect, next)),
-                () = self.node.pause(PERIOD, |rows| rows.has_effects(Lane::Mail)) => {
-                    self.mailer.close_idle(Mailer::IDLE_TIME);
-                }
+                () = self.node.pause(PERIOD, |rows| rows.has_effects(Lane::Mail)) => {}
             }
         }
     }
@@ -114,21 +122,28 @@ impl MailWorker {
         use Priority::{Bulk, Normal, Urgent};
         // The queues in order. Each is a priority, whether its mails are held, and the limit on
         // mails in flight when it is served.
-        let queues = match self.mailer.capacity() {
+        let (capacity, one) = (self.mailer.capacity(), in_flight + 1);
+        let queues = match capacity {
             Capacity::Held => return Vec::new(),
             // Prefers a mail that was not refused yet: it shows best whether the server refuses
             // all.
-            Capacity::Probe => {
-                let one = in_flight + 1;
-                [
-                    (Urgent, false, one),
-                    (Normal, false, one),
-                    (Bulk, false, one),
-                    (Urgent, true, one),
-                    (Normal, true, one),
-                    (Bulk, true, one),
-                ]
-            }
+            Capacity::Probe => [
+                (Urgent, false, one),
+                (Normal, false, one),
+                (Bulk, false, one),
+                (Urgent, true, one),
+                (Normal, true, one),
+                (Bulk, true, one),
+            ],
+            // What the limit allows next must not go to mass mail.
+            Capacity::ProbeOfLimit => [
+                (Urgent, false, one),
+                (Normal, false, one),
+                (Urgent, true, one),
+                (Normal, true, one),
+                (Bulk, false, one),
+                (Bulk, true, one),
+            ],
             Capacity::Connections(all) => {
                 // Slow notices must leave a connection for the next code.
                 let most = if all > 2 { all - 1 } else { all };
@@ -149,8 +164,12 @@ impl MailWorker {
                 let room = limit.saturating_sub(in_flight + due.len());
                 if room > 0 {
                     let ids = rows.due_mails(priority, is_held, now, taken.len() + room);
-                    let free = ids.into_iter().filter(|id| !taken.contains(id)).take(room);
-                    due.extend(free.filter_map(|id| rows.get::<Effect>(id)));
+                    let mut free: Vec<_> =
+                        ids.into_iter().filter(|id| !taken.contains(id)).take(room).collect();
+                    if priority == Bulk && matches!(capacity, Capacity::Connections(_)) {
+                        free.truncate(self.mailer.room_for_bulk(free.len()));
+                    }
+                    due.extend(free.into_iter().filter_map(|id| rows.get::<Effect>(id)));
                 }
             }
             due
@@ -160,16 +179,19 @@ impl MailWorker {
 
     async fn attempt(&self, effect: &Effect) -> Next {
         let email = match self.compose(effect) {
-            Ok(email) => email,
+            Ok(email) => Email { is_bulk: effect.priority() == Some(Priority::Bulk), ..email },
             Err(ComposeError::Obsolete) => {
                 tracing::debug!(effect = %effect.id, "a mail is dropped: it is out of date");
                 return Next::Report(Attempt::Done);
             }
             Err(ComposeError::Failed(code)) => return failed(code),
             Err(ComposeError::KeyMissing) => return retry("key_missing", backoff_ms(effect)),
-            Err(ComposeError::ReadFailed) => return Next::Requeue,
+            Err(ComposeError::ReadFailed) => return Next::Requeue(REQUEUE_WAIT),
         };
         match self.mailer.send(&effect.id.to_string(), &email).await {
+            Ok(()) if self.node.level().has(Feature::LastingCodes) => {
+                Next::Report(Attempt::Sent(self.node.log_time()))
+            }
             Ok(()) => Next::Report(Attempt::Done),
             Err(error) => self.after_error(effect, &error),
         }
@@ -179,7 +201,9 @@ impl MailWorker {
         // A failure that is not this mail's fault is recorded only once it holds all mail.
         if error.retry_in.is_some() || error.is_hold() && !self.is_held() {
             tracing::debug!(effect = %effect.id, "a mail is put back: {error}");
-            return Next::Requeue;
+            return Next::Requeue(
+                error.retry_in.unwrap_or_default().clamp(REQUEUE_WAIT, REQUEUE_WAIT_MAX),
+            );
         }
         tracing::warn!(effect = %effect.id, attempts = effect.attempts, "a mail was not sent: {error}");
         if error.permanent {
@@ -209,7 +233,7 @@ impl MailWorker {
     /// Ends when the mail may be taken again.
     async fn settle(&self, effect: Arc<Effect>, next: Next) -> EffectId {
         match next {
-            Next::Requeue => sleep(REQUEUE_WAIT).await,
+            Next::Requeue(wait) => sleep(wait).await,
             Next::Park => {
                 let until = Instant::now() + PARKED_TIME;
                 while self.is_held() && Instant::now() < until {

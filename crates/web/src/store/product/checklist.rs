@@ -1,6 +1,7 @@
 //! What a buyer can do before the opening, so that one click is all that is left.
 
 use firstcome_api_types::product::ProductBody;
+use firstcome_domain::Millis;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -38,7 +39,7 @@ pub(super) fn section(
     let names = offer.option_names();
     let chosen_text = |value: &str| format!("{names}: {value}");
     html! {
-        section #ready {
+        section #ready data-login-ends=[buyer.and_then(|_| v.login_ends_at()).map(Millis::get)] {
             h2 { (text!(v, "ready-heading")) }
             ul {
                 li.done[buyer.is_some()] data-step="login" {

@@ -136,7 +136,8 @@ fn size(
     html! {
         label.size {
             input type="radio" name="target" value=(variant.id) required checked[is_chosen]
-                data-gone[variant.is_gone] data-queued[offer.is_queued(variant.id)] data-costs=[costs];
+                data-gone[variant.is_gone] data-queued[offer.is_queued(variant.id)] data-costs=[costs]
+                data-position=(variant.position);
             span { (variant.label()) } " "
             @if has_own_price { small { (money(v, variant.price)) } " " }
             small data-stock=(variant.id) data-live[offer.sale.is_none_or(|sale| sale.opening.is_draw())] {

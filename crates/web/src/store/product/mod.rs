@@ -9,6 +9,7 @@ mod costs;
 pub(super) mod draw;
 mod forms;
 pub(super) mod gallery;
+mod live;
 mod offer;
 
 use firstcome_api_types::op;
@@ -110,12 +111,12 @@ async fn sale_page(
     let country = buyer.and_then(|it| it.country.as_deref());
     let country = country.unwrap_or_else(|| v.shop.home_country().code());
     let refresh = polling::page_seconds(v, offer.entries_open_at.or(Some(&sale.opens_at)));
-    let prices = [&sale.price].into_iter().chain(sale.variants.iter().map(|it| &it.price));
-    let prices: Vec<_> = prices.map(|price| price.amount.to_string()).collect();
+    let is_over = matches!(sale.state, SaleState::Closed | SaleState::Discontinued);
+    let version = polling::version(v, sale, product);
     // Timing does not matter in a draw, so its page polls the cached page instead of an event stream.
     let panel = html! {
-        div.offer data-sale=[(!is_draw).then_some(&sale.id)] data-live=[is_draw.then(|| offer.version())]
-            data-state=(sale.state) data-opens-at=(sale.opens_at) data-prices=(prices.join(",")) data-poll=(polling::seconds(v, sale))
+        div.offer data-sale=[(!is_draw).then_some(&sale.id)] data-live=[is_draw.then(|| offer.version(&version))]
+            data-state=(sale.state) data-opens-at=(sale.opens_at) data-version=(version) data-poll=(polling::seconds(v, sale, 0))
             data-left=(text!(v, "stock-left", count = "{}")) data-plenty=(text!(v, "stock-in-stock"))
             data-low=(text!(v, "stock-almost-gone")) data-none=(text!(v, "catalogue-sold-out")) {
             h1 { (sale.title) }
@@ -125,22 +126,17 @@ async fn sale_page(
             @if offer.is_collecting() { (draw::timing(v, sale)) p { (text!(v, "draw-explained")) } }
             @else if is_early { (opening(v, sale)) }
             p.standing hidden[is_early] data-live[is_draw] data-every=[is_draw.then_some(refresh)] {
-                @if sale.called_off_at.is_some() { span.state.is-closed { (text!(v, "sale-called-off")) } }
-                @else { (state(v, if is_early { &SaleState::Open } else { &sale.state })) }
-                @if CURRENT.contains(&sale.state) {
-                    " " span.stock aria-live=[(!is_draw).then_some("polite")] data-stock { (stock_text(v, &sale.stock)) }
+                (live::badge(v, sale))
+                " " span.stock aria-live=[(!is_draw).then_some("polite")] data-stock {
+                    @if CURRENT.contains(&sale.state) { (stock_text(v, &sale.stock)) }
                 }
             }
-            @if matches!(sale.state, SaleState::Scheduled | SaleState::Open | SaleState::SoldOut) {
-                @if is_draw && !is_early && offer.must_wait() { p { (text!(v, "draw-entries-closed")) } }
-                (forms::all(v, product, &offer, country))
-                (conditions::section(v, product, &offer, buyer))
-            }
+            (live::forms(v, (sale, product), &offer, (buyer, country)))
             @if is_draw || (!is_early && waitlist::has_room(sale)) { (draw::links(v, sale)) }
             (costs::section(v, product, &offer, country))
             @if is_early && !is_draw { (checklist::section(v, product, &offer, buyer)) }
-            @if let Some(closes_at) = sale.closes_at.as_ref().filter(|_| CURRENT.contains(&sale.state)) {
-                p.hint { (fill(&text!(v, "catalogue-closes-at", time = SLOT), &time(v, closes_at))) }
+            @if let Some(closes_at) = sale.closes_at.as_ref().filter(|_| !is_over) {
+                p.hint data-until-over { (fill(&text!(v, "catalogue-closes-at", time = SLOT), &time(v, closes_at))) }
             }
         }
     };
@@ -175,24 +171,15 @@ fn opening(v: &Visit, sale: &SaleBody) -> Markup {
     }
 }
 
-fn state(v: &Visit, state: &SaleState) -> Markup {
-    let text = match state {
-        SaleState::Open => text!(v, "catalogue-on-sale"),
-        SaleState::Paused => text!(v, "catalogue-paused-for-moment"),
-        SaleState::SoldOut => text!(v, "catalogue-sold-out"),
-        _ => text!(v, "catalogue-this-sale-is-over"),
-    };
-    html! { span.state.{ "is-" (state) } { (text) } }
-}
-
 /// The page of the general stock. `sales` are the sales that have units of the product.
 fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
     let offer = Offer::of_product(product, sales).choosing(chosen(v).as_deref());
     let is_offered = product.status != Availability::Discontinued && !product.sale_only;
     let country = v.shop.home_country().code();
     // The script replaces the forms only when this changes.
-    let sizes = offer.variants.iter().map(|it| if it.is_gone { '0' } else { '1' });
-    let version = format!("{}-{is_offered}-{}", product.status, sizes.collect::<String>());
+    let sales_shown: Vec<_> = sales.iter().map(|sale| polling::version(v, sale, product)).collect();
+    let shop = (v.shop.details.version, v.shop.pay_within_seconds);
+    let version = offer.version(&(product.version, &product.status, shop, sales_shown));
     let panel = html! {
         div.offer data-live=(version) {
             h1 { (product.name) }
@@ -208,7 +195,7 @@ fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
                 @else if product.sale_only { (text!(v, "catalogue-sale-only")) }
                 @else if product.status == Availability::Available {
                     @if offer.variants.is_empty() { (stock_text(v, &product.stock)) }
-                } @else if sales.is_empty() { (state(v, &SaleState::SoldOut)) }
+                } @else if sales.is_empty() { (live::state(v, &SaleState::SoldOut)) }
             }
             @if is_offered {
                 (forms::all(v, product, &offer, country))

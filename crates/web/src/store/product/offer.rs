@@ -1,5 +1,7 @@
 //! What a page offers: a sale or general stock, each with or without variants.
 
+use std::fmt;
+
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
@@ -17,6 +19,7 @@ use crate::url;
 use crate::visit::Visit;
 
 /// A sale, or the general stock of a product.
+#[derive(Clone)]
 pub(in crate::store) struct Offer<'a> {
     /// `sal_...` or `prd_...`
     pub(super) id: &'a str,
@@ -33,9 +36,12 @@ pub(in crate::store) struct Offer<'a> {
 }
 
 /// One size, or whatever else the options name.
+#[derive(Clone)]
 pub(super) struct Variant<'a> {
     /// The id that an order names.
     pub(super) id: &'a str,
+    /// Among all variants, those that are no longer offered included.
+    pub(super) position: usize,
     product_id: &'a str,
     options: &'a Options,
     pub(super) price: &'a MoneyBody,
@@ -47,9 +53,11 @@ pub(super) struct Variant<'a> {
 
 impl<'a> Offer<'a> {
     pub(in crate::store) fn of_sale(sale: &'a SaleBody) -> Self {
-        let offered = sale.variants.iter().filter(|it| it.state != SaleState::Discontinued);
-        let variants = offered.map(|it| Variant {
+        let offered =
+            sale.variants.iter().zip(0..).filter(|(it, _)| it.state != SaleState::Discontinued);
+        let variants = offered.map(|(it, position)| Variant {
             id: &it.sale_id,
+            position,
             product_id: &it.product_id,
             options: &it.options,
             price: &it.price,
@@ -79,9 +87,14 @@ impl<'a> Offer<'a> {
                     .iter()
                     .any(|it| it.product_id == id && it.state != SaleState::SoldOut)
         };
-        let offered = product.variants.iter().filter(|it| it.status != Availability::Discontinued);
-        let variants = offered.map(|it| Variant {
+        let offered = product
+            .variants
+            .iter()
+            .zip(0..)
+            .filter(|(it, _)| it.status != Availability::Discontinued);
+        let variants = offered.map(|(it, position)| Variant {
             id: &it.id,
+            position,
             product_id: &it.id,
             options: &it.options,
             price: &it.price,
@@ -163,14 +176,17 @@ impl<'a> Offer<'a> {
         self.is_sold_out || are_taken
     }
 
-    /// Changes when the forms of a sale do. The script replaces them only then.
-    pub(super) fn version(&self) -> String {
-        let sale = self.sale.map(|sale| {
-            let terms = (&sale.price, sale.per_customer_limit, sale.pay_within_seconds);
-            (&sale.state, &sale.opens_at, &sale.access, &sale.called_off_at, terms)
-        });
-        let sizes: Vec<_> = self.variants.iter().map(|it| (it.id, it.is_gone, it.price)).collect();
-        let parts = format!("{:?}", (sale, sizes, self.entries_open_at, &self.queued));
+    /// The offer as it would be with or without free units.
+    pub(super) fn supposing(&self, is_sold_out: bool) -> Self {
+        Self { is_sold_out, queued: Vec::new(), ..self.clone() }
+    }
+
+    /// Changes when the forms or the `terms` do. The script replaces the offer only then.
+    pub(super) fn version(&self, terms: &impl fmt::Debug) -> String {
+        let sale = self.sale.map(|sale| (&sale.state, &sale.called_off_at));
+        let sizes = self.variants.iter().map(|it| (it.id, it.options, it.is_gone, it.price));
+        let sizes: Vec<_> = sizes.collect();
+        let parts = format!("{:?}", (terms, sale, sizes, self.entries_open_at, &self.queued));
         format!("{:x}", xxh3_64(parts.as_bytes()))
     }
 

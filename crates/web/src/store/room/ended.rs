@@ -41,7 +41,7 @@ pub(in crate::store) fn removal(v: &Visit, entry: &WaitlistEntryBody) -> Option<
 }
 
 async fn turn(v: &Visit, id: &str) -> Result<(String, Markup), PageError> {
-    let order = v.send(op::get_order(id)).await?;
+    let order = v.read_own(op::get_order(id)).await?;
     if order.status != OrderStatus::PaymentPending {
         let link = html! {
             @if order.status == OrderStatus::Canceled && order.reason == Some(OrderEnd::ByStaff) {

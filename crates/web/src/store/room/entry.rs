@@ -27,7 +27,7 @@ pub(super) struct Entry {
 
 impl Entry {
     async fn load(v: &Visit, id: &str) -> Result<Self, PageError> {
-        let body = v.send_typed(op::get_waitlist_entry(id)).await?;
+        let body = v.read_own(op::get_waitlist_entry(id)).await?;
         let line = body.sale_id.clone().ok_or(PageError::NotFound)?;
         let sale = load::whole_sale(v, &line).await?;
         Ok(Self { body, line, sale })
@@ -40,14 +40,9 @@ impl Entry {
         if named.body.status != WaitlistEntryStatus::Left {
             return Ok(named);
         }
-        match own_in(v, &named.sale).await? {
-            Some(other)
-                if other.status != WaitlistEntryStatus::Left
-                    && other.revision > named.body.revision =>
-            {
-                Self::load(v, &other.id).await
-            }
-            _ => Ok(named),
+        match own_in(v, &named.sale, Some(named.body.revision)).await? {
+            Some(other) => Self::load(v, &other).await,
+            None => Ok(named),
         }
     }
 
@@ -82,26 +77,29 @@ pub(in crate::store) fn receipt_of(entry: &WaitlistEntryBody) -> Option<String> 
     Some(format!("{:#}\n", json!({ "id": id, "sale_id": entry.sale_id, "draw": draw })))
 }
 
-/// The buyer's entry in a whole sale.
+/// The id of the buyer's entry in a whole sale. With `after`, only one that is newer than that revision
+/// and was not left.
 pub(super) async fn own_in(
     v: &Visit,
     sale: &SaleBody,
-) -> Result<Option<WaitlistEntryBody>, PageError> {
-    let is_own = |entry: &WaitlistEntryBody| {
+    after: Option<u64>,
+) -> Result<Option<String>, PageError> {
+    let is_own = |entry: &&WaitlistEntryBody| {
         let line = entry.sale_id.as_ref();
         line == Some(&sale.id) || sale.variants.iter().any(|it| line == Some(&it.sale_id))
     };
     for status in ["waiting", "ended"] {
         let entries = op::list_waitlist_entries().query("limit", 100).query("status", status);
-        let entries = v.send(entries).await?;
+        let entries = v.read_own(entries).await?;
         // Prefer an entry that was not given up for another size.
         let own = entries
             .data
-            .into_iter()
+            .iter()
             .filter(is_own)
             .min_by_key(|it| it.status == WaitlistEntryStatus::Left);
-        if own.is_some() {
-            return Ok(own);
+        if let Some(own) = own {
+            let replaces = |after| own.status != WaitlistEntryStatus::Left && own.revision > after;
+            return Ok(after.is_none_or(replaces).then(|| own.id.clone()));
         }
     }
     Ok(None)

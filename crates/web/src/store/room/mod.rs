@@ -1,7 +1,8 @@
 //! The waiting room: the page of one entry in a sale with a draw or an admission rate.
 //!
-//! It reads the entry once. `room.js` then polls the response that the whole sale shares, and
-//! reloads this page only when the draw has happened or the buyer's turn may have come.
+//! It reads the entry once, from this node. `room.js` then polls the response that the whole sale
+//! shares, and reloads this page only when the offer has changed, the draw has happened or the
+//! buyer's turn may have come.
 
 mod ended;
 mod entry;
@@ -34,6 +35,7 @@ const CHANGE_UNTIL_MS: i64 = 10_000;
 
 /// Shows an entry.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
+    v.catch_up(v.query_param("revision").and_then(|it| it.parse().ok()).unwrap_or(0)).await;
     let entry = match Entry::current(v, id).await {
         Err(error) if error.is_missing() => return withdrawn::show(v, id).await,
         entry => entry?,
@@ -43,8 +45,11 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
     let product = load::product(v, &entry.sale.product_id).await?;
     let is_waiting = entry.is_waiting();
-    let (title, content) =
-        if is_waiting { waiting::view(v, &entry).await? } else { ended::view(v, &entry).await? };
+    let (title, content) = if is_waiting {
+        waiting::view(v, &entry, &product).await?
+    } else {
+        ended::view(v, &entry).await?
+    };
     let body = html! {
         article.product.room {
             (gallery::of(v, &product))
@@ -59,7 +64,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         @if is_waiting { script type="module" src=(assets::path("room.js")) {} }
     };
     Ok(Page::Html(HtmlPage {
-        refresh_seconds: is_waiting.then(|| polling::seconds(v, &entry.sale).max(REFRESH_SECONDS)),
+        refresh_seconds: is_waiting
+            .then(|| polling::seconds(v, &entry.sale, 0).max(REFRESH_SECONDS)),
         refresh_to: Some(url::place(id)),
         ..HtmlPage::new(title, body)
     }))
@@ -89,9 +95,9 @@ fn notice(v: &Visit) -> Markup {
 /// Redirects from a sale to the buyer's entry in it, or to that entry's check if `rest` is `/check`.
 pub(super) async fn find(v: &Visit, id: &str, rest: &str) -> Result<Page, PageError> {
     let sale = load::whole_sale(v, id).await?;
-    if let Some(entry) = entry::own_in(v, &sale).await? {
+    if let Some(entry) = entry::own_in(v, &sale, None).await? {
         let notice = v.query_string(&["notice"]).replacen('&', "?", 1);
-        return Ok(Page::Redirect(format!("{}{rest}{notice}", url::place(&entry.id))));
+        return Ok(Page::Redirect(format!("{}{rest}{notice}", url::place(&entry))));
     }
     let title = text!(v, "draw-no-entry");
     let body = html! {

@@ -2,6 +2,7 @@
 //! they apply.
 
 use firstcome_api_types::op;
+use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::words::{DrawRandomness, DrawState, SaleState};
 use firstcome_i18n::text;
@@ -18,7 +19,11 @@ use crate::url;
 use crate::visit::Visit;
 
 /// The title, and the content with its heading.
-pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), PageError> {
+pub(super) async fn view(
+    v: &Visit,
+    entry: &Entry,
+    product: &ProductBody,
+) -> Result<(String, Markup), PageError> {
     let path = op::get_line(&entry.sale.id).local().target();
     let lines = load::lines(v, &entry.sale).await?;
     let line = lines.lines.iter().find(|it| it.sale_id == entry.line).ok_or(PageError::NotFound)?;
@@ -31,7 +36,8 @@ pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), P
     let content = html! {
         div data-follow=(path) data-line=(entry.line) data-opens-at=(entry.sale.opens_at)
             data-receipt=[receipt_of(&entry.body).filter(|_| is_undrawn)]
-            data-undrawn[is_undrawn] data-poll=(polling::seconds(v, &entry.sale)) data-place=[place] {
+            data-undrawn[is_undrawn] data-poll=(polling::seconds(v, &entry.sale, lines.waiting()))
+            data-version=(polling::version(v, &entry.sale, product)) data-place=[place] {
             h1 { (title) }
             @if entry.body.on_offer {
                 p.waiting data-when="paused" hidden[lines.state != SaleState::Paused] { (text!(v, "room-paused")) }

@@ -25,7 +25,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             h1 { (title) }
             (removal(v, &entry).unwrap_or_default())
             @if is_waiting {
-                p.waiting { (text!(v, "waitlist-not-on-offer")) }
+                p.waiting data-again=(REFRESH_SECONDS) { (text!(v, "waitlist-not-on-offer")) }
                 (waitlist::lower_form(v, &entry, &url::place(id)))
                 details { (waiting::leave_for_good(v, id)) }
             } @else if let Some(order) = &entry.order_id {

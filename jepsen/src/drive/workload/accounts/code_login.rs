@@ -154,7 +154,7 @@ impl Scenario for CodeLogin {
             },
             (Step::Confirm, _) => self.confirm(context, replies),
             (Step::Ask, _) if all_never(replies) => self.ask(context),
-            // A request without an answer is not repeated: a second code would void the first.
+            // A request without an answer is not repeated: nobody would know which code was used.
             (Step::Ask, _) => {
                 self.mail_until = mail_until(context.now, replies.first());
                 self.mail(context)

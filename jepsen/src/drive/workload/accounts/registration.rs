@@ -87,7 +87,7 @@ impl Registration {
                 self.send(Step::Verify, context.send(account::verify(&self.person.email)))
             }
             Step::Verify if all_never(replies) => self.again(Step::Begin),
-            // A request without an answer is not repeated: a second code would void the first.
+            // A request without an answer is not repeated: nobody would know which code was used.
             Step::Verify => {
                 self.step = Step::Mail;
                 self.mail_until = mail_until(context.now, replies.first());

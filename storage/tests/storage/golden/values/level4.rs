@@ -13,6 +13,7 @@ pub(crate) fn all() -> Values {
     add_row(all, &connection);
     add_row(all, &invitations);
     add_row(all, &acme);
+    add_row(all, &issued_codes());
     let notices = Service::ALL.map(AdminNotice::ConnectionChanged).into_iter();
     let notices =
         notices.chain([AdminNotice::PaymentInstructionsChanged, AdminNotice::HostJoined(190)]);

@@ -1,0 +1,93 @@
+//! The event stream of a sale.
+
+use std::sync::Arc;
+
+use firstcome_api_types::op;
+use firstcome_domain::sale::{Phase, Sale};
+use firstcome_domain::{SaleId, View as _};
+use firstcome_services::sale_feed::{self, SaleState};
+use tokio::sync::watch;
+use tokio::time::{Instant, timeout_at};
+
+use super::catalogue::{READ, is_staff, missing, visible};
+use crate::openapi::spec::{Form, parameter};
+use crate::pipeline::call::Call;
+use crate::problem::Problem;
+use crate::response::stream;
+use crate::response::success::ApiResponse;
+use crate::route::table::routes;
+
+routes! {
+    with { ..READ }
+
+    /// Streams what happens to a sale, as server-sent events: its stock, and when it opens, sells
+    /// out or closes. The first event shows how it is now. After 15 quiet seconds comes the event
+    /// `heartbeat`, with `{}` as its data.
+    watch_sale {
+        is_cacheable: false,
+        is_direct: true,
+        query: &[parameter(
+            "view",
+            Form::Words(&["full", "brief"]),
+            "`brief`: each event is named `brief`, and has a `SaleBrief` as its data. Default `full`.",
+        )],
+    } => events;
+}
+
+/// A client that reconnects and is up to date gets no event until something changes.
+async fn events(call: Call) -> Result<ApiResponse, Problem> {
+    let (id, staff): (SaleId, _) = (call.id()?, is_staff(&call));
+    let is_brief = call.query.word("view", &[("full", false), ("brief", true)])?.unwrap_or(false);
+    let read = call.read(|view| visible(view, view.get::<Sale>(id)?.product, staff)).await?;
+    read.value.ok_or_else(|| missing("sale"))?;
+    let updates =
+        call.app.options.sale_feed.watch(&call.app.node, id).ok_or_else(|| missing("sale"))?;
+    let place = call.app.streams.enter(call.caller, call.address)?;
+    let last_id = call.last_event_id().and_then(|id| id.parse().ok());
+    let watcher = Watcher { updates, is_brief, last_id, seen: None };
+    let body = stream::body(place, watcher, async |mut it| Some((it.next().await?, it)));
+    Ok(ApiResponse::stream(call.route, stream::MEDIA, body))
+}
+
+struct Watcher {
+    updates: watch::Receiver<SaleState>,
+    is_brief: bool,
+    /// The revision that the client had when it connected.
+    last_id: Option<u64>,
+    /// The phase and the data that it has now.
+    seen: Option<(Phase, Arc<str>)>,
+}
+
+impl Watcher {
+    /// The next event or heartbeat; `None` when the node stops.
+    async fn next(&mut self) -> Option<String> {
+        let quiet_until = Instant::now() + stream::HEARTBEAT;
+        loop {
+            if let Some(event) = self.news() {
+                return Some(event);
+            }
+            match timeout_at(quiet_until, self.updates.changed()).await {
+                Ok(changed) => changed.ok()?,
+                Err(_) => return Some(stream::heartbeat_event()),
+            }
+        }
+    }
+
+    fn news(&mut self) -> Option<String> {
+        let state = self.updates.borrow_and_update();
+        let (id, data) =
+            (state.revision.get(), if self.is_brief { &state.brief } else { &state.full });
+        let before = self.seen.replace((state.phase, Arc::clone(data)));
+        if self.last_id.is_some_and(|last| id <= last)
+            || before.as_ref().is_some_and(|it| it.1 == *data)
+        {
+            return None;
+        }
+        let name = sale_feed::event_name(before.map(|it| it.0), state.phase);
+        Some(stream::event_of_json(
+            &id.to_string(),
+            if self.is_brief { "brief" } else { name },
+            data,
+        ))
+    }
+}

@@ -1,0 +1,157 @@
+//! Codes behind a relay that makes them wait.
+
+use firstcome_domain::kernel::version::Level;
+use serde_json::json;
+
+use super::relay::Relay;
+use super::{none_waits, start, start_at, until};
+use crate::accounts::{PASSWORD, post};
+use crate::clock::advance;
+use crate::site::{Reply, Site};
+
+const ANN: &str = "ann@example.com";
+
+pub(crate) async fn ask(site: &Site, email: &str) -> Reply {
+    post(site, "/v1/auth/sign-in-codes", &json!({ "email": email })).send().await
+}
+
+async fn enter(site: &Site, email: &str, code: &str) -> u16 {
+    post(site, "/v1/auth/code-logins", &json!({ "email": email, "code": code })).send().await.status
+}
+
+/// The codes in the subjects of an address's mails, once all mail has left.
+pub(crate) async fn codes(site: &Site, relay: &Relay, email: &str) -> Vec<String> {
+    none_waits(site).await;
+    let subjects = relay.subjects.lock();
+    let own = subjects.iter().filter(|(to, _)| to == email);
+    own.filter_map(|(_, subject)| Some(subject.rsplit_once(": ")?.1.to_owned())).collect()
+}
+
+/// Asks a minute from now, and returns the newest code.
+async fn next_code(site: &Site, relay: &Relay, email: &str) -> String {
+    advance(site, 61).await;
+    ask(site, email).await.is(202);
+    codes(site, relay, email).await.pop().unwrap()
+}
+
+#[tokio::test]
+async fn a_code_lasts_ten_minutes_from_its_mail_and_two_hours_at_most() {
+    for (waits, then, status) in
+        [(1800, 590, 200), (1800, 601, 400), (7000, 150, 200), (7000, 201, 400)]
+    {
+        let (site, relay) = start().await;
+        relay.stalls.send_replace(true);
+        ask(&site, ANN).await.is(202);
+        until("the relay has it", async || !relay.received.lock().is_empty()).await;
+        advance(&site, waits).await;
+        relay.stalls.send_replace(false);
+        let code = codes(&site, &relay, ANN).await.remove(0);
+        advance(&site, then).await;
+        assert_eq!(enter(&site, ANN, &code).await, status, "{waits} s and {then} s");
+    }
+}
+
+#[tokio::test]
+async fn asking_again_queues_nothing_and_reveals_no_account() {
+    let (site, relay) = start().await;
+    let boss = json!({ "email": "boss@example.com", "password": PASSWORD, "name": "B", "phone": "01012345678" });
+    site.post("/v1/admin/bootstrap").token(&site.admin()).json(&boss).send().await.is(201);
+    relay.stalls.send_replace(true);
+    for _ in 0..8 {
+        for (path, email) in [
+            ("/v1/auth/sign-in-codes", ANN),
+            ("/v1/auth/sign-in-codes", "boss@example.com"),
+            ("/v1/auth/email-verifications", "bo@example.com"),
+            ("/v1/auth/password-resets", "boss@example.com"),
+        ] {
+            post(&site, path, &json!({ "email": email })).send().await.is(202);
+        }
+        advance(&site, 61).await;
+    }
+    relay.stalls.send_replace(false);
+    let [code] = &codes(&site, &relay, ANN).await[..] else { panic!("one code") };
+    assert_eq!(relay.accepted.lock().len(), 4);
+    assert_eq!(enter(&site, ANN, code).await, 200);
+    next_code(&site, &relay, ANN).await;
+}
+
+#[tokio::test]
+async fn each_code_works_once_and_a_wrong_try_counts_against_all() {
+    let (site, relay) = start().await;
+    let (first, second) =
+        (next_code(&site, &relay, ANN).await, next_code(&site, &relay, ANN).await);
+    for (code, status) in [(&first, 200), (&first, 400), (&second, 200)] {
+        assert_eq!(enter(&site, ANN, code).await, status);
+    }
+    let third = next_code(&site, &relay, ANN).await;
+    for _ in 0..3 {
+        enter(&site, ANN, &first).await;
+    }
+    let fourth = next_code(&site, &relay, ANN).await;
+    for _ in 0..2 {
+        enter(&site, ANN, &first).await;
+    }
+    assert_eq!((enter(&site, ANN, &third).await, enter(&site, ANN, &fourth).await), (400, 200));
+}
+
+#[tokio::test]
+async fn a_code_that_strangers_have_killed_is_not_sent_and_blocks_no_other() {
+    let (site, relay) = start_at(Level::KNOWN, |it| it.mail.connections = 1).await;
+    relay.stalls.send_replace(true);
+    for email in ["bo@example.com", ANN] {
+        ask(&site, email).await.is(202);
+    }
+    for _ in 0..5 {
+        enter(&site, ANN, "00000000").await;
+    }
+    advance(&site, 61).await;
+    ask(&site, ANN).await.is(202);
+    relay.stalls.send_replace(false);
+    let [code] = &codes(&site, &relay, ANN).await[..] else { panic!("one code") };
+    assert_eq!(enter(&site, ANN, code).await, 200);
+}
+
+#[tokio::test]
+async fn other_spellings_keep_no_account_out_and_the_answers_are_those_without_one() {
+    let (site, relay) = start().await;
+    assert_eq!(enter(&site, ANN, &next_code(&site, &relay, ANN).await).await, 200);
+    advance(&site, 3600).await;
+    for tag in 0..5 {
+        advance(&site, 61).await;
+        for name in ["ann", "bo"] {
+            ask(&site, &format!("{name}+{tag}@example.com")).await.is(202);
+        }
+    }
+    let mut sent = 1;
+    for (wait, problem) in [(1, "code_too_soon"), (61, "code_too_many")] {
+        advance(&site, wait).await;
+        for email in [ANN, "bo@example.com"] {
+            ask(&site, email).await.is_problem(429, problem);
+        }
+        let hers = codes(&site, &relay, ANN).await;
+        for _ in 0..5 {
+            enter(&site, "ann+1@example.com", "00000000").await;
+        }
+        assert_eq!(enter(&site, ANN, &hers[sent]).await, 200);
+        sent += 1;
+    }
+    for _ in 0..4 {
+        advance(&site, 61).await;
+        ask(&site, ANN).await.is_problem(429, "code_too_many");
+        none_waits(&site).await;
+    }
+    assert_eq!(codes(&site, &relay, ANN).await.len(), 6, "she has five an hour of her own");
+    assert!(codes(&site, &relay, "bo@example.com").await.is_empty());
+}
+
+#[tokio::test]
+async fn a_code_from_before_the_upgrade_works_after_it() {
+    let (site, relay) = start_at(Level::THIRD, |_| ()).await;
+    crate::second_factor::patch(&site, "settings", &json!({ "code_login": true })).await;
+    let (voided, kept) = (next_code(&site, &relay, ANN).await, next_code(&site, &relay, ANN).await);
+    site.post("/v1/cluster/upgrade/finalizations").token(&site.admin()).send().await.is(201);
+    let new = next_code(&site, &relay, ANN).await;
+    for (code, status) in [(&voided, 400), (&kept, 200), (&kept, 400), (&new, 200)] {
+        assert_eq!(enter(&site, ANN, code).await, status);
+    }
+}

@@ -1,0 +1,119 @@
+//! What an open page needs to keep up with its sale, in as few bytes as a crowd can afford.
+
+use firstcome_domain::product::Product;
+use firstcome_domain::sale::Sale;
+use firstcome_domain::{Millis, View};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::sale::{SaleBody, SaleContext};
+use crate::stock::StockBody;
+use crate::words::{SaleState, StockLevel};
+
+/// A sale in brief, as the public sees it.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = SaleBrief)]
+pub struct SaleBrief {
+    /// As the sale's, or `called_off`.
+    #[schema(example = "sold_out")]
+    pub state: String,
+    /// Changes with the sale's times, prices and terms, its product, and the shop's profile. Read
+    /// those again when it does.
+    #[schema(example = "5f1c9a7e03b2d648")]
+    pub offer_version: String,
+    /// What is left of the whole sale.
+    pub left: Option<Left>,
+    /// The same for each of its `variants`, in their order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub variants: Vec<Option<Left>>,
+    /// The positions of the variants whose free units are kept for their line; 0 for a sale without.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub queued: Vec<usize>,
+}
+
+/// The available units, or their level, as far as the sale discloses them.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(untagged)]
+#[schema(as = UnitsLeft)]
+pub enum Left {
+    Units(u64),
+    Level(StockLevel),
+}
+
+impl Left {
+    fn of(state: &SaleState, stock: &StockBody) -> Option<Self> {
+        if matches!(state, SaleState::SoldOut | SaleState::Discontinued) {
+            return Some(Self::Units(0));
+        }
+        let units = stock.numbers.map(|it| Self::Units(it.available));
+        units.or_else(|| stock.level.clone().map(Self::Level))
+    }
+}
+
+impl SaleBrief {
+    /// Reads a sale, also one of a draft.
+    pub fn read(view: &impl View, sale: &Sale, now: Millis) -> Option<Self> {
+        let product = view.get::<Product>(sale.product)?.row.version;
+        let shop = (view.shop().row.version, view.settings().pay_within_ms / 1000);
+        SaleContext::read(view, sale, now, true, |context| {
+            let body = SaleBody::of(&SaleContext { staff: false, ..*context });
+            let lines = context.variants.iter().map(|it| it.pool.waiting);
+            let lines = lines.chain(context.variants.is_empty().then_some(context.pool.waiting));
+            let is_managed = sale.extra.admission.is_managed();
+            let queued = lines.enumerate().filter(|(_, waiting)| is_managed && *waiting > 0);
+            let is_called_off = body.called_off_at.is_some();
+            Self {
+                state: if is_called_off { "called_off" } else { body.state.as_str() }.to_owned(),
+                offer_version: offer_version(&body, product, shop),
+                left: Left::of(&body.state, &body.stock),
+                variants: body.variants.iter().map(|it| Left::of(&it.state, &it.stock)).collect(),
+                queued: queued.map(|(position, _)| position).collect(),
+            }
+        })
+    }
+}
+
+/// A hash of all that a sale offers, without its state and stock. It takes the version of its product,
+/// and the version of the shop's profile with the default seconds to pay.
+pub fn offer_version(sale: &SaleBody, product: u64, shop: (u64, i64)) -> String {
+    let SaleBody {
+        title,
+        price,
+        opens_at,
+        closes_at,
+        per_customer_limit,
+        pay_within_seconds,
+        disclosure,
+        waitlist,
+        opening,
+        admit_per_second,
+        access,
+        variants,
+        // Named, so that a new field has to be put on one side or the other.
+        object: _,
+        id: _,
+        product_id: _,
+        follows_product: _,
+        called_off_at: _,
+        limit_by: _,
+        paused: _,
+        state: _,
+        stock: _,
+        parent_id: _,
+        version: _,
+        created_at: _,
+        updated_at: _,
+        revision: _,
+    } = sale;
+    let variants = variants
+        .iter()
+        .map(|it| (&it.sale_id, &it.options, &it.price, it.state == SaleState::Discontinued));
+    let shown = (
+        (title, price, variants.collect::<Vec<_>>(), disclosure),
+        (opens_at, closes_at, opening, admit_per_second),
+        (per_customer_limit, pay_within_seconds, waitlist, access),
+        (product, shop),
+    );
+    format!("{:016x}", xxh3_64(&serde_json::to_vec(&shown).unwrap_or_default()))
+}

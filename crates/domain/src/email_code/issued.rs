@@ -1,0 +1,86 @@
+//! The codes that are out for an address. From level 4 on, each lives by itself, and its ten minutes
+//! begin when its mail leaves.
+
+use serde::{Deserialize, Serialize};
+
+use super::row::{ATTEMPTS_MAX, CodePurpose, EmailCode, EmailCodeKey, Sends};
+use crate::kernel::id::EffectId;
+use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
+use crate::kernel::value::{EmailIndex, Millis, RowStamp, constant_time_eq};
+use crate::kernel::version::Versioned;
+
+/// How long after its request a code can be used, however long its mail waits.
+pub const CODE_LIFE_MAX_MS: i64 = 2 * 60 * 60 * 1000;
+
+/// One row per purpose and exact address.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct IssuedCodes {
+    /// What they are for.
+    pub purpose: CodePurpose,
+    /// Whose address.
+    pub email: EmailIndex,
+    /// Oldest first. Dead ones go with the next request.
+    pub codes: Vec<IssuedCode>,
+    /// The requests for this very address.
+    pub sends: Sends,
+    /// Version and stamps.
+    pub row: RowStamp,
+}
+
+/// One code.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct IssuedCode {
+    /// Its MAC, or SHA-256 of the secret. Zero if the address got a notice in place of a code.
+    pub mac: [u8; 32],
+    /// Wrong tries since its request.
+    pub attempts: u32,
+    /// When it expires; set to the instant of use once it was used.
+    pub expires_at: Millis,
+    /// Its mail, until that has left.
+    pub mail: Option<EffectId>,
+}
+
+impl IssuedCode {
+    /// Whether it can be tried.
+    pub fn is_live(&self, now: Millis) -> bool {
+        now < self.expires_at && self.attempts < ATTEMPTS_MAX
+    }
+
+    pub(super) fn accepts(&self, mac: &[u8; 32], now: Millis) -> bool {
+        self.is_live(now) && constant_time_eq(&self.mac, mac)
+    }
+}
+
+indexes! {
+    /// Rows by the instant at which they can be dropped.
+    IssuedCodesByEnd(1125, "issued_codes_by_end", IndexKind::Stored): (Millis, EmailCodeKey);
+    /// Rows by the mails of their unsent codes. Only half of a mail's id fits into the key.
+    IssuedCodesByMail(1126, "issued_codes_by_mail", IndexKind::Stored): (u64, EmailCodeKey);
+}
+
+/// The random half.
+pub(super) fn half(mail: EffectId) -> u64 {
+    u64::try_from(mail.get() & u128::from(u64::MAX)).unwrap_or(0)
+}
+
+impl Versioned for IssuedCodes {}
+
+impl Row for IssuedCodes {
+    const TABLE: TableId = TableId(128);
+    const NAME: &'static str = "issued_codes";
+    type Key = EmailCodeKey;
+
+    fn key(&self) -> EmailCodeKey {
+        EmailCode::key_of((self.purpose, self.email))
+    }
+
+    stamped!(row);
+
+    fn index(&self, rows: &mut IndexRows) {
+        let ends = self.codes.iter().map(|code| code.expires_at);
+        rows.add::<IssuedCodesByEnd>((ends.fold(self.sends.over_at(), Millis::max), self.key()));
+        for mail in self.codes.iter().filter_map(|code| code.mail) {
+            rows.add::<IssuedCodesByMail>((half(mail), self.key()));
+        }
+    }
+}

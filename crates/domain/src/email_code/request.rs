@@ -1,0 +1,184 @@
+//! Requesting a code: the limits, and which mail goes out.
+
+use std::sync::Arc;
+
+use super::command::EmailCodeRequest;
+use super::issued::{CODE_LIFE_MAX_MS, IssuedCode, IssuedCodes};
+use super::life;
+use super::row::{CODE_LIFE_MS, CodePurpose, EmailCode, RESEND_AFTER_MS, SENDS_MAX, Sends};
+use crate::draft::Draft;
+use crate::effect::row::{Effect, Mail, Notice};
+use crate::effect::rules as effect;
+use crate::field;
+use crate::kernel::feature::Feature;
+use crate::kernel::value::{EmailIndex, Millis, RowStamp, SEALED_BYTES_MAX};
+use crate::outcome::{Done, Refusal};
+use crate::user::find::by_email;
+use crate::user::row::User;
+use crate::view::View;
+
+/// A code is not sent with less time than this to type it.
+const TIME_TO_TYPE_MS: i64 = 60 * 1000;
+
+/// Queues a code. For a sign-up or a change of address, an address that has an account gets a notice
+/// instead; for a password reset, an address without an account gets nothing. The outcome is the same
+/// in all cases. An existing proof stays valid, because anybody can request a code.
+pub(crate) fn request<V: View>(
+    draft: &mut Draft<'_, V>,
+    command: &EmailCodeRequest,
+) -> Result<Done, Refusal> {
+    request_for(draft, command, command.email)
+}
+
+/// Like `request`, for an `address` whose requests are counted with those of others, under
+/// `command.email`.
+pub(crate) fn request_for<V: View>(
+    draft: &mut Draft<'_, V>,
+    command: &EmailCodeRequest,
+    address: EmailIndex,
+) -> Result<Done, Refusal> {
+    field::require(command.letter.0.len() <= SEALED_BYTES_MAX, "", "too_long")?;
+    let before = draft.get::<EmailCode>(EmailCode::key_of((command.purpose, command.email)));
+    let owner = by_email(draft.base(), address).and_then(|id| draft.get::<User>(id));
+    let request = Request { command, address, before, owner };
+    let sends = Sends::next(request.before.as_deref().map(EmailCode::sends), draft.now());
+    let is_fresh = draft.get::<Effect>(command.effect).is_none();
+    let lasts = draft.has(Feature::LastingCodes);
+    // The refusal is the same for everybody, but strangers must not keep an account's owner out.
+    if lasts && sends.is_err() && is_fresh && request.is_of_account() {
+        request.issue(draft, false);
+    }
+    let sends = sends?;
+    if !is_fresh {
+        return Err(Refusal::IdInUse);
+    }
+    if command.purpose == CodePurpose::PasswordReset && request.owner.is_none() {
+        return Ok(Done::Accepted);
+    }
+    if !lasts {
+        request.replace(draft, sends);
+    } else if !request.is_repeat(draft) {
+        let row = request.before.as_deref().cloned();
+        let row = row.unwrap_or_else(|| EmailCode::blank(command.purpose, command.email));
+        draft.put(row.with_sends(sends));
+        request.issue(draft, true);
+    }
+    Ok(Done::Accepted)
+}
+
+impl Sends {
+    /// Counts one more request, if the limits allow it.
+    fn next(before: Option<Self>, now: Millis) -> Result<Self, Refusal> {
+        let first = Self { last_at: now, counted_from: now, count: 1 };
+        let Some(before) = before else { return Ok(first) };
+        let next = before.last_at.plus(RESEND_AFTER_MS);
+        if now < next {
+            return Err(Refusal::CodeTooSoon { until: next });
+        }
+        if before.over_at() <= now {
+            return Ok(first);
+        }
+        if before.count >= SENDS_MAX {
+            return Err(Refusal::CodeTooMany { until: before.over_at() });
+        }
+        Ok(Self { last_at: now, count: before.count.saturating_add(1), ..before })
+    }
+}
+
+struct Request<'c> {
+    command: &'c EmailCodeRequest,
+    address: EmailIndex,
+    /// The row that counts the requests.
+    before: Option<Arc<EmailCode>>,
+    owner: Option<Arc<User>>,
+}
+
+impl Request<'_> {
+    /// Whether the address gets the code.
+    fn is_sent(&self) -> bool {
+        let owner = self.owner.as_deref();
+        match self.command.purpose {
+            CodePurpose::SignUp | CodePurpose::EmailChange => owner.is_none(),
+            CodePurpose::SignIn => owner.is_none_or(User::takes_codes),
+            CodePurpose::PasswordReset => owner.is_some_and(User::is_active),
+        }
+    }
+
+    /// Whether it asks for the sign-in code of an existing account.
+    fn is_of_account(&self) -> bool {
+        self.command.purpose == CodePurpose::SignIn && self.owner.is_some() && self.is_sent()
+    }
+
+    /// What the owner is told if they do not get the code.
+    const fn notice(&self) -> Option<Notice> {
+        match self.command.purpose {
+            CodePurpose::SignUp | CodePurpose::EmailChange => Some(Notice::AlreadyRegistered),
+            CodePurpose::SignIn => Some(Notice::UsePassword),
+            CodePurpose::PasswordReset => None,
+        }
+    }
+
+    fn letter(&self, expires_at: Millis) -> Mail {
+        Mail::Letter { sealed: self.command.letter.clone(), expires_at }
+    }
+
+    fn issued<V: View>(&self, draft: &mut Draft<'_, V>) -> Option<Arc<IssuedCodes>> {
+        draft.get::<IssuedCodes>(EmailCode::key_of((self.command.purpose, self.address)))
+    }
+
+    /// Whether the request that was counted last was for this address too, and its mail still waits.
+    /// A code that only an account got must not make one, or the count would reveal the account.
+    fn is_repeat<V: View>(&self, draft: &mut Draft<'_, V>) -> bool {
+        let counted_at = self.before.as_ref().map(|row| row.sent_at);
+        self.issued(draft).is_some_and(|row| {
+            counted_at == Some(row.sends.last_at) && life::has_unsent(draft, &row)
+        })
+    }
+
+    /// Adds the code to those of the address, unless one is unsent or the address has had enough.
+    fn issue<V: View>(&self, draft: &mut Draft<'_, V>, is_counted: bool) {
+        let (command, now, before) = (self.command, draft.now(), self.issued(draft));
+        if let Some(row) = before.as_ref().filter(|row| life::has_unsent(draft, row)) {
+            if is_counted {
+                let sends = Sends { last_at: now, ..row.sends };
+                draft.put(IssuedCodes { sends, ..(**row).clone() });
+            }
+            return;
+        }
+        let Ok(sends) = Sends::next(before.as_ref().map(|row| row.sends), now) else { return };
+        let expires_at = now.plus(CODE_LIFE_MAX_MS);
+        // A notice waits in place of the code, so that later requests get the same answers.
+        let (mac, mail) = match (self.is_sent(), &self.owner, self.notice()) {
+            (true, ..) => (command.mac, self.letter(expires_at.plus(-TIME_TO_TYPE_MS))),
+            (false, Some(user), Some(notice)) => ([0; 32], Mail::Notice { user: user.id, notice }),
+            (false, ..) => return,
+        };
+        effect::mail(draft, command.effect, mail);
+        let earlier = before.iter().flat_map(|row| &row.codes).filter(|code| code.is_live(now));
+        let new = IssuedCode { mac, attempts: 0, expires_at, mail: Some(command.effect) };
+        draft.put(IssuedCodes {
+            purpose: command.purpose,
+            email: self.address,
+            codes: earlier.copied().chain([new]).collect(),
+            sends,
+            row: RowStamp::default(), // The draft sets it.
+        });
+    }
+
+    /// Below level 4, the code replaces the previous one, and its ten minutes begin now.
+    fn replace<V: View>(&self, draft: &mut Draft<'_, V>, sends: Sends) {
+        let (command, now) = (self.command, draft.now());
+        // A code that is not sent expires at once, but the request still counts.
+        let expires_at = if self.is_sent() { now.plus(CODE_LIFE_MS) } else { now };
+        let proof = self.before.as_ref().and_then(|row| row.proof);
+        let row = EmailCode::blank(command.purpose, command.email).with_sends(sends);
+        draft.put(EmailCode { mac: command.mac, expires_at, proof, ..row });
+        if self.is_sent() {
+            effect::mail(draft, command.effect, self.letter(expires_at));
+        } else if let (Some(user), Some(notice)) = (&self.owner, self.notice())
+            && (user.is_active() || notice != Notice::UsePassword)
+        {
+            effect::notify(draft, user.id, notice);
+        }
+    }
+}

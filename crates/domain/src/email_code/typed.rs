@@ -1,0 +1,82 @@
+//! Judging a code that somebody has typed.
+
+use super::issued::IssuedCodes;
+use super::life;
+use super::row::{CodePurpose, EmailCode, EmailCodeKey};
+use crate::draft::Draft;
+use crate::kernel::value::{EmailIndex, Millis};
+use crate::outcome::Refusal;
+use crate::seeded::accounts as seeded;
+use crate::view::View;
+
+/// The MAC of what was typed, and the rows that may have it.
+#[derive(Clone, Copy, Debug)]
+pub struct TypedCode {
+    /// The [`EmailCode`] that counts the requests. It has the code that was requested below level 4.
+    pub(super) counted: EmailCodeKey,
+    /// The [`IssuedCodes`] of the address.
+    issued: EmailCodeKey,
+    mac: [u8; 32],
+}
+
+impl TypedCode {
+    /// For an address whose requests are counted by themselves.
+    pub const fn of(purpose: CodePurpose, address: EmailIndex, mac: [u8; 32]) -> Self {
+        Self::counted_under(purpose, address, address, mac)
+    }
+
+    /// For an address whose requests are counted under another hash.
+    pub const fn counted_under(
+        purpose: CodePurpose,
+        counted: EmailIndex,
+        address: EmailIndex,
+        mac: [u8; 32],
+    ) -> Self {
+        let counted = EmailCode::key_of((purpose, counted));
+        Self { counted, issued: EmailCode::key_of((purpose, address)), mac }
+    }
+
+    /// Whether it is a live code of the address.
+    pub fn is_right(&self, view: &impl View, now: Millis) -> bool {
+        self.is_among(view.get(self.counted).as_deref(), view.get(self.issued).as_deref(), now)
+    }
+
+    /// Like `is_right`, within a decision.
+    pub(crate) fn holds<V: View>(&self, draft: &mut Draft<'_, V>) -> bool {
+        let (counted, issued) = (draft.get(self.counted), draft.get(self.issued));
+        self.is_among(counted.as_deref(), issued.as_deref(), draft.now())
+    }
+
+    fn is_among(&self, old: Option<&EmailCode>, issued: Option<&IssuedCodes>, now: Millis) -> bool {
+        old.is_some_and(|row| row.is_live(now) && row.matches(&self.mac))
+            || issued.is_some_and(|row| row.codes.iter().any(|code| code.accepts(&self.mac, now)))
+    }
+
+    /// Refuses a wrong code. That counts against every live code of the address, on all nodes.
+    pub(crate) fn require<V: View>(&self, draft: &mut Draft<'_, V>) -> Result<(), Refusal> {
+        if self.holds(draft) {
+            return Ok(());
+        }
+        let (now, tried) =
+            (draft.now(), |attempts: u32| attempts.saturating_add(seeded::one_try()));
+        if let Some(old) = draft.get::<EmailCode>(self.counted).filter(|row| row.is_live(now)) {
+            draft.put(EmailCode { attempts: tried(old.attempts), ..(*old).clone() });
+        }
+        life::change(draft, self.issued, |code| code.attempts = tried(code.attempts));
+        Err(Refusal::CodeInvalid)
+    }
+
+    /// Expires the code. Its row stays, because it counts the requests.
+    pub(crate) fn use_up<V: View>(&self, draft: &mut Draft<'_, V>) {
+        let now = draft.now();
+        let old = draft.get::<EmailCode>(self.counted);
+        if let Some(old) = old.filter(|row| row.is_live(now) && row.matches(&self.mac)) {
+            draft.put(EmailCode { expires_at: now, ..(*old).clone() });
+        }
+        life::change(draft, self.issued, |code| {
+            if code.accepts(&self.mac, now) {
+                code.expires_at = now;
+            }
+        });
+    }
+}

@@ -1,0 +1,101 @@
+//! Keeps mass mail from using up a relay's quota again, once the relay has reported a limit.
+//!
+//! The relay does not say what its quota is. But if it took N mails in the time before an outage, and
+//! the outage lasted as long, it allows about N in that time. Mass mail then gets half of that rate,
+//! and twice as much after each such time without a limit.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+/// How many accepted mails are remembered.
+const HISTORY_MAX: usize = 4096;
+/// The quota to assume if the relay was at its limit from the start.
+const ASSUMED_QUOTA: u32 = 50;
+/// Unused turns lapse after this time.
+const BURST: Duration = Duration::from_millis(250);
+/// A shorter gap between two mails limits nothing.
+const GAP_MIN: Duration = Duration::from_millis(1);
+
+/// The rate of mass mail.
+#[derive(Default)]
+pub(super) struct Pacer {
+    accepted: VecDeque<Instant>,
+    limited_since: Option<Instant>,
+    pace: Option<Pace>,
+}
+
+#[derive(Clone, Copy)]
+struct Pace {
+    since: Instant,
+    /// The longest outage, which stands for the period of the quota.
+    period: Duration,
+    gap: Duration,
+    next_at: Instant,
+}
+
+impl Pacer {
+    /// Whether the relay has reported a limit, and accepted nothing since.
+    pub(super) const fn is_limited(&self) -> bool {
+        self.limited_since.is_some()
+    }
+
+    pub(super) fn limited(&mut self, now: Instant) {
+        self.limited_since.get_or_insert(now);
+    }
+
+    /// Records a successful attempt that started at `began`.
+    pub(super) fn accepted(&mut self, began: Instant, now: Instant) {
+        if let Some(since) = self.limited_since.take_if(|since| *since < began) {
+            let outage = now - since;
+            let before = self.accepted.iter().filter(|at| **at + outage >= since).count();
+            let quota = u32::try_from(before).ok().filter(|count| *count > 0);
+            let gap = 2 * outage / quota.unwrap_or(ASSUMED_QUOTA);
+            let period = self.pace.map_or(outage, |pace| pace.period.max(outage));
+            self.pace = Some(Pace { since: now, period, gap, next_at: now + gap });
+        }
+        if self.accepted.len() == HISTORY_MAX {
+            self.accepted.pop_front();
+        }
+        self.accepted.push_back(now);
+    }
+
+    /// How many of `wanted` mails may start now. They count as started.
+    pub(super) fn take(&mut self, wanted: usize, now: Instant) -> usize {
+        if let Some(pace) = &mut self.pace {
+            while pace.gap >= GAP_MIN && pace.since + pace.period <= now {
+                (pace.since, pace.gap) = (pace.since + pace.period, pace.gap / 2);
+            }
+        }
+        self.pace.take_if(|pace| pace.gap < GAP_MIN);
+        let Some(pace) = &mut self.pace else { return wanted };
+        pace.next_at = pace.next_at.max(now.checked_sub(BURST).unwrap_or(now));
+        let mut granted = 0;
+        while granted < wanted && pace.next_at <= now {
+            (granted, pace.next_at) = (granted + 1, pace.next_at + pace.gap);
+        }
+        granted
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn after_a_limit_mass_mail_gets_half_of_the_quota_and_more_while_all_is_well() {
+        let (mut pacer, start) = (Pacer::default(), Instant::now());
+        let at = |seconds| start + Duration::from_secs(seconds);
+        assert_eq!(pacer.take(64, at(0)), 64);
+        (0..50).for_each(|_| pacer.accepted(at(0), at(1)));
+        pacer.limited(at(1));
+        assert!(pacer.is_limited());
+        pacer.accepted(at(3600), at(3601));
+        let mut in_hour = |hour: u64| {
+            (0..3600).map(|s| pacer.take(64, at(3601 + hour * 3600 + s))).sum::<usize>()
+        };
+        assert_eq!([in_hour(0), in_hour(1), in_hour(2)], [24, 50, 100]);
+        assert_eq!(pacer.take(64, at(100_000)), 64);
+    }
+}

@@ -1,0 +1,110 @@
+//! How long a new code waits for the mail before it.
+//!
+//! Any node can tell from its rows: it counts the urgent mails, and how many of those that it counted
+//! last time have left since.
+
+use std::time::Duration;
+
+use firstcome_domain::effect::{Effect, Priority};
+use firstcome_domain::{Millis, View as _};
+use firstcome_raft::Node;
+use firstcome_storage::query::ReadView;
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+/// How long an estimate is kept.
+const PERIOD: Duration = Duration::from_secs(2);
+/// A shorter wait is not mentioned, and a longer one is rounded up to a multiple of this.
+const STEP_SECONDS: u64 = 20;
+
+/// The estimate of one node.
+#[derive(Default)]
+pub struct CodeWait(Mutex<Option<(Instant, Estimate)>>);
+
+#[derive(Clone, Copy, Default)]
+struct Estimate {
+    at: Millis,
+    queued: u64,
+    /// The time between two mails in microseconds, once a queue was seen to move.
+    gap_us: Option<u64>,
+    seconds: u64,
+}
+
+/// The urgent mails at one instant.
+#[derive(Clone, Copy)]
+struct Queue {
+    all: u64,
+    /// Those that the last estimate had counted.
+    old: u64,
+    oldest_ms: i64,
+}
+
+impl CodeWait {
+    /// The wait in seconds, unless it is short.
+    pub fn seconds(&self, node: &Node) -> Option<u32> {
+        let mut kept = self.0.lock();
+        if kept.is_none_or(|(at, _)| at.elapsed() >= PERIOD) {
+            let (last, now) = (kept.map(|it| it.1).unwrap_or_default(), node.log_time());
+            let queue = node.read(|rows| Queue::read(rows, last.at, now)).ok()?;
+            *kept = Some((Instant::now(), last.next(queue, now)));
+        }
+        let seconds = kept.map(|it| it.1.seconds).filter(|seconds| *seconds >= STEP_SECONDS)?;
+        seconds.next_multiple_of(STEP_SECONDS).try_into().ok()
+    }
+}
+
+impl Queue {
+    fn read(rows: &ReadView, before: Millis, now: Millis) -> Self {
+        let due = |is_held, until, most| rows.due_mails(Priority::Urgent, is_held, until, most);
+        let count = |is_held, until| due(is_held, until, usize::MAX).len() as u64;
+        let first = |is_held| rows.get::<Effect>(due(is_held, now, 1).pop()?);
+        let since = [first(false).map(|it| it.next_at), first(true).map(|it| it.row.created.now)];
+        let held = count(true, Millis::MAX);
+        Self {
+            all: count(false, now) + held,
+            old: count(false, before) + held,
+            oldest_ms: since.into_iter().flatten().min().map_or(0, |at| now.get() - at.get()),
+        }
+    }
+}
+
+impl Estimate {
+    fn next(self, queue: Queue, now: Millis) -> Self {
+        let elapsed_us = u64::try_from(now.get() - self.at.get()).unwrap_or(0).saturating_mul(1000);
+        // If all of them have left, the relay may have been idle for part of the time.
+        let seen = elapsed_us.checked_div(self.queued.saturating_sub(queue.old));
+        let gap_us = match (self.gap_us, seen.filter(|_| queue.old > 0)) {
+            (Some(before), Some(seen)) => Some(before.midpoint(seen)),
+            (before, seen) => seen.or(before),
+        };
+        let by_rate = queue.all.saturating_mul(gap_us.unwrap_or(0)) / 1_000_000;
+        // A queue that does not move has no rate, but an age.
+        let by_age = u64::try_from(queue.oldest_ms / 1000).unwrap_or(0);
+        let seconds =
+            if seen.is_some() && gap_us.is_some() { by_rate } else { by_rate.max(by_age) };
+        Self { at: now, queued: queue.all, gap_us, seconds }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_wait_is_the_length_by_the_rate_or_the_age_of_a_queue_that_stands() {
+        let mut estimate = Estimate::default();
+        let waits = [
+            (2, 10_000, 0, 2),
+            (4, 19_900, 9_900, 4),
+            (6, 19_800, 19_800, 6),
+            (600, 19_800, 19_800, 600),
+            (1_200, 1, 0, 0),
+        ]
+        .map(|(at, all, old, oldest)| {
+            let queue = Queue { all, old, oldest_ms: oldest * 1000 };
+            estimate = estimate.next(queue, Millis::new(at * 1000));
+            estimate.seconds
+        });
+        assert_eq!(waits, [2, 398, 396, 600, 0]);
+    }
+}

@@ -1,0 +1,88 @@
+//! The parts of a sale's page that depend on its state. A page with an event stream also has those of
+//! the other states, so that `sale.js` can switch without a request.
+
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::words::SaleState;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::checklist::Buyer;
+use super::offer::Offer;
+use super::{conditions, forms};
+use crate::visit::Visit;
+
+/// Which forms a page has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Forms {
+    Buy,
+    Wait,
+}
+
+impl Forms {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Buy => "buy",
+            Self::Wait => "wait",
+        }
+    }
+}
+
+fn state_text(v: &Visit, state: &SaleState) -> String {
+    match state {
+        SaleState::Open => text!(v, "catalogue-on-sale"),
+        SaleState::Paused => text!(v, "catalogue-paused-for-moment"),
+        SaleState::SoldOut => text!(v, "catalogue-sold-out"),
+        _ => text!(v, "catalogue-this-sale-is-over"),
+    }
+}
+
+/// A state as a badge.
+pub(super) fn state(v: &Visit, state: &SaleState) -> Markup {
+    html! { span.state.{ "is-" (state) } { (state_text(v, state)) } }
+}
+
+/// The badge of a sale. Before the opening it is hidden, and ready for that.
+pub(super) fn badge(v: &Visit, sale: &SaleBody) -> Markup {
+    let shown = if sale.state == SaleState::Scheduled { &SaleState::Open } else { &sale.state };
+    let is_live = !sale.opening.is_draw();
+    let (text, called_off) =
+        (|it| is_live.then(|| state_text(v, &it)), text!(v, "sale-called-off"));
+    html! {
+        span.state.{ "is-" (shown) } data-open=[text(SaleState::Open)] data-sold_out=[text(SaleState::SoldOut)]
+            data-paused=[text(SaleState::Paused)] data-closed=[text(SaleState::Closed)]
+            data-called_off=[is_live.then_some(&called_off)] {
+            @if sale.called_off_at.is_some() { (called_off) } @else { (state_text(v, shown)) }
+        }
+    }
+}
+
+/// The forms and the conditions. `country` is where a parcel would go.
+pub(super) fn forms(
+    v: &Visit,
+    (sale, product): (&SaleBody, &ProductBody),
+    offer: &Offer<'_>,
+    (buyer, country): (Option<&Buyer>, &str),
+) -> Markup {
+    let render = |offer: &Offer<'_>| {
+        html! { (forms::all(v, product, offer, country)) (conditions::section(v, product, offer, buyer)) }
+    };
+    let is_on = matches!(sale.state, SaleState::Scheduled | SaleState::Open | SaleState::SoldOut);
+    if sale.opening.is_draw() {
+        return html! { @if is_on {
+            @if !offer.is_collecting() && offer.must_wait() { p { (text!(v, "draw-entries-closed")) } }
+            (render(offer))
+        } };
+    }
+    let shown = is_on.then(|| if offer.must_wait() { Forms::Wait } else { Forms::Buy });
+    html! {
+        div data-forms=(shown.map_or("none", Forms::name)) { @if is_on { (render(offer)) } }
+        @if sale.state != SaleState::Closed {
+            @for forms in [Forms::Buy, Forms::Wait] {
+                template data-part=(forms.name()) {
+                    @if shown != Some(forms) { (render(&offer.supposing(forms == Forms::Wait))) }
+                }
+            }
+        }
+    }
+}
