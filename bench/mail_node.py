@@ -27,6 +27,9 @@ class MailServer(socketserver.ThreadingTCPServer):
         super().__init__(address, Dialogue)
         self.delay = delay
         self.accepted: list[tuple[str, float]] = []
+        # Recipients from the start of their mail on, and the sign-in codes of accepted mails.
+        self.named: set[str] = set()
+        self.codes: list[tuple[str, str]] = []
 
 
 class Dialogue(socketserver.StreamRequestHandler):
@@ -42,12 +45,18 @@ class Dialogue(socketserver.StreamRequestHandler):
                     continue
                 if line.startswith(b"RCPT"):
                     recipient = line.decode().split("<")[1].split(">")[0]
+                    self.server.named.add(recipient)
                 elif line.startswith(b"DATA"):
                     self.wfile.write(b"354 go ahead\r\n")
-                    if b".\r\n" not in self.rfile:
-                        return
+                    codes = []
+                    while (text := self.rfile.readline()) != b".\r\n":
+                        if not text:
+                            return
+                        if len(text) == 10 and text[:8].isdigit():
+                            codes.append((recipient, text[:8].decode()))
                     time.sleep(self.server.delay)
                     self.server.accepted.append((recipient, time.monotonic()))
+                    self.server.codes += codes
                 self.wfile.write(b"250 fine\r\n")
 
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Measures three nodes in turn with Redis and with a server that does nothing; prints the medians.
+"""Measures three nodes in turn with Redis, etcd and a server that does nothing; prints the medians.
 
     bench/ratios.py target/release/firstcome [--rounds 5] [--seconds 3] [--only NAME,...] [--other BINARY]
 
-Needs cargo, wrk, redis-server, and the ports 7001, 8081 to 8083 and 9091 to 9093. Each run starts its
+Needs cargo, wrk, redis-server, etcd-server, and the ports 7001, 7011 to 7023, 8081 to 8083 and 9091 to 9093. Each run starts its
 servers anew, and has 64 connections; `forms`, `sold-out`, `entries`, `room`, `line` and `livez` have 500.
 `wrk` has no warm-up, and asks one node: the leader.
 """
@@ -35,6 +35,7 @@ RATIOS = [
     ("plain", "redis"),
     ("wrk", "redis"),
     ("one", "redis"),
+    ("wrk", "etcd"),
     ("sold-out", "livez"),
     ("wrk", "noop"),
     ("real", "plain"),
@@ -121,13 +122,36 @@ def wrk(url: str, seconds: int, script: str = "", connections: int = 64) -> Run:
     return Run(float(rate[1]), float(p99[1]) * {"us": 0.001, "ms": 1, "s": 1000}[p99[2]])
 
 
+@contextlib.contextmanager
+def redis() -> Iterator[list[str]]:
+    flags = ["--appendonly", "yes", "--appendfsync", "always", "--bind", "127.0.0.1", "--save", ""]
+    with server(7001, "redis-server", "--port", "7001", *flags):
+        yield []
+
+
+@contextlib.contextmanager
+def etcd() -> Iterator[list[str]]:
+    """Runs three nodes with their defaults. Yields the leader's address."""
+    clients, peers = ([f"http://127.0.0.1:{first + n}" for n in range(3)] for first in (7011, 7021))
+    members = ",".join(f"e{n}={url}" for n, url in enumerate(peers))
+    with contextlib.ExitStack() as stack:
+        for n in range(3):
+            flags = [f"--name=e{n}", f"--initial-cluster={members}"]
+            flags += [f"--{name}-client-urls={clients[n]}" for name in ("listen", "advertise")]
+            flags += [f"--{name}-peer-urls={peers[n]}" for name in ("listen", "initial-advertise")]
+            stack.enter_context(server(7021 + n, "etcd", *flags))
+        for url in clients:
+            until(partial(urllib.request.urlopen, f"{url}/health"))
+        leads = (url for url in clients if b"\netcd_server_is_leader 1" in urllib.request.urlopen(f"{url}/metrics").read())
+        yield [next(leads).removeprefix("http://")]
+
+
 def peer(peers: Path, store: str, seconds: int) -> Run:
     script = f"""wrk.method = "POST"
 wrk.headers["Content-Type"] = "application/json"
 wrk.headers["Authorization"] = "Bearer {output(peers, "token")}"
 wrk.body = '{{"sale":1,"quantity":1}}'"""
-    redis = ["redis-server", "--port", "7001", "--appendonly", "yes", "--appendfsync", "always"]
-    with server(7001, *redis, "--bind", "127.0.0.1", "--save", ""), server(8081, peers, store):
+    with (etcd if store == "etcd" else redis)() as arguments, server(8081, peers, store, *arguments):
         return wrk("http://127.0.0.1:8081/purchases", seconds, script)
 
 
@@ -283,7 +307,7 @@ def main() -> None:
     manifest = HERE / "peers/Cargo.toml"
     output("cargo", "build", "--release", "--locked", "--manifest-path", manifest, "--target-dir", build)
     rows: dict[str, Callable[[], Run]] = {
-        store: partial(peer, build / "release/peers", store, args.seconds) for store in ("redis", "noop")
+        store: partial(peer, build / "release/peers", store, args.seconds) for store in ("redis", "etcd", "noop")
     }
     for name, row in rows_of(args.binary, args.seconds, args.buyers).items():
         rows[name] = row

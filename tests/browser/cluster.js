@@ -51,9 +51,9 @@ const freeAddress = async () => `127.0.0.1:${await freePorts(1)}`;
 const doomed = new Set();
 
 class Node {
-  static async plan(name) {
+  static async plan(name, scheme) {
     const [api, peer] = [await freeAddress(), await freeAddress()];
-    return Object.assign(new Node(), { name, api, peer, url: `http://${api}` });
+    return Object.assign(new Node(), { name, api, peer, url: `${scheme}://${api}` });
   }
 
   start(...more) {
@@ -92,7 +92,7 @@ class Cluster {
 
   /** Adds a node to the settings. */
   async list(name) {
-    this.nodes.push(await Node.plan(name));
+    this.nodes.push(await Node.plan(name, this.settings.includes("tls.api") ? "https" : "http"));
     const nodes = this.nodes.map((it) => `{ name = "${it.name}", api = "${it.api}", peer = "${it.peer}" }`);
     const text = `cluster.name = "atelier"\nmail.shop_name = "Atelier"\ncluster.nodes = [${nodes}]\n`;
     fs.writeFileSync(`${SCRATCH}/cluster.toml`, text + this.settings);

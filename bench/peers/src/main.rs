@@ -1,9 +1,11 @@
-//! What a shop would build instead of `firstcome`: the same purchase endpoint on Redis or PostgreSQL.
+//! What a shop would build instead of `firstcome`: the same purchase endpoint on Redis, etcd or SQL.
 //!
-//! `peers token` prints a token; `peers noop|redis|redis-wait|pg|pg-lock|redis-lock-mysql` serves `POST /purchases` on
+//! `peers token` prints a token; `peers noop|redis|redis-wait|pg|pg-lock|redis-lock-mysql|etcd ADDRESS` serves `POST /purchases` on
 //! 127.0.0.1:8081. Every mode checks an HS256 token, parses the same JSON and answers the same shape,
 //! so only the store behind the endpoint differs. `redis-lock-mysql` is the usual first-come design: a lock in
 //! Redis around read, decrement and insert in MySQL (MariaDB here). `run.sh` starts the stores and drives the load.
+
+mod etcd;
 
 use axum::{
     Json, Router,
@@ -62,6 +64,7 @@ const UNLOCK: &str =
 
 enum Store {
     Noop,
+    Etcd(etcd::Etcd),
     LockMysql {
         connection: redis::aio::MultiplexedConnection,
         unlock: redis::Script,
@@ -110,6 +113,10 @@ async fn purchase(
     let buyer = shop.buyers.fetch_add(1, Ordering::Relaxed); // a different buyer each time, as in a real sale
     let order = match &shop.store {
         Store::Noop => Order { order: buyer, ticket: buyer },
+        Store::Etcd(etcd) => {
+            let is_won = etcd.buy(buyer, buyer).await.map_err(failed)?;
+            is_won.then_some(Order { order: buyer, ticket: buyer }).ok_or_else(sold_out)?
+        }
         Store::Redis { connection, script, replicas } => {
             let mut connection = connection.clone();
             let left: i64 = script
@@ -293,10 +300,14 @@ async fn main() {
         "noop" => Store::Noop,
         "redis" => redis_store(0).await,
         "redis-wait" => redis_store(1).await,
+        "etcd" => {
+            let address = std::env::args().nth(2).expect("the address of etcd's leader");
+            Store::Etcd(etcd::Etcd::connect(&address).await.expect("etcd"))
+        }
         "pg" => pg_store(false).await,
         "pg-lock" => pg_store(true).await,
         "redis-lock-mysql" => lock_mysql_store().await,
-        _ => panic!("usage: peers token|noop|redis|redis-wait|pg|pg-lock|redis-lock-mysql"),
+        _ => panic!("usage: peers token|noop|redis|redis-wait|pg|pg-lock|redis-lock-mysql|etcd"),
     };
     let shop = Shop {
         key: DecodingKey::from_secret(SECRET),
