@@ -43,7 +43,7 @@ fn a_drop_with_stripe_goes_from_code_to_mail_whatever_the_environment_says() {
     let decoy = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = decoy.local_addr().expect("an address");
     let flags = "--buyers 6 --units 4 --nodes 1 --provider-delay 20ms --mail-delay 20ms \
-                 --patience 1m --chart drop.html --json";
+                 --patience 1m --crowd 640000 --chart drop.html --json";
     let output = rehearse(here.path(), flags)
         .env("FIRSTCOME_PAYMENTS__STRIPE__URL", format!("http://{address}"))
         .env("FIRSTCOME_MAIL__SMTP__PORT", address.port().to_string())
@@ -57,6 +57,9 @@ fn a_drop_with_stripe_goes_from_code_to_mail_whatever_the_environment_says() {
         json!({"currency": "USD", "in_paid_orders": 19600, "at_provider": 19600, "charges": 4});
     assert_eq!(report["money"], money);
     assert_eq!(report["mail"]["calls"], 10);
+    // 64 connections, at 20 ms for each mail.
+    assert_eq!(report["codes"]["crowd_wait_seconds"], 200.0);
+    assert!(report["codes"]["advice"].to_string().contains("mail.connections=256"), "{report}");
     // For each payment: created, set aside, captured.
     assert!(report["provider"]["webhooks"]["accepted"].as_u64() >= Some(12), "{report}");
 

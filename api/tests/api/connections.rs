@@ -184,6 +184,27 @@ async fn admins_hear_of_a_new_relay_through_the_old_one() {
 }
 
 #[tokio::test]
+async fn a_relay_has_settings_for_mass_mail() {
+    let (site, relay) = (Site::start().await, Relay::start().await);
+    set(&site, "smtp", &relay_at(&relay)).await.is(200);
+    for (field, value) in
+        [("bulk_from", json!("news")), ("bulk_headers", json!(["Bcc: eve@example.com"]))]
+    {
+        let refused = set(&site, "smtp", &json!({ field: value })).await;
+        let pointer = refused.is_problem(422, "validation_failed")["errors"][0]["pointer"].take();
+        assert_eq!(pointer, format!("/{field}"));
+    }
+    let asks_for_cap = async || {
+        let list = site.get("/v1/admin/checklist").token(&site.admin()).send().await.is(200);
+        list.to_string().contains("notices_per_day")
+    };
+    assert!(asks_for_cap().await);
+    let change = json!({ "notices_per_day": 200, "bulk_from": "news@shop.example", "bulk_headers": ["A: b"] });
+    set(&site, "smtp", &change).await.is(200);
+    assert!(!asks_for_cap().await);
+}
+
+#[tokio::test]
 async fn admins_hear_of_new_payment_instructions() {
     let site = Site::start().await;
     accounts::admin(&site).await;

@@ -28,8 +28,8 @@ export function openSale(isSending) {
  */
 export function showSale(offer, sale, isSending) {
   const { state, variants = [], queued = [] } = sale;
-  const [isEarly, isOver] = [state === "scheduled", state === "closed" || state === "called_off"];
-  const [[badge], shown] = [all(".standing .state", offer), isEarly ? "open" : state];
+  const [isEarly, isOver] = [state === "scheduled", ["closed", "called_off", "discontinued"].includes(state)];
+  const [[badge], shown] = [all(".standing .state", offer), { scheduled: "open", discontinued: "closed" }[state] ?? state];
   const hasChanged = !isOver && sale.offer_version !== offer.dataset.version;
   const lacksCountdown = isEarly && offer.dataset.state !== state && !offer.querySelector(".opening");
   if (!badge.dataset[shown] || hasChanged || lacksCountdown) return false;

@@ -294,12 +294,16 @@ function showOutcome(answer, page) {
   if (!isClockSet && main.querySelector("[data-until]")) keepClock();
 }
 
+function loadLater() {
+  for (const text of all("p[data-again]")) setTimeout(loadAgain, text.dataset.again * (750 + Math.random() * 500));
+}
+
 // What a page does by itself, also one that came as the outcome of a form.
 function start() {
   // A reload must not send a refused form again.
   for (const part of all("[data-address]")) history.replaceState(history.state, "", part.dataset.address);
   for (const form of all("form[data-again]")) setTimeout(() => form.requestSubmit(), form.dataset.again * (750 + Math.random() * 500));
-  for (const text of all("p[data-again]")) setTimeout(loadAgain, text.dataset.again * (750 + Math.random() * 500));
+  loadLater();
   for (const picture of all("img[src^='/v1/images/']")) keepLoading(picture);
   prepareProduct();
   watch();
@@ -333,6 +337,7 @@ addEventListener("click", ({ target }) => target.closest("[data-print]") && prin
 // The waiting room has replaced its content.
 addEventListener("replaced", () => {
   show();
+  loadLater();
   if (!isClockSet && document.querySelector("[data-until]")) keepClock();
 });
 addEventListener("popstate", ({ state }) => state === "swapped" && location.reload());

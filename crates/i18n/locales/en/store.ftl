@@ -35,7 +35,7 @@ auth-code-first = To confirm that it is you, we first mail a code to { $email }
 auth-code-from-mail = Code from the mail
 auth-code-intro = We mail you a code, so you need no password. If you are new here, it also creates your account.
 auth-code-if-account = This mailbox has had its codes for this hour. Earlier ones still work, and a new one comes only if { $email } has an account.
-auth-code-just-sent = A code was requested for this mailbox less than a minute ago. Enter that one, or ask again in a minute. If it was for another spelling, a code comes now only if { $email } has an account.
+auth-code-just-sent = A code was requested for this mailbox less than a minute ago. Enter that one. If it was for another spelling, a new one comes only if { $email } has an account.
 auth-code-sent = A code is on its way to { $email }.
 auth-code-wait = Many mails are waiting, so it takes about { $count ->
         [one] a minute
