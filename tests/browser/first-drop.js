@@ -102,8 +102,8 @@ async function ownerSendsATestMail({ owner, relay }) {
   await owner.goto("/console/checklist");
   await submit(owner, "/console/checklist");
   await until("the test mail", () => relay.mails.find((mail) => mail.includes(`To: ${ADMIN}`)));
-  // Only the owner can say that the DNS records are there.
-  assert.match((await owner.locator("#mail li").allInnerTexts()).join("\n"), /^Set up SPF, DKIM and DMARC.*$/);
+  // Only the owner can say that the DNS records are there, and what the relay's quota is.
+  assert.match((await owner.locator("#mail li").allInnerTexts()).join("\n"), /^Set up SPF, DKIM and DMARC.*\nOne message to buyers.*$/);
   for (const item of ["backups", "shop", "seller", "legal_pages", "timers"]) await owner.waitForSelector(`#${item} .is-succeeded`);
   await record(owner, "console-test-mail");
 }
