@@ -122,8 +122,7 @@ async fn other_spellings_keep_no_account_out_and_the_answers_are_those_without_o
             ask(&site, &format!("{name}+{tag}@example.com")).await.is(202);
         }
     }
-    let mut sent = 1;
-    for (wait, problem) in [(1, "code_too_soon"), (61, "code_too_many")] {
+    for (sent, wait, problem) in [(1, 1, "code_too_soon"), (2, 61, "code_too_many")] {
         advance(&site, wait).await;
         for email in [ANN, "bo@example.com"] {
             ask(&site, email).await.is_problem(429, problem);
@@ -133,7 +132,6 @@ async fn other_spellings_keep_no_account_out_and_the_answers_are_those_without_o
             enter(&site, "ann+1@example.com", "00000000").await;
         }
         assert_eq!(enter(&site, ANN, &hers[sent]).await, 200);
-        sent += 1;
     }
     for _ in 0..4 {
         advance(&site, 61).await;
