@@ -90,7 +90,7 @@ pub fn offer_version(sale: &SaleBody, product: u64, shop: (u64, i64)) -> String 
         admit_per_second,
         access,
         variants,
-        // Named, so that a new field has to be put on one side or the other.
+        // Listed, so that a new field does not compile until it is hashed or ignored.
         object: _,
         id: _,
         product_id: _,

@@ -127,7 +127,7 @@ impl Request<'_> {
     }
 
     /// Whether the request that was counted last was for this address too, and its mail still waits.
-    /// A code that only an account got must not make one, or the count would reveal the account.
+    /// A code sent beyond the mailbox's limit is ignored here, or the count would reveal the account.
     fn is_repeat<V: View>(&self, draft: &mut Draft<'_, V>) -> bool {
         let counted_at = self.before.as_ref().map(|row| row.sent_at);
         self.issued(draft).is_some_and(|row| {

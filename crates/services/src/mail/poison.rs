@@ -14,8 +14,9 @@ use super::error::MailError;
 
 /// How many mails are tracked. The one whose last failure is oldest is evicted first.
 const WATCHED_MAX: usize = 256;
-/// So many recipients in a row stand for everybody: fewer if they were only deferred.
+/// After this many different recipients are rejected in a row, all mail is held.
 const REFUSED_MIN: usize = 5;
+/// The same for deferred recipients.
 const DEFERRED_MIN: usize = 3;
 /// How long other mails get to show that the server works, before all are held.
 const DOUBT_TIME: Duration = Duration::from_secs(2);

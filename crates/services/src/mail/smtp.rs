@@ -172,7 +172,7 @@ impl SmtpTransport {
         };
         let is_usable = match &sent {
             Ok(_) => true,
-            // A refused mail does not cost a login, which the server may limit.
+            // Keeps the connection after a refused mail, because the server may limit logins.
             Err(error) if error.cause == Cause::Mail => {
                 matches!(timeout(WAKE_TIME, connection.command(Rset)).await, Ok(Ok(_)))
             }

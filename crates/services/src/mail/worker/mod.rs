@@ -135,7 +135,7 @@ impl MailWorker {
                 (Normal, true, one),
                 (Bulk, true, one),
             ],
-            // What the limit allows next must not go to mass mail.
+            // When the server accepts mail again, codes and notices go before mass mail.
             Capacity::ProbeOfLimit => [
                 (Urgent, false, one),
                 (Normal, false, one),
