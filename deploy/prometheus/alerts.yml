@@ -143,6 +143,14 @@ groups:
           description: Its order is not shipped until staff decide. firstcome payment list --attention review has all of them.
           runbook_url: https://github.com/firstcome/firstcome/blob/v0.4.0/docs/sell/payments.md#reviews
 
+      - alert: FirstcomeRefundHeld
+        expr: max(firstcome_alarm{name="refund_held"}) == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: The payment provider holds refunds for lack of balance.
+          description: Buyers wait for their money until the balance is topped up.
+          runbook_url: https://github.com/firstcome/firstcome/blob/v0.4.0/docs/sell/payments.md#refunds
+
       - alert: FirstcomeAlarm
         expr: firstcome_alarm{name=~"hash_mismatch|link_blocked|link_mtu|restart_loop|snapshot_stuck|cert_renewal|cert_expiring|cert_unusable|cert_untrusted"} == 1
         for: 1m

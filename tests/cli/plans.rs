@@ -49,11 +49,17 @@ fn staff_add_a_size_exchange_it_write_to_the_buyers_and_call_the_sale_off() {
 
     assert_eq!(shop.json(&format!("message audience {runner}"))["buyers"], 1);
     let send = format!("message send {sale} --title Late --text Sorry --to");
-    assert!(shop.exits(64, &format!("{send} everybody")).contains("use buyers, line or all"));
+    assert!(
+        shop.exits(64, &format!("{send} everybody"))
+            .contains("use buyers, line, all or called_off")
+    );
     let message = shop.field(&format!("{send} buyers"), "id");
     until("the message is sent", || {
         (shop.json(&format!("message show {message}"))["status"] == "sent").then_some(())
     });
+
+    assert!(shop.exits(0, "message list").contains("Late"));
+    assert!(shop.exits(1, &format!("message stop {message}")).contains("have left"));
 
     shop.exits(64, &format!("sale call-off {sale}"));
     assert!(shop.json(&format!("sale call-off {sale} --reason Fire"))["called_off_at"].is_string());
@@ -88,6 +94,34 @@ fn buyers_ask_for_fewer_units_and_return_some_and_staff_scrap_what_they_cancel()
     let update = format!("waitlist update {place} {ann} --quantity");
     assert_eq!(shop.json(&format!("{update} 2"))["quantity"], 2);
     assert!(shop.exits(1, &format!("{update} 3")).contains("lowered"));
+}
+
+#[test]
+fn staff_record_a_short_transfer_and_decide_about_a_withdrawal() {
+    let shop = Shop::start();
+    shop.exits(0, "shop set withdrawal=true");
+    let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4", "id");
+    let order =
+        shop.field(&format!("order create --product {lamp} --quantity 3 --address {HOME}"), "id");
+    let settle = format!("order settle {order} --amount 29 --received-at -2d");
+    assert!(shop.exits(1, &settle).contains("not the order's total"));
+    assert_eq!(shop.json(&format!("{settle} --accept-difference"))["status"], "paid");
+
+    let parcels = shop.exits(0, "export parcels --due --reason courier");
+    assert_eq!(parcels.lines().count(), 2, "{parcels}");
+    assert_eq!(shop.json(&format!("order withdraw {order} --name Ann"))["effect"], "with_staff");
+    assert!(shop.exits(0, "order list --staff --attention withdrawal").contains(&order));
+    shop.exits(64, &format!("order decide-withdrawal {order} --reject"));
+    let decided = shop.json(&format!("order decide-withdrawal {order} --accept --shipped"));
+    assert_eq!(decided["status"], "return_requested");
+    shop.exits(0, &format!("order receive-return {order} --good {lamp}=1 --damaged {lamp}=1"));
+    shop.exits(0, &format!("order acknowledge {order}"));
+
+    let rows = shop.exits(0, "export transactions --after -3d");
+    assert!(
+        rows.contains(",payment,") && rows.contains(",29.00,") && rows.contains(",-20.00,"),
+        "{rows}"
+    );
 }
 
 #[test]

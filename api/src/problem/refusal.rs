@@ -53,6 +53,7 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
             Kind::Effect => "It is done, or was never asked for.",
             Kind::ApiKey => "There is no such API key.",
             Kind::WaitlistEntry => "There is no such place in line, or it is not yours.",
+            Kind::Message => "There is no such message.",
             Kind::Image => "There is no such picture.",
             Kind::Webhook => "There is no such webhook.",
             Kind::Connection => "The cluster has no such connection.",
@@ -127,6 +128,14 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
             new(C::PaymentUnderReview).member("review", review.as_str())
         }
         Refusal::TooManyRefunds => new(C::TooManyRefunds),
+        Refusal::AmountDiffers { total } => new(C::AmountDiffers).member(
+            "total",
+            json!({ "amount": total.amount, "currency": total.currency.as_str() }),
+        ),
+        Refusal::WithdrawalOff => new(C::WithdrawalOff),
+        Refusal::NothingToWithdraw => new(C::NothingToWithdraw),
+        Refusal::WithdrawalOpen => new(C::WithdrawalOpen),
+        Refusal::MessageSent => new(C::MessageSent),
         Refusal::RefundExceedsPayment { left } => {
             let left = json!({ "amount": left.amount, "currency": left.currency.as_str() });
             new(C::RefundExceedsPayment).member("refundable", left)
@@ -423,6 +432,12 @@ mod tests {
         Refusal::NotSoldOut => Refusal::NotSoldOut, "not_sold_out", 409, &[];
         Refusal::WaitlistFull { .. } => Refusal::WaitlistFull { limit: 20 },
             "waitlist_full", 409, &["limit"];
+        Refusal::AmountDiffers { .. } => Refusal::AmountDiffers { total: firstcome_testing::samples::money(5) },
+            "amount_differs", 409, &["total"];
+        Refusal::WithdrawalOff => Refusal::WithdrawalOff, "withdrawal_off", 409, &[];
+        Refusal::NothingToWithdraw => Refusal::NothingToWithdraw, "nothing_to_withdraw", 409, &[];
+        Refusal::WithdrawalOpen => Refusal::WithdrawalOpen, "withdrawal_open", 409, &[];
+        Refusal::MessageSent => Refusal::MessageSent, "message_sent", 409, &[];
     }
 
     #[test]
@@ -470,8 +485,8 @@ mod tests {
                 named.filter(|name| json.get(name).is_none()).map(|name| format!("{code}: {name}")),
             );
         }
-        // `expected_total` is a field of the request, not of the problem document.
-        assert_eq!(missing, ["price_changed: expected_total"]);
+        // These are fields of the request, not of the problem document.
+        assert_eq!(missing, ["price_changed: expected_total", "amount_differs: accept_difference"]);
     }
 
     #[test]

@@ -34,6 +34,7 @@ pub(crate) fn apply(change: ShopChange, profile: &mut Profile) -> Result<(), Pro
     merge(&mut profile.payment_instructions, change.payment_instructions, |it| {
         fields.tidy_if_any("/payment_instructions", Some(it), true)
     });
+    profile.withdrawal = change.withdrawal.unwrap_or(profile.withdrawal);
     match change.seller {
         Some(Some(change)) => seller(change, &mut profile.seller, fields),
         Some(None) => profile.seller = Seller::default(),

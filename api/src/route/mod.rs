@@ -201,6 +201,7 @@ mod tests {
                 .into_iter()
                 .chain(["stock-adjustments", "allotments", "settlements", "extensions"])
                 .chain(["payments", "confirmations", "refunds", "exchanges"])
+                .chain(["/withdrawals", "withdrawal-decisions"])
                 .any(|last| spec.operation.path.ends_with(last));
             let demanded = spec.key == KeyRule::Required;
             assert_eq!(

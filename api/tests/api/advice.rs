@@ -111,7 +111,7 @@ async fn the_checklist_names_what_is_missing_until_it_is_set() {
     assert_eq!(missing(&site).await, [&on_nodes[..], &left].concat());
     let transfer = json!({ "payment_instructions": "IBAN DE02 1203 0000 0000 2020 51" });
     change(&site, "/v1/shop", "/v1/admin/shop", transfer).await;
-    assert_eq!(missing(&site).await[0], "payments: sandbox");
+    assert_eq!(missing(&site).await[0], "payments: sandbox transfer_time");
     let by_customer = site.get("/v1/admin/checklist").token(&site.customer(1));
     by_customer.send().await.is_problem(403, "permission_denied");
 }

@@ -31,6 +31,15 @@ pub(crate) async fn export(site: &Site, what: &str, token: &str) -> Vec<String> 
     text.lines().map(ToOwned::to_owned).collect()
 }
 
+/// An export by an admin, with an object for each row.
+pub(crate) async fn table(site: &Site, what: &str) -> Value {
+    let text = export(site, what, &site.admin()).await.join("\n");
+    let mut file = csv::Reader::from_reader(text.trim_start_matches('\u{feff}').as_bytes());
+    let names = file.headers().unwrap().clone();
+    let object = |row: csv::StringRecord| names.iter().zip(&row).collect::<Value>();
+    file.records().map(|row| object(row.unwrap())).collect()
+}
+
 /// The content of a chunked response (RFC 9112, 7.1), which must have its end.
 pub(crate) fn whole(reply: &Reply) -> Vec<u8> {
     assert_eq!(reply.header("transfer-encoding"), Some("chunked"));

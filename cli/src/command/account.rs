@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use clap::Subcommand;
+use clap::{ArgGroup, Subcommand};
 use firstcome_api_types::auth::CodeRequest;
-use firstcome_api_types::me::EmailChangeRequest;
+use firstcome_api_types::me::{EmailChangeRequest, ProfileChange};
 use firstcome_api_types::op;
 use firstcome_terminal::client::{Remote, print, show};
 use firstcome_terminal::exit::Exit;
@@ -30,6 +30,16 @@ pub(crate) struct Args {
 
 #[derive(Subcommand)]
 enum Verb {
+    /// Change your name or phone number.
+    #[command(group(ArgGroup::new("change").required(true).multiple(true)))]
+    Set {
+        /// 1 to 50 characters.
+        #[arg(long, group = "change")]
+        name: Option<String>,
+        /// As people write it.
+        #[arg(long, group = "change")]
+        phone: Option<String>,
+    },
     /// Have a code mailed to a new e-mail address. Asks for your password.
     ChangeEmail {
         /// The new address.
@@ -76,6 +86,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                     .await?
             };
             print(&response, format, |_: &Value| next)
+        }
+        Verb::Set { name, phone } => {
+            show(&client, op::update_me(&ProfileChange { name, phone }), format, object).await
         }
         Verb::Export => {
             show(&client, op::export_me(), format, |data: &Value| format!("{data:#}\n")).await

@@ -1,4 +1,4 @@
-//! `firstcome export ...`: orders, products, lines and stock movements as CSV files.
+//! `firstcome export ...`: orders, transactions, products, lines and stock movements as CSV files.
 
 use std::path::PathBuf;
 
@@ -59,6 +59,27 @@ enum Verb {
         /// Why you need the addresses, 1 to 200 characters.
         #[arg(long)]
         reason: String,
+        /// Leave out pre-orders that may not be shipped yet.
+        #[arg(long)]
+        due: bool,
+    },
+    /// Who has paid for a sale, with their names and the units that they have left.
+    DoorList {
+        /// Sale id (sal_...).
+        #[arg(long, value_parser = parse::id)]
+        sale: String,
+        /// Why you need the names, 1 to 200 characters.
+        #[arg(long, default_value = "Door list")]
+        reason: String,
+    },
+    /// Each payment and refund, with its day and its tax.
+    Transactions {
+        /// Only from this time on: 2026-12-01 in the shop's time zone, or a duration such as -30d.
+        #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
+        after: Option<String>,
+        /// Only before this time.
+        #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
+        before: Option<String>,
     },
     /// All products with their general stock.
     Products,
@@ -85,9 +106,16 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 .filter("addresses", addresses.then_some(true))
                 .filter("reason", reason.as_ref())
         }
-        Verb::Parcels { sale, reason } => {
-            op::export_parcels().filter("sale_id", sale.as_ref()).query("reason", reason)
+        Verb::Parcels { sale, reason, due } => op::export_parcels()
+            .filter("sale_id", sale.as_ref())
+            .filter("pre_order", due.then_some(false))
+            .query("reason", reason),
+        Verb::DoorList { sale, reason } => {
+            op::export_door_list().query("sale_id", sale).query("reason", reason)
         }
+        Verb::Transactions { after, before } => op::export_transactions()
+            .filter("after", time::resolve(&client, "--after", after.clone(), format).await?)
+            .filter("before", time::resolve(&client, "--before", before.clone(), format).await?),
         Verb::Products => op::export_products(),
         Verb::Entries { sale } => op::export_waitlist_entries().query("sale_id", sale),
         Verb::Ledger => op::export_ledger(),

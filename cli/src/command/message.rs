@@ -1,12 +1,13 @@
 //! `firstcome message ...`: a mail to the people of a sale or a product.
 
 use clap::Subcommand;
-use firstcome_api_types::message::{MessageAudience, MessageTest, NewMessage};
+use firstcome_api_types::list::List;
+use firstcome_api_types::message::{MessageAudience, MessageBody, MessageTest, NewMessage};
 use firstcome_api_types::op;
 use firstcome_domain::{Role, SaleId};
-use firstcome_terminal::client::{Remote, show};
+use firstcome_terminal::client::{Paging, Remote, next_page, show};
 use firstcome_terminal::exit::Exit;
-use firstcome_terminal::output::{Format, object};
+use firstcome_terminal::output::{Format, cells, object, table_of};
 use firstcome_terminal::parse;
 
 use super::sale::TOTALS_TIME;
@@ -41,7 +42,7 @@ enum Verb {
         /// Sale (sal_...), or product (prd_...) with its variants and sales.
         #[arg(value_parser = parse::id)]
         id: String,
-        /// Who gets it: buyers, line or all.
+        /// Who gets it: buyers, line, all, or `called_off` for those whose units a call-off took.
         #[arg(long, value_parser = audience)]
         to: MessageAudience,
         #[command(flatten)]
@@ -58,6 +59,14 @@ enum Verb {
         #[arg(value_parser = parse::id)]
         id: String,
     },
+    /// List the messages of staff, newest first.
+    List(Paging),
+    /// End a message that is being sent.
+    Stop {
+        /// Message (msg_...).
+        #[arg(value_parser = parse::id)]
+        id: String,
+    },
     /// Show how far a message is.
     Show {
         /// Message (msg_...).
@@ -67,7 +76,7 @@ enum Verb {
 }
 
 fn audience(text: &str) -> Result<MessageAudience, &'static str> {
-    serde_json::from_value(text.into()).map_err(|_| "use buyers, line or all")
+    serde_json::from_value(text.into()).map_err(|_| "use buyers, line, all or called_off")
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
@@ -84,7 +93,19 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         }
         Verb::Audience { id } if is_sale(&id) => op::get_sale_audience(&id).call,
         Verb::Audience { id } => op::get_product_audience(&id).call,
+        Verb::List(Paging { limit, cursor }) => {
+            return show(&client, op::list_messages().page(limit, cursor), format, table).await;
+        }
+        Verb::Stop { id } => op::stop_message(&id).call,
         Verb::Show { id } => op::get_message(&id).call,
     };
     show(&client, call, format, object).await
+}
+
+fn table(page: &List<MessageBody>) -> String {
+    let heads = ["ID", "ABOUT", "STATUS", "QUEUED", "CREATED AT", "SUBJECT"];
+    let rows = table_of(&page.data, &heads, |it| {
+        cells![it.id, it.target_id, it.status.to_string(), it.queued, it.created_at, it.subject]
+    });
+    rows + &next_page(page.next_cursor.as_deref())
 }

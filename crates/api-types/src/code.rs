@@ -115,6 +115,11 @@ codes! {
     NotDisclosed "not_disclosed" 409 final;
     DrawIntervention "draw_intervention" 409 final;
     CodeLoginOff "code_login_off" 409 final;
+    AmountDiffers "amount_differs" 409 final;
+    WithdrawalOff "withdrawal_off" 409 final;
+    NothingToWithdraw "nothing_to_withdraw" 409 final;
+    WithdrawalOpen "withdrawal_open" 409 final;
+    MessageSent "message_sent" 409 final;
     NotSoldOut "not_sold_out" 409 final;
     WaitlistFull "waitlist_full" 409 final;
     NotEnoughUnits "not_enough_units" 409 final;

@@ -147,8 +147,13 @@ fn data(fact: &Event, stamp: Stamp, currency: Option<Currency>) -> Value {
                 OrderEvent::Exchanged(from, to) => {
                     json!({ "from": pool_text(from.pool), "to": pool_text(to.pool), "quantity": to.quantity })
                 }
+                OrderEvent::Withdrawn(lines, effect) => {
+                    json!({ "lines": shown_lines(lines, currency), "effect": effect.as_str() })
+                }
+                OrderEvent::WithdrawalDecided(accepted) => json!({ "accepted": accepted }),
                 OrderEvent::AddressChanged
                 | OrderEvent::ShipsFromChanged
+                | OrderEvent::LabelOutdated
                 | OrderEvent::ReturnRejected
                 | OrderEvent::ReturnWithdrawn => json!({}),
             };

@@ -81,4 +81,5 @@ pub mod variant;
 pub mod waitlist;
 pub mod webhook;
 pub mod wishlist;
+pub mod withdrawal;
 pub mod words;

@@ -25,22 +25,41 @@ pub struct MessageBody {
     /// `null` for a notice that the shop writes itself.
     #[schema(example = "Your lamp ships in June")]
     pub subject: Option<String>,
+    /// `null` likewise.
+    #[schema(example = "The factory is late. We are sorry.")]
+    pub text: Option<String>,
+    /// `null` likewise.
+    pub to: Option<MessageAudience>,
+    /// The sale or the product that it is about.
+    #[serde(default)]
+    #[schema(required = true, example = "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    pub target_id: String,
     pub created_at: String,
 }
 
 impl MessageBody {
     /// Shows a mailing.
     pub fn of(mailing: &Mailing) -> Self {
-        let subject = match &mailing.content {
-            Content::Message { subject, .. } => Some(subject.clone()),
-            _ => None,
+        let (to, subject, text) = match mailing.content.clone() {
+            Content::Message { to, subject, text } | Content::Stopped { to, subject, text } => {
+                (Some(to.into()), Some(subject), Some(text))
+            }
+            _ => (None, None, None),
+        };
+        let status = match mailing.content {
+            Content::Stopped { .. } => "stopped",
+            _ if mailing.is_sending() => "sending",
+            _ => "sent",
         };
         Self {
             object: "message".into(),
             id: mailing.id.to_string(),
-            status: if mailing.is_sending() { "sending" } else { "sent" }.into(),
+            status: status.into(),
             queued: mailing.queued,
             subject,
+            text,
+            to,
+            target_id: words::pool_text(mailing.target),
             created_at: rfc3339::format(mailing.since.now),
         }
     }
@@ -58,13 +77,15 @@ pub struct NewMessage {
     pub text: String,
 }
 
-/// Who gets a message. `buyers`: those whose order has not expired, failed, been canceled or returned.
+/// Who gets a message. `buyers`: those who hold or have bought a unit. `all`: they and the `line`.
+/// `called_off`: those whose units a call-off took.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum MessageAudience {
     Buyers,
     Line,
     All,
+    CalledOff,
 }
 
 impl From<MessageAudience> for Audience {
@@ -73,6 +94,18 @@ impl From<MessageAudience> for Audience {
             MessageAudience::Buyers => Self::Buyers,
             MessageAudience::Line => Self::Line,
             MessageAudience::All => Self::All,
+            MessageAudience::CalledOff => Self::CalledOff,
+        }
+    }
+}
+
+impl From<Audience> for MessageAudience {
+    fn from(to: Audience) -> Self {
+        match to {
+            Audience::Buyers => Self::Buyers,
+            Audience::Line => Self::Line,
+            Audience::All => Self::All,
+            Audience::CalledOff => Self::CalledOff,
         }
     }
 }
@@ -95,12 +128,24 @@ pub struct AudienceBody {
     /// Always `audience`.
     #[schema(example = "audience")]
     pub object: Cow<'static, str>,
-    /// People whose order has not expired, failed, been canceled or returned.
+    /// People who hold or have bought a unit.
     #[schema(example = 500)]
     pub buyers: u64,
-    /// Their orders that are neither shipped nor handed over.
+    /// Their orders whose units are neither shipped nor handed over.
     #[schema(example = 480)]
     pub unshipped_orders: u64,
+    /// Those of them that are unpaid and have other items, which a call-off cancels too.
+    #[serde(default)]
+    #[schema(required = true, example = 3)]
+    pub unpaid_mixed_orders: u64,
+    /// Their orders that staff marked as handed over.
+    #[serde(default)]
+    #[schema(required = true, example = 0)]
+    pub handed_over_orders: u64,
+    /// People whose units a call-off took.
+    #[serde(default)]
+    #[schema(required = true, example = 0)]
+    pub called_off: u64,
     /// Places in line.
     #[schema(example = 4210)]
     pub line: u64,

@@ -13,7 +13,7 @@ use crate::{
     effect, empty, event, extension, file, health, host, image, import, keyring, ledger, me,
     membership, message, money, operations, order, order_archive, outcome, payment, payment_method,
     product, reconciliation, refund, revenue, sale, sale_totals, second_factor, session, settings,
-    setup, shop, stock, time, upgrade, user, waitlist, webhook, wishlist,
+    setup, shop, stock, time, upgrade, user, waitlist, webhook, wishlist, withdrawal,
 };
 
 operations! {
@@ -49,6 +49,12 @@ operations! {
     return_order(id): Post "/v1/orders/{id}/returns", order::NewReturn => order::OrderBody;
     #[since(OrderCorrections)]
     withdraw_return(id): Post "/v1/orders/{id}/return-withdrawals" => order::OrderBody;
+    #[since(Withdrawals)]
+    withdraw_from_order(id): Post "/v1/orders/{id}/withdrawals", order::NewWithdrawal
+        => withdrawal::WithdrawalBody;
+    #[since(Withdrawals)]
+    decide_withdrawal(id): Post "/v1/admin/orders/{id}/withdrawal-decisions",
+        withdrawal::WithdrawalDecision => order::OrderBody;
     confirm_order(id): Post "/v1/orders/{id}/receptions" => order::OrderBody;
     #[since(OrderCorrections)]
     set_order_address(id): Put "/v1/orders/{id}/address", order::OrderAddress => order::OrderBody;
@@ -69,6 +75,7 @@ operations! {
     get_terms(version): Get "/v1/shop/terms/{version}" => shop::TermsBody;
     #[since(ShopProfile)]
     #[since(ProfileTexts: intro, payment_instructions)]
+    #[since(Withdrawals: withdrawal)]
     update_shop(): Patch "/v1/admin/shop", shop::ShopChange => shop::ShopBody;
     join_sale_waitlist(id): Post "/v1/sales/{id}/waitlist-entries", waitlist::NewWaitlistEntry
         => waitlist::WaitlistEntryBody;
@@ -170,7 +177,13 @@ operations! {
     #[since(MailResends)]
     resend_mail(id): Post "/v1/admin/effects/{id}/resends" => effect::ResendBody;
     list_events(): Get "/v1/admin/events" => List<event::EventBody>;
+    #[since(LinesApart: pre_order, attention)]
     export_orders(): Get "/v1/admin/exports/orders" as "text/csv";
+    #[since(Records)]
+    export_transactions(): Get "/v1/admin/exports/transactions" as "text/csv";
+    #[since(LinesApart)]
+    export_door_list(): Get "/v1/admin/exports/door-list" as "text/csv";
+    #[since(LinesApart: pre_order)]
     export_parcels(): Get "/v1/admin/exports/parcels" as "text/csv";
     #[since(Revenue)]
     get_revenue(): Get "/v1/admin/revenue" => revenue::RevenueBody;
@@ -207,9 +220,13 @@ operations! {
         => keyring::KeyringBody;
     list_ledger(): Get "/v1/admin/stock-ledger" => List<ledger::LedgerRowBody>;
     get_opening_balance(pool_id): Get "/v1/admin/opening-balances/{pool_id}" => ledger::OpeningBody;
+    #[since(LinesApart)]
+    acknowledge_orders(): Post "/v1/admin/order-acknowledgements", order::Acknowledgement;
+    #[since(LinesApart: pre_order, attention)]
     list_all_orders(): Get "/v1/admin/orders" => List<order::OrderBody>;
     create_order_for(): Post "/v1/admin/orders", order::NewOrderFor => order::OrderBody;
     get_any_order(id): Get "/v1/admin/orders/{id}" => order::OrderBody;
+    #[since(Transfers: amount, received_at, accept_difference, late)]
     settle_order(id): Post "/v1/admin/orders/{id}/settlements", order::PaidOutside
         => order::OrderBody;
     #[since(ExactRefunds: restock)]
@@ -220,6 +237,7 @@ operations! {
         => order::OrderBody;
     ship_order(id): Post "/v1/admin/orders/{id}/shipments", order::Shipment => order::OrderBody;
     deliver_order(id): Post "/v1/admin/orders/{id}/deliveries" => order::OrderBody;
+    #[since(LinesApart: lines)]
     receive_return(id): Post "/v1/admin/orders/{id}/return-receipts", order::ReturnReceipt
         => order::OrderBody;
     #[since(OrderCorrections)]
@@ -274,6 +292,10 @@ operations! {
         => message::MessageBody;
     #[since(Mailings)]
     get_message(id): Get "/v1/admin/messages/{id}" => message::MessageBody;
+    #[since(Records)]
+    list_messages(): Get "/v1/admin/messages" => List<message::MessageBody>;
+    #[since(Records)]
+    stop_message(id): Post "/v1/admin/messages/{id}/stops" => message::MessageBody;
     test_message(): Post "/v1/admin/message-tests", message::MessageTest => diagnosis::MailTestBody;
     #[since(Mailings)]
     get_sale_audience(id): Get "/v1/admin/sales/{id}/audience" => message::AudienceBody;
@@ -283,6 +305,9 @@ operations! {
         => sale::SaleBody;
     allot_units_of_product(id): Post "/v1/admin/products/{id}/allotments", sale::ProductAllotment
         => sale::SaleBody;
+    #[since(Transfers)]
+    retry_sale_refunds(id): Post "/v1/admin/sales/{id}/refund-retries", refund::NewRefundRetry
+        => refund::RefundRetryBody;
     get_sale_totals(id): Get "/v1/admin/sales/{id}/totals" => sale_totals::SaleTotalsBody;
     #[since(SecondFactors)]
     reset_second_factor(): Post "/v1/admin/second-factor-resets",

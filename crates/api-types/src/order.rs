@@ -15,6 +15,7 @@ use crate::product::yes;
 use crate::rfc3339;
 use crate::shop::SellerBody;
 use crate::variant::{Options, full_name};
+use crate::withdrawal::WithdrawalBody;
 use crate::words::{self, end_reason_word, source_word};
 
 /// A purchase.
@@ -96,6 +97,32 @@ pub struct OrderBody {
     #[serde(default)]
     #[schema(required = true)]
     pub arrived: bool,
+    /// The country whose tax it has; absent if that is unknown, as before feature level 4.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "DE")]
+    pub tax_country: Option<String>,
+    /// Of a pre-order: the first day on which its parcel may leave.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = Date, example = "2027-03-01")]
+    pub ships_from: Option<String>,
+    /// Present if staff marked it as handed over, without a parcel.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub handed_over: bool,
+    /// Present if its buyer was shown how to pay by transfer.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub transfer_asked: bool,
+    /// Present if its parcel changed, or was canceled, while a label may have been under way.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub changed_after_label: bool,
+    /// Present if the shop offered the withdrawal function when it was placed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub withdrawal_offered: bool,
+    /// The buyer's statements of withdrawal, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub withdrawals: Vec<WithdrawalBody>,
+    /// Why it is listed for staff.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub attention: Vec<words::OrderConcern>,
     /// Its lines as they were paid for, if an exchange has changed them since.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paid_lines: Vec<LineBody>,
@@ -211,6 +238,10 @@ pub struct LineBody {
     #[serde(default)]
     #[schema(required = true, example = 0)]
     pub returning_quantity: u32,
+    /// Present while staff have to decide about a withdrawal: its units.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = 1)]
+    pub withdrawn_quantity: Option<u32>,
 }
 
 impl LineBody {
@@ -243,6 +274,7 @@ impl LineBody {
             ordered_ships_from: ordered_ships_from.map(rfc3339::format_date),
             cancel_until: line.extra.cancel_until.map(rfc3339::format),
             called_off: line.extra.is_called_off,
+            withdrawn_quantity: Some(line.extra.withdrawn_quantity).filter(|it| *it > 0),
             returning_quantity: if order.status == Status::ReturnRequested {
                 line.returning_units()
             } else {
@@ -287,6 +319,19 @@ impl OrderBody {
             returnable_until: order.due_at.filter(|_| has_window).map(rfc3339::format),
             return_rejection: order.extra.return_rejection.clone(),
             arrived: order.has_arrived(),
+            tax_country: order.extra.tax_country.map(|it| it.as_str().to_owned()),
+            ships_from: order.ships_from().map(rfc3339::format_date),
+            handed_over: order.is_handed_over(),
+            transfer_asked: order.extra.is_transfer_asked,
+            changed_after_label: order.extra.had_label,
+            withdrawal_offered: order.extra.offers_withdrawal,
+            withdrawals: order
+                .extra
+                .withdrawals
+                .iter()
+                .map(|it| WithdrawalBody::of(order, it))
+                .collect(),
+            attention: order.concerns().map(|it| it.as_str().into()).collect(),
             paid_lines: order
                 .extra
                 .paid_lines
@@ -362,7 +407,7 @@ pub struct NewOrderFor {
 }
 
 /// How the order was paid.
-#[derive(Serialize, Deserialize, ToSchema)]
+#[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "reference": "Bank transfer 4711" }))]
 pub struct PaidOutside {
@@ -370,6 +415,19 @@ pub struct PaidOutside {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 200)]
     pub reference: Option<String>,
+    /// What came, in minor units; by default the order's total.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1, nullable = false)]
+    pub amount: Option<i64>,
+    /// When it came, up to 366 days ago; by default now. Revenue counts it on that day.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub received_at: Option<String>,
+    /// Accepts another `amount` than the total. No refund then exceeds what came.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub accept_difference: bool,
+    /// If the order has ended or is paid already, records the money all the same, as owed back.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub late: bool,
 }
 
 /// The shipment. In a correction, a field that is left out keeps its value.
@@ -408,12 +466,70 @@ pub struct ReturnRejection {
     pub reason: String,
 }
 
-/// The condition of the returned goods.
+/// What came back, and in which condition.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[schema(example = json!({ "restock": true }))]
 pub struct ReturnReceipt {
-    /// Whether the units can be sold again; otherwise they are scrapped.
-    pub restock: bool,
+    /// Whether the units can be sold again; otherwise they are scrapped. Required, unless each of
+    /// `lines` has its own.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub restock: Option<bool>,
+    /// The units that came, if they are fewer or worse than announced. Only these are refunded. Name
+    /// a line twice to restock some of its units and scrap others.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[schema(min_items = 1, max_items = 20, nullable = false)]
+    pub lines: Option<Vec<ReceivedLine>>,
+}
+
+/// Units that came back.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "sale_id": "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA", "quantity": 1, "restock": false }))]
+pub struct ReceivedLine {
+    /// `sal_...`; send either this or `product_id`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sale_id: Option<String>,
+    /// `prd_...`
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub product_id: Option<String>,
+    #[schema(minimum = 1, maximum = 100)]
+    pub quantity: u32,
+    /// Whether they can be sold again.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub restock: Option<bool>,
+}
+
+impl ReceivedLine {
+    /// These units, in this condition.
+    pub fn of(NewLine { sale_id, product_id, quantity }: NewLine, restock: bool) -> Self {
+        Self { sale_id, product_id, quantity, restock: Some(restock) }
+    }
+}
+
+/// A statement of withdrawal.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "name": "Ann Lee" }))]
+pub struct NewWithdrawal {
+    /// The name of the person who withdraws.
+    #[schema(min_length = 1, max_length = 100, example = "Ann Lee")]
+    pub name: String,
+    /// Its units; by default all that are left. An unpaid order ends whole.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[schema(min_items = 1, max_items = 20, nullable = false)]
+    pub lines: Option<Vec<NewLine>>,
+}
+
+/// Orders whose `label_outdated` or `called_off` staff have seen.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Acknowledgement {
+    /// `ord_...`
+    #[schema(min_items = 1, max_items = 100, example = json!(["ord_01JD9XK3VQZ6T8M2N4P5R7S9WA"]))]
+    pub order_ids: Vec<String>,
 }
 
 /// What becomes of the units of a canceled order.

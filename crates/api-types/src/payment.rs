@@ -102,12 +102,16 @@ pub struct RefundBody {
     /// A refund that has succeeded may still fail, for up to 30 days.
     pub status: words::RefundProgress,
     /// Why the money goes back: what staff wrote, or else `order_canceled`, `order_returned`,
-    /// `granted_by_staff`, `payment_not_accepted` or `refunded_at_provider`.
+    /// `granted_by_staff`, `withdrawn_by_customer`, `payment_not_accepted` or `refunded_at_provider`.
     #[schema(example = "order_canceled")]
     pub reason: Cow<'static, str>,
     /// The provider's reason for a failure.
     #[schema(example = "expired_or_canceled_card")]
     pub failure_code: Option<String>,
+    /// Present while the provider holds it until the shop's balance covers it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "insufficient_funds")]
+    pub pending_reason: Option<String>,
     pub created_at: String,
 }
 
@@ -136,6 +140,9 @@ pub struct CaptureBody {
     pub amount: MoneyBody,
     /// `none`: kept; `pending`: being given back; `done`: given back.
     pub refund: words::RefundStatus,
+    /// Present if staff recorded it, so that they also have to send any refund themselves.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub outside: bool,
 }
 
 /// A payment for staff.
@@ -178,6 +185,7 @@ impl PaymentBody {
         let shown = |capture: &Capture| CaptureBody {
             amount: money(capture.amount),
             refund: refund_word(capture.refund),
+            outside: capture.provider.is_none(),
         };
         let refund = |refund: &RefundEntry| RefundBody {
             id: refund.id.to_string(),
@@ -185,7 +193,8 @@ impl PaymentBody {
             tax: money(order.refund_tax(refund.id)),
             status: refund.status.as_str().into(),
             reason: refund.note.clone().map_or(refund.reason.as_str().into(), Into::into),
-            failure_code: refund.failure_code.clone(),
+            failure_code: refund.failure_code.clone().filter(|_| !refund.is_held()),
+            pending_reason: refund.failure_code.clone().filter(|_| refund.is_held()),
             created_at: rfc3339::format(refund.created_at),
         };
         let dispute = payment.extra.dispute.as_ref().map(|(_, dispute)| DisputeBody {

@@ -1,5 +1,7 @@
 //! Refunds by staff.
 
+use std::borrow::Cow;
+
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -30,4 +32,26 @@ pub struct NewRefund {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 200)]
     pub reason: Option<String>,
+}
+
+/// Why the failed refunds of a sale should work now.
+#[derive(Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "reason": "The balance is topped up." }))]
+pub struct NewRefundRetry {
+    /// Kept in the audit log.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 200)]
+    pub reason: Option<String>,
+}
+
+/// The retry has begun. `failed_refunds` in the sale's totals shows what is left.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = RefundRetry)]
+pub struct RefundRetryBody {
+    /// Always `refund_retry`.
+    #[schema(example = "refund_retry")]
+    pub object: Cow<'static, str>,
+    /// `sal_...`
+    pub sale_id: String,
 }

@@ -48,6 +48,10 @@ pub struct SaleTotalsBody {
     pub includes_test_orders: bool,
     /// Sold units whose orders are archived. Archived orders are not in the sums.
     pub archived_units: u64,
+    /// Orders with a failed refund that can be retried.
+    #[serde(default)]
+    #[schema(required = true, example = 0)]
+    pub failed_refunds: u64,
     /// Of a sale that is called off: what is left to do, besides the money in `owed`.
     pub call_off: Option<CallOffBody>,
 }
@@ -62,6 +66,10 @@ pub struct CallOffBody {
     /// Orders that were shipped or handed over. Staff refund these one by one, if at all.
     #[schema(example = 0)]
     pub orders_shipped: u64,
+    /// Those that were handed over, and are still listed with `attention=called_off`.
+    #[serde(default)]
+    #[schema(required = true, example = 0)]
+    pub orders_listed: u64,
     /// Places in line that are still to be ended.
     #[schema(example = 0)]
     pub entries_left: u32,

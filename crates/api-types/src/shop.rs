@@ -60,6 +60,10 @@ pub struct ShopBody {
     /// How to pay by transfer, in plain text. Buyers see it when no provider takes their payment.
     #[schema(example = "IBAN DE02 1203 0000 0000 2020 51")]
     pub payment_instructions: Option<String>,
+    /// Whether buyers have a function to withdraw from the contract, as the EU asks for.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub withdrawal: bool,
     /// The setting of that name: whether customers can sign in with a code.
     #[serde(default)]
     #[schema(required = true)]
@@ -169,6 +173,7 @@ impl ShopBody {
             shipping: profile.shipping.iter().enumerate().map(rule).collect(),
             intro: profile.intro.clone(),
             payment_instructions: profile.payment_instructions.clone(),
+            withdrawal: profile.withdrawal,
             code_login: settings.code_login,
             show_customers: settings.show_customers,
             tax_basis_points: profile.tax_basis_points,
@@ -264,6 +269,8 @@ patch! {
         /// How to pay by transfer, in plain text.
         #[schema(max_length = 1_000, example = "IBAN DE02 1203 0000 0000 2020 51")]
         pub payment_instructions: Option<String>,
+        /// Whether buyers have a function to withdraw from the contract. Orders that had it keep it.
+        pub withdrawal: bool,
         /// 1900 is 19 %. Orders that exist keep their rate.
         #[schema(maximum = 10_000)]
         pub tax_basis_points: Option<u16>,

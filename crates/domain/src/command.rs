@@ -16,7 +16,8 @@ pub use crate::address::command::{AddressAdd, AddressRemove, AddressUpdate, Coun
 pub use crate::api_key::command::{ApiKeyCreate, ApiKeyRevoke};
 pub use crate::audit::command::OrdersReveal;
 pub use crate::audit::command::{
-    AddressExport, AutomaticChange, ClusterChange, ClusterRequest, OrderReveal, UserReveal,
+    AddressExport, AddressExportExtra, AutomaticChange, ClusterChange, ClusterRequest, OrderReveal,
+    UserReveal,
 };
 pub use crate::cluster::command::FeatureLevelRaise;
 pub use crate::connection::command::{ConnectionRemove, ConnectionSet};
@@ -37,20 +38,21 @@ pub use crate::keyring::command::{
     ClusterKeyAdd, ClusterKeysStep, KeyringCreate, MasterCheck, MasterVersionActivate,
     MasterVersionAdd, MasterVersionRetire, RekeyedUser, UsersRekey,
 };
-pub use crate::mailing::command::{MailingStep, MessageSend};
+pub use crate::mailing::command::{MailingStep, MessageSend, MessageStop};
 #[cfg(feature = "next")]
 pub use crate::next::command::OrderAnnotate;
 pub use crate::order::command::{
     OrderAddressSet, OrderCancel, OrderCancelWithRestock, OrderConfirm, OrderCreate,
     OrderCreateFor, OrderDeliver, OrderExchange, OrderRefund, OrderReinstate, OrderReturn,
-    OrderReturnLines, OrderShip, RequestedLine, ReturnReceive, ReturnReceiveExtra, ReturnReject,
-    ReturnWithdraw, ShipTo,
+    OrderReturnLines, OrderShip, OrderWithdraw, OrdersAcknowledge, ReceivedLine, RequestedLine,
+    ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw, ShipTo, WithdrawalDecide,
 };
 pub use crate::order_archive::command::ArchiveCommit;
 use crate::outcome::{Done, Refusal};
 pub use crate::payment::command::{
     PaymentBegin, PaymentLook, PaymentReport, PaymentResolve, PaymentReview, PaymentSelect,
-    PaymentSettle, ProviderReport, RefundRetry, Resolution, Settlement,
+    PaymentSettle, ProviderReport, RefundRetry, Resolution, SaleRefundRetry, Settlement,
+    TransferRecord,
 };
 pub use crate::payment::incident::IncidentReport;
 use crate::permission::Needs;
@@ -310,7 +312,7 @@ macro_rules! list_commands {
     124 WebhookTest,
     125 WebhookReplay,
     126 WebhookReport,
-    130 AddressExport,
+    130 AddressExport + AddressExportExtra,
     140 ArchiveCommit,
     150 PaymentReport,
     151 RefundRetry,
@@ -361,6 +363,12 @@ macro_rules! list_commands {
     234 AcmeReport,
     235 CertificateRenew,
     236 CredentialsDrop,
+            237 TransferRecord,
+            238 SaleRefundRetry,
+            239 OrderWithdraw,
+            240 WithdrawalDecide,
+            241 OrdersAcknowledge,
+            242 MessageStop,
     $($more)*
     } };
 }

@@ -24,7 +24,7 @@ use crate::keyring::rules as keyring;
 use crate::mailing::notices;
 use crate::order::{create, unpaid};
 use crate::outcome::{Done, Outcome, Refusal};
-use crate::payment::calls;
+use crate::payment::{calls, transfer};
 use crate::product::row::Product;
 use crate::registry::AnyRow;
 use crate::revenue::rules as revenue;
@@ -356,6 +356,7 @@ fn end<V: View>(
     terms::follow(&mut draft);
     notices::follow(&mut draft);
     calls::follow(&mut draft);
+    transfer::follow(&mut draft);
     revenue::follow(&mut draft);
     checks::ledger_explains_accounts(&draft);
     checks::orders_move_forward(&draft);

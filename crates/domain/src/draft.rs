@@ -5,7 +5,6 @@
 //! by one. Movements and events are collected for the journal.
 
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
 use std::mem;
 use std::sync::Arc;
 
@@ -22,14 +21,8 @@ use crate::kernel::value::{Millis, RowStamp, Stamp};
 use crate::kernel::version::Level;
 use crate::registry::{AnyRow, Declared, DueRow};
 use crate::settings::row::Settings;
+use crate::slots::{Slot, Slots};
 use crate::view::{FIRST_DUE, LAST_DUE, View};
-
-/// One row in the draft: as it was, as it is now.
-struct Slot {
-    before: Option<AnyRow>,
-    now: Option<AnyRow>,
-    written: bool,
-}
 
 /// A decision in progress.
 pub(crate) struct Draft<'a, V: View> {
@@ -39,7 +32,7 @@ pub(crate) struct Draft<'a, V: View> {
     /// The actor that the journal records: the node, until another actor causes a movement or an
     /// event.
     attributed_to: Actor,
-    slots: BTreeMap<(TableId, Key), Slot>,
+    slots: Slots,
     written: usize,
     movements: Vec<LedgerEntry>,
     events: Vec<Event>,
@@ -55,13 +48,13 @@ pub(crate) struct Draft<'a, V: View> {
 
 impl<'a, V: View> Draft<'a, V> {
     /// A draft without writes. Until [`Draft::act_as`], the node itself acts.
-    pub(crate) const fn new(base: &'a V, stamp: Stamp) -> Self {
+    pub(crate) fn new(base: &'a V, stamp: Stamp) -> Self {
         Self {
             base,
             stamp,
             acting: Actor::Node,
             attributed_to: Actor::Node,
-            slots: BTreeMap::new(),
+            slots: Slots::new(),
             written: 0,
             movements: Vec::new(),
             events: Vec::new(),
@@ -121,20 +114,14 @@ impl<'a, V: View> Draft<'a, V> {
 
     fn slot<R: Declared>(&mut self, key: R::Key) -> &mut Slot {
         let base = self.base;
-        self.slots.entry((R::TABLE, Key::of(&key))).or_insert_with(|| {
-            let before = base.get::<R>(key).map(R::into_any);
-            Slot { now: before.clone(), before, written: false }
-        })
+        self.slots.get(R::TABLE, Key::of(&key), || base.get::<R>(key).map(R::into_any))
     }
 
     /// Rows of a table from `first` on, as they were before this decision.
     pub(crate) fn rows_before<R: Declared>(&mut self, first: R::Key, limit: usize) -> Vec<Arc<R>> {
         let rows = self.base.rows::<R>(first, limit);
         for row in &rows {
-            let before = Some(R::into_any(Arc::clone(row)));
-            let place = (R::TABLE, Key::of(&row.key()));
-            let slot = || Slot { now: before.clone(), before, written: false };
-            self.slots.entry(place).or_insert_with(slot);
+            self.slots.get(R::TABLE, Key::of(&row.key()), || Some(R::into_any(Arc::clone(row))));
         }
         rows
     }
@@ -154,11 +141,12 @@ impl<'a, V: View> Draft<'a, V> {
         self.level().has(feature)
     }
 
-    /// Runs `change` without sending a mail per order, because a mailing notifies the customers.
-    pub(crate) fn quietly(&mut self, change: impl FnOnce(&mut Self)) {
+    /// Runs `change` without sending a mail per order, because another mail tells the customers.
+    pub(crate) fn quietly<T>(&mut self, change: impl FnOnce(&mut Self) -> T) -> T {
         self.is_quiet = true;
-        change(self);
+        let result = change(self);
         self.is_quiet = false;
+        result
     }
 
     pub(crate) const fn is_quiet(&self) -> bool {
@@ -188,8 +176,7 @@ impl<'a, V: View> Draft<'a, V> {
                 |(_, table, id): &&(_, u16, u128)| !self.is_written(TableId(*table), Key::of(id));
             rows.iter().find(is_old).map(|(at, ..)| *at)
         };
-        let written = self.slots.values().filter(|slot| slot.written);
-        written.filter_map(|slot| slot.now.as_ref()?.due_at()).chain(untouched).min()
+        self.slots.written().filter_map(|slot| slot.now.as_ref()?.due_at()).chain(untouched).min()
     }
 
     /// The earliest due time before this draft's writes.
@@ -199,9 +186,8 @@ impl<'a, V: View> Draft<'a, V> {
 
     /// The rows of one kind that were written, as they were and as they are.
     pub(crate) fn written<R: Declared>(&self) -> impl Iterator<Item = (Option<&R>, &R)> {
-        let slots = self.slots.range((R::TABLE, Key::EMPTY)..);
-        slots.take_while(|((table, _), _)| *table == R::TABLE).filter_map(|(_, slot)| {
-            let now = slot.now.as_ref().filter(|_| slot.written).and_then(R::from_any)?;
+        self.slots.written_in(R::TABLE).filter_map(|slot| {
+            let now = slot.now.as_ref().and_then(R::from_any)?;
             Some((slot.before.as_ref().and_then(R::from_any).map(|row| &**row), &**now))
         })
     }
@@ -212,7 +198,7 @@ impl<'a, V: View> Draft<'a, V> {
     }
 
     fn is_written(&self, table: TableId, key: Key) -> bool {
-        self.slots.get(&(table, key)).is_some_and(|slot| slot.written)
+        self.slots.is_written(table, &key)
     }
 
     // Writes.
@@ -300,13 +286,9 @@ impl<'a, V: View> Draft<'a, V> {
             events: self.events,
             node_events: self.node_events,
         };
-        let slots = self.slots.into_iter().filter(|(_, slot)| slot.written);
-        let changes = slots.map(|((table, key), slot)| {
-            let Slot { before, now, .. } = slot;
-            Change { table, key, before, after: now }
-        });
-        // A row that was created and deleted within the decision is not a change.
-        let changes = changes.filter(|change| change.before.is_some() || change.after.is_some());
-        (journal, changes.collect())
+        // The journal row follows them.
+        let mut changes = Vec::with_capacity(self.written.saturating_add(1));
+        self.slots.append_to(&mut changes);
+        (journal, changes)
     }
 }

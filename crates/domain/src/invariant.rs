@@ -16,7 +16,7 @@
 //! | S8 | no entry that could be served waits while units are available, unless promotion is due or paced, a draw is pending or holds the units back, or the shop is on hold after a restore |
 //! | S9 | an order's units moved as its status says: held once, released at most once |
 //! | S10 | an order's units are sold exactly when its payment is paid, unless all of the money is going back, or the order ended with a partial refund |
-//! | S11 | the captures that are kept, partial refunds aside, equal the totals of the orders that are paid |
+//! | S11 | the captures that are kept, partial refunds aside, equal the totals of the orders that are paid, or what staff accepted for them |
 //! | S12 | a closed sale has nothing available, and nobody waits for it unless closing its waitlist is due |
 //! | S13 | the refunds of a capture that have not failed add up to no more than the capture, and to all of it if it is fully refunded |
 //! | S14 | a product or sale with variants has no units of its own |
@@ -387,7 +387,7 @@ impl Check {
             *kept = kept.saturating_add(i128::from(capture.amount));
         }
         if is_paid_for {
-            *owed = owed.saturating_add(i128::from(order.total));
+            *owed = owed.saturating_add(i128::from(order.amount_due()));
         }
     }
 

@@ -93,6 +93,7 @@ pub mod image;
 pub mod invitation;
 pub mod journal;
 pub mod keyring;
+pub mod label;
 pub mod mailing;
 pub mod order;
 pub mod order_archive;
@@ -132,6 +133,7 @@ pub mod permission;
 pub mod registry;
 mod rule;
 mod seeded;
+mod slots;
 pub mod sweep;
 pub mod view;
 

@@ -189,6 +189,8 @@ pub enum Kind {
     Connection,
     /// An invitation that has not expired.
     Invitation,
+    /// A message by staff.
+    Message,
 }
 
 /// Why a rule refused a command. The code is the contract; the fields say what would have to
@@ -473,6 +475,19 @@ pub enum Refusal {
     EntryRemoved,
     /// The setting `code_login` is off. From level 3 on.
     CodeLoginOff,
+    /// The money is not the order's total. This and the later ones are from level 4 on.
+    AmountDiffers {
+        /// What the order costs.
+        total: Money,
+    },
+    /// The shop does not offer the withdrawal function, and did not when the order was placed.
+    WithdrawalOff,
+    /// The order has no units left.
+    NothingToWithdraw,
+    /// Staff must decide about a withdrawal first.
+    WithdrawalOpen,
+    /// All mails of the message have left.
+    MessageSent,
 }
 
 impl Refusal {
@@ -576,6 +591,11 @@ impl Refusal {
             Self::NotWaiting => "not_waiting",
             Self::EntryRemoved => "entry_removed",
             Self::CodeLoginOff => "code_login_off",
+            Self::AmountDiffers { .. } => "amount_differs",
+            Self::WithdrawalOff => "withdrawal_off",
+            Self::NothingToWithdraw => "nothing_to_withdraw",
+            Self::WithdrawalOpen => "withdrawal_open",
+            Self::MessageSent => "message_sent",
             Self::WaitlistOff => "waitlist_off",
             Self::AlreadyWaiting { .. } => "already_waiting",
             Self::NotSoldOut => "not_sold_out",

@@ -32,18 +32,21 @@ use crate::kernel::key::{Key, KeyPart};
 use crate::kernel::row::{Due, IndexDef, IndexRow, IndexRows, LiveRows, Row, TableId};
 use crate::kernel::value::{Millis, RowStamp};
 use crate::keyring::row::Keyring;
-use crate::mailing::row::{Mailing, MailingQuota, MailingsUnderWay, Recipient};
+use crate::label::row::Labels;
+use crate::mailing::row::{Mailing, MailingQuota, MailingsUnderWay, MessagesByTicket, Recipient};
 #[cfg(feature = "next")]
 use crate::next::row::OrderNote;
 use crate::order::row::{
     EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool,
-    OngoingOrders, Order, OrdersByCharge, OrdersByCustomer, OrdersByPool, OrdersByTicket,
-    OrdersOwed, OrdersToReview, OwedByCustomer, PaidOrders, UnpaidOrders,
+    OngoingOrders, Order, OrdersByCharge, OrdersByConcern, OrdersByCustomer, OrdersByPool,
+    OrdersByTicket, OrdersOwed, OrdersToReview, OwedByCustomer, PaidOrders, ReopenedOrders,
+    UnpaidOrders,
 };
 use crate::order_archive::row::{
     ArchiveFile, ArchivedByCustomer, ArchivedByTicket, ArchivedOrder, CarryForward,
 };
 use crate::payment::incident::Incidents;
+use crate::payment::reminder::Reminder;
 use crate::person::row::{PersonCharge, PersonUsage};
 use crate::product::row::{
     Product, ProductsByName, ProductsBySku, ProductsByTicket, ProductsOffered,
@@ -51,6 +54,7 @@ use crate::product::row::{
 use crate::reconciliation::row::{Reconciliation, ReconciliationsWanted};
 use crate::restore::row::Restored;
 use crate::revenue::row::Revenue;
+use crate::revenue::transaction::Transaction;
 use crate::sale::row::{Sale, SalesByClosed, SalesByProduct, SalesByTicket};
 use crate::session::row::{IssuedByUser, LoginsByUser, Session, SessionsByEnd};
 use crate::settings::row::Settings;
@@ -142,6 +146,9 @@ pub const INDEXES: &[IndexDef] = &[
     IndexDef::of::<ImagesBySmall>(),
     IndexDef::of::<IssuedCodesByEnd>(),
     IndexDef::of::<IssuedCodesByMail>(),
+    IndexDef::of::<OrdersByConcern>(),
+    IndexDef::of::<ReopenedOrders>(),
+    IndexDef::of::<MessagesByTicket>(),
     #[cfg(feature = "next")]
     IndexDef::of::<crate::next::index::OrdersByTotal>(),
     #[cfg(feature = "next")]
@@ -279,6 +286,9 @@ rows! {
     MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawReport, DrawPlace, EarlyStatus,
     RemovedAhead, EntryRemoval, Revenue, SmallImage, Incidents, Connection, Invitations, Acme,
     IssuedCodes,
+    Labels,
+    Reminder,
+    Transaction,
     #[cfg(feature = "next")]
     OrderNote
 }
@@ -315,7 +325,7 @@ macro_rules! timers {
 /// Bytes of the ids in [`Due`].
 const DUE_ID_BYTES: usize = 16;
 
-timers! { Product, Sale, Order }
+timers! { Product, Sale, Order, Reminder }
 
 /// Every index row derived from a row.
 pub fn index_rows<R: Row>(row: &R) -> Vec<IndexRow> {

@@ -22,7 +22,7 @@ use crate::sale::row::Sale;
 use crate::seeded::values as seeded;
 use crate::stock::row::{Pool, PoolId, Usage};
 use crate::view::View;
-use crate::{expiry, extension, order, sale, wishlist};
+use crate::{expiry, extension, order, payment, sale, wishlist};
 
 /// Due rows handled by one Tick: about a millisecond of work, far below a heartbeat.
 pub const TICK_ROWS_MAX: usize = 256;
@@ -94,6 +94,7 @@ fn when_due<V: View>(draft: &mut Draft<'_, V>, row: DueRow) {
         DueRow::Product(id) => forget_timer(draft, id),
         DueRow::Sale(id) => sale::rules::when_due(draft, id),
         DueRow::Order(id) => order::timer::when_due(draft, id),
+        DueRow::Reminder(id) => payment::transfer::remind(draft, id),
     }
 }
 

@@ -158,6 +158,8 @@ named! {
         PartialRefundSendsRest = "partial_refund_sends_rest",
         /// Units that are refunded from an order that goes on stay sold.
         RefundedUnitsStaySold = "refunded_units_stay_sold",
+        /// A call-off leaves a ticket alone if a parcel of the same order has left.
+        CallOffSkipsShippedOrders = "call_off_skips_shipped_orders",
         /// A customer's limit counts for each variant of a sale, not for the whole sale.
         LimitPerVariant = "limit_per_variant",
         /// People in line get no notice of a new limit.

@@ -10,8 +10,8 @@ use firstcome_i18n::{Locale, text};
 /// Members that only group other members. A form has a separate input for each of those.
 const CONTAINERS: [&str; 4] = ["query", "address", "lines", "shipping"];
 /// Fields that a form has once in each of several rows.
-const IN_ROWS: [&str; 7] =
-    ["size", "units", "countries", "fee", "free_from", "tax_rate", "position"];
+const IN_ROWS: [&str; 8] =
+    ["size", "units", "scrapped", "countries", "fee", "free_from", "tax_rate", "position"];
 /// Fields whose length is in items, and not in characters.
 const LISTS: [&str; 3] = ["/images", "/shipping", "/wishlist"];
 
@@ -142,6 +142,10 @@ fn by_code(locale: Locale, code: &str) -> String {
         "no_units" => text!(locale, "field-no-units"),
         "too_precise" => text!(locale, "field-too-precise"),
         "postponed_too_often" => text!(locale, "field-postponed-too-often"),
+        "in_the_future" => text!(locale, "field-in-the-future"),
+        "too_long_ago" => text!(locale, "field-too-long-ago"),
+        "already_recorded" => text!(locale, "field-already-recorded"),
+        "more_than_announced" => text!(locale, "field-more-than-announced"),
         "only_lower" => text!(locale, "field-only-lower"),
         "more_than_ordered" | "not_returnable" => text!(locale, "field-more-than-ordered"),
         "not_another_variant" | "not_a_variant" => text!(locale, "field-other-variant"),

@@ -62,8 +62,17 @@ use crate::visit::Visit;
 
 /// The first path segments of shared pages, of the storefront and of the console.
 const SHARED: &[&str] = &["assets", "legal", "login", "logout", "password", "setup"];
-const STORE: &[&str] =
-    &["sales", "products", "orders", "cart", "wishlist", "places", "account", "sign-up"];
+const STORE: &[&str] = &[
+    "sales",
+    "products",
+    "orders",
+    "cart",
+    "wishlist",
+    "places",
+    "account",
+    "sign-up",
+    "withdrawal",
+];
 const CONSOLE: &[&str] = &["console"];
 
 /// Which pages a node serves.

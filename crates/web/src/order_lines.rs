@@ -1,10 +1,34 @@
-//! The lines of an order, for the refund and return forms.
+//! The lines of an order, for the pages and forms that ask where their units are.
 
 use firstcome_api_types::order::{LineBody, NewLine, OrderBody};
+use firstcome_api_types::withdrawal::WithdrawnLine;
+use firstcome_api_types::words::OrderStatus;
 
 /// The units that are not refunded.
 pub(super) const fn units_left(line: &LineBody) -> u32 {
     line.quantity.saturating_sub(line.refunded_quantity)
+}
+
+/// The units of each line that the customer holds or has bought.
+pub(super) fn units_of(order: &OrderBody) -> Vec<u32> {
+    use OrderStatus::{Canceled, Expired, PaymentFailed, Returned};
+    let has_ended = matches!(order.status, Canceled | Expired | PaymentFailed | Returned);
+    order.lines.iter().map(|line| if has_ended { 0 } else { units_left(line) }).collect()
+}
+
+/// Whether any of its remaining units are shipped. If none remain, whether any were.
+pub(super) fn has_parcel(order: &OrderBody) -> bool {
+    let has_none = order.lines.iter().all(|line| units_left(line) == 0);
+    order.lines.iter().any(|line| !line.no_shipping && (has_none || units_left(line) > 0))
+}
+
+/// The line that a statement of withdrawal names.
+pub(super) fn line_of<'o>(order: &'o OrderBody, named: &WithdrawnLine) -> Option<&'o LineBody> {
+    let mut lines = order.lines.iter().chain(&order.paid_lines);
+    lines.find(|it| {
+        it.sale_id == named.sale_id
+            && (it.sale_id.is_some() || Some(&it.product_id) == named.product_id.as_ref())
+    })
 }
 
 /// This many units of each line, as a request names them.

@@ -9,10 +9,10 @@ use std::path::Path;
 use bytes::Bytes;
 use firstcome_domain::access_code::row::KeptUse;
 use firstcome_domain::command::{
-    Action, Actor, AddressAdd, AddressExport, AddressRemove, AddressUpdate, Adjustment,
-    AdminBootstrap, Allotment, ApiKeyCreate, ApiKeyRevoke, ArchiveCommit, Attempt, CheckedCode,
-    ClockAdvance, ClusterChange, ClusterKeyAdd, ClusterKeysStep, ClusterRequest, Command,
-    CountriesFill, EffectReport, EffectsHold, EffectsRelease, EmailChangeConfirm,
+    Action, Actor, AddressAdd, AddressExport, AddressExportExtra, AddressRemove, AddressUpdate,
+    Adjustment, AdminBootstrap, Allotment, ApiKeyCreate, ApiKeyRevoke, ArchiveCommit, Attempt,
+    CheckedCode, ClockAdvance, ClusterChange, ClusterKeyAdd, ClusterKeysStep, ClusterRequest,
+    Command, CountriesFill, EffectReport, EffectsHold, EffectsRelease, EmailChangeConfirm,
     EmailChangeRequest, EmailCodeConfirm, EmailCodeRequest, ExtensionTarget, FeatureLevelRaise,
     ImageAdd, ImageChunkPut, ImageRemove, KeyringCreate, LoginFail, MailResend, MailboxesFill,
     MasterCheck, MasterVersionActivate, MasterVersionAdd, MasterVersionRetire, OrderAddressSet,
@@ -688,7 +688,11 @@ fn about_people() -> Vec<(&'static str, Actor, Action)> {
     let order_for = OrderCreateFor { customer: user, order };
     let rotate = SessionRotate { id: session, generation: 0 };
     let reveal_order = OrderReveal { id: OrderId::new(1), reason: sealed() };
-    let export = AddressExport { orders: "addresses of all orders".into(), reason: sealed() };
+    let export = AddressExport {
+        orders: "addresses of all orders".into(),
+        reason: sealed(),
+        extra: AddressExportExtra::default(),
+    };
     let place = WaitlistEntryId::new(1);
     let join = WaitlistJoin {
         id: place,
@@ -991,6 +995,8 @@ fn resealed(shop: &[u8]) -> std::io::Result<()> {
         let (connection, invitations, acme) = samples::host_rows();
         records.rows.extend([record(&connection), record(&invitations), record(&acme)]);
         records.rows.push(record(&samples::issued_codes()));
+        let (labels, reminder, transaction) = samples::order_rows();
+        records.rows.extend([record(&labels), record(&reminder), record(&transaction)]);
     })?;
     write("resealed_without_an_index", &|records| records.leave_out(OrdersByTicket::TABLE.0))?;
     write("resealed_with_an_unknown_index", &|records| {

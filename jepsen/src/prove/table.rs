@@ -218,6 +218,7 @@ pub const ROWS: &[Row] = &[
     live("partial_refund_sends_rest", "payments", "kill", "refunds"),
     rule("refunded_units_stay_sold", MONEY_MODEL),
     live("refunded_units_stay_sold", "payments", "kill", "refunds"),
+    rule("call_off_skips_shipped_orders", "records::a_call_off_reaches_every_paid_unit"),
     rule("limit_changed_in_silence", "properties::nothing_changes_for_a_buyer_in_silence"),
     rule("limit_per_variant", "variants::the_limit_holds_for_the_whole_sale_in_every_history"),
     live("limit_per_variant", "variants", "kill", "limit"),

@@ -11,15 +11,15 @@ use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use crate::db::blobs::BlobReader;
-use crate::db::open_file::OpenFile;
 use bytes::Bytes;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::TableId;
 use parking_lot::RwLock;
 use redb::{AccessGuard, ReadOnlyTable, ReadableDatabase, ReadableTable as _, TableError};
 
+use crate::db::blobs::BlobReader;
 use crate::db::file::redb_error;
+use crate::db::open_file::OpenFile;
 use crate::db::packed;
 use crate::db::table::{self, Table};
 use crate::error::Error;
@@ -66,11 +66,6 @@ impl BaseLayer {
 
     fn rows(&self, table: TableId) -> Option<&Rows> {
         self.table(table).map(|(rows, _)| rows)
-    }
-
-    /// Whether the file has this table. One without rows may lack it.
-    pub(crate) fn has(&self, table: TableId) -> bool {
-        self.rows(table).is_some()
     }
 
     pub(crate) fn path(&self) -> &Path {

@@ -8,9 +8,6 @@ use std::ops::{Bound, Range};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::db::blobs::BlobFile;
-use crate::db::hash::row_hash;
-use crate::db::open_file::OpenFile;
 use bytes::Bytes;
 use firstcome_domain::invariant;
 use firstcome_domain::kernel::key::Key;
@@ -19,21 +16,23 @@ use firstcome_domain::order_archive::ArchiveFile;
 use firstcome_domain::registry::Declared;
 use parking_lot::Mutex;
 
+use crate::db::blobs::BlobFile;
 use crate::db::file;
+use crate::db::hash::row_hash;
+use crate::db::open_file::OpenFile;
+use crate::db::stored::{Applied, StateHash, StateMeta, load_meta};
+use crate::db::table::{self, Table};
 use crate::dir::{self, INDEX_FILE, Identity, LockedDir, STATE_FILE};
 use crate::disk::{Disk, RealDisk};
 use crate::error::Error;
-use crate::state::index_file;
-use crate::state::reindex::{self, each_index_row};
-
-use crate::db::stored::{Applied, StateHash, StateMeta, load_meta};
-use crate::db::table::{self, Table};
 use crate::memory::memtable::NEWEST;
 use crate::read::scan::{BaseLayer, Direction, Layers};
 use crate::read::view::ReadView;
 use crate::recovery::order_archive::OrderFiles;
 use crate::segment::chain::LoadedLog;
 use crate::segment::{Entry, Mark, Marks, index};
+use crate::state::index_file;
+use crate::state::reindex::{self, each_index_row};
 
 /// Inspection needs no large page cache: 64 MiB.
 const CACHE_BYTES: usize = 64 * 1024 * 1024;
@@ -142,7 +141,7 @@ impl Inspection {
     fn layers(&self) -> Result<&Layers, Error> {
         let mut filled = self.filled.lock();
         if !*filled {
-            reindex::fill_live(&self.layers, None)?;
+            reindex::fill_live(&self.layers, &self.meta, None)?;
             *filled = true;
         }
         Ok(&self.layers)

@@ -26,8 +26,6 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::JoinHandle;
 use std::time::Instant;
 
-use crate::db::blobs::BlobFile;
-use crate::db::open_file::OpenFile;
 use bytes::Bytes;
 use firstcome_domain::event::EVENT_NAMES;
 use firstcome_domain::kernel::row::TableId;
@@ -46,6 +44,8 @@ use self::snapshot::{SnapshotReader, SnapshotWriter};
 use self::write::Applier;
 use crate::codec;
 use crate::db::backend::CoalescingBackend;
+use crate::db::blobs::BlobFile;
+use crate::db::open_file::OpenFile;
 use crate::db::page_check::PageCheck;
 use crate::db::stored::{StateMeta, load_meta};
 use crate::db::{file, panics, table};
@@ -484,7 +484,7 @@ fn load_applier(
         let layers = Layers::over(BaseLayer::open(db, path)?);
         match live {
             Some(live) => *layers.live.write() = live,
-            None => reindex::fill_live(&layers, without)?,
+            None => reindex::fill_live(&layers, &meta, without)?,
         }
         Ok(layers)
     })?;

@@ -45,7 +45,11 @@ pub(crate) fn of_row(
 }
 
 /// Fills the in-memory indexes, except `without`, from the rows of a file.
-pub(crate) fn fill_live(layers: &Layers, without: Option<TableId>) -> Result<(), Error> {
+pub(crate) fn fill_live(
+    layers: &Layers,
+    meta: &StateMeta,
+    without: Option<TableId>,
+) -> Result<(), Error> {
     let in_memory = table::all().filter(|table| !table.is_stored()).map(|table| table.id);
     let in_memory: Vec<TableId> = in_memory.filter(|id| Some(*id) != without).collect();
     let mut live = layers.live.write();
@@ -62,7 +66,15 @@ pub(crate) fn fill_live(layers: &Layers, without: Option<TableId>) -> Result<(),
                 let low = live_from_key(layers, mark)?.map_or(Bound::Unbounded, Bound::Included);
                 each_index_row(layers, find(*table)?, low, &mut fill)?;
             }
-            LiveRows::Listed(index) => each_listed(layers, find(*table)?, find(index)?, &mut fill)?,
+            // An earlier release wrote the file, and it is only being inspected.
+            LiveRows::Listed(indexes) if !indexes.iter().all(|it| meta.indexes.contains(&it.0)) => {
+                each_index_row(layers, find(*table)?, Bound::Unbounded, &mut fill)?;
+            }
+            LiveRows::Listed(indexes) => {
+                for index in indexes {
+                    each_listed(layers, find(*table)?, find(*index)?, &mut fill)?;
+                }
+            }
         }
     }
     Ok(())
@@ -180,10 +192,6 @@ fn each_listed(
     index: Table,
     mut visit: impl FnMut(IndexRow),
 ) -> Result<(), Error> {
-    if !layers.base.has(index.id) {
-        // The file lacks the index: an earlier release wrote it, and it is only being inspected.
-        return each_index_row(layers, table, Bound::Unbounded, visit);
-    }
     let mut scan =
         layers.scan(index, Bound::Unbounded, Bound::Unbounded, Direction::Ascending, NEWEST)?;
     while let Some((listed, _)) = scan.next_row()? {

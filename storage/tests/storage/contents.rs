@@ -21,12 +21,12 @@ use firstcome_domain::image::row::{ImagesByTicket, ProductsByImage};
 use firstcome_domain::journal::row::{LedgerByPool, ReceiptsByScope};
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{Due, Index, TableId};
-use firstcome_domain::mailing::row::MailingsUnderWay;
+use firstcome_domain::mailing::row::{MailingsUnderWay, MessagesByTicket};
 use firstcome_domain::order::Status;
 use firstcome_domain::order::row::{
     EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool,
-    OngoingOrders, OrdersByCharge, OrdersByCustomer, OrdersByPool, OrdersByTicket, OrdersOwed,
-    OrdersToReview, OwedByCustomer, PaidOrders, UnpaidOrders,
+    OngoingOrders, OrdersByCharge, OrdersByConcern, OrdersByCustomer, OrdersByPool, OrdersByTicket,
+    OrdersOwed, OrdersToReview, OwedByCustomer, PaidOrders, ReopenedOrders, UnpaidOrders,
 };
 use firstcome_domain::order_archive::row::{ArchivedByCustomer, ArchivedByTicket};
 use firstcome_domain::product::row::{
@@ -211,6 +211,9 @@ fn index_rows(view: &ReadView) -> Vec<(TableId, Key)> {
         ImagesBySmall,
         IssuedCodesByEnd,
         IssuedCodesByMail,
+        OrdersByConcern,
+        ReopenedOrders,
+        MessagesByTicket,
     )
 }
 

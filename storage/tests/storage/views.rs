@@ -287,7 +287,9 @@ fn every_index_is_what_the_rows_say_after_a_restart_and_a_snapshot() {
         }
         let before = contents(&store.state);
         assert!(before.count::<Order>() > 50);
-        for table in TABLES.iter().filter(|table| table.live != LiveRows::None) {
+        // The stream has no transfers.
+        for table in TABLES.iter().filter(|it| it.live != LiveRows::None && it.name != "reminders")
+        {
             assert!(before.rows.iter().any(|(of, ..)| *of == table.table), "{}", table.name);
         }
         let receiver = Store::new();

@@ -30,6 +30,7 @@ use firstcome_domain::invitation::{Guest, Invitation, Invitations};
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::keyring::{ClusterKey, Purpose};
+use firstcome_domain::label::{LabelScope, Labels};
 use firstcome_domain::mailing::Audience;
 use firstcome_domain::order_archive::FileId;
 use firstcome_domain::payment::Provider;
@@ -37,8 +38,10 @@ use firstcome_domain::payment::facts::{
     Charge, ChargeRefund, Dispute, DisputeStatus, RefundStatus, Unpayable,
 };
 use firstcome_domain::payment::incident::Incidents;
+use firstcome_domain::payment::reminder::Reminder;
 use firstcome_domain::product::{Options, ProductExtra, ProductImage};
 use firstcome_domain::reconciliation::{Difference, Finding, Report};
+use firstcome_domain::revenue::transaction::{Transaction, TransactionKind};
 use firstcome_domain::revenue::{Revenue, Sums};
 use firstcome_domain::sale::{Admission, AdmissionChanges, Disclosure};
 use firstcome_domain::second_factor::Credentials;
@@ -47,9 +50,8 @@ use firstcome_domain::shop::{Pages, Profile, Seller, ShippingRule};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user;
-use firstcome_domain::value::RowStamp;
 use firstcome_domain::value::{
-    CountryCode, Currency, EmailIndex, Language, Millis, Money, Revision, Sealed,
+    CountryCode, Currency, EmailIndex, Language, Millis, Money, Revision, RowStamp, Sealed, Stamp,
 };
 use firstcome_domain::waitlist::row::EntryRemoval;
 use firstcome_domain::webhook::Delivery;
@@ -433,6 +435,7 @@ fn people() -> Vec<Action> {
         Action::AddressExport(AddressExport {
             orders: "addresses of orders status=paid".into(),
             reason: Sealed(vec![30; 30]),
+            extra: AddressExportExtra::default(),
         }),
         Action::EffectsHold(EffectsHold { source: RestoreSource::Backup }),
         Action::EffectsRelease(EffectsRelease { is_forced: true }),
@@ -932,7 +935,85 @@ pub fn level_4_actions() -> Vec<Action> {
     all.extend(reports.into_iter().flatten().map(Action::AcmeReport));
     let attempt = Attempt::Sent(Millis::new(191));
     all.push(Action::EffectReport(EffectReport { id: EffectId::new(192), attempts: 193, attempt }));
+    all.extend(withdrawal_actions());
     all
+}
+
+/// The commands that transfers, labels and withdrawals added at level 4.
+fn withdrawal_actions() -> Vec<Action> {
+    let (id, units) = (ORDER, RequestedLine { target: PoolId::Sale(SALE), quantity: 2 });
+    let mut receive = ReturnReceive { id, restock: false, extra: ReturnReceiveExtra::default() };
+    receive.extra.lines.push(ReceivedLine { units, restock: true });
+    let labels = order_rows().0.0.pop().map(|(_, scope)| scope);
+    let (message, target, to) = (MessageId::new(200), units.target, Audience::CalledOff);
+    vec![
+        Action::TransferRecord(TransferRecord {
+            order: id,
+            reference: Some("bank 201".into()),
+            amount: Some(202),
+            received_at: Some(Millis::new(203)),
+            accept_difference: true,
+            late: false,
+        }),
+        Action::SaleRefundRetry(SaleRefundRetry { id: SALE, reason: Some(Sealed(vec![204; 40])) }),
+        Action::OrderWithdraw(OrderWithdraw {
+            id,
+            name: Sealed(vec![205; 40]),
+            lines: vec![units],
+        }),
+        Action::WithdrawalDecide(WithdrawalDecide {
+            id,
+            accept: true,
+            reason: Some("agreed".into()),
+            shipped: false,
+        }),
+        Action::OrdersAcknowledge(OrdersAcknowledge { ids: vec![id] }),
+        Action::MessageStop(MessageStop { id: message }),
+        Action::MessageSend(MessageSend {
+            id: message,
+            target,
+            to,
+            subject: "Account".into(),
+            text: "Which?".into(),
+        }),
+        Action::AddressExport(AddressExport {
+            orders: "parcels".into(),
+            reason: Sealed(vec![206; 30]),
+            extra: AddressExportExtra { labels },
+        }),
+        Action::ReturnReceive(receive),
+    ]
+}
+
+/// The rows that labels, transfers and the records of money added at level 4.
+pub fn order_rows() -> (Labels, Reminder, Transaction) {
+    let (at, revision) = (Millis::new, Revision::new);
+    let scope = LabelScope {
+        pool: Some(PoolId::Sale(SALE)),
+        product: Some(PRODUCT),
+        customer: Some(USER),
+        number: Some((revision(207), 208)),
+        ticket_after: Some(revision(209)),
+        placed_after: Some(at(210)),
+        placed_before: Some(at(211)),
+        due_by: Some(date()),
+    };
+    let transaction = Transaction {
+        stamp: Stamp { revision: revision(212), now: at(213) },
+        position: 214,
+        at: at(215),
+        kind: TransactionKind::Refund,
+        order: ORDER,
+        number: Some((revision(216), 217)),
+        amount: -218,
+        tax: -35,
+        currency: money(0).currency,
+        tax_country: Some(country()),
+        provider: Some(Provider::Stripe),
+        is_test: false,
+        refund: Some(RefundId::new(219)),
+    };
+    (Labels(vec![(at(220), scope)]), Reminder { order: ORDER, due_at: Some(at(221)) }, transaction)
 }
 
 /// The codes of an address: one that is unsent, and one that was sent.

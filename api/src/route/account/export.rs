@@ -7,7 +7,6 @@ use std::sync::Arc;
 use firstcome_api_types::address::AddressBody;
 use firstcome_api_types::me::{ExportBody, ExportedWish};
 use firstcome_api_types::op;
-use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::session::SessionBody;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_api_types::words;
@@ -29,6 +28,7 @@ use crate::problem::Problem;
 use crate::request::address::open_address;
 use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
+use crate::route::shop::order::for_owner;
 use crate::route::shop::waitlist;
 use crate::route::table::routes;
 
@@ -84,11 +84,7 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
         quantity: item.quantity,
     };
     let orders = orders_of(&call, id).await?;
-    let order = |row: &Arc<Order>| {
-        let address = row.address.as_ref();
-        let address = address.map(|sealed| open_address(owner.as_ref(), sealed, row.id));
-        Ok::<_, Problem>(OrderBody::of(row).with_address(address.transpose()?))
-    };
+    let order = |row: &Arc<Order>| for_owner(owner.as_ref(), row);
     let body = ExportBody {
         object: "export".into(),
         addresses: addresses.iter().map(address).collect::<Result<_, _>>()?,

@@ -14,13 +14,13 @@ use firstcome_api_types::op;
 use firstcome_api_types::product::status_of;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::words::{actor_text, bucket_word, pool_text};
-use firstcome_domain::command::AddressExport;
+use firstcome_domain::command::{AddressExport, AddressExportExtra};
 use firstcome_domain::kernel::currency::format_price;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::product::Product;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::user::User;
-use firstcome_domain::{Action, Permission, Revision, View as _};
+use firstcome_domain::{Action, Feature, Millis, Permission, Revision, View as _};
 use firstcome_secrets::seal::seal_reason;
 use firstcome_storage::query::{Direction, OrderCursor};
 use futures_util::stream;
@@ -28,8 +28,8 @@ use futures_util::stream;
 use super::audit::{REASON_CHARS_MAX, customer_of};
 use super::import::options;
 use super::ledger;
-use super::order_columns::{OrderColumns, PARCEL, parcel};
-use super::order_search::{FILTERS, OrderSearch};
+use super::order_columns::{DOOR, OrderColumns, PARCEL, at_the_door, parcel};
+use super::order_search::{FILTERS, OrderSearch, PRE_ORDER};
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, Parameter, Spec, parameter};
 use crate::pipeline::call::Call;
@@ -116,8 +116,8 @@ routes! {
     with { ..EXPORT }
 
     /// Returns orders as a CSV file, oldest first, with a line for each line of an order. Paid
-    /// orders with addresses, the list for labels, leave out refunded units, and orders whose
-    /// payment is under review. In production, sandbox orders are left out.
+    /// orders with addresses, the list for labels, leave out refunded units, and orders that
+    /// wait for a decision of staff. In production, sandbox orders are left out.
     export_orders { query: &ORDER_QUERY } => orders;
 
     /// Returns the paid orders that wait to be shipped as a CSV file for a courier, with one line
@@ -125,9 +125,16 @@ routes! {
     export_parcels {
         query: &[
             parameter("sale_id", Form::Id("sale"), "Only orders with a line of this sale."),
+            PRE_ORDER,
             REASON,
         ],
     } => parcels;
+
+    /// Returns who has paid for a sale as a CSV file, with their names and the units that they have
+    /// left. It needs `pii:reveal` as well.
+    export_door_list {
+        query: &[parameter("sale_id", Form::Id("sale"), "The sale. Required."), REASON],
+    } => door_list;
 
     /// Returns all products with their general stock as a CSV file, oldest first. Variants follow
     /// their parent.
@@ -180,12 +187,14 @@ async fn orders(call: Call) -> Result<ApiResponse, Problem> {
     let with_addresses = with_addresses.unwrap_or_default();
     let is_for_labels = with_addresses && search.filter.status == Some(Status::Paid);
     let layout = OrderColumns { with_addresses, is_for_labels };
+    let mut labeled_at = None;
     if with_addresses {
-        note_addresses(&call, search).await?;
+        labeled_at = note_addresses(&call, search, is_for_labels).await?;
     } else if call.query.get("reason").is_some() {
         return Err(Problem::field("/query/reason", "invalid", "is only for addresses=true"));
     }
-    order_file(call, search, layout, layout.names(), move |order, customer| {
+    let kind = FileKind { layout, labeled_at, has_numbers: false };
+    order_file(call, search, kind, layout.names(), move |order, customer| {
         layout.lines(order, customer)
     })
     .await
@@ -194,26 +203,61 @@ async fn orders(call: Call) -> Result<ApiResponse, Problem> {
 async fn parcels(call: Call) -> Result<ApiResponse, Problem> {
     let mut search = OrderSearch::of(&call).await?;
     search.filter.status = Some(Status::Paid);
-    note_addresses(&call, search).await?;
+    let labeled_at = note_addresses(&call, search, true).await?;
     let layout = OrderColumns { with_addresses: true, is_for_labels: true };
-    order_file(call, search, layout, PARCEL.to_vec(), |order, customer| {
-        Vec::from_iter(customer.and_then(|it| parcel(order, it.address.as_ref()?)))
+    order_file(
+        call,
+        search,
+        FileKind { layout, labeled_at, has_numbers: true },
+        PARCEL.to_vec(),
+        |order, customer| {
+            Vec::from_iter(customer.and_then(|it| parcel(order, it.address.as_ref()?)))
+        },
+    )
+    .await
+}
+
+async fn door_list(call: Call) -> Result<ApiResponse, Problem> {
+    let search = OrderSearch::of(&call).await?;
+    let sale = search
+        .filter
+        .pool
+        .ok_or_else(|| Problem::field("/query/sale_id", "required", "is required"))?;
+    note_addresses(&call, search, false).await?;
+    let layout = OrderColumns { with_addresses: true, is_for_labels: false };
+    let kind = FileKind { layout, labeled_at: None, has_numbers: false };
+    order_file(call, search, kind, DOOR.to_vec(), move |order, customer| {
+        customer.map(|it| at_the_door(order, sale, it)).unwrap_or_default()
     })
     .await
+}
+
+/// What a file of orders is for.
+#[derive(Clone, Copy)]
+struct FileKind {
+    layout: OrderColumns,
+    /// When the rules recorded it as an export for labels. They take it to have no order that was
+    /// paid later.
+    labeled_at: Option<Millis>,
+    /// A program reads it, which would print an apostrophe before a phone number.
+    has_numbers: bool,
 }
 
 /// A file with the `lines` of each order that is found.
 async fn order_file(
     call: Call,
     search: OrderSearch,
-    OrderColumns { with_addresses, is_for_labels }: OrderColumns,
+    FileKind { layout, labeled_at, has_numbers }: FileKind,
     columns: Vec<&'static str>,
     lines: impl Fn(&Order, Option<&OrderCustomerBody>) -> Vec<Vec<Cow<'static, str>>> + Send + 'static,
 ) -> Result<ApiResponse, Problem> {
+    let OrderColumns { with_addresses, is_for_labels } = layout;
     let is_production = call.app.options.production;
     let is_left_out = move |order: &Order| {
+        let waits = order.payment.extra.review.is_some() || order.has_open_withdrawal();
         (is_production && order.is_test())
-            || (is_for_labels && order.payment.extra.review.is_some())
+            || (is_for_labels && waits)
+            || labeled_at.is_some_and(|at| at < order.entered_at)
     };
     file(call, columns, move |call, until, after: Option<OrderCursor>, sheet| {
         let read = call.read_applied(|view| {
@@ -230,7 +274,7 @@ async fn order_file(
             let customer = with_addresses.then(|| customer_of(call, &order, customer.as_deref()));
             let customer = customer.transpose().map_err(|problem| cut_off(&problem))?;
             for cells in lines(&order, customer.as_ref()) {
-                sheet.line(cells)?;
+                if has_numbers { sheet.line_with_numbers(cells) } else { sheet.line(cells) }?;
             }
         }
         Ok(next.filter(|next| next.ticket <= until))
@@ -238,8 +282,13 @@ async fn order_file(
     .await
 }
 
-/// Records in the audit log who exports the addresses of which orders, and why.
-async fn note_addresses(call: &Call, search: OrderSearch) -> Result<(), Problem> {
+/// Records in the audit log who exports the addresses of which orders, and why. Returns when, if the
+/// rules remember it as an export for labels.
+async fn note_addresses(
+    call: &Call,
+    search: OrderSearch,
+    is_for_labels: bool,
+) -> Result<Option<Millis>, Problem> {
     if !call.caller()?.may(Permission::PiiReveal) {
         let detail = "Addresses need the permission pii:reveal.";
         return Err(Problem::new(Code::PermissionDenied).detail(detail));
@@ -253,6 +302,8 @@ async fn note_addresses(call: &Call, search: OrderSearch) -> Result<(), Problem>
         "sale_id",
         "product_id",
         "parcel",
+        "pre_order",
+        "attention",
         "ticket_after",
         "placed_after",
         "placed_before",
@@ -276,8 +327,11 @@ async fn note_addresses(call: &Call, search: OrderSearch) -> Result<(), Problem>
     let reason = fields.text("/query/reason", reason, REASON_CHARS_MAX, false);
     fields.finish()?;
     let reason = seal_reason(&call.app.keys, &orders, &reason)?;
-    let export = AddressExport { orders, reason };
-    call.propose(Action::AddressExport(export)).await.map(drop)
+    let is_remembered = is_for_labels && call.app.node.level().has(Feature::Labels);
+    let extra = AddressExportExtra { labels: search.label_scope().filter(|_| is_remembered) };
+    let reply =
+        call.propose(Action::AddressExport(AddressExport { orders, reason, extra })).await?;
+    Ok(is_remembered.then_some(reply.decided.now))
 }
 
 async fn products(call: Call) -> Result<ApiResponse, Problem> {

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::message::{AudienceBody, MessageBody, MessageTest, NewMessage};
 use firstcome_api_types::op;
-use firstcome_domain::command::MessageSend;
+use firstcome_domain::command::{MessageSend, MessageStop};
 use firstcome_domain::mailing::{Mailing, people};
+use firstcome_domain::order::{Line, Status};
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::user::User;
 use firstcome_domain::{Action, Done, MessageId, Outcome, View};
@@ -15,10 +17,11 @@ use firstcome_storage::query::{Direction, OrderFilter};
 use uuid::Uuid;
 
 use crate::openapi::spec::KeyRule;
-use crate::pipeline::call::{Call, unexpected};
+use crate::pipeline::call::{Call, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::request::language;
+use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::cluster::checklist::{mailer, tested};
 use crate::route::table::routes;
@@ -35,6 +38,12 @@ routes! {
 
     /// Mails a text to the people of a product, its variants and all its sales.
     send_product_message { codes: &[IdInUse] } => |call| send(call, OF_PRODUCT);
+
+    /// Lists the messages of staff with their texts, newest first by default.
+    list_messages { sortable: true } => list;
+
+    /// Ends a message that is being sent. Its mails that wait in the outbox are dropped.
+    stop_message { body_optional: true, codes: &[MessageSent] } => stop;
 
     /// Returns how far a message is.
     get_message => get;
@@ -70,7 +79,24 @@ async fn send(call: Call, target: Target) -> Result<ApiResponse, Problem> {
     let (subject, text) = checked(&subject, &text)?;
     let id = MessageId::new(Uuid::now_v7().as_u128());
     let message = MessageSend { id, target, to: to.into(), subject, text };
-    let reply = call.propose(Action::MessageSend(message)).await?;
+    act(&call, Action::MessageSend(message)).await
+}
+
+async fn stop(call: Call) -> Result<ApiResponse, Problem> {
+    let (id, EmptyBody {}) = (call.id()?, call.json()?);
+    act(&call, Action::MessageStop(MessageStop { id })).await
+}
+
+async fn list(call: Call) -> Result<ApiResponse, Problem> {
+    let PageRequest { list, direction, after, limit } =
+        call.page_of(ListName::new("messages"), &[])?;
+    let read = call.read(|view| view.messages(direction, after, limit)).await?;
+    let items: Vec<_> = read.value.items.iter().map(|it| MessageBody::of(it)).collect();
+    call.page(&list, &items, read.value.next.as_ref(), read.revision)
+}
+
+async fn act(call: &Call, action: Action) -> Result<ApiResponse, Problem> {
+    let reply = call.propose(action).await?;
     let Outcome::Done(Done::Message(mailing)) = &reply.outcome else {
         return Err(unexpected(&reply));
     };
@@ -117,13 +143,30 @@ async fn audience(call: Call, target: Target) -> Result<ApiResponse, Problem> {
         PoolId::Sale(_) => OrderFilter { pool: Some(target), ..OrderFilter::default() },
         PoolId::Product(id) => OrderFilter { product: Some(id), ..OrderFilter::default() },
     };
-    let (mut buyers, mut after) = (BTreeSet::new(), None);
+    let is_ours = |line: &Line| match target {
+        PoolId::Sale(_) => line.is_from(target),
+        PoolId::Product(id) => line.is_of(id),
+    };
+    let level = call.app.node.level();
+    let (mut buyers, mut called_off, mut after) = (BTreeSet::new(), BTreeSet::new(), None);
     loop {
         let page =
             call.read_applied(|view| view.orders(filter, Direction::Ascending, after, PAGE_ROWS))?;
-        for order in page.value.items.iter().filter(|order| people::is_buyer(order)) {
-            body.buyers += u64::from(buyers.insert(order.customer));
-            body.unshipped_orders += u64::from(order.is_unshipped());
+        for order in &page.value.items {
+            let has = |holds: &dyn Fn(&Line) -> bool| {
+                order.lines.iter().any(|it| is_ours(it) && holds(it))
+            };
+            body.buyers += u64::from(
+                has(&|it| people::is_buyer(order, it, level)) && buyers.insert(order.customer),
+            );
+            body.called_off +=
+                u64::from(has(&|it| it.extra.is_called_off) && called_off.insert(order.customer));
+            body.unshipped_orders += u64::from(has(&|it| people::is_with_shop(order, it, level)));
+            body.handed_over_orders +=
+                u64::from(order.is_handed_over() && has(&|it| it.units_left() > 0));
+            body.unpaid_mixed_orders += u64::from(
+                order.status == Status::PaymentPending && !order.lines.iter().all(is_ours),
+            );
         }
         after = page.value.next.filter(|next| next.ticket <= read.revision);
         if after.is_none() {

@@ -28,6 +28,7 @@ pub(crate) mod sale_totals;
 pub(crate) mod second_factor;
 pub(crate) mod settings;
 pub(crate) mod stock;
+mod transaction;
 pub(crate) mod user;
 pub(crate) mod waitlist;
 pub(crate) mod webhook;
@@ -62,6 +63,7 @@ pub(super) static TABLES: &[&[Route]] = &[
     second_factor::ROUTES,
     settings::ROUTES,
     stock::ROUTES,
+    transaction::ROUTES,
     user::ROUTES,
     webhook::ROUTES,
 ];

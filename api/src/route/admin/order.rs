@@ -3,13 +3,13 @@
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::order::{
-    NewCancellation, NewExchange, NewOrder, NewOrderFor, OrderBody, PaidOutside, ReturnReceipt,
-    ReturnRejection, Shipment,
+    Acknowledgement, NewCancellation, NewExchange, NewLine, NewOrder, NewOrderFor, OrderBody,
+    PaidOutside, ReturnReceipt, ReturnRejection, Shipment,
 };
 use firstcome_domain::command::{
     OrderCancel, OrderCancelWithRestock, OrderCreateFor, OrderDeliver, OrderExchange,
-    OrderReinstate, OrderShip, PaymentSettle, ReturnReceive, ReturnReceiveExtra, ReturnReject,
-    Settlement,
+    OrderReinstate, OrderShip, OrdersAcknowledge, PaymentSettle, ReceivedLine, ReturnReceive,
+    ReturnReceiveExtra, ReturnReject, Settlement, TransferRecord,
 };
 use firstcome_domain::field;
 use firstcome_domain::id::OrderId;
@@ -24,11 +24,13 @@ use super::order_search::{FILTERS, OrderSearch};
 use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, Customer, PageRequest};
 use crate::problem::{Code, Problem};
+use crate::request::fields;
 use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
-use crate::route::shop::order::PLACE_ORDER;
-use crate::route::shop::order::{answer, current, fresh_id, order_command, read_order};
+use crate::route::shop::order::{
+    PLACE_ORDER, answer, current, fresh_id, lines_of_order, order_command, read_order,
+};
 use crate::route::table::routes;
 
 routes! {
@@ -47,9 +49,18 @@ routes! {
     /// Returns any customer's order, without its address.
     get_any_order { permission: OrdersRead } => get;
 
-    /// Records that an unpaid order was paid outside the shop, for example by bank transfer.
+    /// Records that an unpaid order was paid outside the shop, for example by bank transfer. With
+    /// `late`, records money that came too late, as owed back.
     settle_order {
-        key: KeyRule::Required, body_optional: true, codes: &[OrderNotPayable, AddressRequired],
+        key: KeyRule::Required,
+        body_optional: true,
+        codes: &[
+            OrderNotPayable,
+            AddressRequired,
+            AmountDiffers,
+            RefundLimitExceeded,
+            TooManyRefunds,
+        ],
     } => settle;
 
     /// Cancels an unpaid or paid order.
@@ -61,22 +72,28 @@ routes! {
     /// that has free units and nobody waits for them.
     exchange_units {
         key: KeyRule::Required,
-        codes: &[WrongStatus, SoldOut, SaleClosed, ShopClosed, ProductDiscontinued],
+        codes: &[WrongStatus, SoldOut, SaleClosed, ShopClosed, ProductDiscontinued, WithdrawalOpen],
     } => exchange;
 
     /// Marks a paid order as shipped, or corrects the tracking number and the carrier of a shipped
     /// one.
-    ship_order { body_optional: true, codes: &[WrongStatus, PaymentUnderReview] } => ship;
+    ship_order {
+        body_optional: true,
+        codes: &[WrongStatus, PaymentUnderReview, WithdrawalOpen],
+    } => ship;
 
     /// Marks a shipped order as delivered, or a paid one that needs no shipping.
     deliver_order {
-        body_optional: true, codes: &[WrongStatus, PaymentUnderReview],
+        body_optional: true, codes: &[WrongStatus, PaymentUnderReview, WithdrawalOpen],
     } => |call| step(call, |id| Action::OrderDeliver(OrderDeliver { id }));
 
     /// Records that a returned order has arrived.
     receive_return {
         key: KeyRule::Required, codes: &[WrongStatus, RefundLimitExceeded],
     } => receive;
+
+    /// Takes orders off the lists `label_outdated` and `called_off`. Nothing else changes.
+    acknowledge_orders { status: 204, codes: &[NotFound] } => acknowledge;
 
     /// Refuses a return. The order goes back to its earlier status and deadline.
     reject_return { codes: &[WrongStatus] } => reject;
@@ -194,12 +211,40 @@ async fn exchange(call: Call) -> Result<ApiResponse, Problem> {
 
 async fn settle(call: Call) -> Result<ApiResponse, Problem> {
     let order = call.order_id().await?;
-    let body: PaidOutside = call.json()?;
+    let PaidOutside { reference, amount, received_at, accept_difference, late } = call.json()?;
     let mut fields = Fields::default();
-    let reference = fields.optional_text("/reference", body.reference, NOTE_CHARS_MAX, false);
+    let reference = fields.optional_text("/reference", reference, NOTE_CHARS_MAX, false);
+    fields.add(field::check().amount(amount));
+    let received_at = received_at.map(|text| fields.instant("/received_at", &text));
     fields.finish()?;
-    let settlement = Settlement::PaidOutside { reference };
-    act(&call, Action::PaymentSettle(PaymentSettle { order, settlement })).await
+    let action = if amount.is_some() || received_at.is_some() || accept_difference || late {
+        Action::TransferRecord(TransferRecord {
+            order,
+            reference,
+            amount,
+            received_at,
+            accept_difference,
+            late,
+        })
+    } else {
+        Action::PaymentSettle(PaymentSettle {
+            order,
+            settlement: Settlement::PaidOutside { reference },
+        })
+    };
+    act(&call, action).await
+}
+
+async fn acknowledge(call: Call) -> Result<ApiResponse, Problem> {
+    let Acknowledgement { order_ids } = call.json()?;
+    fields::require(field::check().range(
+        "/order_ids",
+        order_ids.len(),
+        1..=OrdersAcknowledge::MAX,
+    ))?;
+    let ids = order_ids.iter().map(|id| id.parse()).collect::<Result<_, _>>();
+    let ids = ids.map_err(|_| Problem::field("/order_ids", "invalid", "must be ids of orders"))?;
+    call.wrote(&(), &call.propose(Action::OrdersAcknowledge(OrdersAcknowledge { ids })).await?)
 }
 
 async fn ship(call: Call) -> Result<ApiResponse, Problem> {
@@ -215,12 +260,32 @@ async fn ship(call: Call) -> Result<ApiResponse, Problem> {
 
 async fn receive(call: Call) -> Result<ApiResponse, Problem> {
     let id = call.order_id().await?;
-    let ReturnReceipt { restock } = call.json()?;
-    act(
-        &call,
-        Action::ReturnReceive(ReturnReceive { id, restock, extra: ReturnReceiveExtra::default() }),
-    )
-    .await
+    let ReturnReceipt { restock, lines } = call.json()?;
+    let mut fields = Fields::default();
+    let mut command = ReturnReceive {
+        id,
+        restock: restock.unwrap_or_default(),
+        extra: ReturnReceiveExtra::default(),
+    };
+    if let Some(lines) = lines {
+        let (mut units, mut conditions) = (Vec::new(), Vec::new());
+        for (at, line) in lines.into_iter().enumerate() {
+            conditions
+                .extend(fields.required(&format!("/lines/{at}/restock"), line.restock.or(restock)));
+            units.push(NewLine {
+                sale_id: line.sale_id,
+                product_id: line.product_id,
+                quantity: line.quantity,
+            });
+        }
+        let lines = lines_of_order(&units, &mut fields).into_iter().zip(conditions);
+        command.extra.lines =
+            lines.map(|(units, restock)| ReceivedLine { units, restock }).collect();
+    } else {
+        fields.required("/restock", restock);
+    }
+    fields.finish()?;
+    act(&call, Action::ReturnReceive(command)).await
 }
 
 async fn reject(call: Call) -> Result<ApiResponse, Problem> {

@@ -63,8 +63,8 @@ const BOOKKEEPING: [&str; 24] = [
 ];
 const CUSTOMER: [&str; 2] = ["customer_name", "customer_email"];
 
-/// The courier's file, which comes back with its last two columns filled in.
-pub(super) const PARCEL: [&str; 12] = [
+/// The courier's file, which comes back with `carrier` and `tracking_no` filled in.
+pub(super) const PARCEL: [&str; 13] = [
     "order_number",
     "recipient",
     "phone",
@@ -77,7 +77,38 @@ pub(super) const PARCEL: [&str; 12] = [
     "items",
     "carrier",
     "tracking_no",
+    "ships_from",
 ];
+
+/// The list of people at the door of an event.
+pub(super) const DOOR: [&str; 6] = ["name", "email", "order_number", "item", "quantity", "status"];
+
+/// The lines of a paid order in that list, for the units that it has left of a sale.
+pub(super) fn at_the_door(
+    order: &Order,
+    sale: PoolId,
+    customer: &OrderCustomerBody,
+) -> Vec<Vec<Cell>> {
+    let lines = order
+        .lines
+        .iter()
+        .filter(|it| it.is_from(sale) && it.units_left() > 0 && order.status.is_sold());
+    let cells = |line: &Line| {
+        vec![
+            optional(customer.name.as_ref()),
+            optional(customer.email.as_ref()),
+            name_of(order),
+            text(&full_name(&line.name, &line.extra.options)),
+            text(&line.units_left()),
+            order.status.as_str().into(),
+        ]
+    };
+    lines.map(cells).collect()
+}
+
+fn name_of(order: &Order) -> Cell {
+    order.number().map_or_else(|| text(&order.id), |number| text(&number))
+}
 
 /// The line of an order in that file; `None` if it has no parcel.
 pub(super) fn parcel(order: &Order, address: &DeliveryAddress) -> Option<Vec<Cell>> {
@@ -85,10 +116,14 @@ pub(super) fn parcel(order: &Order, address: &DeliveryAddress) -> Option<Vec<Cel
     let item =
         |it: &Line| format!("{} x {}", it.units_left(), full_name(&it.name, &it.extra.options));
     let items = lines.map(item).collect::<Vec<_>>().join("; ");
-    let name = order.number().map_or_else(|| text(&order.id), |number| text(&number));
-    let rest = [text(&items), Cell::default(), Cell::default()];
+    let rest = [
+        text(&items),
+        Cell::default(),
+        Cell::default(),
+        optional(order.ships_from().map(rfc3339::format_date)),
+    ];
     (!items.is_empty())
-        .then(|| [name].into_iter().chain(address_cells(address)).chain(rest).collect())
+        .then(|| [name_of(order)].into_iter().chain(address_cells(address)).chain(rest).collect())
 }
 
 /// The layout of one export.
@@ -104,7 +139,7 @@ impl OrderColumns {
     pub(super) fn names(self) -> Vec<&'static str> {
         let [address, customer]: [&[&str]; 2] =
             if self.with_addresses { [&ADDRESS, &CUSTOMER] } else { [&[], &[]] };
-        [ORDER.as_slice(), address, BOOKKEEPING.as_slice(), customer].concat()
+        [ORDER.as_slice(), address, BOOKKEEPING.as_slice(), customer, &["tax_country"]].concat()
     }
 
     /// The lines of an order.
@@ -128,6 +163,7 @@ impl OrderColumns {
                     .flat_map(|it| [&it.name, &it.email])
                     .map(|it| optional(it.as_ref())),
             );
+            cells.push(optional(order.extra.tax_country.map(|it| it.as_str().to_owned())));
             cells
         });
         lines.collect()

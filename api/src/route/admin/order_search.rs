@@ -3,13 +3,16 @@
 use std::str::FromStr;
 use std::sync::Arc;
 
-use firstcome_domain::order::{Order, OrderNumber};
+use firstcome_domain::kernel::date::Date;
+use firstcome_domain::label::LabelScope;
+use firstcome_domain::order::{Concern, Order, OrderNumber};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::{Permission, Revision, UserId};
 use firstcome_secrets::account;
 use firstcome_secrets::email::EmailAddress;
 use firstcome_storage::query::{Direction, OrderCursor, OrderFilter, Page, ReadView};
 
+use super::revenue::zone_of;
 use crate::openapi::spec::{Form, Parameter, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
@@ -20,8 +23,22 @@ use crate::route::shop::order::{STATUS, status_of};
 /// More than the number of orders that one log entry can create.
 const PER_TICKET_MAX: usize = 256;
 
+const CONCERNS: [(&str, &[Concern]); 5] = [
+    ("any", &Concern::ALL),
+    ("withdrawal", &[Concern::Withdrawal]),
+    ("label_outdated", &[Concern::LabelOutdated]),
+    ("called_off", &[Concern::CalledOff]),
+    ("refund_held", &[Concern::RefundHeld]),
+];
+
+pub(super) const PRE_ORDER: Parameter = parameter(
+    "pre_order",
+    Form::Flag,
+    "Only orders whose parcel may not leave before a later day than today, or only the others.",
+);
+
 /// Which orders staff want.
-pub(crate) const FILTERS: [Parameter; 12] = [
+pub(crate) const FILTERS: [Parameter; 14] = [
     parameter("number", Form::Text, "Only the order with this number."),
     parameter(
         "email",
@@ -47,6 +64,12 @@ pub(crate) const FILTERS: [Parameter; 12] = [
         Form::Flag,
         "Only orders with goods that are shipped, or only those without.",
     ),
+    PRE_ORDER,
+    parameter(
+        "attention",
+        Form::Words(&["any", "withdrawal", "label_outdated", "called_off", "refund_held"]),
+        "Only orders that are listed for staff, for any reason or for this one.",
+    ),
     parameter("ticket_after", Form::Whole(0, u64::MAX), "Only orders with a higher ticket."),
     parameter("placed_after", Form::Instant, "Only orders placed later than this instant."),
     parameter("placed_before", Form::Instant, "Only orders placed earlier than this instant."),
@@ -71,7 +94,12 @@ impl OrderSearch {
         if let (Some(first), Some(second)) = (customers.next(), customers.next()) {
             return Err(wrong(first, "invalid", &format!("must not be sent with {second}")));
         }
+        let pre_order = query.word("pre_order", &[("true", true), ("false", false)])?;
         let mut filter = OrderFilter {
+            pre_order: pre_order
+                .map(|wanted| Ok::<_, Problem>((wanted, today(call)?)))
+                .transpose()?,
+            concerns: query.word("attention", &CONCERNS)?,
             customer: id_of(call, "customer_id")?.or(external_customer(call)?),
             status: status_of(query)?,
             pool: id_of(call, "sale_id")?.map(PoolId::Sale),
@@ -87,6 +115,24 @@ impl OrderSearch {
             filter.customer = account_of(call, email).await?;
         }
         Ok(Self { filter, number, is_unknown_email: email.is_some() && filter.customer.is_none() })
+    }
+
+    /// The orders of an export for labels, as the rules remember them.
+    pub(super) fn label_scope(&self) -> Option<LabelScope> {
+        let OrderFilter {
+            customer, pool, product, ticket_after, placed_after, placed_before, ..
+        } = self.filter;
+        let has_parcels = self.filter.has_parcel != Some(false) && !self.is_unknown_email;
+        has_parcels.then(|| LabelScope {
+            pool,
+            product,
+            customer,
+            number: self.number.map(|it| (it.ticket, it.position)),
+            ticket_after,
+            placed_after,
+            placed_before,
+            due_by: self.filter.pre_order.filter(|(wanted, _)| !wanted).map(|(_, day)| day),
+        })
     }
 
     /// A page of the orders that match.
@@ -111,6 +157,14 @@ impl OrderSearch {
         items.retain(|order| order.number() == Some(number));
         Page { items, next: None }
     }
+}
+
+/// The day that it is in the shop's time zone.
+fn today(call: &Call) -> Result<Date, Problem> {
+    let (zone, now) = (call.read_applied(zone_of)?.value, call.now());
+    let offset =
+        jiff::Timestamp::from_millisecond(now.get()).map_or(0, |at| zone.to_offset(at).seconds());
+    Ok(Date::of(now.plus(i64::from(offset) * 1_000)))
 }
 
 /// An id in a filter. One of another kind is an invalid value, not an empty list.

@@ -1,11 +1,12 @@
 //! Staff: refunds, whole or in part.
 
 use firstcome_api_types::op;
-use firstcome_api_types::refund::NewRefund;
-use firstcome_domain::command::OrderRefund;
+use firstcome_api_types::refund::{NewRefund, NewRefundRetry, RefundRetryBody};
+use firstcome_domain::command::{OrderRefund, SaleRefundRetry};
 use firstcome_domain::value::NOTE_CHARS_MAX;
-use firstcome_domain::{Action, field};
+use firstcome_domain::{Action, SaleId, field};
 
+use super::audit::sealed_reason;
 use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
@@ -27,6 +28,9 @@ routes! {
             PaymentUnderReview,
         ],
     } => refund;
+
+    /// Makes a new refund for each order of a sale whose refund has failed.
+    retry_sale_refunds { tag: "staff: payments", body_optional: true } => retry_all;
 }
 
 async fn refund(call: Call) -> Result<ApiResponse, Problem> {
@@ -39,4 +43,13 @@ async fn refund(call: Call) -> Result<ApiResponse, Problem> {
     fields.finish()?;
     let refund = OrderRefund { id, restock, amount, lines, reason };
     answer(&call, &call.propose(Action::OrderRefund(refund)).await?, "/v1/admin/orders")
+}
+
+async fn retry_all(call: Call) -> Result<ApiResponse, Problem> {
+    let (id, NewRefundRetry { reason }): (SaleId, _) = (call.id()?, call.json()?);
+    let sale_id = id.to_string();
+    let reason =
+        reason.map(|it| sealed_reason(&call, &sale_id, &it, Fields::default())).transpose()?;
+    let reply = call.propose(Action::SaleRefundRetry(SaleRefundRetry { id, reason })).await?;
+    call.wrote(&RefundRetryBody { object: "refund_retry".into(), sale_id }, &reply)
 }

@@ -38,16 +38,24 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     call.shown(&read.value?, read.revision)
 }
 
+/// The shop's time zone.
+pub(super) fn zone_of(view: &ReadView) -> TimeZone {
+    let zone = view.shop().profile.time_zone.as_deref().and_then(|name| TimeZone::get(name).ok());
+    zone.unwrap_or(TimeZone::UTC)
+}
+
+pub(super) fn day_in(zone: &TimeZone, at: Millis) -> Option<jiff::civil::Date> {
+    Some(zone.to_datetime(Timestamp::from_millisecond(at.get()).ok()?).date())
+}
+
 fn revenue(
     view: &ReadView,
     now: Millis,
     days: u16,
     includes_test_orders: bool,
 ) -> Option<RevenueBody> {
-    let zone = view.shop().profile.time_zone.as_deref().and_then(|name| TimeZone::get(name).ok());
-    let zone = zone.unwrap_or(TimeZone::UTC);
-    let day_of =
-        |at: Millis| Some(zone.to_datetime(Timestamp::from_millisecond(at.get()).ok()?).date());
+    let zone = zone_of(view);
+    let day_of = |at| day_in(&zone, at);
     let first = day_of(now)?.checked_sub((i32::from(days) - 1).days()).ok()?;
     let from = Millis::new(zone.to_timestamp(first.at(0, 0, 0, 0)).ok()?.as_millisecond());
     let mut all = BTreeMap::<_, Sums>::new();

@@ -4,7 +4,6 @@
 //! page is read. Payments belong to whole orders, so an order's money is split over its lines, and
 //! so is its shipping fee.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::message::MessageBody;
@@ -13,9 +12,10 @@ use firstcome_api_types::op;
 use firstcome_api_types::sale_totals::{CallOffBody, SaleTotalsBody};
 use firstcome_domain::View as _;
 use firstcome_domain::id::SaleId;
-use firstcome_domain::mailing::{Content, Mailing};
+use firstcome_domain::mailing::people::is_with_shop;
+use firstcome_domain::mailing::{Content, Mailing, Stage};
 use firstcome_domain::order::tax::included_tax;
-use firstcome_domain::order::{Line, Order};
+use firstcome_domain::order::{Concern, Line, Order};
 use firstcome_domain::order_archive::CarryForward;
 use firstcome_domain::payment::facts::DisputeStatus;
 use firstcome_domain::payment::refunds;
@@ -47,7 +47,13 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let includes_test_orders = !call.app.options.production;
     let filter = OrderFilter { pool: Some(pool), ..OrderFilter::default() };
     let (mut sums, mut orders, mut test_orders) = ([0_i64; 6], 0, 0);
-    let (mut orders_left, mut orders_shipped) = (0, 0);
+    let (mut orders_left, mut orders_shipped, mut orders_listed, mut failed_refunds) = (0, 0, 0, 0);
+    let level = call.app.node.level();
+    let notice = Content::CalledOff(String::new()).notice_id(PoolId::Sale(sale.whole()));
+    let is_undoing = call
+        .read_applied(|rows| rows.get::<Mailing>(notice))?
+        .value
+        .is_some_and(|it| it.stage == Stage::Orders);
     let mut after = None;
     loop {
         let page =
@@ -64,12 +70,16 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
                 }
             }
         }
-        let has_units = |order: &&Arc<Order>| {
-            order.lines.iter().any(|it| it.is_from(pool) && it.units_left() > 0)
-        };
-        for order in page.value.items.iter().filter(has_units) {
-            orders_left += u64::from(order.is_unshipped());
-            orders_shipped += u64::from(order.status.is_sold() && !order.is_unshipped());
+        for order in &page.value.items {
+            let lines =
+                || order.lines.iter().filter(|it| it.is_from(pool) && order.units_of(it) > 0);
+            let is_left = lines().any(|it| is_with_shop(order, it, level));
+            // A call-off from before level 4 has left tickets in shipped orders alone for good.
+            let is_left = is_left && (order.is_unshipped() || is_undoing);
+            orders_left += u64::from(is_left);
+            orders_shipped += u64::from(!is_left && lines().next().is_some());
+            orders_listed += u64::from(order.concerns().any(|it| it == Concern::CalledOff));
+            failed_refunds += u64::from(order.payment.has_refund_to_retry());
         }
         after = page.value.next.filter(|next| next.ticket <= revision);
         if after.is_none() {
@@ -82,11 +92,10 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
         pools.filter_map(|pool| rows.get::<CarryForward>(pool)).map(|it| it.sold).sum()
     })?;
     let call_off = call.read_applied(|rows| {
-        let notice = Content::CalledOff(String::new()).notice_id(PoolId::Sale(sale.whole()));
         let message = MessageBody::of(&*rows.get::<Mailing>(notice)?);
         let lines = sale.sales_with_stock().filter_map(|id| rows.get::<Pool>(PoolId::Sale(id)));
         let entries_left = lines.map(|pool| pool.waiting).sum();
-        Some(CallOffBody { orders_left, orders_shipped, entries_left, message })
+        Some(CallOffBody { orders_left, orders_shipped, orders_listed, entries_left, message })
     })?;
     let [paid, refunded, owed, charged_back, tax, refunded_tax] = sums;
     let money = |amount| MoneyBody::of(amount, sale.price.currency);
@@ -104,6 +113,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
         test_orders,
         includes_test_orders,
         archived_units: archived.value,
+        failed_refunds,
         call_off: call_off.value,
     };
     call.shown(&body, revision)

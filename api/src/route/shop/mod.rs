@@ -14,6 +14,7 @@ pub(crate) mod profile;
 mod sale_events;
 pub(crate) mod waitlist;
 pub(crate) mod wishlist;
+mod withdrawal;
 
 use super::table::Route;
 
@@ -32,4 +33,5 @@ pub(super) static TABLES: &[&[Route]] = &[
     profile::ROUTES,
     waitlist::ROUTES,
     wishlist::ROUTES,
+    withdrawal::ROUTES,
 ];

@@ -19,6 +19,7 @@ use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::LINES_MAX;
 use firstcome_domain::{Action, Done, Outcome, UserId, View as _, field};
 use firstcome_raft::Reply;
+use firstcome_secrets::seal::DataKey;
 use firstcome_storage::query::{Direction, OrderCursor, OrderFilter, ReadView};
 use uuid::Uuid;
 
@@ -104,7 +105,8 @@ routes! {
     /// Withdraws a return. The order goes back to its earlier status and deadline.
     withdraw_return => |call| step(call, |id| Action::ReturnWithdraw(ReturnWithdraw { id }));
 
-    /// Confirms a delivered order; it can no longer be returned.
+    /// Confirms a delivered order; it can no longer be returned. With the withdrawal function, it stays
+    /// `delivered` until its return window ends.
     confirm_order => |call| step(call, |id| Action::OrderConfirm(OrderConfirm { id }));
 }
 
@@ -254,14 +256,24 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let (id, owner): (OrderId, _) = (call.id()?, call.caller()?.id);
     let read = read_order(&call, id, Some(owner)).await?;
     let order = read.value;
-    let address = match &order.address {
-        Some(sealed) => Some(open_address(call.data_key(owner)?.as_ref(), sealed, id)?),
-        None => None,
-    };
-    let seller = call.read_applied(|rows| FormerSeller::at(rows, order.paid_at()?))?.value;
+    // Staff may date a payment back, to before the order.
+    let paid_at = order.paid_at().map(|at| at.max(order.ticket.now));
+    let seller = call.read_applied(|rows| FormerSeller::at(rows, paid_at?))?.value;
     let seller = seller.map(|seller| Box::new(SellerBody::of(&seller)));
-    let shown = OrderBody { seller, ..OrderBody::of(&order) }.with_address(address);
+    let is_personal = order.address.is_some() || !order.extra.withdrawals.is_empty();
+    let key = if is_personal { call.data_key(owner)? } else { None };
+    let shown = OrderBody { seller, ..for_owner(key.as_ref(), &order)? };
     Ok(call.shown(&shown, read.revision)?.tagged(order.row.version))
+}
+
+/// An order with its personal data.
+pub(crate) fn for_owner(key: Option<&DataKey>, order: &Order) -> Result<OrderBody, Problem> {
+    let address = order.address.as_ref().map(|sealed| open_address(key, sealed, order.id));
+    let mut body = OrderBody::of(order).with_address(address.transpose()?);
+    for (shown, statement) in body.withdrawals.iter_mut().zip(&order.extra.withdrawals) {
+        shown.name = key.and_then(|key| key.open_signature(&statement.name));
+    }
+    Ok(body)
 }
 
 /// Refuses an empty list or an unknown line: without lines, the whole order would be returned or

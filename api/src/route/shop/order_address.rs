@@ -58,7 +58,12 @@ async fn set(
     customer: impl Fn() -> Result<Customer, Problem>,
 ) -> Result<ApiResponse, Problem> {
     let make = || {
-        let OrderAddress { address_id, address } = call.json()?;
+        let OrderAddress { address_id, mut address } = call.json()?;
+        let previous = order.and_then(|order| previous(call, order));
+        // A correction that names no country stays in the order's.
+        if let Some(address) = address.as_mut().filter(|it| it.country.is_none()) {
+            address.country = previous.as_ref().map(|(_, country)| country.as_str().to_owned());
+        }
         let mut fields = Fields::default();
         let delivery = Delivery::clean(call, address_id, address, &mut fields);
         fields.finish()?;
@@ -66,7 +71,6 @@ async fn set(
         let customer = owner.id;
         let missing = || Problem::field("/address", "required", "send address or address_id");
         let address = delivery.ship_to(call, owner)?.ok_or_else(missing)?;
-        let previous = order.and_then(|order| previous(call, order));
         Ok(Action::OrderAddressSet(OrderAddressSet { id, customer, address, previous }))
     };
     let reply = call.propose_sealed(make).await?;

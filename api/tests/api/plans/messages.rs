@@ -47,6 +47,20 @@ async fn a_message_reaches_each_person_once_and_its_text_stays_text() {
 }
 
 #[tokio::test]
+async fn messages_are_listed_with_their_text_and_one_that_has_left_cannot_be_stopped() {
+    let shop = Shop::start().await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    ann.order(&[line_of(&lamp, 1)]).await;
+    let body = json!({ "to": "buyers", "subject": "Late", "text": "Sorry." });
+    let sent = shop.act(PRODUCTS, &lamp, "/messages", body.clone()).await.is(201);
+    ann.mail().await;
+    let list = "/v1/admin/messages";
+    has(&shop.get(list).await["data"], &json!([body]));
+    shop.act(list, &sent, "/stops", json!({})).await.is_problem(409, "message_sent");
+    shop.act(list, &lamp, "/stops", json!({})).await.is_problem(404, "not_found");
+}
+
+#[tokio::test]
 async fn a_message_with_a_wrong_field_goes_to_nobody() {
     let shop = Shop::start().await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
@@ -96,8 +110,7 @@ async fn calling_off_undoes_what_is_not_shipped_and_tells_each_person_why() {
     ];
     shop.act(ORDERS, &orders[3], "/shipments", json!({})).await.is(201);
     let entry = waiting.join(&sale, 1).await;
-    shop.idle().await;
-    shop.read.replace(shop.site.mails());
+    shop.forget_mails().await;
 
     let (to, reason) = (path(&sale, SALES, "/cancellations"), "The factory <burnt> down.");
     let body = json!({ "reason": reason });
@@ -112,7 +125,7 @@ async fn calling_off_undoes_what_is_not_shipped_and_tells_each_person_why() {
     mixed.mail().await.says(&[reason, "18,000", "The rest of the order stays"]);
     unpaid.mail().await.says(&[reason, "nothing to pay"]);
     waiting.mail().await.says(&[reason, "Your place in line has ended"]);
-    shipped.has_no_mail().await;
+    shipped.mail().await.says(&[reason, "have been shipped"]);
     for (order, status) in orders.iter().zip(["canceled", "paid", "canceled", "shipping"]) {
         assert_eq!(shop.get(&path(order, ORDERS, "")).await["status"], status);
     }
@@ -120,7 +133,7 @@ async fn calling_off_undoes_what_is_not_shipped_and_tells_each_person_why() {
     has(&shop.stock(&lamp).await, &json!({ "available": 9 }));
     let left = json!({
         "orders_left": 0, "orders_shipped": 1, "entries_left": 0,
-        "message": { "status": "sent", "queued": 4 },
+        "message": { "status": "sent", "queued": 5 },
     });
     has(&shop.get(&path(&sale, SALES, "/totals")).await["call_off"], &left);
     assert!(shop.get("/v1/admin/events?limit=100").await.to_string().contains("sale.called_off"));

@@ -2,10 +2,13 @@
 
 mod desk;
 mod line;
+mod lines;
 mod messages;
 mod orders;
 mod outcome;
 mod prices;
+mod transfers;
+mod withdrawals;
 
 use std::cell::{Cell, RefCell};
 
@@ -67,6 +70,21 @@ fn size(sale: &Value, at: usize) -> Value {
 fn line_of(offer: &Value, quantity: u32) -> Value {
     let is_sale = offer["id"].as_str().unwrap().starts_with("sal_");
     json!({ (if is_sale { "sale_id" } else { "product_id" }): offer["id"], "quantity": quantity })
+}
+
+async fn has_status(shop: &Shop, order: &Value, status: &str) {
+    eventually(async || {
+        let now = shop.get(&path(order, ORDERS, "")).await;
+        if now["status"] == status { Ok(()) } else { Err(now.to_string()) }
+    })
+    .await;
+}
+
+/// What goes back to the buyer, in all.
+async fn refunded(shop: &Shop, order: &Value) -> i64 {
+    let payment = shop.get(&path(&order["payment"], "/v1/admin/payments", "")).await;
+    let refunds = payment["refunds"].as_array().unwrap().iter();
+    refunds.map(|it| it["amount"]["amount"].as_i64().unwrap()).sum()
 }
 
 impl Shop {
@@ -168,6 +186,16 @@ impl Shop {
     /// Available, held, sold and scrapped units of a product's general stock.
     async fn stock(&self, product: &Value) -> Value {
         self.get(&path(product, "/v1/products", "/stock")).await
+    }
+
+    /// An export, with an object for each row.
+    async fn table(&self, what: &str) -> Value {
+        crate::files::table(&self.site, what).await
+    }
+
+    async fn forget_mails(&self) {
+        self.idle().await;
+        self.read.replace(self.site.mails());
     }
 
     /// Waits until all mail that is due has been sent.

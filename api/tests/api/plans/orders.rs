@@ -6,21 +6,6 @@ async fn refund(shop: &Shop, order: &Value, body: Value) -> Value {
     shop.act(ORDERS, order, "/refunds", body).await.is(201)
 }
 
-async fn has_status(shop: &Shop, order: &Value, status: &str) {
-    eventually(async || {
-        let now = shop.get(&path(order, ORDERS, "")).await;
-        if now["status"] == status { Ok(()) } else { Err(now.to_string()) }
-    })
-    .await;
-}
-
-/// What goes back to the buyer, in all.
-async fn refunded(shop: &Shop, order: &Value) -> i64 {
-    let payment = shop.get(&path(&order["payment"], "/v1/admin/payments", "")).await;
-    let refunds = payment["refunds"].as_array().unwrap().iter();
-    refunds.map(|it| it["amount"]["amount"].as_i64().unwrap()).sum()
-}
-
 #[tokio::test]
 async fn a_parcel_that_nobody_reported_as_delivered_is_not_sold_again() {
     let shop = Shop::start().await;

@@ -35,6 +35,12 @@ pub(super) struct Args {
     /// Whose subject --external-subject is, if several issuers are configured.
     #[arg(long, requires = "external_subject")]
     issuer: Option<String>,
+    /// With --staff: only orders that are listed for staff, for any reason or for one.
+    #[arg(long, requires = "staff", value_name = "REASON", value_parser = ["any", "withdrawal", "label_outdated", "called_off", "refund_held"])]
+    attention: Option<String>,
+    /// With --staff: only orders whose parcel has to wait beyond today, or only the others.
+    #[arg(long, requires = "staff", value_name = "BOOL", value_parser = ["true", "false"])]
+    pre_order: Option<String>,
     #[command(flatten)]
     paging: Paging,
 }
@@ -49,6 +55,8 @@ impl Args {
             ("customer_id", &self.customer),
             ("external_subject", &self.external_subject),
             ("issuer", &self.issuer),
+            ("attention", &self.attention),
+            ("pre_order", &self.pre_order),
         ];
         let list = if self.staff { op::list_all_orders() } else { op::list_orders() };
         let list =

@@ -4,6 +4,7 @@ pub(super) mod list;
 mod name;
 pub(super) mod place;
 mod refund;
+mod settle;
 
 use clap::{ArgGroup, Subcommand};
 use firstcome_api_types::audit::OrdersRevealRequest;
@@ -11,8 +12,7 @@ use firstcome_api_types::audit::RevealRequest;
 use firstcome_api_types::extension::NewExtension;
 use firstcome_api_types::op;
 use firstcome_api_types::order::{
-    NewCancellation, NewExchange, NewReturn, OrderAddress, PaidOutside, ReturnReceipt,
-    ReturnRejection, Shipment,
+    NewCancellation, NewExchange, NewReturn, OrderAddress, ReturnReceipt, ReturnRejection, Shipment,
 };
 use firstcome_api_types::payment::{Confirmation, NewPayment};
 use firstcome_domain::Role;
@@ -27,6 +27,8 @@ use firstcome_terminal::parse;
 
 use super::argument::{signed, with_raw};
 use super::time;
+use firstcome_api_types::order::{Acknowledgement, NewWithdrawal, ReceivedLine};
+use firstcome_api_types::withdrawal::WithdrawalDecision;
 
 /// The help for an [`OrderName`].
 const ORDER: &str = "Order id (ord_...) or number (K0F3QZ)";
@@ -121,19 +123,48 @@ enum Verb {
         #[arg(long = "line", value_name = "ID=QUANTITY", value_parser = refund::parse_line)]
         lines: Vec<(PoolId, u32)>,
     },
+    /// Withdraw from the contract, in a shop that offers this function.
+    Withdraw {
+        #[arg(help = ORDER)]
+        id: OrderName,
+        /// Your name, for the statement.
+        #[arg(long)]
+        name: String,
+        /// Only for these units of a sale or product, such as sal_...=1; repeat it for more.
+        #[arg(long = "line", value_name = "ID=QUANTITY", value_parser = refund::parse_line)]
+        lines: Vec<(PoolId, u32)>,
+    },
+    /// Staff: accept or reject a withdrawal that waits for a decision.
+    #[command(group(ArgGroup::new("verdict").required(true)))]
+    DecideWithdrawal {
+        #[arg(help = ORDER)]
+        id: OrderName,
+        /// Refund its units, or request their return if they were shipped.
+        #[arg(long, group = "verdict")]
+        accept: bool,
+        /// Let the order go on.
+        #[arg(long, group = "verdict", requires = "reason")]
+        reject: bool,
+        /// Why, 1 to 200 characters; the customer sees it.
+        #[arg(long)]
+        reason: Option<String>,
+        /// With --accept: the parcel has left, although the order is not marked as shipped.
+        #[arg(long, conflicts_with = "reject")]
+        shipped: bool,
+    },
+    /// Staff: take up to 100 orders off the lists of outdated labels and called-off sales.
+    Acknowledge {
+        /// Order ids (ord_...).
+        #[arg(required = true, value_parser = parse::id)]
+        ids: Vec<String>,
+    },
     /// Withdraw a return, and keep the order.
     WithdrawReturn {
         #[arg(help = ORDER)]
         id: OrderName,
     },
     /// Staff: mark an order as paid, after an external payment.
-    Settle {
-        #[arg(help = ORDER)]
-        id: OrderName,
-        /// Payment reference to record.
-        #[arg(long)]
-        reference: Option<String>,
-    },
+    Settle(settle::Args),
     /// Staff: show the delivery address; who asks and why goes into the audit log.
     Reveal {
         #[arg(help = ORDER)]
@@ -189,16 +220,22 @@ enum Verb {
     /// Staff: give money back, whole or in part.
     Refund(refund::Args),
     /// Staff: record that a return has arrived, and give its money back.
-    #[command(group(ArgGroup::new("condition").required(true)))]
+    #[command(group(ArgGroup::new("condition").required(true).multiple(true)))]
     ReceiveReturn {
         #[arg(help = ORDER)]
         id: OrderName,
         /// The units go on sale again.
-        #[arg(long, group = "condition")]
+        #[arg(long, group = "condition", conflicts_with = "scrap")]
         restock: bool,
         /// The units cannot be sold again.
         #[arg(long, group = "condition")]
         scrap: bool,
+        /// Only these units came, and go on sale again, such as sal_...=1; repeat it for more.
+        #[arg(long, value_name = "ID=QUANTITY", value_parser = refund::parse_line, group = "condition", conflicts_with_all = ["restock", "scrap"])]
+        good: Vec<(PoolId, u32)>,
+        /// Like --good, for units that cannot be sold again.
+        #[arg(long, value_name = "ID=QUANTITY", value_parser = refund::parse_line, group = "condition", conflicts_with_all = ["restock", "scrap"])]
+        damaged: Vec<(PoolId, u32)>,
     },
     /// Staff: refuse a return; the order goes back to its earlier status.
     RejectReturn {
@@ -230,6 +267,7 @@ impl Verb {
             | Self::Pay { id, .. }
             | Self::Confirm { id }
             | Self::Return { id, .. }
+            | Self::Withdraw { id, .. }
             | Self::WithdrawReturn { id } => Some(id),
             _ => None,
         }
@@ -310,8 +348,16 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             op::return_order(&id_of(&id).await?, &NewReturn { lines }).call
         }
         Verb::WithdrawReturn { id } => op::withdraw_return(&id_of(&id).await?).call,
-        Verb::Settle { id, reference } => {
-            op::settle_order(id.as_str(), &PaidOutside { reference }).call
+        Verb::Settle(settle) => return settle.run(&client, format).await,
+        Verb::Withdraw { id, name, lines } => {
+            let lines = (!lines.is_empty()).then(|| lines.into_iter().map(refund::line).collect());
+            op::withdraw_from_order(&id_of(&id).await?, &NewWithdrawal { name, lines }).call
+        }
+        Verb::DecideWithdrawal { id, accept, reason, shipped, .. } => {
+            op::decide_withdrawal(id.as_str(), &WithdrawalDecision { accept, reason, shipped }).call
+        }
+        Verb::Acknowledge { ids } => {
+            op::acknowledge_orders(&Acknowledgement { order_ids: ids }).call
         }
         Verb::Customers { ids, reason } => {
             let request = op::reveal_orders(&OrdersRevealRequest { order_ids: ids, reason });
@@ -327,8 +373,18 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             op::ship_order(id.as_str(), &Shipment { tracking_no, carrier }).call
         }
         Verb::Deliver { id } => op::deliver_order(id.as_str()).call,
-        Verb::ReceiveReturn { id, restock, .. } => {
-            op::receive_return(id.as_str(), &ReturnReceipt { restock }).call
+        Verb::ReceiveReturn { id, restock, good, damaged, .. } => {
+            let lines = good
+                .into_iter()
+                .map(|it| (it, true))
+                .chain(damaged.into_iter().map(|it| (it, false)));
+            let lines: Vec<_> =
+                lines.map(|(it, restock)| ReceivedLine::of(refund::line(it), restock)).collect();
+            let receipt = ReturnReceipt {
+                restock: lines.is_empty().then_some(restock),
+                lines: (!lines.is_empty()).then_some(lines),
+            };
+            op::receive_return(id.as_str(), &receipt).call
         }
         Verb::RejectReturn { id, reason } => {
             op::reject_return(id.as_str(), &ReturnRejection { reason }).call

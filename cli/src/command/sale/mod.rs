@@ -11,6 +11,7 @@ use firstcome_api_types::access_code::{AccessCodesBody, NewAccessCodes, NewRevoc
 use firstcome_api_types::draw::WaitlistBody;
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
+use firstcome_api_types::refund::NewRefundRetry;
 use firstcome_api_types::sale::{
     AddedSaleVariant, AllotFrom, AllotmentChange, SaleBody, SaleCancellation, SaleVariantBody,
 };
@@ -168,6 +169,15 @@ enum Verb {
         #[arg(long)]
         reason: String,
     },
+    /// Make a new refund for each order of the sale whose refund has failed.
+    RetryRefunds {
+        /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
+        id: String,
+        /// Why it should work now, for the audit log.
+        #[arg(long)]
+        reason: Option<String>,
+    },
     /// Pause a sale.
     Pause {
         /// Sale id (sal_...).
@@ -274,6 +284,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         }
         Verb::CallOff { id, reason } => {
             show(&client, op::call_off_sale(&id, &SaleCancellation { reason }), format, shown).await
+        }
+        Verb::RetryRefunds { id, reason } => {
+            show(&client, op::retry_sale_refunds(&id, &NewRefundRetry { reason }), format, object)
+                .await
         }
         Verb::Pause { id } => show(&client, op::pause_sale(&id), format, shown).await,
         Verb::Resume { id } => show(&client, op::resume_sale(&id), format, shown).await,

@@ -119,6 +119,9 @@ fn parse_change(text: &str) -> Result<(String, Value), &'static str> {
         ("tax_basis_points", rate) => parse::count::<u16>(rate)
             .map_err(|_| "use a whole number, or --tax with percent")?
             .into(),
+        ("withdrawal", flag) => {
+            firstcome_input::flag::read(flag).map_err(|_| "use true or false")?.into()
+        }
         ("shipping", _) => return Err("use --shipping, for example --shipping DE=4.90"),
         (_, text) => text.into(),
     };

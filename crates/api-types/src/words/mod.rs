@@ -95,6 +95,19 @@ words! {
         Unpaid "unpaid", ByCustomer "by_customer", ByStaff "by_staff",
         PaymentRefused "payment_refused"
     }
+    /// What a withdrawal did: it ended the unpaid order, refunded its units, requested their return, or
+    /// holds the order until staff decide.
+    WithdrawalEffect {
+        Canceled "canceled", Refunded "refunded", ReturnRequested "return_requested",
+        WithStaff "with_staff"
+    }
+    /// Why an order is listed for staff: a withdrawal awaits their decision, its parcel has changed
+    /// since its address was exported, its sale was called off after they handed it over, or the
+    /// provider holds a refund for lack of balance.
+    OrderConcern {
+        Withdrawal "withdrawal", LabelOutdated "label_outdated", CalledOff "called_off",
+        RefundHeld "refund_held"
+    }
     /// Where a payment is.
     PaymentStatus {
         Pending "pending", Confirming "confirming", Paid "paid", Failed "failed",
@@ -162,7 +175,7 @@ words! {
     /// What became of a place in line.
     WaitlistEntryStatus { Waiting "waiting", Promoted "promoted", Left "left", Closed "closed" }
     /// `sent`: every mail of a message is in the outbox, or has left it.
-    MessageStatus { Sending "sending", Sent "sent" }
+    MessageStatus { Sending "sending", Sent "sent", Stopped "stopped" }
     /// Why a place in line ended without an order.
     WaitlistEntryEnd {
         ByCustomer "by_customer", Bought "bought", SaleClosed "sale_closed",

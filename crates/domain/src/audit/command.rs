@@ -2,9 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{OrderId, UserId};
 use crate::kernel::value::Sealed;
 use crate::kernel::version::Versioned;
+use crate::label::row::LabelScope;
 
 /// `POST /v1/admin/orders/{id}/reveals`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -47,6 +49,18 @@ pub struct AddressExport {
     pub orders: String,
     /// Why, sealed for that target.
     pub reason: Sealed,
+    /// Its optional fields.
+    #[serde(skip)]
+    pub extra: AddressExportExtra,
+}
+
+optional_fields! {
+    /// The optional fields of an [`AddressExport`].
+    pub struct AddressExportExtra {
+        /// Its orders, if it is made for labels.
+        #[since(Labels)]
+        pub labels: Option<LabelScope>,
+    }
 }
 
 /// An operation on the cluster itself.

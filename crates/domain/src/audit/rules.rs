@@ -11,6 +11,7 @@ use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
 use crate::kernel::value::{SEALED_BYTES_MAX, Sealed};
 use crate::kernel::version::Level;
+use crate::label::rules as label;
 use crate::order::row::Order;
 use crate::order_archive::row::ArchivedOrder;
 use crate::outcome::{Done, Kind, Refusal};
@@ -85,9 +86,12 @@ impl Rule for AddressExport {
         Some(&self.reason)
     }
 
-    fn decide<V: View>(&self, _: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         require_reason(&self.reason)?;
         field::text("/orders", &self.orders, FILTERS_CHARS_MAX)?;
+        if let Some(scope) = &self.extra.labels {
+            label::record(draft, scope);
+        }
         Ok(Done::Noted(self.orders.clone()))
     }
 }

@@ -154,6 +154,21 @@ pub enum OrderNotice {
     Exchanged,
     /// Staff removed units from it without refunding any money. From level 3 on.
     UnitsRemoved,
+    /// It waits for its address, before a transfer can be asked for. This and the later ones are sent
+    /// from level 4 on.
+    AddressWanted,
+    /// Its total changed after they were asked for a transfer.
+    TotalChanged,
+    /// Half of their time to pay is over.
+    Reminder,
+    /// The transfer with this position among its captures came too late, and goes back.
+    LateTransfer(u32),
+    /// A refund that they were told of has failed.
+    RefundFailed(RefundId),
+    /// Their statement of withdrawal with this position was received.
+    Withdrawn(u8),
+    /// Staff rejected their withdrawal at this instant.
+    WithdrawalRejected(Millis),
 }
 
 /// One effect row.

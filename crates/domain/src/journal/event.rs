@@ -7,6 +7,7 @@ use crate::kernel::id::{
 };
 use crate::kernel::value::{Currency, Millis, Revision};
 use crate::order::row::{Line, Source, Status};
+use crate::order::statement::WithdrawalEffect;
 use crate::sale::row::Phase;
 use crate::stock::row::{Balances, PoolId};
 use crate::waitlist::row::{EntryEnd, EntryStatus};
@@ -48,6 +49,9 @@ pub const EVENT_NAMES: &[&str] = &[
     "order.reinstated",
     "order.exchanged",
     "order.ships_from_changed",
+    "order.withdrawn",
+    "order.withdrawal_decided",
+    "order.label_outdated",
     "payment.confirming",
     "payment.declined",
     "payment.paid",
@@ -267,6 +271,12 @@ pub enum OrderEvent {
     Exchanged(EventLine, EventLine),
     /// The first shipping day of one of its products changed.
     ShipsFromChanged,
+    /// The customer withdrew from the contract for these units.
+    Withdrawn(Vec<EventLine>, WithdrawalEffect),
+    /// Staff accepted a withdrawal, or rejected it.
+    WithdrawalDecided(bool),
+    /// Its parcel changes, and its address was exported for a label.
+    LabelOutdated,
 }
 
 /// What happened to a user.
@@ -391,6 +401,9 @@ impl Event {
                 OrderEvent::Reinstated(_) => "order.reinstated",
                 OrderEvent::Exchanged(..) => "order.exchanged",
                 OrderEvent::ShipsFromChanged => "order.ships_from_changed",
+                OrderEvent::Withdrawn(..) => "order.withdrawn",
+                OrderEvent::WithdrawalDecided(_) => "order.withdrawal_decided",
+                OrderEvent::LabelOutdated => "order.label_outdated",
             },
             Self::Payment { what, .. } => match what {
                 PaymentEvent::Confirming => "payment.confirming",

@@ -110,6 +110,18 @@ features! {
     Acme,
     /// A mailed code lasts from its sending, and a new one voids no other.
     LastingCodes,
+        /// Call-offs, messages, refunds and erasures ask each line where its units are, and a return is
+        /// received line by line.
+        LinesApart,
+        /// Transfers are reminded of, and recorded when they are late or for another amount. Failed
+        /// refunds are mailed about, and retried for a whole sale.
+        Transfers,
+        /// Exports for a courier are remembered, and an order whose label is out of date is listed.
+        Labels,
+        /// Transactions are stored, an order keeps its tax country, and a message can be stopped.
+        Records,
+        /// Buyers withdraw from the contract.
+        Withdrawals,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

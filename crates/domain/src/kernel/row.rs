@@ -67,8 +67,8 @@ pub enum LiveRows {
     /// The rows from a given key on. The single row of the named table gives that key
     /// ([`Row::live_from`]).
     From(TableId),
-    /// The rows listed in the named on-disk index, whose keys end with the row's key.
-    Listed(TableId),
+    /// The rows listed in the named on-disk indexes, whose keys end with the row's key.
+    Listed(&'static [TableId]),
 }
 
 /// A secondary index: a sorted list of keys derived from rows.

@@ -27,6 +27,13 @@ pub struct MessageSend {
     pub text: String,
 }
 
+/// `POST /v1/admin/messages/{id}/stops`
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct MessageStop {
+    /// Which message.
+    pub id: MessageId,
+}
+
 /// Advances the cursor of a mailing. Proposed by the leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MailingStep {
@@ -38,3 +45,4 @@ pub struct MailingStep {
 
 impl Versioned for MessageSend {}
 impl Versioned for MailingStep {}
+impl Versioned for MessageStop {}

@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
-use super::row::{Content, Mailing, Position};
+use super::row::{Audience, Content, Mailing, Position};
+use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, SaleId, WaitlistEntryId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::{Millis, Money, Revision};
-use crate::order::row::{ExchangedOrdersByPool, Line, Order, OrdersByPool, ShippingFee, Status};
+use crate::kernel::version::Level;
+use crate::order::row::{ExchangedOrdersByPool, Line, Order, OrdersByPool, ShippingFee};
 use crate::product::row::Product;
 use crate::sale::row::{Sale, SalesByProduct};
 use crate::shop::row::Profile;
@@ -62,23 +64,32 @@ pub fn entries(
     keys.into_iter().map(|(_, ticket, id)| (ticket, id.get())).collect()
 }
 
-/// Whether the customer of an order counts as a buyer.
-pub const fn is_buyer(order: &Order) -> bool {
-    matches!(order.status, Status::PaymentPending) || order.status.is_sold()
+/// Whether the customer of an order counts as a buyer of one of its lines.
+pub const fn is_buyer(order: &Order, line: &Line, level: Level) -> bool {
+    if level.has(Feature::LinesApart) {
+        order.units_of(line) > 0
+    } else {
+        order.is_unshipped() || order.status.is_sold()
+    }
+}
+
+/// Whether a line has units that a call-off would take, and whose shipping day can change.
+pub fn is_with_shop(order: &Order, line: &Line, level: Level) -> bool {
+    order.is_outstanding(line) && (order.is_unshipped() || level.has(Feature::LinesApart))
 }
 
 impl Mailing {
     /// Whether the mailing goes to the customer of an order that has a line from this pool.
-    pub(super) fn concerns_order(&self, order: &Order, pool: PoolId) -> bool {
-        let has =
-            |is_it: fn(&Line) -> bool| order.lines.iter().any(|it| it.pool == pool && is_it(it));
+    pub(super) fn concerns_order(&self, order: &Order, pool: PoolId, level: Level) -> bool {
+        let Some(line) = order.lines.iter().find(|it| it.pool == pool) else { return false };
         if matches!(self.content, Content::CalledOff(_)) {
-            has(|line| line.extra.is_called_off)
+            line.extra.is_called_off || line.extra.outlasts_call_off
+        } else if matches!(self.content, Content::Message { to: Audience::CalledOff, .. }) {
+            line.extra.is_called_off
         } else if self.content == Content::ShipsFrom {
-            order.is_unshipped()
-                && has(|line| line.extra.ordered_ships_from.is_some() && line.units_left() > 0)
+            is_with_shop(order, line, level) && line.extra.ordered_ships_from.is_some()
         } else {
-            is_buyer(order)
+            is_buyer(order, line, level)
         }
     }
 
@@ -92,6 +103,7 @@ impl Mailing {
             Content::Message { .. } => goes_on || is_closed,
             Content::CalledOff(_) | Content::Closed => entry.is_waiting() || is_closed,
             Content::Terms | Content::ShipsFrom => goes_on,
+            Content::Stopped { .. } | Content::RefundRetry => false,
             Content::Offer | Content::SoldOut => entry.is_waiting(),
             Content::Entered => entry.is_waiting() && entry.lot.is_some(),
             Content::Shipping(None) => goes_on && entry.country.is_some(),

@@ -19,12 +19,14 @@ const HOUR_MS: i64 = 60 * 60 * 1_000;
 /// Who gets a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Audience {
-    /// Customers whose order has not expired, failed, been canceled or been returned.
+    /// Customers who hold or have bought a unit. Before level 4, the order's status decides.
     Buyers,
     /// Customers on the waitlist.
     Line,
     /// Both.
     All,
+    /// Customers whose units a call-off took. From level 4 on.
+    CalledOff,
 }
 
 /// What a mailing says. A notice is written from the rows as they are when its mail is sent.
@@ -56,13 +58,25 @@ pub enum Content {
     SoldOut,
     /// The sale closed, which ended the recipient's waitlist entry.
     Closed,
+    /// A message that staff have stopped. This and the next are from level 4 on.
+    Stopped {
+        /// Who was to get it.
+        to: Audience,
+        /// The subject.
+        subject: String,
+        /// The text.
+        text: String,
+    },
+    /// Nothing is mailed: failed refunds are requested again.
+    RefundRetry,
 }
 
 impl Content {
     /// The name in the API. It is also hashed into the ids of notices.
     pub const fn as_str(&self) -> &'static str {
         match self {
-            Self::Message { .. } => "message",
+            Self::Message { .. } | Self::Stopped { .. } => "message",
+            Self::RefundRetry => "refund_retry",
             Self::CalledOff(_) => "called_off",
             Self::Terms => "terms",
             Self::Shipping(_) => "shipping",
@@ -84,12 +98,24 @@ impl Content {
 
     /// Whether a mailing with this content goes through the stage.
     fn has(&self, stage: Stage) -> bool {
-        let changes_orders = matches!(self, Self::CalledOff(_) | Self::ShipsFrom);
-        let to = if let Self::Message { to, .. } = self { Some(*to) } else { None };
+        let (orders, buyers, line) = match self {
+            Self::Message { to, .. } => {
+                (false, *to != Audience::Line, matches!(to, Audience::Line | Audience::All))
+            }
+            Self::CalledOff(_) | Self::ShipsFrom => (true, true, true),
+            Self::RefundRetry => (true, false, false),
+            Self::Stopped { .. } => (false, false, false),
+            Self::Terms
+            | Self::Shipping(_)
+            | Self::Offer
+            | Self::Entered
+            | Self::SoldOut
+            | Self::Closed => (false, false, true),
+        };
         match stage {
-            Stage::Orders => changes_orders,
-            Stage::Buyers => changes_orders || to.is_some_and(|to| to != Audience::Line),
-            Stage::Line => to != Some(Audience::Buyers),
+            Stage::Orders => orders,
+            Stage::Buyers => buyers,
+            Stage::Line => line,
             Stage::Forget | Stage::Done => true,
         }
     }
@@ -226,6 +252,8 @@ const fn first_hour(now: Millis) -> i64 {
 indexes! {
     /// Mailings that are not done.
     MailingsUnderWay(1120, "mailings_under_way", IndexKind::Stored): MessageId;
+    /// Messages by staff, by the log entry that started them.
+    MessagesByTicket(1129, "messages_by_ticket", IndexKind::Stored): (Revision, MessageId);
 }
 
 impl Versioned for Mailing {}
@@ -244,6 +272,9 @@ impl Row for Mailing {
     fn index(&self, rows: &mut IndexRows) {
         if self.stage != Stage::Done {
             rows.add::<MailingsUnderWay>(self.id);
+        }
+        if matches!(self.content, Content::Message { .. } | Content::Stopped { .. }) {
+            rows.add::<MessagesByTicket>((self.since.revision, self.id));
         }
     }
 }

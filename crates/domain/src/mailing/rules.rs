@@ -2,15 +2,19 @@
 
 use std::sync::Arc;
 
-use super::command::{MailingStep, MessageSend, SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
-use super::row::{Content, Mailing, Stage};
+use super::command::{MailingStep, MessageSend, MessageStop, SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
+use super::row::{Audience, Content, Mailing, Stage};
 use super::{people, walk};
+use crate::audit::rules::require_reason;
 use crate::draft::Draft;
+use crate::effect::row::{Effect, Mail, Notice, Work};
 use crate::field::{self, Errors};
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
+use crate::kernel::value::Sealed;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
+use crate::payment::command::SaleRefundRetry;
 use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::sale::row::Sale;
@@ -28,6 +32,10 @@ impl MessageSend {
 impl Rule for MessageSend {
     const SINCE: Level = Feature::Mailings.level();
 
+    fn since(&self) -> Level {
+        Feature::LinesApart.level_if(self.to == Audience::CalledOff).max(Self::SINCE)
+    }
+
     fn needs(&self) -> Needs {
         Needs::Staff(Permission::SalesWrite)
     }
@@ -43,6 +51,67 @@ impl Rule for MessageSend {
         let mailing =
             Mailing::new(target, Content::Message { to, subject, text }, pools, draft.stamp());
         Ok(Done::Message(walk::start(draft, Mailing { id, ..mailing })))
+    }
+}
+
+/// Queues no further mail of a message, and takes those that wait out of the outbox.
+impl Rule for MessageStop {
+    const SINCE: Level = Feature::Records.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::SalesWrite)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let mailing = draft.get::<Mailing>(self.id).ok_or(Refusal::NotFound(Kind::Message))?;
+        let Content::Message { to, subject, text } = mailing.content.clone() else {
+            let is_stopped = matches!(mailing.content, Content::Stopped { .. });
+            return if is_stopped {
+                Ok(Done::Message(mailing))
+            } else {
+                Err(Refusal::NotFound(Kind::Message))
+            };
+        };
+        let is_own = |effect: Arc<Effect>| matches!(effect.work, Work::Mail(Mail::Notice { notice: Notice::Mailing(it), .. }) if it.mailing == self.id);
+        let mut waiting = walk::waiting(draft.base());
+        waiting.retain(|id| draft.get::<Effect>(*id).is_some_and(is_own));
+        if waiting.is_empty() && !mailing.is_sending() {
+            return Err(Refusal::MessageSent);
+        }
+        let queued = mailing.queued.saturating_sub(waiting.len().try_into().unwrap_or(u64::MAX));
+        for id in waiting {
+            draft.delete::<Effect>(id);
+        }
+        let (content, stage) =
+            (Content::Stopped { to, subject, text }, mailing.stage.max(Stage::Forget));
+        Ok(Done::Message(draft.put(Mailing {
+            content,
+            stage,
+            queued,
+            ..Arc::unwrap_or_clone(mailing)
+        })))
+    }
+}
+
+/// Starts the pass that retries the failed refunds of a sale's orders.
+impl Rule for SaleRefundRetry {
+    const SINCE: Level = Feature::Transfers.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::RefundsCreate)
+    }
+
+    fn reason(&self) -> Option<&Sealed> {
+        self.reason.as_ref()
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        self.reason.as_ref().map_or(Ok(()), require_reason)?;
+        let target = PoolId::Sale(self.id);
+        let pools = people::pools_of(draft.base(), target).ok_or(Refusal::NotFound(Kind::Sale))?;
+        // Not `walk::start`, which visits the first orders twice: a refund may fail again in between.
+        draft.put(Mailing::new(target, Content::RefundRetry, pools, draft.stamp()));
+        Ok(Done::Noted(self.id.to_string()))
     }
 }
 

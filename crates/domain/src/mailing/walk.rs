@@ -25,13 +25,18 @@ pub const STEP_MAX: u32 = 64;
 /// The most rows that one step examines.
 const LOOKED_AT_MAX: usize = 256;
 
-/// How many mails a step may queue now.
-pub fn room(view: &impl View, now: Millis, per_day: Option<u32>) -> u32 {
+/// The mails of mailings that wait in the outbox.
+pub(super) fn waiting(view: &impl View) -> Vec<EffectId> {
     let priority = Priority::Bulk.number();
     let first = (priority, false, Millis::new(i64::MIN), EffectId::new(0));
     let last = (priority, true, Millis::new(i64::MAX), EffectId::new(u128::MAX));
-    let waiting = view.scan::<MailByPriority>(first, last, OUTBOX_MAX.try_into().unwrap_or(0));
-    let in_outbox = OUTBOX_MAX.saturating_sub(waiting.len().try_into().unwrap_or(u32::MAX));
+    let keys = view.scan::<MailByPriority>(first, last, OUTBOX_MAX.try_into().unwrap_or(0));
+    keys.into_iter().map(|(.., id)| id).collect()
+}
+
+/// How many mails a step may queue now.
+pub fn room(view: &impl View, now: Millis, per_day: Option<u32>) -> u32 {
+    let in_outbox = OUTBOX_MAX.saturating_sub(waiting(view).len().try_into().unwrap_or(u32::MAX));
     let used = || view.get::<MailingQuota>(()).map_or(0, |quota| quota.used(now));
     per_day.map_or(STEP_MAX, |most| most.saturating_sub(used())).min(in_outbox).min(STEP_MAX)
 }
@@ -117,7 +122,7 @@ impl Walk {
         }
         let Some(order) = draft.get::<Order>(OrderId::new(id)) else { return true };
         if mailing.stage == Stage::Buyers {
-            return !mailing.concerns_order(&order, pool)
+            return !mailing.concerns_order(&order, pool, draft.level())
                 || self.tell(draft, order.customer, pool, About::Order(order.id));
         }
         if self.orders == 0 {
@@ -125,6 +130,8 @@ impl Walk {
         }
         let is_changed = if let Content::CalledOff(reason) = &mailing.content {
             mailing_steps::call_off(draft, &order, mailing.target, reason)
+        } else if mailing.content == Content::RefundRetry {
+            mailing_steps::retry_refunds(draft, &order)
         } else {
             mailing_steps::follow_ships_from(draft, &order, pool)
         };

@@ -1,23 +1,25 @@
 //! Setting or changing the address of an order before it is shipped.
 
 use super::command::OrderAddressSet;
-use super::destination::{Destination, require_fits};
+use super::destination::{Destination, require_fits, tax_country};
 use super::lifecycle::{amend, done, pay_if_free, reachable};
 use super::row::{Order, Status};
 use crate::draft::Draft;
-use crate::effect::row::OrderNotice;
-use crate::effect::rules::notify_of_change;
+use crate::effect::row::{Notice, OrderNotice};
+use crate::effect::rules::{notify_customer, notify_of_change};
 use crate::field;
 use crate::journal::event::OrderEvent;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
 use crate::kernel::value::{Money, Sealed};
 use crate::kernel::version::Level;
+use crate::label::rules as label;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::payment::row::PaymentStatus;
 use crate::payment::state;
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
+use crate::shop::row::Shop;
 use crate::view::View;
 
 impl Rule for OrderAddressSet {
@@ -52,6 +54,7 @@ impl Rule for OrderAddressSet {
         if order.address.as_ref() == Some(&new.sealed) {
             return Ok(done(order));
         }
+        let (lacked_address, total) = (order.lacks_address(), order.total);
         // Within a country the fee stays, even if the shop has changed its rules since.
         let stays_in_country = self.previous.as_ref().is_some_and(|(sealed, country)| {
             order.address.as_ref() == Some(sealed) && new.country == Some(*country)
@@ -59,7 +62,11 @@ impl Rule for OrderAddressSet {
         if order.needs_shipping() && !stays_in_country {
             follow_fee(draft, &mut order, &new, is_own)?;
         }
+        label::outdate(draft, &mut order);
         order.address = Some(new.sealed);
+        if lacked_address || order.total != total {
+            ask_for_transfer(draft, &mut order, lacked_address);
+        }
         // No mail when buyers change their own unpaid order: they see the new total, and the
         // confirmation will show the address.
         if order.status == Status::Paid || (!is_own && draft.has(Feature::Mailings)) {
@@ -67,6 +74,26 @@ impl Rule for OrderAddressSet {
         }
         let order = amend(draft, order, OrderEvent::AddressChanged);
         Ok(done(pay_if_free(draft, order)))
+    }
+}
+
+/// Mails the bank details once an unpaid order has its final total, or another one.
+fn ask_for_transfer<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, is_first: bool) {
+    let status = order.status;
+    let takes_transfers =
+        draft.get::<Shop>(()).is_some_and(|it| it.profile.payment_instructions.is_some());
+    if status != Status::PaymentPending
+        || order.total == 0
+        || !takes_transfers
+        || !draft.has(Feature::Transfers)
+    {
+        return;
+    }
+    order.extra.is_transfer_asked = true;
+    if is_first {
+        notify_customer(draft, order.customer, Notice::Order { order: order.id, status });
+    } else {
+        notify_of_change(draft, order, OrderNotice::TotalChanged);
     }
 }
 
@@ -86,6 +113,7 @@ fn follow_fee<V: View>(
         order.lines.iter_mut().for_each(|line| line.follow_shipping_tax(rate));
         order.extra.shipping.tax_basis_points = fee.tax_basis_points;
         order.extra.is_fee_split = fee.amount > 0;
+        order.extra.tax_country = tax_country(draft, Some(new));
     }
     if total == order.total {
         return Ok(());

@@ -135,8 +135,8 @@ pub struct OrderAddressSet {
     pub customer: UserId,
     /// Where it goes.
     pub address: ShipTo,
-    /// The order's current address, with the country that the node read from it. An order stores no
-    /// country in plain text, so that erasure has none to remove.
+    /// The order's current address, with the country that the node read from it. An order does not
+    /// store it in plain text.
     pub previous: Option<(Sealed, CountryCode)>,
 }
 
@@ -194,11 +194,59 @@ pub struct ReturnReceive {
 optional_fields! {
     /// The optional fields of a [`ReturnReceive`].
     pub struct ReturnReceiveExtra {
+        /// What the parcel had, if that is less or worse than was announced.
+        #[since(LinesApart)]
+        pub lines: Vec<ReceivedLine>,
         /// What staff note on the order. No rule reads it.
         #[cfg(feature = "next")]
         #[since(OrderNotes)]
         pub note: Option<String>,
     }
+}
+
+/// Units that came back, and their condition.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ReceivedLine {
+    /// The units.
+    pub units: RequestedLine,
+    /// Back to available, or scrapped.
+    pub restock: bool,
+}
+
+/// `POST /v1/orders/{id}/withdrawals`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OrderWithdraw {
+    /// Which order.
+    pub id: OrderId,
+    /// The name in the statement, sealed for the customer.
+    pub name: Sealed,
+    /// Its units; all that are left if it is empty.
+    pub lines: Vec<RequestedLine>,
+}
+
+/// `POST /v1/admin/orders/{id}/withdrawal-decisions`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct WithdrawalDecide {
+    /// Which order.
+    pub id: OrderId,
+    /// Whether the units go back.
+    pub accept: bool,
+    /// What the customer is told, 1..=200 characters. A rejection needs one.
+    pub reason: Option<String>,
+    /// The parcel has left, although the order does not say so yet.
+    pub shipped: bool,
+}
+
+/// `POST /v1/admin/order-acknowledgements`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OrdersAcknowledge {
+    /// Which orders.
+    pub ids: Vec<OrderId>,
+}
+
+impl OrdersAcknowledge {
+    /// The most orders in one command.
+    pub const MAX: usize = 100;
 }
 
 /// An [`OrderCancel`] in which staff choose whether to restock the units. It is a separate command
@@ -236,6 +284,9 @@ pub struct OrderExchange {
 impl Versioned for OrderCancelWithRestock {}
 impl Versioned for OrderReturnLines {}
 impl Versioned for OrderExchange {}
+impl Versioned for OrderWithdraw {}
+impl Versioned for WithdrawalDecide {}
+impl Versioned for OrdersAcknowledge {}
 impl Versioned for OrderCancel {}
 impl Versioned for OrderAddressSet {}
 impl Versioned for OrderReinstate {}

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::command::{OrderCreate, OrderCreateFor, RequestedLine, ShipTo};
-use super::destination::{Destination, require_fits};
+use super::destination::{Destination, require_fits, tax_country};
 use super::place::{Placement, Terms, place};
 use super::row::{Line, LineExtra, Order, ShippingFee, Source};
 use super::unpaid;
@@ -156,8 +156,11 @@ pub(crate) fn create_at<V: View>(
     for line in &mut lines {
         line.follow_shipping_tax(rate);
     }
+    let parcel = address.as_ref().filter(|_| lines.iter().any(|line| !line.extra.no_shipping));
+    let tax_country = tax_country(draft, parcel);
     let address = address.map(|address| address.sealed);
-    let placement = Placement { id, customer, lines, terms, address, source, reinstates: None };
+    let placement =
+        Placement { id, customer, lines, terms, address, tax_country, source, reinstates: None };
     Ok(Done::Order(place(draft, placement)))
 }
 

@@ -5,6 +5,7 @@ use super::row::ShippingFee;
 use crate::address::row::Address;
 use crate::draft::Draft;
 use crate::field;
+use crate::kernel::feature::Feature;
 use crate::kernel::id::UserId;
 use crate::kernel::value::{CountryCode, Money, SEALED_BYTES_MAX, Sealed};
 use crate::outcome::{Kind, Refusal};
@@ -52,6 +53,18 @@ impl Destination {
         let Some(shop) = draft.get::<Shop>(()) else { return Ok(ShippingFee::default()) };
         ShippingFee::of(&shop.profile, self.country, subtotal)
     }
+}
+
+/// The country whose tax an order has: where its parcel goes, if the shipping rule has a rate of its
+/// own, and otherwise the shop's.
+pub(super) fn tax_country<V: View>(
+    draft: &mut Draft<'_, V>,
+    parcel: Option<&Destination>,
+) -> Option<CountryCode> {
+    let (there, shop) = (parcel.and_then(|it| it.country), draft.get::<Shop>(()));
+    let own =
+        shop.filter(|it| there.is_none_or(|there| it.profile.shipping_tax_of(there).is_none()));
+    own.and_then(|it| it.profile.country).or(there).filter(|_| draft.has(Feature::Records))
 }
 
 /// Refuses a sent address that is too large to store.

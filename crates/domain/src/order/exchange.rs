@@ -16,6 +16,7 @@ use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
 use crate::kernel::value::{LINE_QUANTITY_MAX, LINES_MAX, Money};
 use crate::kernel::version::Level;
+use crate::label::rules as label;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::product::row::Product;
@@ -44,6 +45,9 @@ impl Rule for OrderExchange {
         if !order.is_unshipped() {
             return Err(Refusal::WrongStatus { status: order.status });
         }
+        if order.has_open_withdrawal() {
+            return Err(Refusal::WithdrawalOpen);
+        }
         let old = position_of(&order, self.from).and_then(|at| order.lines.get(at)).cloned();
         let old = old.ok_or_else(|| field::invalid("/from", "not_in_order"))?;
         field::require(quantity <= old.units_left(), "/quantity", "more_than_ordered")?;
@@ -58,6 +62,9 @@ impl Rule for OrderExchange {
         replace(&mut order, &old, &new)?;
         let source = require_free(draft, new.pool, quantity)?;
 
+        if !old.extra.no_shipping {
+            label::outdate(draft, &mut order);
+        }
         let (units, cause) = (u64::from(quantity), Cause::order(order.id));
         if source != new.pool {
             transfer(draft, (source, new.pool), Reason::Allot, units, cause.clone());

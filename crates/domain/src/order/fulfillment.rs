@@ -6,6 +6,7 @@ use super::lifecycle::{
 };
 use super::refund::require_within_limit;
 use super::row::{EndReason, Order, Status};
+use super::withdrawal;
 use crate::draft::Draft;
 use crate::draw::report::units::Party;
 use crate::effect::row::OrderNotice;
@@ -129,6 +130,9 @@ impl Rule for OrderShip {
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         self.check().refuse()?;
         let mut order = load(draft, self.id)?;
+        if order.status == Status::Paid && order.has_open_withdrawal() {
+            return Err(Refusal::WithdrawalOpen);
+        }
         if order.status != Status::Paid && draft.level() >= Level::SECOND {
             return correct_shipment(draft, order, self);
         }
@@ -163,12 +167,15 @@ impl Rule for OrderDeliver {
             require_status(&order, Status::Shipping)?;
         } else if let Some(review) = order.payment.extra.review {
             return Err(Refusal::PaymentUnderReview { review });
+        } else if order.has_open_withdrawal() {
+            return Err(Refusal::WithdrawalOpen);
         }
         Ok(done(transition(draft, order, Status::Delivered)))
     }
 }
 
-/// The buyer keeps the goods, and can no longer return them.
+/// The buyer keeps the goods, and can no longer return them. Where they may withdraw, it only reports
+/// the arrival, and the return window stays.
 impl Rule for OrderConfirm {
     fn needs(&self) -> Needs {
         Needs::AnyUser
@@ -179,8 +186,12 @@ impl Rule for OrderConfirm {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
-        let order = load_own(draft, user(actor)?, self.id)?;
+        let mut order = load_own(draft, user(actor)?, self.id)?;
         require_status(&order, Status::Delivered)?;
+        if withdrawal::is_offered(draft, &order) {
+            order.extra.is_assumed = false;
+            return Ok(done(draft.put(order)));
+        }
         Ok(done(transition(draft, order, Status::Confirmed)))
     }
 }
@@ -191,7 +202,11 @@ fn correct_shipment<V: View>(
     mut order: Order,
     command: &OrderShip,
 ) -> Result<Done, Refusal> {
-    if !order.status.is_sold() || (command.tracking_no.is_none() && command.carrier.is_none()) {
+    // A parcel that left although its order was canceled is recorded, and shown to staff again.
+    let has_slipped = order.status == Status::Canceled && order.extra.had_label;
+    if !(order.status.is_sold() || has_slipped)
+        || (command.tracking_no.is_none() && command.carrier.is_none())
+    {
         return Err(Refusal::WrongStatus { status: order.status });
     }
     let tracking_no = command.tracking_no.as_ref().or(order.tracking_no.as_ref()).cloned();
@@ -201,6 +216,7 @@ fn correct_shipment<V: View>(
     }
     order.tracking_no.clone_from(&tracking_no);
     order.extra.carrier.clone_from(&carrier);
+    order.extra.is_label_outdated |= has_slipped;
     if order.status == Status::Shipping {
         if order.extra.is_assumed {
             // This is the first actual report of the shipment, so the delivery timer starts here.

@@ -12,6 +12,7 @@ use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, UserId};
 use crate::kernel::version::Level;
+use crate::label::rules as label;
 use crate::order_archive::row::ArchivedOrder;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::payment::row::PaymentStatus;
@@ -87,6 +88,9 @@ pub(super) fn release<V: View>(
     units: &[u32],
     reason: Reason,
 ) {
+    if label::concerns(draft, order, units) {
+        label::outdate(draft, order);
+    }
     for (line, quantity) in order.lines.iter().zip(units).filter(|(_, quantity)| **quantity > 0) {
         let quantity = u64::from(*quantity);
         if !seeded::loses_units(order) && !seeded::leaves_sold(line, quantity) {
@@ -98,6 +102,7 @@ pub(super) fn release<V: View>(
     if order.status.is_sold() && draft.level() >= Level::SECOND {
         for (line, quantity) in order.lines.iter_mut().zip(units) {
             line.extra.refunded_quantity = line.extra.refunded_quantity.saturating_add(*quantity);
+            line.extra.withdrawn_quantity = line.extra.withdrawn_quantity.saturating_sub(*quantity);
         }
     }
 }
@@ -145,6 +150,9 @@ pub(super) fn enter<V: View>(
         order.extra.before_return.take_if(|_| to != Status::ReturnRequested);
     }
     let from = order.status;
+    if from == Status::Paid && to.is_sold() && draft.has(Feature::LinesApart) {
+        order.extra.left_without_parcel = !order.needs_shipping();
+    }
     let is_undone = to == Status::Canceled && draft.has(Feature::KeptCodeUses);
     if is_undone || (from == Status::PaymentPending && to.is_terminal()) {
         uses::count(draft, order.extra.access_code, -1);

@@ -1,65 +1,67 @@
-//! What a mailing does to one order when its sale is called off or its shipping day changes. Each
-//! step is idempotent.
+//! What a mailing does to one order when its sale is called off, its shipping day changes, or its
+//! refunds are retried. Each step is idempotent.
 
-use super::lifecycle::{amend, release_units, transition};
-use super::refund::{self, PartialRefund, needless_fee, price_of, units_left};
-use super::row::{EndReason, Line, Order, Status};
+use super::lifecycle::amend;
+use super::row::{EndReason, Line, Order};
+use super::take_back::take_back;
 use crate::draft::Draft;
 use crate::journal::event::OrderEvent;
-use crate::payment::facts::RefundReason;
-use crate::payment::refunds::refundable;
-use crate::payment::state;
+use crate::kernel::feature::Feature;
+use crate::payment::review;
 use crate::product::row::Product;
-use crate::stock::row::{PoolId, Reason};
+use crate::seeded::orders as seeded;
+use crate::stock::row::PoolId;
 use crate::view::View;
 
-/// Cancels an unpaid order of a sale that is called off, or refunds the sale's units of a paid one.
-/// Returns whether there was anything to undo.
+/// Cancels an unpaid order of a sale that is called off, or refunds the sale's units that are still
+/// with the shop. Units that have left are marked, so that their buyer is told. Returns whether there
+/// was anything to do.
 pub(crate) fn call_off<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
     sale: PoolId,
     reason: &str,
 ) -> bool {
-    let of_sale = |line: &Line| if line.is_from(sale) { line.units_left() } else { 0 };
-    let units: Vec<u32> = order.lines.iter().map(of_sale).collect();
-    if !order.is_unshipped() || units.iter().all(|units| *units == 0) {
+    if !order.is_unshipped() && (!draft.has(Feature::LinesApart) || seeded::skips_shipped_orders())
+    {
         return false;
     }
-    let (mut order, note) = (order.clone(), Some(reason.to_owned()));
-    for (line, units) in order.lines.iter_mut().zip(&units) {
-        line.extra.is_called_off |= *units > 0;
+    let (mut changed, mut units) = (order.clone(), Vec::new());
+    for line in &mut changed.lines {
+        let is_due = line.is_from(sale) && order.units_of(line) > 0;
+        let is_taken = is_due && order.is_outstanding(line);
+        units.push(if is_taken { line.units_left() } else { 0 });
+        line.extra.is_called_off |= is_taken;
+        line.extra.outlasts_call_off |= is_due && !is_taken;
     }
-    let (left, movement) = (refundable(&order), Reason::Cancel);
-    draft.quietly(|draft| {
-        if order.status == Status::PaymentPending {
-            // If a provider is capturing the money right now, it is refunded like any late payment.
-            order.reason = Some(EndReason::ByStaff);
-            release_units(draft, &mut order, Reason::Release);
-            state::cancel(draft, &mut order);
-            transition(draft, order, Status::Canceled);
-        } else if units == units_left(&order) {
-            refund::end(draft, order, left, movement, note);
-        } else {
-            let free = left.saturating_sub(order.payment.shortfall(0));
-            let amount =
-                price_of(&order, &units).saturating_add(needless_fee(&order, &units)).min(free);
-            PartialRefund { units, amount, movement, reason: RefundReason::Granted, note }
-                .apply(draft, &mut order);
-            draft.put(order);
-        }
-    });
+    if units.iter().any(|units| *units > 0) {
+        let note = Some(reason.to_owned());
+        draft.quietly(|draft| take_back(draft, changed, units, EndReason::ByStaff, note));
+    } else if changed == *order {
+        return false;
+    } else {
+        changed.extra.is_listed_by_call_off = order.is_handed_over();
+        draft.put(changed);
+    }
     true
 }
 
-/// Updates the order's line from `pool` to its product's first shipping day, unless the order is
-/// shipped. Returns whether the day changed.
+/// Requests new refunds for those of an order that have failed. Returns whether it did.
+pub(crate) fn retry_refunds<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
+    order.payment.has_refund_to_retry() && review::retry(draft, order.clone(), None).is_ok()
+}
+
+/// Updates the order's line from `pool` to its product's first shipping day, unless its units
+/// have left. Returns whether the day changed.
 pub(crate) fn follow_ships_from<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
     pool: PoolId,
 ) -> bool {
-    let mut order = if order.is_unshipped() { order.clone() } else { return false };
+    let waits = |line: &Line| line.pool == pool && order.is_outstanding(line);
+    let is_open =
+        order.is_unshipped() || (draft.has(Feature::LinesApart) && order.lines.iter().any(waits));
+    let mut order = if is_open { order.clone() } else { return false };
     let Some(line) = order.lines.iter_mut().find(|line| line.pool == pool) else { return false };
     let day = draft.get::<Product>(line.product).and_then(|product| product.extra.ships_from);
     if line.extra.ships_from == day {

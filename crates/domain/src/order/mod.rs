@@ -4,6 +4,7 @@
 //! once and releases its units at most once (S9). Times are log time, so every node ends it at
 //! the same log entry.
 
+mod acknowledge;
 pub(crate) mod address;
 pub mod command;
 pub(crate) mod create;
@@ -11,6 +12,7 @@ pub(crate) mod destination;
 mod exchange;
 pub(crate) mod fulfillment;
 pub(crate) mod lifecycle;
+mod lines;
 mod lookup;
 pub(crate) mod mailing_steps;
 pub mod number;
@@ -20,11 +22,14 @@ pub(crate) mod refund;
 pub(crate) mod reinstate;
 pub(crate) mod returns;
 pub mod row;
+pub mod statement;
+mod take_back;
 pub mod tax;
 pub(crate) mod timer;
 pub(crate) mod unpaid;
+mod withdrawal;
 
 pub use number::OrderNumber;
-pub use row::{EndReason, Line, LineExtra, Order, OrderExtra, Source, Status};
+pub use row::{Concern, EndReason, Line, LineExtra, Order, OrderExtra, Source, Status};
 
 pub use crate::payment::row::{Capture, Payment, PaymentStatus, RefundState};

@@ -7,13 +7,13 @@ use super::row::{Line, Order, OrderExtra, ShippingFee, Source, Status};
 use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::draw::report::places;
-use crate::effect::row::Notice;
+use crate::effect::row::{Notice, OrderNotice};
 use crate::effect::rules::notify_customer;
 use crate::journal::event::{Event, EventLine};
 use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, UserId};
 use crate::kernel::identity::Digest;
-use crate::kernel::value::{Currency, RowStamp, Sealed};
+use crate::kernel::value::{CountryCode, Currency, RowStamp, Sealed};
 use crate::kernel::version::Level;
 use crate::payment::row::Payment;
 use crate::person::limit as person;
@@ -43,13 +43,15 @@ pub(super) struct Placement {
     pub(super) lines: Vec<Line>,
     pub(super) terms: Terms,
     pub(super) address: Option<Sealed>,
+    pub(super) tax_country: Option<CountryCode>,
     pub(super) source: Source,
     pub(super) reinstates: Option<OrderId>,
 }
 
 /// Places the order. Its pools must have the units available.
 pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> Arc<Order> {
-    let Placement { id, customer, lines, terms, address, source, reinstates } = placement;
+    let Placement { id, customer, lines, terms, address, tax_country, source, reinstates } =
+        placement;
     let Terms { total, shipping, currency, pay_within_ms, access_code } = terms;
     uses::count(draft, access_code, 1);
     let pay_by = draft.now().plus(pay_within_ms);
@@ -70,6 +72,9 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
     let return_window_ms =
         draft.has(Feature::KeptReturnWindow).then(|| draft.settings().return_window_ms);
     let is_fee_split = shipping.amount > 0 && draft.has(Feature::ExactTax);
+    let shop = draft.get::<Shop>(());
+    let takes_transfers = shop.as_ref().is_some_and(|it| it.profile.payment_instructions.is_some());
+    let is_transfer_asked = takes_transfers && total > 0 && draft.has(Feature::Transfers);
     let order = draft.put(Order {
         id,
         customer,
@@ -96,6 +101,9 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
             access_code,
             return_window_ms,
             is_fee_split,
+            tax_country,
+            is_transfer_asked,
+            offers_withdrawal: shop.is_some_and(|it| it.profile.withdrawal),
             ..OrderExtra::default()
         },
     });
@@ -103,10 +111,14 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
     // A buyer who pays by bank transfer needs the instructions by mail. The promotion mail already
     // includes them.
     let (status, is_direct) = (order.status, source != Source::Waitlist);
-    let has_instructions = |shop: Arc<Shop>| shop.profile.payment_instructions.is_some();
-    if is_direct && status == Status::PaymentPending && draft.get(()).is_some_and(has_instructions)
-    {
-        notify_customer(draft, customer, Notice::Order { order: id, status });
+    if is_direct && status == Status::PaymentPending && takes_transfers {
+        // Without an address the total is not final, so the bank details follow later.
+        let notice = if order.lacks_address() && draft.has(Feature::Transfers) {
+            Notice::OrderChanged { order: id, change: OrderNotice::AddressWanted }
+        } else {
+            Notice::Order { order: id, status }
+        };
+        notify_customer(draft, customer, notice);
     }
     order
 }

@@ -113,17 +113,24 @@ fn refund<V: View>(
         | Status::Returned => true,
     };
     let restock = command.restock.unwrap_or(is_back);
-    let movement = match (restock, status) {
+    // A ticket is not lost with the parcel of its order.
+    let is_here = |line: &Line| status != Status::Confirmed && order.is_outstanding(line);
+    let splits = !restock && command.restock.is_none() && draft.has(Feature::LinesApart);
+    let lost =
+        order.lines.iter().zip(&units).map(|(line, units)| if is_here(line) { 0 } else { *units });
+    let scrapped: Vec<_> = if splits { lost.collect() } else { Vec::new() };
+    let movement = match (restock || splits, status) {
         (false, _) => Reason::ReturnScrap,
         (true, Status::Paid) => Reason::Cancel,
         (true, _) => Reason::Restock,
     };
     let note = command.reason.clone();
     if ends {
+        release(draft, &mut order, &scrapped, Reason::ReturnScrap);
         return Ok(end(draft, order, amount, movement, note));
     }
     let amount = seeded::partial_amount(amount, left);
-    PartialRefund { units, amount, movement, reason: RefundReason::Granted, note }
+    PartialRefund { units, scrapped, amount, movement, reason: RefundReason::Granted, note }
         .apply(draft, &mut order);
     Ok(draft.put(order))
 }
@@ -216,7 +223,7 @@ pub(super) fn end<V: View>(
     let (to, reason) = if has_arrived {
         (Status::Returned, RefundReason::Returned)
     } else {
-        order.reason = Some(EndReason::ByStaff);
+        order.reason.get_or_insert(EndReason::ByStaff);
         (Status::Canceled, RefundReason::Canceled)
     };
     release_units(draft, &mut order, movement);
@@ -232,6 +239,8 @@ pub(super) fn end<V: View>(
 pub(super) struct PartialRefund {
     /// The units refunded from each line.
     pub(super) units: Vec<u32>,
+    /// Those of them that are scrapped, whatever `movement` says. It may be empty.
+    pub(super) scrapped: Vec<u32>,
     pub(super) amount: i64,
     pub(super) movement: Reason,
     pub(super) reason: RefundReason,
@@ -241,11 +250,15 @@ pub(super) struct PartialRefund {
 impl PartialRefund {
     /// Moves the units, requests the money, and tells the customer. The caller writes the order.
     pub(super) fn apply<V: View>(self, draft: &mut Draft<'_, V>, order: &mut Order) {
-        let Self { units, amount, movement, reason, note } = self;
+        let Self { units, scrapped, amount, movement, reason, note } = self;
         let lines = order.lines.iter().zip(&units).filter(|(_, quantity)| **quantity > 0);
         let lines: Vec<_> = lines.map(|(line, quantity)| EventLine::of(line, *quantity)).collect();
         let gross = order.gross_of(units.iter().copied(), needless_fee(order, &units) > 0);
-        release(draft, order, &units, movement);
+        let scrapped_of = |at: usize| scrapped.get(at).copied().unwrap_or(0);
+        let others =
+            units.iter().enumerate().map(|(at, units)| units.saturating_sub(scrapped_of(at)));
+        release(draft, order, &scrapped, Reason::ReturnScrap);
+        release(draft, order, &others.collect::<Vec<_>>(), movement);
         state::grant(
             draft,
             order,
@@ -292,13 +305,14 @@ fn refund_at_level_1<V: View>(
 
 /// Refuses with `refund_limit_exceeded` if refunding `amount` more would exceed the actor's limit.
 /// From level 2 on, every staff command that refunds money calls this.
-pub(super) fn require_within_limit<V: View>(
+pub(crate) fn require_within_limit<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,
     order: &Order,
     amount: i64,
 ) -> Result<(), Refusal> {
-    let sum = order.payment.refunded_or_pending(0).saturating_add(amount);
+    let waived = order.payment.extra.difference.min(0).saturating_neg();
+    let sum = order.payment.refunded_or_pending(0).saturating_add(waived).saturating_add(amount);
     let counts = amount > 0 && draft.level() >= Level::SECOND;
     let exceeded = limit_of(draft, actor).filter(|limit| counts && sum > *limit);
     exceeded.map_or(Ok(()), |limit| Err(Refusal::RefundLimit { limit }))

@@ -87,6 +87,7 @@ impl Rule for OrderReinstate {
                 access_code: expired.extra.access_code,
             },
             address: expired.address.clone(),
+            tax_country: expired.extra.tax_country,
             source: Source::Direct,
             reinstates: Some(expired.id),
         };

@@ -3,9 +3,12 @@
 use std::sync::Arc;
 
 use super::command::{
-    OrderReturn, OrderReturnLines, RequestedLine, ReturnReceive, ReturnReject, ReturnWithdraw,
+    OrderReturn, OrderReturnLines, ReceivedLine, RequestedLine, ReturnReceive, ReturnReject,
+    ReturnWithdraw,
 };
-use super::lifecycle::{amend, done, load, load_own, release_units, require_status, transition};
+use super::lifecycle::{
+    amend, done, load, load_own, release, release_units, require_status, transition,
+};
 use super::refund::{PartialRefund, named_units, price_of, require_lines, require_within_limit};
 use super::row::{BeforeReturn, Line, Order, Status};
 use crate::draft::Draft;
@@ -69,7 +72,7 @@ fn request<V: View>(
     lines: &[RequestedLine],
 ) -> Result<Done, Refusal> {
     let mut order = load_own(draft, user(actor)?, id)?;
-    let Order { status, entered_at, due_at, .. } = order;
+    let Order { status, due_at, .. } = order;
     let is_level_1 = draft.level() < Level::SECOND;
     let is_returnable =
         if is_level_1 { status == Status::Delivered } else { order.is_returnable() };
@@ -85,13 +88,47 @@ fn request<V: View>(
                 kept.ok_or_else(|| field::invalid("/lines", "not_returnable"))?;
         }
     }
-    if !is_level_1 {
+    Ok(done(open(draft, order)))
+}
+
+/// Requests the return that the order's lines describe.
+fn open<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+    if draft.level() >= Level::SECOND {
+        let Order { status, entered_at, due_at, .. } = order;
         let is_assumed = order.extra.is_assumed;
         order.extra.before_return = Some(BeforeReturn { status, entered_at, due_at, is_assumed });
         order.extra.return_rejection = None;
     }
     notify_of_change(draft, &order, OrderNotice::ReturnRequested(draft.now()));
-    Ok(done(transition(draft, order, Status::ReturnRequested)))
+    transition(draft, order, Status::ReturnRequested)
+}
+
+/// Makes these units of each line part of a return, for a withdrawal, whatever the terms say.
+pub(super) fn include<V: View>(
+    draft: &mut Draft<'_, V>,
+    mut order: Order,
+    units: &[u32],
+) -> Arc<Order> {
+    let is_requested = order.status == Status::ReturnRequested;
+    for (line, units) in order.lines.iter_mut().zip(units) {
+        let announced = if is_requested { line.returning_units() } else { 0 };
+        line.extra.is_return_granted |= line.extra.is_final_sale && *units > 0;
+        line.extra.kept_quantity = line.returnable_units().saturating_sub(announced.max(*units));
+    }
+    order.extra.is_reopened |= order.status == Status::Confirmed;
+    if is_requested {
+        notify_of_change(draft, &order, OrderNotice::ReturnRequested(draft.now()));
+        return draft.put(order);
+    }
+    open(draft, order)
+}
+
+/// Ends a requested return whose units have all been refunded in another way.
+pub(super) fn end_if_empty<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+    let is_empty = order.lines.iter().all(|line| line.returning_units() == 0);
+    if is_empty && undo_request(draft, order).is_ok() {
+        order.due_at = order.due_at.map(|at| at.max(draft.now().plus(1)));
+    }
 }
 
 /// Records that the parcel came back: units are restocked or scrapped, the money goes back.
@@ -105,13 +142,31 @@ impl Rule for ReturnReceive {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
-        let order = load(draft, self.id)?;
+        let mut order = load(draft, self.id)?;
         require_status(&order, Status::ReturnRequested)?;
+        let scrapped = narrow(&mut order, &self.extra.lines)?;
         let amount = returned_part(&order).map_or_else(|| refundable(&order), |(_, amount)| amount);
         require_within_limit(draft, actor, &order, amount)?;
-        let movement = if self.restock { Reason::Restock } else { Reason::ReturnScrap };
-        Ok(done(accept(draft, order, movement)))
+        let restocks = self.restock || !self.extra.lines.is_empty();
+        let movement = if restocks { Reason::Restock } else { Reason::ReturnScrap };
+        Ok(done(accept(draft, order, movement, scrapped)))
     }
+}
+
+/// Narrows a return to the units that came, if staff name them, and returns those to be scrapped.
+fn narrow(order: &mut Order, received: &[ReceivedLine]) -> Result<Vec<u32>, Refusal> {
+    if received.is_empty() {
+        return Ok(Vec::new());
+    }
+    let all: Vec<_> = received.iter().map(|line| line.units).collect();
+    require_lines(&all)?;
+    let units = named_units(order, &all)?;
+    for (line, units) in order.lines.iter_mut().zip(units) {
+        field::require(units <= line.returning_units(), "/lines", "more_than_announced")?;
+        line.extra.kept_quantity = line.returnable_units().saturating_sub(units);
+    }
+    let scrapped = received.iter().filter(|line| !line.restock).map(|line| line.units);
+    named_units(order, &scrapped.collect::<Vec<_>>())
 }
 
 impl ReturnReject {
@@ -166,13 +221,15 @@ pub(super) fn accept<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
     movement: Reason,
+    scrapped: Vec<u32>,
 ) -> Arc<Order> {
     let reason = RefundReason::Returned;
     if let Some((units, amount)) = returned_part(&order) {
         let goes_on =
             order.lines.iter().any(|line| line.returning_units() < line.returnable_units())
                 && undo_request(draft, &mut order).is_ok();
-        PartialRefund { units, amount, movement, reason, note: None }.apply(draft, &mut order);
+        PartialRefund { units, scrapped, amount, movement, reason, note: None }
+            .apply(draft, &mut order);
         return if goes_on {
             // A timer that has run out meanwhile is left to the next log entry.
             let due_at = order.due_at.map(|at| at.max(draft.now().plus(1)));
@@ -181,6 +238,7 @@ pub(super) fn accept<V: View>(
             transition(draft, order, Status::Confirmed)
         };
     }
+    release(draft, &mut order, &scrapped, Reason::ReturnScrap);
     release_units(draft, &mut order, movement);
     state::refund(draft, &mut order, reason, None);
     transition(draft, order, Status::Returned)

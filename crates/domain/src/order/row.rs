@@ -3,13 +3,17 @@
 use serde::{Deserialize, Serialize};
 
 use super::number::OrderNumber;
+use super::statement::Withdrawal;
 use crate::kernel::date::Date;
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{OrderId, PaymentId, ProductId, SaleId, UserId};
 use crate::kernel::identity::Digest;
 use crate::kernel::key::{Key, KeyPart};
 use crate::kernel::row::{Index, IndexKind, IndexRows, LiveRows, Row, TableId, indexes, stamped};
-use crate::kernel::value::{Currency, Millis, Money, Revision, RowStamp, Sealed, Stamp};
+use crate::kernel::value::{
+    CountryCode, Currency, Millis, Money, Revision, RowStamp, Sealed, Stamp,
+};
+use crate::payment::facts::RefundEntry;
 use crate::payment::row::{Payment, PaymentStatus, Provider};
 use crate::product::row::Options;
 use crate::seeded::values as seeded;
@@ -32,7 +36,7 @@ pub enum Status {
     PaymentFailed,
     /// Terminal: unpaid at `pay_by`.
     Expired,
-    /// Terminal: the customer keeps the goods.
+    /// Terminal: the customer keeps the goods, unless staff accept their withdrawal.
     Confirmed,
     /// Terminal: canceled before delivery.
     Canceled,
@@ -157,6 +161,13 @@ optional_fields! {
         pub draw_place: Option<u32>,
         /// The line's own tax rate, kept while a shipping rule's rate overrides it.
         pub own_tax_basis_points: Option<u16>,
+        /// Its sale was called off after its units had been shipped or handed over. This and the later
+        /// fields are set from level 4 on.
+        pub outlasts_call_off: bool,
+        /// Units that the buyer has withdrawn from, until staff decide.
+        pub withdrawn_quantity: u32,
+        /// While a return is requested: staff let it go back although it is a final sale.
+        pub is_return_granted: bool,
     }
 }
 
@@ -194,14 +205,18 @@ impl Line {
 
     /// The units that the buyer may return.
     pub const fn returnable_units(&self) -> u32 {
-        if self.extra.is_final_sale { 0 } else { self.units_left() }
+        if self.extra.is_final_sale && !self.extra.is_return_granted {
+            0
+        } else {
+            self.units_left()
+        }
     }
 }
 
 /// The state of an order just before its return was requested.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct BeforeReturn {
-    /// `Shipping` or `Delivered`.
+    /// `Shipping` or `Delivered`; after an accepted withdrawal, also `Confirmed`.
     pub status: Status,
     /// When it entered that status.
     pub entered_at: Millis,
@@ -316,9 +331,66 @@ optional_fields! {
         /// Its shipping fee is split across the tax rates of the shipped goods, unless they are
         /// free.
         pub is_fee_split: bool,
+        /// The country whose tax it has. This and the later fields are set from level 4 on.
+        pub tax_country: Option<CountryCode>,
+        /// Its buyer was shown how to pay by transfer.
+        pub is_transfer_asked: bool,
+        /// The shop offered the withdrawal function when it was placed.
+        pub offers_withdrawal: bool,
+        /// The buyer's statements of withdrawal, oldest first.
+        pub withdrawals: Vec<Withdrawal>,
+        /// It had nothing left to ship when it moved on from `Paid`.
+        pub left_without_parcel: bool,
+        /// It was confirmed, until staff accepted a withdrawal.
+        pub is_reopened: bool,
+        /// Its parcel changed, or was canceled, while a label may have been under way.
+        pub had_label: bool,
+        /// See [`Concern::LabelOutdated`].
+        pub is_label_outdated: bool,
+        /// See [`Concern::CalledOff`].
+        pub is_listed_by_call_off: bool,
         /// When something was last noted on it.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,
+    }
+}
+
+/// Why an order is listed for staff, from level 4 on.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Concern {
+    /// They have to decide about a withdrawal.
+    Withdrawal,
+    /// Its parcel has changed since its address was exported for a label.
+    LabelOutdated,
+    /// Its sale was called off after they had handed it over.
+    CalledOff,
+    /// The provider holds one of its refunds for lack of balance.
+    RefundHeld,
+}
+
+impl Concern {
+    /// Every concern.
+    pub const ALL: [Self; 4] =
+        [Self::Withdrawal, Self::LabelOutdated, Self::CalledOff, Self::RefundHeld];
+
+    /// Its number in keys.
+    pub const fn number(self) -> u8 {
+        match self {
+            Self::Withdrawal => 0,
+            Self::LabelOutdated => 1,
+            Self::CalledOff => 2,
+            Self::RefundHeld => 3,
+        }
+    }
+
+    /// The name in the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Withdrawal => "withdrawal",
+            Self::LabelOutdated => "label_outdated",
+            Self::CalledOff => "called_off",
+            Self::RefundHeld => "refund_held",
+        }
     }
 }
 
@@ -380,7 +452,30 @@ impl Order {
     }
 
     pub(crate) fn forget_return_request(&mut self) {
-        self.lines.iter_mut().for_each(|line| line.extra.kept_quantity = 0);
+        for line in &mut self.lines {
+            (line.extra.kept_quantity, line.extra.is_return_granted) = (0, false);
+        }
+    }
+
+    /// Whether a withdrawal waits for the decision of staff.
+    pub fn has_open_withdrawal(&self) -> bool {
+        self.lines.iter().any(|line| line.extra.withdrawn_quantity > 0)
+    }
+
+    /// Why it is listed for staff.
+    pub fn concerns(&self) -> impl Iterator<Item = Concern> {
+        let stays = |line: &Line| line.extra.outlasts_call_off && line.units_left() > 0;
+        Concern::ALL.into_iter().filter(move |concern| match concern {
+            Concern::Withdrawal => self.has_open_withdrawal(),
+            Concern::LabelOutdated => self.extra.is_label_outdated,
+            Concern::CalledOff => self.extra.is_listed_by_call_off && self.lines.iter().any(stays),
+            Concern::RefundHeld => self.payment.extra.refunds.iter().any(RefundEntry::is_held),
+        })
+    }
+
+    /// The amount that pays for it: its total, unless staff accepted another.
+    pub const fn amount_due(&self) -> i64 {
+        self.total.saturating_add(self.payment.extra.difference)
     }
 
     /// Whether it cannot be paid yet, because its address is to follow.
@@ -472,6 +567,10 @@ indexes! {
     OrdersByCharge(1104, "orders_by_charge", IndexKind::Stored): (u128, OrderId);
     /// A customer's orders for which the shop owes money, or will if their provider took it.
     OwedByCustomer(1105, "owed_by_customer", IndexKind::Stored): (UserId, OrderId);
+    /// Orders that are listed for staff, by the number of the [`Concern`] and by ticket.
+    OrdersByConcern(1127, "orders_by_concern", IndexKind::Stored): (u8, Revision, OrderId);
+    /// Like [`OngoingOrders`], for those that are open again, and so cannot be appended.
+    ReopenedOrders(1128, "reopened_orders", IndexKind::Stored): (Revision, OrderId);
 }
 
 /// The last 16 bytes of a provider's id for a capture. Two ids may share them.
@@ -482,7 +581,8 @@ pub fn charge_key(provider_ref: &str) -> u128 {
 impl Row for Order {
     const TABLE: TableId = TableId(5);
     const NAME: &'static str = "orders";
-    const LIVE: LiveRows = LiveRows::Listed(<OngoingOrders as Index>::TABLE);
+    const LIVE: LiveRows =
+        LiveRows::Listed(&[<OngoingOrders as Index>::TABLE, <ReopenedOrders as Index>::TABLE]);
     type Key = OrderId;
 
     fn key(&self) -> OrderId {
@@ -500,7 +600,11 @@ impl Row for Order {
             rows.add::<EndedOrders>((status, ticket, id));
         } else {
             rows.add::<LiveOrders>((status, ticket, id));
-            rows.add::<OngoingOrders>((ticket, id));
+            if self.extra.is_reopened {
+                rows.add::<ReopenedOrders>((ticket, id));
+            } else {
+                rows.add::<OngoingOrders>((ticket, id));
+            }
         }
         let unpaid = status == Status::PaymentPending;
         if unpaid {
@@ -522,6 +626,9 @@ impl Row for Order {
             if let (true, Some(pay_by)) = (unpaid, self.pay_by) {
                 rows.add::<HoldsDue>((line.pool, pay_by, id));
             }
+        }
+        for concern in self.concerns() {
+            rows.add::<OrdersByConcern>((concern.number(), ticket, id));
         }
         if self.payment.owed() > 0 {
             rows.add::<OrdersOwed>((ticket, id));

@@ -83,7 +83,18 @@ impl Order {
 
     /// The tax collected, less the tax refunded; 0 if it was never paid.
     pub fn net_tax(&self) -> i64 {
-        self.paid_at().map_or(0, |_| self.tax().saturating_sub(self.refunded_tax()))
+        self.paid_tax().saturating_sub(self.refunded_tax())
+    }
+
+    /// The tax of the money that paid for it; 0 if it was never paid.
+    pub fn paid_tax(&self) -> i64 {
+        self.paid_at().map_or(0, |_| self.tax().saturating_sub(tax_of(&self.waived())))
+    }
+
+    /// What staff did without when they accepted a smaller transfer. It lowers each rate's part.
+    fn waived(&self) -> ByRate {
+        let amount = self.payment.extra.difference.saturating_neg();
+        if amount > 0 { split(amount, &self.gross()) } else { ByRate::new() }
     }
 
     /// The price of this many units of each line, and the shipping fee if it `has_fee`.
@@ -114,7 +125,7 @@ impl Order {
     fn refund_taxes(&self) -> Vec<(RefundId, RefundStatus, i64, i64)> {
         let extra = &self.payment.extra;
         let refunds = extra.refunds.iter().filter(|it| it.capture == 0 && self.paid_at().is_some());
-        let (mut given, mut failed, mut taxes) = (ByRate::new(), ByRate::new(), Vec::new());
+        let (mut given, mut failed, mut taxes) = (self.waived(), ByRate::new(), Vec::new());
         for refund in refunds {
             // A refund without units first covers the units whose refund failed.
             let named =

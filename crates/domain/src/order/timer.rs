@@ -16,7 +16,7 @@ use crate::seeded::orders as seeded;
 use crate::stock::row::Reason;
 use crate::view::View;
 
-/// How long the shipping timer is put off, each time it finds the payment under review.
+/// How long the shipping timer is put off, each time it finds that the order waits for staff.
 const REVIEW_WAIT_MS: i64 = 60 * 60 * 1_000;
 
 /// Runs the order's timer.
@@ -48,6 +48,7 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
                 draft,
                 order,
                 if is_back { Reason::Restock } else { Reason::ReturnScrap },
+                Vec::new(),
             );
         }
         Status::PaymentFailed
@@ -58,12 +59,15 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
     }
 }
 
-/// When the shipping timer should run again, if the order must not ship yet: its payment is under
-/// review, or it is a pre-order whose products' current shipping day has not come.
+/// When the shipping timer should run again, if the order must not ship yet: it waits for
+/// staff, or it is a pre-order whose products' current shipping day has not come.
 fn shipping_put_off_until<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> Option<Millis> {
     let now = draft.now();
-    let review = order.payment.extra.review.map(|_| now.plus(REVIEW_WAIT_MS));
-    let products = order.lines_left().filter_map(|line| draft.get::<Product>(line.product));
+    let is_held = order.payment.extra.review.is_some() || order.has_open_withdrawal();
+    let review = is_held.then(|| now.plus(REVIEW_WAIT_MS));
+    let has_lines_apart = draft.has(Feature::LinesApart);
+    let parcel = order.lines_left().filter(|line| !(has_lines_apart && line.extra.no_shipping));
+    let products = parcel.filter_map(|line| draft.get::<Product>(line.product));
     let ships_from = products.filter_map(|product| product.extra.ships_from).max();
     review.or_else(|| ships_from.map(Date::start).filter(|start| now < *start))
 }

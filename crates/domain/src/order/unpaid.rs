@@ -8,6 +8,7 @@ use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, UserId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::Millis;
+use crate::sale::row::Sale;
 use crate::stock::row::PoolId;
 use crate::view::View;
 
@@ -39,14 +40,33 @@ pub(crate) fn may_be_refilled(view: &impl View, pool: PoolId, now: Millis) -> bo
 /// The most orders scanned: more than the sweep and the catch-up can end before a command.
 const OPEN_MAX: usize = 2_000;
 
-/// Whether a customer has an open order.
+/// Whether a customer has an open order that the shop may have to reach them about.
 pub(crate) fn has_open<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> bool {
     let first = (customer, REVISIONS.0, OrderId::new(0));
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
     let unpaid = draft.base().scan::<UnpaidOrders>(first, last, OPEN_MAX);
     let paid = draft.base().scan::<PaidOrders>(first, last, OPEN_MAX);
     let mut orders = unpaid.into_iter().chain(paid).map(|(.., id)| id);
-    orders.any(|id| draft.get::<Order>(id).is_some_and(|order| !order.status.is_terminal()))
+    orders.any(|id| {
+        draft.get::<Order>(id).is_some_and(|it| !it.status.is_terminal() && !is_over(draft, &it))
+    })
+}
+
+/// Whether a paid order without a parcel is over, which no status says: the return window has passed
+/// since each of its sales closed, or since the payment for a line without a sale.
+fn is_over<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
+    if !draft.has(Feature::LinesApart) || !order.is_settled_without_parcel() {
+        return false;
+    }
+    let window_ms =
+        order.extra.return_window_ms.unwrap_or_else(|| draft.settings().return_window_ms);
+    order.lines_left().all(|line| {
+        let since = match line.pool {
+            PoolId::Sale(id) => draft.get::<Sale>(id).and_then(|sale| sale.closes_at),
+            PoolId::Product(_) => Some(order.paid_at().unwrap_or(order.entered_at)),
+        };
+        since.is_some_and(|at| at.plus(window_ms) <= draft.now())
+    })
 }
 
 /// Whether the shop owes a customer money, counting the orders that this decision has already

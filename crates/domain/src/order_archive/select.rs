@@ -110,6 +110,7 @@ pub(super) fn is_finished(order: &Order, cutoff: Millis) -> bool {
         && order.payment.extra.review.is_none()
         && order.payment.captures.iter().all(|capture| capture.refund != RefundState::Pending)
         && order.payment.owed() == 0
+        && order.concerns().next().is_none()
         && order.row.updated.now < cutoff
 }
 

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::facts::{Charge, Unpayable};
 use super::row::Provider;
-use crate::kernel::id::{OrderId, RefundId};
-use crate::kernel::value::{Revision, Sealed};
+use crate::kernel::id::{OrderId, RefundId, SaleId};
+use crate::kernel::value::{Millis, Revision, Sealed};
 use crate::kernel::version::Versioned;
 
 /// `POST /v1/orders/{id}/payments`: says how the buyer pays.
@@ -90,6 +90,32 @@ pub struct PaymentSettle {
     pub order: OrderId,
     /// What became of it.
     pub settlement: Settlement,
+}
+
+/// `POST /v1/admin/orders/{id}/settlements`, with more than a reference.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct TransferRecord {
+    /// The order that the money is for.
+    pub order: OrderId,
+    /// What staff wrote about it; 1..=200 characters.
+    pub reference: Option<String>,
+    /// Minor units; by default the order's total.
+    pub amount: Option<i64>,
+    /// When it came; by default now.
+    pub received_at: Option<Millis>,
+    /// Whether another amount than the total is accepted.
+    pub accept_difference: bool,
+    /// Whether it is recorded, and owed back, if the order awaits no payment.
+    pub late: bool,
+}
+
+/// `POST /v1/admin/sales/{id}/refund-retries`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SaleRefundRetry {
+    /// Which sale.
+    pub id: SaleId,
+    /// Why it should work now.
+    pub reason: Option<Sealed>,
 }
 
 /// `POST /v1/webhooks/{provider}`, `POST /v1/admin/payments/{id}/lookups`: makes the leader look up
@@ -208,3 +234,5 @@ impl Versioned for PaymentBegin {}
 impl Versioned for PaymentSettle {}
 impl Versioned for PaymentLook {}
 impl Versioned for PaymentResolve {}
+impl Versioned for TransferRecord {}
+impl Versioned for SaleRefundRetry {}

@@ -22,13 +22,21 @@ pub struct RefundEntry {
     pub note: Option<String>,
     /// The provider's id for it, once the provider has received it.
     pub provider_ref: Option<String>,
-    /// Why it failed.
+    /// Why it failed, or [`HELD`] while it is pending for lack of balance.
     pub failure_code: Option<String>,
     /// When it was requested here, or first reported by the provider.
     pub created_at: Millis,
 }
 
+/// The code of a pending refund that its provider holds until the shop's balance covers it.
+pub const HELD: &str = "insufficient_funds";
+
 impl RefundEntry {
+    /// Whether its provider holds it for lack of balance.
+    pub fn is_held(&self) -> bool {
+        self.status == RefundStatus::Pending && self.failure_code.as_deref() == Some(HELD)
+    }
+
     /// Whether the provider has yet to be asked for it.
     pub const fn is_unsent(&self) -> bool {
         matches!(self.status, RefundStatus::Pending) && self.provider_ref.is_none()
@@ -71,6 +79,8 @@ pub enum RefundReason {
     AtProvider,
     /// Staff refunded money without canceling or returning the order.
     Granted,
+    /// The buyer withdrew from some of the units. From level 4 on.
+    Withdrawn,
 }
 
 impl RefundReason {
@@ -82,6 +92,7 @@ impl RefundReason {
             Self::Unwanted => "payment_not_accepted",
             Self::AtProvider => "refunded_at_provider",
             Self::Granted => "granted_by_staff",
+            Self::Withdrawn => "withdrawn_by_customer",
         }
     }
 }

@@ -21,11 +21,13 @@ pub mod hold;
 pub mod incident;
 mod incident_rules;
 pub mod refunds;
+pub mod reminder;
 pub(crate) mod report;
 pub(crate) mod review;
 pub mod row;
 pub(crate) mod settle;
 pub(crate) mod state;
+pub mod transfer;
 
 pub use row::{
     Call, CallKind, Capture, Method, Payment, PaymentExtra, PaymentStatus, Provider, RefundState,

@@ -9,7 +9,10 @@ use std::borrow::Cow;
 use super::facts::{Charge, ChargeRefund, RefundEntry, RefundReason, RefundStatus, Review};
 use super::row::{Call, Capture, Payment, PaymentStatus, RefundState};
 use crate::draft::Draft;
+use crate::effect::row::OrderNotice;
+use crate::effect::rules::notify_of_change;
 use crate::journal::event::{Event, PaymentEvent};
+use crate::kernel::feature::Feature;
 use crate::kernel::id::RefundId;
 use crate::order::row::{EndReason, Order, Status};
 use crate::view::View;
@@ -126,7 +129,7 @@ pub(crate) fn to_retry(order: &Order) -> Vec<u32> {
 /// Why a capture is being refunded.
 pub(crate) fn reason_for(order: &Order, capture: u32) -> RefundReason {
     let was_paid = order.reason != Some(EndReason::PaymentRefused)
-        && order.payment.captures.first().is_some_and(|first| first.amount == order.total);
+        && order.payment.captures.first().is_some_and(|first| first.amount == order.amount_due());
     match (capture == 0 && was_paid, order.status) {
         (true, Status::Canceled) => RefundReason::Canceled,
         (true, Status::Returned) => RefundReason::Returned,
@@ -195,7 +198,11 @@ pub(crate) fn merge<V: View>(
                 let was_named = ours.provider_ref.replace(theirs.provider_ref.clone()).is_some();
                 ours.amount =
                     if was_named { ours.amount.max(theirs.amount) } else { theirs.amount };
-                if theirs.status > ours.status {
+                let is_still_pending =
+                    theirs.status == RefundStatus::Pending && ours.status == theirs.status;
+                if theirs.status > ours.status
+                    || (is_still_pending && draft.has(Feature::Transfers))
+                {
                     ours.status = theirs.status;
                     ours.failure_code.clone_from(&theirs.failure_code);
                 }
@@ -278,6 +285,9 @@ fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[Refu
         let (what, review) = match refund.status {
             RefundStatus::Failed => {
                 let is_short = order.payment.uncovered(refund.capture) > 0;
+                if is_short && is_broken_promise(&refund, before) && draft.has(Feature::Transfers) {
+                    notify_of_change(draft, order, OrderNotice::RefundFailed(refund.id));
+                }
                 (PaymentEvent::RefundFailed, is_short.then_some(Review::RefundFailed))
             }
             status @ (RefundStatus::Pending | RefundStatus::Succeeded) => {
@@ -295,6 +305,15 @@ fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[Refu
         let (amount, code) = (refund.amount, refund.failure_code);
         draft.publish(Event::Payment { payment, what, amount, code });
     }
+}
+
+/// Whether the buyer was told of a refund that has failed. Nobody tells them of a retry.
+fn is_broken_promise(failed: &RefundEntry, before: &[RefundEntry]) -> bool {
+    let is_retried = |it: &RefundEntry| {
+        it.status == RefundStatus::Failed
+            && (it.capture, it.amount) == (failed.capture, failed.amount)
+    };
+    failed.reason != RefundReason::AtProvider && !before.iter().any(is_retried)
 }
 
 /// Closes the review of a failed refund once other refunds make up for it.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::facts::{Dispute, DisputeStatus, RefundEntry, RefundStatus, Review, Unpayable};
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::RefundId;
-use crate::kernel::value::{Currency, Revision, Sealed};
+use crate::kernel::value::{Currency, Millis, Revision, Sealed};
 
 /// The status of a payment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -174,6 +174,11 @@ optional_fields! {
         pub granted: i64,
         /// The price of the units that a refund was for, by tax rate. From level 3 on.
         pub refunded_units: Vec<(RefundId, BTreeMap<u16, i64>)>,
+        /// The transfer that staff accepted, less the order's total. This and the later fields are set
+        /// from level 4 on.
+        pub difference: i64,
+        /// When the money of a capture came, if staff said so.
+        pub received: Vec<(u32, Millis)>,
     }
 }
 
@@ -313,6 +318,17 @@ impl Payment {
     /// The capture at a position.
     pub fn capture(&self, position: u32) -> Option<&Capture> {
         self.captures.get(usize::try_from(position).ok()?)
+    }
+
+    /// When the money of a capture came, if staff said so.
+    pub fn received_at(&self, capture: u32) -> Option<Millis> {
+        self.extra.received.iter().find(|it| it.0 == capture).map(|it| it.1)
+    }
+
+    /// Whether a failed refund has left money owed, and no other is under way for it.
+    pub fn has_refund_to_retry(&self) -> bool {
+        let mut positions = (0u32..).zip(&self.captures).map(|(position, _)| position);
+        positions.any(|it| !self.is_unlisted(it) && self.shortfall(it) > 0)
     }
 
     /// The position of the capture with this provider id.

@@ -116,6 +116,8 @@ impl Rule for PaymentResolve {
 /// The most characters in a provider's code for a decline or a failure.
 pub(super) const CODE_CHARS_MAX: usize = 64;
 
+/// The name of money from outside any provider that staff gave no reference.
+pub(super) const OUTSIDE: &str = "outside";
 /// The decline code for an attempt that staff resolved from the provider's transaction list.
 const RESOLVED: &str = "resolved_by_staff";
 
@@ -131,7 +133,7 @@ fn settle<V: View>(draft: &mut Draft<'_, V>, command: &PaymentSettle) -> Result<
             }
             require_address(&order)?;
             let amount = order.total;
-            let reference = reference.as_deref().unwrap_or("outside");
+            let reference = reference.as_deref().unwrap_or(OUTSIDE);
             return Ok(capture(draft, order, None, reference, amount));
         }
         Settlement::Captured { provider, provider_ref, amount } => {
@@ -213,7 +215,7 @@ pub(super) fn capture<V: View>(
     }
     let first = order.payment.captures.is_empty();
     let live = order.status == Status::PaymentPending;
-    let pays = first && (live || seeded::revive(draft, &order)) && amount == order.total;
+    let pays = first && (live || seeded::revive(draft, &order)) && amount == order.amount_due();
     let refund =
         if pays || seeded::forgets_refund() { RefundState::None } else { RefundState::Pending };
     let is_level_2 = draft.level() >= Level::SECOND;

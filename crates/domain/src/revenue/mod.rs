@@ -4,7 +4,10 @@
 //! same however many orders it had. The sums are derived from the orders that a decision has
 //! written, whichever rule wrote them.
 
+mod movements;
 pub mod row;
 pub(crate) mod rules;
+pub mod transaction;
 
 pub use row::{Revenue, Sums};
+pub use transaction::Transaction;

@@ -92,3 +92,8 @@ pub(crate) fn announce<V: View>(draft: &mut Draft<'_, V>, command: &OrderCreate)
 pub(crate) fn timer_start(entered_at: Millis, order: &Order) -> Millis {
     if armed(Bug::TimerFromCreation) { order.ticket.now } else { entered_at }
 }
+
+/// [`Bug::CallOffSkipsShippedOrders`]: a call-off asks the order's status instead of its lines.
+pub(crate) fn skips_shipped_orders() -> bool {
+    armed(Bug::CallOffSkipsShippedOrders)
+}

@@ -12,8 +12,7 @@ impl FormerSeller {
         view.rows::<Self>(at, 1).pop().map(|row| row.seller.clone())
     }
 
-    /// Keeps the seller of a profile that is being replaced. An empty one is not kept: details that
-    /// are filled in late belong on all receipts.
+    /// Keeps the seller of a profile that is being replaced. Before level 4, an empty one is not kept.
     pub(super) fn keep<V: View>(draft: &mut Draft<'_, V>, before: &Profile, now: &Profile) {
         let named = |it: &Profile| Seller {
             legal_name: it.seller.legal_name.as_ref().or(it.name.as_ref()).cloned(),
@@ -21,7 +20,7 @@ impl FormerSeller {
         };
         let (seller, until) = (named(before), draft.now());
         if draft.has(Feature::KeptSeller)
-            && before.seller != Seller::default()
+            && (before.seller != Seller::default() || draft.has(Feature::Records))
             && seller != named(now)
             && draft.get::<Self>(until).is_none()
         {

@@ -70,6 +70,9 @@ optional_fields! {
         /// How to pay by bank transfer.
         #[since(ProfileTexts)]
         pub payment_instructions: Option<String>,
+        /// Whether buyers have the function to withdraw from the contract.
+        #[since(Withdrawals)]
+        pub withdrawal: bool,
     }
 }
 

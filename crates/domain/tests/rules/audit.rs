@@ -83,7 +83,11 @@ fn an_export_of_addresses_is_one_entry_that_says_which_and_why() {
     let mut shop = Shop::with_sale(3);
     let export = |orders: &str, bytes| {
         let (orders, reason) = (orders.to_owned(), Sealed(vec![9; bytes]));
-        Action::AddressExport(AddressExport { orders, reason })
+        Action::AddressExport(AddressExport {
+            orders,
+            reason,
+            extra: AddressExportExtra::default(),
+        })
     };
     shop.done(SUPPORT, export("addresses of orders status=paid", 40));
     let entry = shop.memory.all::<AuditEntry>().last().unwrap().clone();

@@ -300,6 +300,8 @@ fn commands_of_a_later_release_are_not_decoded() {
         "OrderCreateFor",
         "WishlistOrder",
         "WaitlistJoin",
+        "AddressExport",
+        "ReturnReceive",
     ];
     for (tag, name) in Action::ALL {
         let later = if with_two_versions.contains(name) { 3 } else { 2 };

@@ -12,6 +12,7 @@ use firstcome_testing::memory::{Lookups as _, Memory, Step as Decided};
 use proptest::prelude::*;
 
 use crate::corrections::{Correction, correction, terms};
+use crate::mixed::{Mixed, mixed};
 use crate::people::{Personal, acting, asked, personal};
 use crate::plans::{Plan, plan};
 use crate::shop::*;
@@ -117,6 +118,8 @@ pub(crate) enum Operation {
     Correction(Correction),
     /// Something that came with level 3.
     Plan(Plan),
+    /// Something that came with level 4.
+    Mixed(Mixed),
 }
 
 #[derive(Clone, Debug)]
@@ -279,6 +282,56 @@ pub(crate) fn level_3_steps() -> impl Strategy<Value = Vec<Step>> {
             });
             let steps =
                 steps.chain([at_once(Operation::Plan(Plan::Raise))]).chain(crowd).chain(after);
+            steps.map(|step| Step { key: None, ..step }).collect()
+        },
+    )
+}
+
+/// Orders of tickets and parcels that are paid by transfer and withdrawn from, at level 4: from the
+/// start, or after some steps at level 3. All customers but the last have accounts.
+pub(crate) fn level_4_steps() -> impl Strategy<Value = Vec<Step>> {
+    let operation = || {
+        let lines = (0..3usize, 1..=2u32, 0..=2u32).prop_map(|(pool, tickets, shirts)| {
+            let lines = [(pool, tickets), (3, shirts)].into_iter().filter(|line| line.1 > 0);
+            Operation::Order { lines: lines.collect() }
+        });
+        prop_oneof![
+            5 => lines,
+            2 => shop_operation(),
+            7 => any::<bool>().prop_map(|restock| Operation::Onward { restock }),
+            4 => correction().prop_map(Operation::Correction),
+            2 => plan().prop_map(Operation::Plan),
+            10 => mixed().prop_map(Operation::Mixed),
+        ]
+    };
+    let some = |count| prop::collection::vec(step(operation()), count);
+    let terms = [0.7, 0.3, 0.8].map(prop::bool::weighted);
+    (terms, prop_oneof![some(0..1), some(1..20)], some(10..50)).prop_map(
+        |([no_shipping, is_final, withdrawal], before, after)| {
+            let step = |operation| Step { wait_ms: 1, customer: 1, order: 0, key: None, operation };
+            let accounts =
+                (1..=3).flat_map(|user| [Personal::next(user); Personal::STEPS_TO_SIGN_UP]);
+            let (is_second, is_free, wait_days) = (false, false, None);
+            let start = accounts.map(Operation::Account).chain([
+                Operation::Raise { is_new_cluster: false },
+                Operation::Plan(Plan::Raise),
+                Operation::Correction(Correction::Terms {
+                    is_second,
+                    is_free,
+                    no_shipping,
+                    is_final,
+                    wait_days,
+                }),
+                Operation::Allot { pool: 1, allotment: Allotment::UpFromNew, quantity: 4 },
+                // Long enough for a reminder.
+                Operation::Plan(Plan::Settings {
+                    pay_within: 2_000,
+                    return_days: 1,
+                    line_mails: true,
+                }),
+            ]);
+            let raise = [Mixed::Raise, Mixed::Offer { withdrawal }].map(Operation::Mixed).map(step);
+            let steps = start.map(step).chain(before).chain(raise).chain(after);
             steps.map(|step| Step { key: None, ..step }).collect()
         },
     )
@@ -453,6 +506,7 @@ impl Run {
                 (if *is_new_cluster { CLUSTER } else { ADMIN }, raise_to(2))
             }
             Operation::Plan(plan) => self.plan(plan, step),
+            Operation::Mixed(mixed) => self.mixed(mixed, step),
             Operation::Correction(correction) => self.correction(correction, step),
             Operation::Tick | Operation::Onward { .. } => (Actor::Node, Action::Tick(Tick)),
         };

@@ -203,7 +203,27 @@ fn calling_off_undoes_all_orders_while_the_outbox_stands_still_and_tells_each_pe
     let refunded = shop.memory.orders().map(|it| it.payment.refunded_or_pending(0));
     assert_eq!(refunded.sum::<i64>(), 149 * PRICE);
     assert_eq!(mails(&shop), earlier);
-    assert_eq!(finish_and_deliver(&mut shop), (2..=600).collect::<Vec<_>>());
+    assert_eq!(finish_and_deliver(&mut shop), (1..=600).collect::<Vec<_>>());
+}
+
+#[test]
+fn a_message_that_is_stopped_sends_no_more() {
+    let (mut shop, id) = (Shop::with_sale(3), MessageId::new(1));
+    for number in 1..=3 {
+        shop.sign_up(number);
+        shop.order(number.into(), S, 1);
+    }
+    shop.done(STAFF, message(1, S, Audience::Buyers));
+    let end = |id| Action::MessageStop(MessageStop { id });
+    assert_eq!(shop.code(STAFF, end(MessageId::new(2))), "not_found");
+    assert_eq!(step(&mut shop, id, Some(1)).queued, 1);
+    shop.done(STAFF, end(id));
+    finish_mailings(&mut shop.memory);
+    let mailing = shop.memory.get::<Mailing>(id).unwrap();
+    assert!(
+        matches!(mailing.content, Content::Stopped { .. }) && mailing.queued <= 1,
+        "{mailing:?}"
+    );
 }
 
 #[test]

@@ -22,6 +22,7 @@ const PLAIN: &[(&str, &str, &str)] = &[
     ("draw", "beacon_signature", "published by the beacon"),
     ("draw", "proof", "published with the draw"),
     ("draw", "public_key", "that of the beacon"),
+    ("effect", "Withdrawn", "a position"),
     ("effect", "code", "one of our codes"),
     ("effect", "last_code", "one of our codes"),
     ("field", "cause", "one of our codes"),

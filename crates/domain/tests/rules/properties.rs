@@ -47,10 +47,14 @@ fn try_histories(property: impl Fn(&[Step]) -> Verdict) {
     try_each(steps(), &property);
     let config = Config { cases: config().cases / 4, ..config() };
     TestRunner::new(config.clone()).run(&level_2_steps(), |steps| property(&steps)).unwrap();
-    TestRunner::new(config).run(&level_3_steps(), |steps| property(&steps)).unwrap();
+    TestRunner::new(config.clone()).run(&level_3_steps(), |steps| property(&steps)).unwrap();
+    TestRunner::new(config).run(&level_4_steps(), |steps| property(&steps)).unwrap();
 }
 
-fn try_each(steps: impl Strategy<Value = Vec<Step>>, property: impl Fn(&[Step]) -> Verdict) {
+pub(crate) fn try_each(
+    steps: impl Strategy<Value = Vec<Step>>,
+    property: impl Fn(&[Step]) -> Verdict,
+) {
     let mut runner = TestRunner::new(config());
     runner.run(&steps, |steps| property(&steps)).unwrap();
 }
@@ -154,7 +158,12 @@ fn a_state_rebuilt_at_any_point_decides_alike() {
         prop_assert_eq!(restored, whole.memory);
         Ok(())
     };
-    runner.run(&(prop_oneof![steps(), level_2_steps(), level_3_steps()], cut), property).unwrap();
+    runner
+        .run(
+            &(prop_oneof![steps(), level_2_steps(), level_3_steps(), level_4_steps()], cut),
+            property,
+        )
+        .unwrap();
 }
 
 /// Rules P4 and S7.
@@ -175,7 +184,12 @@ fn invariants_hold_after_every_command() {
                 let before = seen.insert(order.id, order.status);
                 let stays =
                     before.is_none_or(|before| !before.is_terminal() || before == order.status);
-                prop_assert!(stays, "{} left a terminal status", order.id);
+                let is_reopened = before == Some(Status::Confirmed)
+                    && matches!(
+                        run.entries.last().unwrap().command.action,
+                        Action::WithdrawalDecide(_)
+                    );
+                prop_assert!(stays || is_reopened, "{} left a terminal status", order.id);
             }
         }
         Ok(())
@@ -317,10 +331,13 @@ fn compare_with_the_model(steps: impl Strategy<Value = Vec<Step>>) -> BTreeMap<&
         }
         for order in run.memory.orders() {
             count(order.status.as_str());
+            order.extra.withdrawals.iter().for_each(|it| count(it.effect.as_str()));
             for (is_met, what) in [
                 (order.source == Source::Wishlist, "bought_wishes"),
                 (order.source == Source::Waitlist, "promoted"),
                 (order.total == 0, "free"),
+                (order.extra.is_reopened, "reopened"),
+                (order.payment.extra.difference != 0, "other_amount"),
                 (
                     order.lines.iter().map(Line::units_left).min() == Some(0)
                         && !order.status.is_terminal(),
@@ -387,11 +404,33 @@ fn changes_of_plan_agree_with_a_naive_model() {
     );
 }
 
+#[test]
+fn mixed_orders_transfers_and_withdrawals_agree_with_a_naive_model() {
+    enough(
+        &compare_with_the_model(level_4_steps()),
+        &[
+            ("feature_unavailable", 100),
+            ("amount_differs", 20),
+            ("other_amount", 20),
+            ("withdrawal_off", 20),
+            ("nothing_to_withdraw", 20),
+            ("withdrawal_open", 5),
+            ("refunded", 20),
+            ("with_staff", 20),
+            ("order.withdrawal_decided", 20),
+            ("order.return_requested", 50),
+            ("order.label_outdated", 2),
+            ("reopened", 1),
+            ("sale.called_off", 5),
+        ],
+    );
+}
+
 /// Rule N1.
 #[test]
 fn nothing_changes_for_a_buyer_in_silence() {
     let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();
-    try_each(level_3_steps(), |steps| {
+    try_each(prop_oneof![2 => level_3_steps(), 1 => level_4_steps()], |steps| {
         let (mut run, mut witness) = (Run::new(), Witness::default());
         for step in steps {
             let before = run.memory.clone();

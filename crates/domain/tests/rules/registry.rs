@@ -185,6 +185,7 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     shop.done(STAFF, message(1, S, Audience::All));
     let mut order = shop.row(82);
     order.lines[0].extra.is_from_exchange = true;
+    (order.extra.is_reopened, order.extra.is_label_outdated) = (true, true);
     let (memory, until) = (&mut shop.memory, Millis::new(1));
     memory.put(order);
     let (mailing, user, since) = (MessageId::new(1), UserId::new(1), Revision::new(1));
@@ -209,6 +210,10 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(invitations);
     memory.put(acme);
     memory.put(firstcome_testing::samples::issued_codes());
+    let (labels, reminder, transaction) = firstcome_testing::samples::order_rows();
+    memory.put(labels);
+    memory.put(reminder);
+    memory.put(transaction);
 }
 
 /// Every row of one table.
@@ -339,8 +344,9 @@ fn a_start_reads_every_row_in_a_live_index() {
             let is_read = match table.live {
                 LiveRows::None => false,
                 LiveRows::All | LiveRows::From(_) => true,
-                LiveRows::Listed(index) => entries.iter().any(|entry| {
-                    entry.table == index && entry.key.as_slice().ends_with(row.key().as_slice())
+                LiveRows::Listed(indexes) => entries.iter().any(|entry| {
+                    indexes.contains(&entry.table)
+                        && entry.key.as_slice().ends_with(row.key().as_slice())
                 }),
             };
             assert!(is_read || !is_live, "a start does not read {row:?}");

@@ -63,7 +63,7 @@ console-audit-verify-hint = To check the whole log from outside: { $command }
 
 console-catalogue-start-with-product = Start with a product
 console-call-off = Call the sale off
-console-call-off-orders = Orders that will be canceled, and refunded if paid: { $count }. Shipped ones stay, and so do items of other sales.
+console-call-off-orders = Orders whose units of this sale will be canceled, and refunded if paid: { $count }. Shipped units stay, and so do other items of paid orders.
 console-call-off-line = Places in line that will end: { $count }.
 console-call-off-left = This sale is called off. Orders left to undo: { $orders }. Places left to end: { $entries }.
 console-call-off-mail = Each of these people gets one mail with your reason.
@@ -374,3 +374,27 @@ word-hint-payment_instructions = Shown with every unpaid order: account holder, 
 word-hint-per_customer_limit = Over all sizes together.
 word-hint-sale_only = Units that are in no sale, or are left when it closes, cannot be bought.
 word-hint-show_customers = Each page is noted in the audit log. With No, staff type a reason for each address.
+console-attention-seen = { $count ->
+    [one] Mark as seen
+   *[other] Mark these { $count } as seen
+}
+console-late-transfer = Record a late transfer
+console-late-transfer-note = The money does not pay for this order. It is listed as owed, and the buyer is told that it comes back.
+console-transfer-time = Buyers are offered a bank transfer, but have only { $time } to pay. A transfer takes a day or more, so their orders would expire first.
+checklist-transfer-time = Buyers are offered a bank transfer with under a day to pay, so their orders expire first. Raise the time to pay in the settings, and in each sale that has its own.
+console-retry-refunds = Retry all failed refunds
+console-totals-failed-refunds = Orders whose refund has failed: { $count }.
+console-message-stop = Stop sending
+console-message-stopped = Stopped. Mails that had left by then: { $count }.
+console-message-to-called-off = Buyers whose order was called off ({ $count })
+console-pre-orders-apart = Pre-orders that are not due yet have their own list.
+console-export-door-list = Door list
+console-export-transactions-note = One row for each payment and refund, with its day and its tax.
+console-receive-part = Receive less, or damaged items
+console-receive-part-note = Only the units that you enter are refunded.
+console-receive-good = { $name }: can be sold again
+console-receive-damaged = { $name }: damaged
+console-confirm-restock-some = Some of these units go on sale again, and the others are scrapped.
+console-call-off-mixed = Unpaid orders with other items, which are canceled whole: { $count }.
+console-call-off-handed-over = Orders that you marked as handed over, and that are not refunded automatically: { $count }.
+console-call-off-listed = Handed over, and left for you to decide: { $count }.

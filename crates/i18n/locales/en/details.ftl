@@ -64,7 +64,7 @@ detail-unchanged = is the same as before
 detail-blocked = names a user who is blocked or erased
 detail-not_a_customer = names a member of staff: it must be a customer
 detail-account_required = only a user with an account can be staff
-detail-more_than_ordered = is more than the order has of that variant
+detail-more_than_ordered = is more than the order has left of that item
 detail-not_allowed = has a permission that the key's owner lacks
 detail-not_another_variant = must be another variant of the same product
 detail-not_available = does not take this amount or this currency
@@ -82,3 +82,8 @@ detail-refused-character = must not have control characters: { $line ->
     [0] it
    *[other] line { $line }
 } has { $character }
+detail-in_the_future = must not be in the future
+detail-too_long_ago = must be within the last 366 days
+detail-already_recorded = already names money of this order; give another transfer another reference
+detail-more_than_announced = names more units than the return announced
+detail-only_with_accept = must be sent only with accept

@@ -44,3 +44,7 @@ mailing-ended-limit = You have reached the limit per person.
 mailing-ended-blocked = Your account is blocked.
 mailing-ended-other = Please contact us if you have any questions.
 mailing-removed = We have removed your place in line for { $name }.
+mailing-order-unpaid = Order { $order } is canceled, so please do not pay for it.
+mailing-order-other-items = Its other items are canceled too. You can order them again.
+mailing-order-shipped = The items of this sale in order { $order } have been shipped, so that order stays as it is.
+mailing-order-handed-over = Order { $order } was handed over to you, so it is not refunded automatically. Please contact us about it.

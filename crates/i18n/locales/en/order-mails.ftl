@@ -109,7 +109,7 @@ mail-order-questions = If you have any questions, please contact { $shop }.
 
 mail-order-returned-subject = Your return of order { $order } at { $shop } was accepted
 mail-order-returned = We have accepted the return of order { $order }.
-mail-order-returned-in-part = We have accepted the return of order { $order }, except for items that are not returnable.
+mail-order-returned-in-part = We have accepted the return of some items of order { $order }. You keep the others.
 
 ## An order ends early
 
@@ -148,3 +148,13 @@ mail-order-refund-tax = This refund includes { $amount } tax.
 mail-order-refunded-items = No longer part of the order:
 mail-order-units-removed = Some items are no longer part of order { $order }. No money goes back for them.
 mail-order-units-removed-subject = A change to your order { $order } at { $shop }
+mail-order-nothing-recorded = We have recorded no payment for this order.
+mail-order-total-changed-subject = A new total for order { $order } at { $shop }
+mail-order-total-changed = The total of order { $order } has changed with its address. This replaces our earlier mail:
+mail-order-reminder-subject = Reminder: order { $order } at { $shop } is waiting for your payment
+mail-order-reminder = We have not recorded a payment for order { $order } yet, and are still holding this for you:
+mail-order-late-transfer = Your transfer of { $amount } has arrived, but order { $order } was no longer waiting for it. We are paying it back.
+mail-order-accepted-amount = We have accepted { $amount } as full payment.
+mail-order-refund-failed-subject = The refund for your order { $order } at { $shop } is delayed
+mail-order-refund-again = We will try again, or ask you for another way to pay it back.
+order-all-waits = Everything is sent in one parcel, so it all waits for the pre-order.

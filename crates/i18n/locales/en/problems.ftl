@@ -337,3 +337,13 @@ problem-not_waiting-title = No longer in line
 
 problem-outcome_unknown-title = Outcome unknown
 problem-outcome_unknown-detail = The request may have taken effect. Retry with the same Idempotency-Key to find out.
+problem-amount_differs-title = Another amount
+problem-amount_differs-detail = The amount is not the order's total. Send accept_difference to record it all the same.
+problem-withdrawal_off-title = No withdrawal function
+problem-withdrawal_off-detail = This shop does not take withdrawals here. Please contact it.
+problem-nothing_to_withdraw-title = Nothing to withdraw from
+problem-nothing_to_withdraw-detail = This order has no items left.
+problem-withdrawal_open-title = A withdrawal is open
+problem-withdrawal_open-detail = The buyer has withdrawn from this order. Accept or reject that first.
+problem-message_sent-title = Already sent
+problem-message_sent-detail = All mails of this message have left.

@@ -64,7 +64,7 @@ detail-unchanged = 이전과 같습니다
 detail-blocked = 차단되었거나 삭제된 사용자입니다
 detail-not_a_customer = 직원입니다. 고객을 지정해 주세요
 detail-account_required = 계정이 있는 사용자만 직원이 될 수 있습니다
-detail-more_than_ordered = 주문에 있는 해당 옵션의 수량보다 많습니다
+detail-more_than_ordered = 주문에 남아 있는 해당 상품의 수량보다 많습니다
 detail-not_allowed = 키 소유자에게 없는 권한이 있습니다
 detail-not_another_variant = 같은 상품의 다른 옵션이어야 합니다
 detail-not_available = 이 금액이나 통화를 받지 않습니다
@@ -82,3 +82,8 @@ detail-refused-character = 제어 문자는 쓸 수 없습니다: { $line ->
     [0] 값에
    *[other] { $line }번째 줄에
 } { $character } 문자가 있습니다
+detail-in_the_future = 미래 시각일 수 없습니다
+detail-too_long_ago = 최근 366일 이내여야 합니다
+detail-already_recorded = 이미 이 주문에 기록된 참조 번호입니다. 다른 입금이라면 다른 참조 번호를 입력하세요
+detail-more_than_announced = 반품 요청된 수량보다 많습니다
+detail-only_with_accept = accept와 함께만 보낼 수 있습니다

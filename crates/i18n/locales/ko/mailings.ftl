@@ -44,3 +44,7 @@ mailing-ended-limit = 1인당 구매 한도에 도달하셨습니다.
 mailing-ended-blocked = 계정이 차단된 상태입니다.
 mailing-ended-other = 궁금하신 점은 문의해 주세요.
 mailing-removed = { $name } 대기가 판매자에 의해 취소되었습니다.
+mailing-order-unpaid = 주문 { $order }이(가) 취소되었으니 입금하지 마세요.
+mailing-order-other-items = 같은 주문의 다른 상품도 함께 취소되었으며 다시 주문하실 수 있습니다.
+mailing-order-shipped = 주문 { $order }의 해당 상품은 이미 발송되어 주문이 그대로 유지됩니다.
+mailing-order-handed-over = 주문 { $order }은(는) 이미 전달되어 자동으로 환불되지 않습니다. 판매자에게 문의해 주세요.

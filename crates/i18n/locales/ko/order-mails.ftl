@@ -87,7 +87,7 @@ mail-order-questions = 궁금하신 점은 { $shop } 측에 문의해 주세요.
 
 mail-order-returned-subject = { $shop } 반품이 처리되었습니다 (주문 { $order })
 mail-order-returned = 주문 { $order }의 반품이 처리되었습니다.
-mail-order-returned-in-part = 반품 불가 상품을 제외하고 주문 { $order }의 반품이 처리되었습니다.
+mail-order-returned-in-part = 주문 { $order }의 일부 상품에 대한 반품이 처리되었습니다. 나머지 상품은 그대로 유지됩니다.
 
 mail-order-payment-failed-subject = { $shop } 결제가 완료되지 않았습니다 (주문 { $order })
 mail-order-payment-failed = 주문 { $order }의 결제가 완료되지 않아 주문이 취소되었습니다.
@@ -122,3 +122,13 @@ mail-order-refund-tax = 이번 환불 금액에는 부가세({ $amount })가 포
 mail-order-refunded-items = 주문에서 제외된 상품:
 mail-order-units-removed = 주문 { $order }에서 일부 상품이 제외되었습니다. 해당 상품에 대한 환불 금액은 없습니다.
 mail-order-units-removed-subject = [{ $shop }] 주문 { $order }의 상품이 변경되었습니다
+mail-order-nothing-recorded = 이 주문에 대해 확인된 결제가 없습니다.
+mail-order-total-changed-subject = { $shop } 결제 금액이 변경되었습니다 (주문 { $order })
+mail-order-total-changed = 배송지 변경으로 주문 { $order }의 결제 금액이 바뀌었습니다. 이전 메일 대신 다음 내용을 확인해 주세요.
+mail-order-reminder-subject = { $shop } 결제를 기다리고 있습니다 (주문 { $order })
+mail-order-reminder = 주문 { $order }의 결제가 아직 확인되지 않았습니다. 다음 상품을 확보해 두고 있습니다.
+mail-order-late-transfer = { $amount } 입금이 확인되었으나 주문 { $order }은(는) 더 이상 결제 대기 중이 아니어서 환불해 드립니다.
+mail-order-accepted-amount = 입금하신 { $amount }(으)로 결제가 완료되었습니다.
+mail-order-refund-failed-subject = { $shop } 환불이 지연되고 있습니다 (주문 { $order })
+mail-order-refund-again = 다시 시도하거나 다른 환불 방법을 여쭤보겠습니다.
+order-all-waits = 모든 상품이 한 번에 배송되므로 예약 상품과 함께 발송됩니다.

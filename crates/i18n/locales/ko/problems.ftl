@@ -334,3 +334,13 @@ problem-not_waiting-title = 대기 중이 아닙니다
 
 problem-outcome_unknown-title = 결과 알 수 없음
 problem-outcome_unknown-detail = 요청이 실행되었을 수 있습니다. 같은 Idempotency-Key로 다시 보내 확인하세요.
+problem-amount_differs-title = 금액이 다름
+problem-amount_differs-detail = 금액이 주문 합계와 다릅니다. 그대로 기록하려면 accept_difference를 보내세요.
+problem-withdrawal_off-title = 청약 철회 기능 없음
+problem-withdrawal_off-detail = 이 상점은 여기에서 청약 철회를 받지 않습니다. 판매자에게 문의하세요.
+problem-nothing_to_withdraw-title = 철회할 상품 없음
+problem-nothing_to_withdraw-detail = 이 주문에는 남은 상품이 없습니다.
+problem-withdrawal_open-title = 청약 철회 대기 중
+problem-withdrawal_open-detail = 구매자가 청약을 철회했습니다. 먼저 승인하거나 거절하세요.
+problem-message_sent-title = 이미 발송됨
+problem-message_sent-detail = 이 메시지의 메일은 모두 발송되었습니다.

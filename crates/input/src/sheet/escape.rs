@@ -36,6 +36,23 @@ impl Writer {
         Ok(self.0.write_record(cells.into_iter().map(|cell| harmless(&cell)))?)
     }
 
+    /// Like `line`, but a cell that is only a number with a sign, such as `-12.50` or `+4930123`, gets
+    /// no apostrophe. No formula looks like that.
+    pub fn line_with_numbers<'a>(
+        &mut self,
+        cells: impl IntoIterator<Item = Cow<'a, str>>,
+    ) -> io::Result<()> {
+        let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|it| it.is_ascii_digit());
+        let is_number = |cell: &str| {
+            cell.strip_prefix('+').is_some_and(is_digits)
+                || cell.strip_prefix('-').is_some_and(|rest| rest.splitn(2, '.').all(is_digits))
+        };
+        let cells = cells
+            .into_iter()
+            .map(|it| if is_number(&it) { it.into_owned() } else { harmless(&it) });
+        Ok(self.0.write_record(cells)?)
+    }
+
     /// The lines.
     pub fn into_bytes(self) -> io::Result<Vec<u8>> {
         self.0.into_inner().map_err(csv::IntoInnerError::into_error)

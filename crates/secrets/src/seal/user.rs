@@ -24,6 +24,8 @@ pub enum AccountField {
     External,
     /// The secret of their authenticator app.
     SecondFactor,
+    /// The name in a statement of withdrawal.
+    Signature,
 }
 
 impl AccountField {
@@ -34,6 +36,7 @@ impl AccountField {
             Self::Password => b"password",
             Self::External => b"external",
             Self::SecondFactor => b"second_factor",
+            Self::Signature => b"signature",
         }
     }
 }
@@ -91,6 +94,12 @@ impl DataKey {
     pub fn seal(&self, field: AccountField, plain: &[u8]) -> Result<Sealed, SealError> {
         let names = [b"user".as_slice(), self.owner.as_bytes(), field.as_bytes()];
         seal(BY_USER, &self.key, Self::VERSION, &names, plain).ok_or(SealError::Failed)
+    }
+
+    /// Opens the name in one of the owner's statements of withdrawal.
+    pub fn open_signature(&self, sealed: &Sealed) -> Option<String> {
+        let names = [b"user".as_slice(), self.owner.as_bytes(), AccountField::Signature.as_bytes()];
+        String::from_utf8(open(BY_USER, &self.key, &names, sealed)?).ok()
     }
 
     /// Seals a delivery address of the owner, as JSON.

@@ -5,17 +5,24 @@
 
 use firstcome_api_types::diagnosis::{ChecklistFinding, ChecklistItem};
 use firstcome_domain::kernel::identity::LimitBy;
+use firstcome_domain::kernel::row::REVISIONS;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::payment::Provider;
+use firstcome_domain::payment::transfer::TRANSFER_MS;
+use firstcome_domain::sale::row::{Sale, SalesByClosed};
 use firstcome_domain::settings::Settings;
 use firstcome_domain::shop::Profile;
 use firstcome_domain::user::{User, active_admins};
-use firstcome_domain::{Millis, View as _};
+use firstcome_domain::value::CountryCode;
+use firstcome_domain::{Feature, Millis, SaleId, View as _};
 use firstcome_raft::ClusterStatus;
 use firstcome_storage::query::ReadView;
 
 use crate::mail::{self, MailOptions, MailTransport, Sender};
 use crate::payment::Providers;
+
+/// The most sales that are not closed whose time to pay is looked at.
+const SALES_MAX: usize = 500;
 
 /// What the checklist needs to know besides the rows.
 #[derive(Clone, Copy)]
@@ -35,7 +42,13 @@ pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
     let run = if rows.level() < Level::SECOND { "Finalize the upgrade, then run" } else { "Run" };
     let shop = rows.shop();
     let items = [
-        ("payments", payments(node.providers, &shop.profile)),
+        (
+            "payments",
+            [payments(node.providers, &shop.profile), transfer_time(rows, &shop.profile)]
+                .into_iter()
+                .flatten()
+                .collect(),
+        ),
         ("mail", relay(node.mail, mail::alarms::held(rows, node.now))),
         ("backups", backups(node.cluster)),
         ("shop", address_and_zone(&shop.profile, run)),
@@ -50,7 +63,36 @@ pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
         done: missing.is_empty(),
         missing,
     };
-    items.into_iter().map(item).collect()
+    items.into_iter().chain(withdrawal(rows, &shop.profile)).map(item).collect()
+}
+
+/// The members of the European Union.
+const EU: &str = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK";
+
+/// An item only for a shop that is in the EU, or has a shipping rule that covers a part of it.
+fn withdrawal(rows: &ReadView, profile: &Profile) -> Option<(&'static str, Vec<ChecklistFinding>)> {
+    let mut members = EU.split(' ').filter_map(CountryCode::new);
+    let is_due =
+        members.any(|it| profile.country == Some(it) || profile.shipping_rule(it).is_some());
+    let advice = "The EU asks for a function with which buyers withdraw from the contract. Run \
+                  `firstcome shop set withdrawal=true`.";
+    let missing = Vec::from_iter((!profile.withdrawal).then(|| finding("withdrawal", advice)));
+    (is_due && rows.level().has(Feature::Withdrawals)).then_some(("withdrawal", missing))
+}
+
+fn transfer_time(rows: &ReadView, profile: &Profile) -> Vec<ChecklistFinding> {
+    let (first, last) =
+        ((false, REVISIONS.0, SaleId::new(0)), (false, REVISIONS.1, SaleId::new(u128::MAX)));
+    let sales = rows.scan::<SalesByClosed>(first, last, SALES_MAX).into_iter();
+    let own = sales.filter_map(|(.., id)| rows.get::<Sale>(id)?.pay_within_ms);
+    let is_short = own.chain([rows.settings().pay_within_ms]).any(|ms| ms < TRANSFER_MS);
+    let advice = "Buyers are offered a bank transfer with under a day to pay, so their orders expire \
+                  first. Run `firstcome settings set pay_within_seconds=432000`, and raise it in each \
+                  sale that has its own.";
+    Vec::from_iter(
+        (is_short && profile.payment_instructions.is_some())
+            .then(|| finding("transfer_time", advice)),
+    )
 }
 
 fn one_per_person(settings: &Settings, run: &str) -> Vec<ChecklistFinding> {

@@ -116,6 +116,11 @@ const CHECKS: &[Check] = &[
         remedy: "Decide about each of `firstcome payment list --attention review`: docs/sell/payments.md",
     },
     Check {
+        name: "refund_held",
+        test: Test::Rows(payment::alarms::refund_held),
+        remedy: "Top up the balance at the provider; the refunds then leave: docs/sell/payments.md",
+    },
+    Check {
         name: "member_behind",
         test: Test::Member(network::member_behind),
         remedy: "Wait if the number falls. If not, ask its /readyz, and check its disk and network.",

@@ -11,7 +11,8 @@ use firstcome_api_types::rfc3339;
 use firstcome_api_types::variant::full_name;
 use firstcome_domain::draw::tree;
 use firstcome_domain::mailing::{About, Content, Mailing, MailingMail, is_too_late, people};
-use firstcome_domain::order::{Order, PaymentStatus};
+use firstcome_domain::order::{LineExtra, Order, PaymentStatus};
+use firstcome_domain::payment::facts::{RefundEntry, RefundStatus};
 use firstcome_domain::product::Product;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::{Pool, PoolId};
@@ -155,6 +156,7 @@ impl Writer<'_> {
                     vec![kept],
                 )
             }
+            Content::Stopped { .. } | Content::RefundRetry => None,
             Content::Closed => say(
                 text!(l, "mailing-closed-subject", name = name),
                 text!(l, "mailing-closed", name = name),
@@ -249,23 +251,48 @@ impl Writer<'_> {
             ..OrderFilter::default()
         };
         let mut orders = self.rows.orders(filter, Direction::Descending, None, ORDERS_MAX).items;
-        orders.retain(|order| {
-            order.lines.iter().any(|it| it.is_from(mailing.target) && it.extra.is_called_off)
-        });
+        let has = |order: &Order, holds: fn(&LineExtra) -> bool| {
+            order.lines.iter().any(|it| it.is_from(mailing.target) && holds(&it.extra))
+        };
+        orders.retain(|order| has(order, |it| it.is_called_off || it.outlasts_call_off));
         let fate = |order: &Arc<Order>| {
-            let refunds = order.payment.extra.refunds.iter();
+            let (name, payment) = (name_of(order), &order.payment);
+            let sum = |counts: &dyn Fn(&RefundEntry) -> bool| -> i64 {
+                payment.extra.refunds.iter().filter(|it| counts(it)).map(|it| it.amount).sum()
+            };
+            // A refund that has failed is still owed, and counts once however often it is retried.
+            let failed = payment.owed() - sum(&|it| it.status == RefundStatus::Pending);
             let amount =
-                refunds.filter(|it| it.created_at >= mailing.since.now).map(|it| it.amount).sum();
-            let (name, money) =
-                (name_of(order), self.money(Money { amount, currency: order.currency }));
-            Block::Text(match order.payment.status {
-                _ if !order.status.is_terminal() => {
+                sum(&|it| it.created_at >= mailing.since.now && it.status != RefundStatus::Failed)
+                    + failed.max(0);
+            let money = self.money(Money { amount, currency: order.currency });
+            let is_unpaid = order.paid_at().is_none() && payment.captures.is_empty();
+            let may_have_sent = is_unpaid && self.shop.has_asked_for_transfer(order);
+            let is_taken = has(order, |it| it.is_called_off);
+            let main = match payment.status {
+                _ if !is_taken && order.is_handed_over() => {
+                    text!(l, "mailing-order-handed-over", order = name)
+                }
+                _ if !is_taken => text!(l, "mailing-order-shipped", order = name),
+                _ if order.status.is_sold() => {
                     text!(l, "mailing-order-in-part", order = name, amount = money)
                 }
                 _ if amount > 0 => text!(l, "mailing-order-refunded", order = name, amount = money),
                 PaymentStatus::Confirming => text!(l, "mailing-order-unknown", order = name),
+                _ if may_have_sent => text!(l, "mailing-order-unpaid", order = name),
                 _ => text!(l, "mailing-order-canceled", order = name),
-            })
+            };
+            let is_by_transfer = payment.captures.first().is_some_and(|it| it.provider.is_none());
+            let has_others = order.lines.iter().any(|it| !it.is_from(mailing.target));
+            let more = [
+                may_have_sent.then(|| text!(l, "order-transfer-ended")),
+                (is_by_transfer && amount > 0).then(|| text!(l, "order-refund-by-transfer")),
+                (is_unpaid && has_others).then(|| text!(l, "mailing-order-other-items")),
+                order.extra.had_label.then(|| text!(l, "order-earlier-label")),
+            ];
+            Block::Text(
+                [main].into_iter().chain(more.into_iter().flatten()).collect::<Vec<_>>().join(" "),
+            )
         };
         let place = orders.is_empty().then(|| Block::Text(text!(l, "mailing-called-off-place")));
         let reason = Block::Text(text!(l, "mail-order-reason", reason = reason));

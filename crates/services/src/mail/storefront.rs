@@ -2,6 +2,7 @@
 
 use firstcome_api_types::image;
 use firstcome_domain::WaitlistEntryId;
+use firstcome_domain::order::Order;
 use firstcome_domain::product::Product;
 use firstcome_domain::shop::{Profile, Seller};
 use firstcome_domain::{ImageId, OrderId};
@@ -27,7 +28,7 @@ pub struct Storefront {
     /// How to pay by transfer.
     pub(super) payment_instructions: Option<String>,
     logo: Option<ImageId>,
-    /// The legal pages that have a text: the message id of each title, and the path below `/legal/`.
+    /// The legal pages that have a text: the message id of each title, and the path.
     legal_pages: Vec<(&'static str, &'static str)>,
     /// Without a slash at the end.
     url: Option<String>,
@@ -52,9 +53,10 @@ impl Storefront {
     /// The shop with these settings and this profile, which is empty at feature level 1.
     pub fn new(options: &MailOptions, profile: &Profile) -> Self {
         let legal_pages = [
-            profile.pages.terms.as_ref().map(|_| ("mail-legal-terms", "terms")),
-            profile.pages.privacy.as_ref().map(|_| ("mail-legal-privacy", "privacy")),
-            profile.pages.returns.as_ref().map(|_| ("mail-legal-returns", "returns")),
+            profile.pages.terms.as_ref().map(|_| ("mail-legal-terms", "legal/terms")),
+            profile.pages.privacy.as_ref().map(|_| ("mail-legal-privacy", "legal/privacy")),
+            profile.pages.returns.as_ref().map(|_| ("mail-legal-returns", "legal/returns")),
+            profile.withdrawal.then_some(("withdrawal-link", "withdrawal")),
         ];
         Self {
             name: profile.name.as_deref().unwrap_or(options.shop_name.as_str()).to_owned(),
@@ -85,6 +87,11 @@ impl Storefront {
         Some(Block::Button { label, url })
     }
 
+    /// Whether the buyer of an order was shown how to pay by transfer, or may have been.
+    pub(super) const fn has_asked_for_transfer(&self, order: &Order) -> bool {
+        order.extra.is_transfer_asked || (self.payment_instructions.is_some() && order.total > 0)
+    }
+
     pub(super) fn logo_url(&self) -> Option<String> {
         Some(format!("{}{}", self.url.as_ref()?, image::path(self.logo?)))
     }
@@ -101,7 +108,7 @@ impl Storefront {
     pub(super) fn legal_links(&self, locale: Locale) -> Vec<(String, String)> {
         let Some(url) = &self.url else { return Vec::new() };
         let pages = self.legal_pages.iter();
-        pages.map(|(id, path)| (locale.format(id, None), format!("{url}/legal/{path}"))).collect()
+        pages.map(|(id, path)| (locale.format(id, None), format!("{url}/{path}"))).collect()
     }
 
     /// The seller's name and postal address, in lines; `None` without an address.

@@ -1,8 +1,9 @@
 //! The alarms about payments. They are computed from the rows, so every node raises them.
 
 use firstcome_domain::Millis;
+use firstcome_domain::order::Concern;
 use firstcome_domain::payment::Provider;
-use firstcome_storage::query::{Attention, Direction, ReadView};
+use firstcome_storage::query::{Attention, Direction, OrderFilter, Page, ReadView};
 
 use super::incidents::{KEY, current, sentence};
 
@@ -16,12 +17,26 @@ pub fn review(rows: &ReadView, _: Millis) -> Option<String> {
     let page = rows.payments(Attention::Review, Direction::Ascending, None, COUNTED_MAX);
     let first = page.items.first()?;
     let (payment, review) = (first.payment_id(), first.payment.extra.review?.as_str());
-    let more = match (page.items.len() - 1, page.next) {
+    let more = others(&page);
+    Some(format!("{payment} needs a decision ({review}){more}"))
+}
+
+/// A provider holds refunds for lack of balance.
+pub fn refund_held(rows: &ReadView, _: Millis) -> Option<String> {
+    let filter = OrderFilter { concerns: Some(&[Concern::RefundHeld]), ..OrderFilter::default() };
+    let page = rows.orders(filter, Direction::Ascending, None, COUNTED_MAX);
+    let (first, more) = (page.items.first()?.payment_id(), others(&page));
+    Some(format!(
+        "the provider's balance is too low (insufficient_funds), so it holds a refund of {first}{more}"
+    ))
+}
+
+fn others<T, K>(page: &Page<T, K>) -> String {
+    match (page.items.len().saturating_sub(1), &page.next) {
         (0, _) => String::new(),
         (more, None) => format!(", and {more} more"),
         (more, Some(_)) => format!(", and at least {more} more"),
-    };
-    Some(format!("{payment} needs a decision ({review}){more}"))
+    }
 }
 
 /// A provider refuses the account, or cannot be understood.

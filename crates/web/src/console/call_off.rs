@@ -36,6 +36,8 @@ pub(super) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
         p.hint { a href=(page) { (sale.title) } }
         ul {
             li { (text!(v, "console-call-off-orders", count = number(v, people.unshipped_orders))) }
+            @if people.unpaid_mixed_orders > 0 { li { (text!(v, "console-call-off-mixed", count = number(v, people.unpaid_mixed_orders))) } }
+            @if people.handed_over_orders > 0 { li { (text!(v, "console-call-off-handed-over", count = number(v, people.handed_over_orders))) } }
             li { (text!(v, "console-call-off-line", count = number(v, people.line))) }
             li { (text!(v, "console-call-off-mail")) }
             li { (text!(v, "console-call-off-units")) }
@@ -46,11 +48,14 @@ pub(super) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
 }
 
 /// What is left to do.
-pub(super) fn progress(v: &Visit, it: &CallOffBody) -> Markup {
+pub(super) fn progress(v: &Visit, sale_id: &str, it: &CallOffBody) -> Markup {
     html! {
         div.waiting {
             p { (text!(v, "console-call-off-left", orders = it.orders_left, entries = it.entries_left)) }
             @if it.orders_shipped > 0 { p { (text!(v, "console-call-off-shipped", count = it.orders_shipped)) } }
+            @if it.orders_listed > 0 {
+                p { a href={ "/console/orders?attention=called_off&q=" (sale_id) } { (text!(v, "console-call-off-listed", count = it.orders_listed)) } }
+            }
             p { (message::state(v, &it.message)) }
         }
     }

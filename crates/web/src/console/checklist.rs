@@ -111,6 +111,7 @@ fn title_and_remedy(v: &Visit, name: &str) -> (String, Markup) {
         "shop" => (text!(v, "checklist-shop"), in_profile("brand")),
         "seller" => (text!(v, "checklist-seller"), in_profile("seller")),
         "legal_pages" => (text!(v, "checklist-legal-pages"), in_profile("pages")),
+        "withdrawal" => (text!(v, "checklist-withdrawal"), in_profile("pages")),
         "timers" => (
             text!(v, "checklist-timers"),
             link("/console/settings", text!(v, "checklist-edit-settings")),
@@ -130,6 +131,8 @@ fn title_and_remedy(v: &Visit, name: &str) -> (String, Markup) {
 fn finding(v: &Visit, finding: &ChecklistFinding) -> String {
     match &*finding.code {
         "provider" => text!(v, "checklist-no-provider"),
+        "transfer_time" => text!(v, "checklist-transfer-time"),
+        "withdrawal" => text!(v, "checklist-no-withdrawal"),
         "sandbox" => text!(v, "checklist-sandbox"),
         "client_key" => text!(v, "checklist-no-client-key"),
         "test_keys" => text!(v, "checklist-test-keys"),

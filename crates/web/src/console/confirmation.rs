@@ -28,7 +28,8 @@ pub(super) struct Preview<'o> {
     pub(super) amount: i64,
     /// The units to refund of each line.
     pub(super) units: Vec<u32>,
-    pub(super) restocks: bool,
+    /// `None` if some units are restocked and others scrapped.
+    pub(super) restocks: Option<bool>,
 }
 
 pub(super) fn is_confirmed(v: &Visit) -> bool {
@@ -85,7 +86,7 @@ pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Pag
         return action::submit(v, &format!("orders/{id}/{step}")).await;
     }
     let restocks = form::flag(v, "restock").ok().flatten().unwrap_or(!is_return);
-    Ok(Preview { order: &order, amount, units, restocks }.page(v))
+    Ok(Preview { order: &order, amount, units, restocks: Some(restocks) }.page(v))
 }
 
 impl Preview<'_> {
@@ -109,7 +110,8 @@ impl Preview<'_> {
             @if moves_units { (table(v, ["items", "units"], rows)) }
             ul {
                 @if !moves_units { li { (text!(v, "console-confirm-no-units")) } }
-                @else if *restocks { li { (text!(v, "console-confirm-restock")) } }
+                @else if restocks.is_none() { li { (text!(v, "console-confirm-restock-some")) } }
+                @else if *restocks == Some(true) { li { (text!(v, "console-confirm-restock")) } }
                 @else { li { (text!(v, "console-confirm-scrap")) } }
                 @if ends { li { (text!(v, "console-confirm-ends")) } }
                 @if kept == 0 && order.shipping.amount > 0 { li { (text!(v, "console-confirm-with-fee", fee = money(order.shipping.amount))) } }

@@ -6,6 +6,7 @@ use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::words::{Availability, SaleState};
 use firstcome_domain::Feature;
+use firstcome_domain::payment::transfer::TRANSFER_MS;
 use firstcome_i18n::text;
 use serde_json::Value;
 
@@ -22,7 +23,9 @@ pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
         "sale_only" if new == false => text!(v, "console-edit-general-stock-note"),
         "per_customer_limit" => text!(v, "console-edit-limit-note"),
         "pay_within_seconds" => {
-            text!(v, "console-edit-deadline-note")
+            let notes =
+                [Some(text!(v, "console-edit-deadline-note")), transfer_time(v, new.as_i64())];
+            notes.into_iter().flatten().collect::<Vec<_>>().join(" ")
         }
         "opens_at" => text!(v, "console-edit-opening-note"),
         "opening.mode" if new != "first_come" && has(Feature::SaleCorrections) => {
@@ -46,6 +49,13 @@ pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
         "blocked" if new == true => text!(v, "console-edit-block-note"),
         _ => return None,
     })
+}
+
+/// The warning that a transfer cannot arrive in time. Without `seconds`, the shop's default counts.
+pub(super) fn transfer_time(v: &Visit, seconds: Option<i64>) -> Option<String> {
+    let seconds = seconds.unwrap_or(v.shop.pay_within_seconds);
+    (v.shop.details.payment_instructions.is_some() && seconds < TRANSFER_MS / 1_000)
+        .then(|| text!(v, "console-transfer-time", time = v.locale.span(seconds)))
 }
 
 /// Whether a notice for this many people would be mailed at all.

@@ -10,7 +10,7 @@ use futures_util::{StreamExt as _, stream};
 use maud::{Markup, html};
 
 use super::field::{self, Field, Kind};
-use super::orders::STATUSES;
+use super::orders::{STATUSES, due_only};
 use super::{redisplay, unfolding};
 use crate::error::PageError;
 use crate::form;
@@ -22,6 +22,9 @@ use crate::words::word;
 pub(super) const BYTE_ORDER_MARK: &str = "\u{feff}";
 const PERIOD: [Field; 2] = [Field("placed_after", Kind::Time), Field("placed_before", Kind::Time)];
 
+const BOOKED: [Field; 2] = [Field("after", Kind::Time), Field("before", Kind::Time)];
+const PRE_ORDERS: Field = Field("with_pre_orders", Kind::Flag);
+
 pub(super) fn forms(v: &Visit) -> Markup {
     html! {
         h2 { (text!(v, "console-export-title")) }
@@ -29,6 +32,9 @@ pub(super) fn forms(v: &Visit) -> Markup {
             (unfolding(&word(v, "orders"), &orders_form(v)))
             (unfolding(&text!(v, "console-export-labels"), &addresses_form(v, "labels")))
             (parcels_button(v))
+            @if v.shop.offers(op::export_transactions::OPERATION) {
+                (unfolding(&word(v, "transactions"), &transactions_form(v)))
+            }
             @for what in ["products", "ledger"] { (export_form(what, &html! {}, &word(v, what))) }
         }
     }
@@ -67,13 +73,29 @@ fn orders_form(v: &Visit) -> Markup {
     export_form("orders", &fields, &text!(v, "console-export-download"))
 }
 
+fn transactions_form(v: &Visit) -> Markup {
+    let fields = html! {
+        p.hint { (text!(v, "console-export-transactions-note")) }
+        div.fields { @for field in BOOKED { (field.input(v, v.form_value(field.0), false)) } }
+    };
+    export_form("transactions", &fields, &text!(v, "console-export-download"))
+}
+
+/// The door list of a sale, in one click.
+pub(super) fn door_list_button(v: &Visit, sale_id: &str) -> Markup {
+    let label = text!(v, "console-export-door-list");
+    let given = html! { (form::hidden("sale_id", sale_id)) (form::hidden("reason", &label)) };
+    html! { @if v.shop.offers(op::export_door_list::OPERATION) { (export_form("door-list", &given, &label)) } }
+}
+
 fn addresses_form(v: &Visit, what: &str) -> Markup {
     let fields = html! {
         p.hint {
             @if what == "parcels" { (text!(v, "console-export-parcels-note")) }
             @else { (text!(v, "console-export-labels-note")) }
         }
-        div.fields { (sale_input(v)) (Field("reason", Kind::Text).input(v, v.form_value("reason"), true)) }
+        div.fields { (sale_input(v)) (Field("reason", Kind::Text).input(v, v.form_value("reason"), true))
+            @if due_only(v).is_some() { (PRE_ORDERS.input(v, v.form_value(PRE_ORDERS.0), false)) } }
     };
     export_form(what, &fields, &text!(v, "console-export-download"))
 }
@@ -90,12 +112,19 @@ fn sale_input(v: &Visit) -> Markup {
 
 /// Streams a file from the API to the browser.
 pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
+    let pre_order = due_only(v).filter(|_| form::flag(v, PRE_ORDERS.0) != Ok(Some(true)));
     let (name, export) = match what {
         "orders" => ("orders.csv", op::export_orders()),
-        "labels" => {
-            ("labels.csv", op::export_orders().query("status", "paid").query("addresses", true))
-        }
-        "parcels" => ("parcels.csv", op::export_parcels()),
+        "labels" => (
+            "labels.csv",
+            op::export_orders()
+                .query("status", "paid")
+                .query("addresses", true)
+                .filter("pre_order", pre_order),
+        ),
+        "parcels" => ("parcels.csv", op::export_parcels().filter("pre_order", pre_order)),
+        "door-list" => ("door-list.csv", op::export_door_list()),
+        "transactions" => ("transactions.csv", op::export_transactions()),
         "products" => ("products.csv", op::export_products()),
         "line" => ("line.csv", op::export_waitlist_entries()),
         "ledger" => ("ledger.csv", op::export_ledger()),
@@ -105,6 +134,7 @@ pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
         Err(PageError::Refused(problem)) if problem.is_about_input() => {
             let form = || match what {
                 "labels" | "parcels" => addresses_form(v, what),
+                "transactions" => transactions_form(v),
                 _ => orders_form(v),
             };
             return Ok(redisplay(v, &text!(v, "console-export-title"), &problem, form));
@@ -118,7 +148,7 @@ pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
 /// Begins to read an export, with the filters of the form.
 async fn open(v: &Visit, mut export: Request<Document>) -> Result<Body, PageError> {
     let texts = ["status", "sale_id", "reason"].map(|name| Field(name, Kind::Text));
-    let fields = texts.into_iter().chain(PERIOD);
+    let fields = texts.into_iter().chain(PERIOD).chain(BOOKED);
     let entered = field::entered(v, fields.clone(), &[], None)?;
     for Field(name, _) in fields {
         export = export.filter(name, entered[name].as_str());

@@ -7,17 +7,19 @@ use firstcome_api_types::message::{
 use firstcome_api_types::op;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::words::MessageStatus;
+use firstcome_domain::Feature;
 use firstcome_domain::mailing::command::{SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use super::field::{Field, Kind};
-use super::{checklist, redisplay, titled};
+use super::{action, cell, checklist, link, more, redisplay, table, titled};
 use crate::error::PageError;
 use crate::form::{self, Errors};
-use crate::format::number;
+use crate::format::{number, time};
 use crate::page::Page;
 use crate::visit::Visit;
+use crate::words::word;
 
 /// The link to the form, on the page of a sale or a product.
 pub(super) fn button(v: &Visit) -> Markup {
@@ -53,9 +55,16 @@ pub(super) async fn page(
     }
 }
 
-fn audiences(v: &Visit, people: &AudienceBody) -> [(&'static str, MessageAudience, String); 3] {
-    let AudienceBody { buyers, line, .. } = *people;
-    [
+fn audiences(v: &Visit, people: &AudienceBody) -> Vec<(&'static str, MessageAudience, String)> {
+    let AudienceBody { buyers, line, called_off, .. } = *people;
+    let called_off = (called_off > 0 && v.shop.level.has(Feature::LinesApart)).then(|| {
+        (
+            "called_off",
+            MessageAudience::CalledOff,
+            text!(v, "console-message-to-called-off", count = number(v, called_off)),
+        )
+    });
+    let usual = [
         (
             "buyers",
             MessageAudience::Buyers,
@@ -71,7 +80,8 @@ fn audiences(v: &Visit, people: &AudienceBody) -> [(&'static str, MessageAudienc
             MessageAudience::All,
             text!(v, "console-message-to-all", count = number(v, buyers + line)),
         ),
-    ]
+    ];
+    called_off.into_iter().chain(usual).collect()
 }
 
 fn editor(v: &Visit, people: &AudienceBody) -> Markup {
@@ -133,17 +143,35 @@ async fn submit(v: &Visit, kind: &str, id: &str, people: &AudienceBody) -> Resul
     Ok(titled(&text!(v, "console-message-preview"), &body))
 }
 
+/// The messages of staff, newest first.
+pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
+    let messages = v.send(v.page(op::list_messages(), 30, &[])).await?;
+    let rows = messages.data.iter().map(|it| {
+        let subject = html! { a href={ "/console/messages/" (it.id) } { (it.subject.as_deref().unwrap_or_default()) } };
+        [subject, link(&it.target_id), cell(state(v, it)), time(v, &it.created_at)]
+    });
+    let body =
+        html! { (table(v, ["subject", "to", "status", "time"], rows)) (more(v, &messages, "")) };
+    Ok(titled(&word(v, "messages"), &body))
+}
+
 pub(super) async fn progress(v: &Visit, id: &str) -> Result<Page, PageError> {
     let message = v.send(op::get_message(id)).await?;
     let body = html! {
         section data-live { p role="status" { (state(v, &message)) } }
+        @if let Some(text) = &message.text {
+            div.waiting.message { p { @for line in text.lines() { (line) br; } } }
+            @if message.status != MessageStatus::Stopped { div.steps { (action::button(v, &format!("messages/{id}/stops"))) } }
+        }
         p { a href="/console/outbox" { (text!(v, "console-message-outbox")) } }
     };
     Ok(titled(&message.subject.unwrap_or_else(|| text!(v, "console-message-write")), &body))
 }
 
 pub(super) fn state(v: &Visit, message: &MessageBody) -> String {
-    if message.status == MessageStatus::Sent {
+    if message.status == MessageStatus::Stopped {
+        text!(v, "console-message-stopped", count = number(v, message.queued))
+    } else if message.status == MessageStatus::Sent {
         text!(v, "console-message-sent", count = number(v, message.queued))
     } else {
         text!(v, "console-message-sending", count = number(v, message.queued))

@@ -6,6 +6,7 @@
 mod access_codes;
 mod action;
 mod admission;
+mod attention;
 mod audience;
 mod audit;
 mod call_off;
@@ -43,6 +44,7 @@ mod payments;
 pub(crate) mod pictures;
 mod product;
 mod refund;
+mod return_receipt;
 mod sale;
 mod second_factor;
 mod shop;
@@ -90,6 +92,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (_, [kind @ ("sales" | "products"), id, "messages"]) => {
             message::page(v, kind, id, is_form).await
         }
+        (false, ["messages"]) => message::list(v).await,
         (false, ["messages", id]) => message::progress(v, id).await,
         (false, ["sales", id, "cancellations"]) => call_off::ask(v, id).await,
         (false, ["products"]) => catalogue::products(v).await,
@@ -106,6 +109,8 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (true, ["orders", id, step @ ("cancellations" | "return-receipts")]) => {
             confirmation::submit_ending(v, id, step).await
         }
+        (true, ["orders", id, "return-receipts", "lines"]) => return_receipt::submit(v, id).await,
+        (true, ["order-acknowledgements"]) => attention::acknowledge(v).await,
         (false, ["files"]) => files(v).await,
         (true, ["exports", what]) => export::download(v, what).await,
         (true, ["imports", what]) => import::submit(v, what).await,

@@ -10,7 +10,7 @@ use crate::words::word;
 
 /// The pages, in groups with their headings.
 const SECTIONS: [(Option<&str>, &[&str]); 3] = [
-    (None, &["today", "orders", "sales", "products", "payments", "files"]),
+    (None, &["today", "orders", "sales", "products", "payments", "messages", "files"]),
     (Some("setup"), &["shop", "settings", "users", "second-factor", "checklist"]),
     (Some("system"), &["cluster", "connections", "api-keys", "webhooks", "outbox", "audit"]),
 ];
@@ -22,11 +22,16 @@ pub(crate) fn navigation(v: &Visit) -> Markup {
         Some("pictures") => "products",
         Some(section) => section,
     };
+    let is_offered = |name: &str| match name {
+        "second-factor" => v.shop.offers(op::get_second_factor::OPERATION),
+        "messages" => v.shop.offers(op::list_messages::OPERATION),
+        _ => true,
+    };
     html! {
         nav aria-label=(text!(v, "layout-console")) { @for (heading, names) in SECTIONS {
             div role="group" aria-labelledby=[heading.map(|it| format!("nav-{it}"))] {
                 @if let Some(heading) = heading { small id={ "nav-" (heading) } { (word(v, heading)) } }
-                @for name in names.iter().filter(|it| **it != "second-factor" || v.shop.offers(op::get_second_factor::OPERATION)) {
+                @for name in names.iter().filter(|it| is_offered(it)) {
                     a href={ "/console" @if *name != "today" { "/" (name) } } aria-current=[(*name == current).then_some("page")] { (word(v, name)) }
                 }
             }

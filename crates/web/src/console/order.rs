@@ -3,18 +3,20 @@
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::audit::OrderRevealBody;
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::words::OrderStatus;
+use firstcome_api_types::words::{OrderConcern, OrderStatus};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
 
 use super::order_lookup::{load, path_of};
 use super::{
-    action, cell, customers, exchange, history, link, order_address, payments, refund, table,
-    test_mark,
+    action, attention, cell, customers, exchange, history, link, order_address, payments, refund,
+    return_receipt, table, test_mark,
 };
 use crate::error::PageError;
+use crate::form;
 use crate::format::{address_lines, exact_time, money, time};
+use crate::order_lines::has_parcel;
 use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
@@ -49,6 +51,7 @@ pub(super) async fn show(
         @if order.test { p.waiting { (text!(v, "console-order-test")) } }
         @if order.status_assumed { p.waiting { (text!(v, "console-order-assumed-note")) } }
         @if order.address_required { p.waiting { (text!(v, "console-order-address-required")) } }
+        (attention::notices(v, &order))
         (notice)
         div.steps {
             (steps(v, &order, address))
@@ -74,6 +77,7 @@ pub(super) async fn show(
         (facts(v, &order))
         (lines(v, &order))
         (sums(v, &order))
+        (attention::withdrawals(v, &order))
         (money_facts)
         (history)
     };
@@ -91,11 +95,15 @@ pub(super) async fn reveal(v: &Visit, id: &str) -> Result<Page, PageError> {
 
 /// The buttons that the order's status allows.
 fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Markup {
-    let has_parcel = order.lines.iter().any(|line| !line.no_shipping);
-    let was_shipped = has_parcel || order.tracking_no.is_some();
+    let has_parcel = has_parcel(order);
+    let was_shipped =
+        order.lines.iter().any(|line| !line.no_shipping) || order.tracking_no.is_some();
     let steps: &[&str] = match order.status {
         OrderStatus::PaymentPending if order.address_required => &["extensions", "cancellations"],
         OrderStatus::PaymentPending => &["settlements", "extensions", "cancellations"],
+        OrderStatus::Paid if order.attention.contains(&OrderConcern::Withdrawal) => {
+            &["cancellations"]
+        }
         // Level 1, whose orders have no number, has no handover.
         OrderStatus::Paid if !has_parcel && order.number.is_some() => {
             &["deliveries/handover", "shipments", "cancellations"]
@@ -105,16 +113,25 @@ fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Mar
         OrderStatus::Delivered | OrderStatus::Confirmed if was_shipped => &["shipments/correction"],
         OrderStatus::ReturnRequested => &["return-receipts", "return-rejections"],
         OrderStatus::Expired if order.reinstated_as.is_none() => &["reinstatements"],
+        OrderStatus::Canceled if order.changed_after_label => &["shipments/correction"],
         _ => &[],
     };
+    let may_get_transfer = order.transfer_asked
+        || v.shop.details.payment_instructions.is_some()
+        || order.paid_at.is_none();
+    let takes_late_money =
+        may_get_transfer && order.status != OrderStatus::PaymentPending && order.total.amount > 0;
     let button = |step: &str| {
         let restock = (step == "cancellations").then_some("true");
-        let values = json!({ "tracking_no": order.tracking_no, "carrier": order.carrier, "restock": restock });
-        action::button_filled(v, &format!("orders/{}/{step}", order.id), &path_of(order), &values)
+        let values = json!({ "tracking_no": order.tracking_no, "carrier": order.carrier, "restock": restock, "currency": order.total.currency });
+        let given = html! { @if step.starts_with("settlements") { (form::hidden("currency", &order.total.currency)) } };
+        action::render(v, &format!("orders/{}/{step}", order.id), &path_of(order), &given, &values)
     };
     html! {
         @for step in steps { (button(step)) }
+        (return_receipt::button(v, order))
         (refund::button(v, order))
+        @if takes_late_money { (button("settlements/late")) }
         @if has_parcel && matches!(order.status, OrderStatus::PaymentPending | OrderStatus::Paid) {
             (order_address::button(v, order, address))
         }
@@ -127,6 +144,16 @@ fn facts(v: &Visit, order: &OrderBody) -> Markup {
     let facts = [
         ("pay_by", pay_by.map(|at| exact_time(v, at))),
         ("paid_at", order.paid_at.as_deref().map(|at| exact_time(v, at))),
+        (
+            "amount_paid",
+            order
+                .payment
+                .captures
+                .first()
+                .filter(|it| it.amount != order.total)
+                .map(|it| cell(money(v, &it.amount))),
+        ),
+        ("tax_country", order.tax_country.as_ref().map(|it| cell(v.locale.country(it)))),
         ("provider", order.payment.provider.as_ref().map(|it| cell(it.as_str()))),
         ("carrier", order.carrier.as_ref().map(cell)),
         ("tracking_no", order.tracking_no.as_ref().map(|number| html! { code { (number) } })),
@@ -146,7 +173,7 @@ fn lines(v: &Visit, order: &OrderBody) -> Markup {
     let rows = order.lines.iter().map(|line| {
         [
             html! {
-                a href={ "/console" (url::page_of(line.sale_id.as_ref().unwrap_or(&line.product_id))) } { (line.full_name()) }
+                a.inline href={ "/console" (url::page_of(line.sale_id.as_ref().unwrap_or(&line.product_id))) } { (line.full_name()) }
                 @if let Some(sku) = &line.sku { " " code { (sku) } }
                 @if line.no_shipping { " " small { "· " (word(v, "no_shipping")) } }
                 @if !line.returnable { " " small { "· " (word(v, "not_returnable")) } }

@@ -10,7 +10,7 @@ use firstcome_i18n::text;
 use firstcome_input::code;
 use maud::{Markup, html};
 
-use super::{cell, customers, more, or_dash, table, test_mark, titled};
+use super::{attention, cell, customers, more, or_dash, table, test_mark, titled};
 use crate::error::{PageError, or_nothing};
 use crate::format::{money, time};
 use crate::page::Page;
@@ -53,14 +53,42 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     }
     let (customers, notice) = customers::of(v, &orders.data).await?;
     let label = text!(v, "console-orders-search-label");
+    let kept = v.query_string(&["q", "status", "parcel", "pre_order", "attention"]);
+    let here = format!("/console/orders?{}", kept.trim_start_matches('&'));
+    let is_listed = v.query_param("attention").is_some();
     let body = html! {
         (super::search(v, ("q", &label), ("status", &STATUSES)))
         (notice)
+        @if is_to_ship(v) { (pre_orders_link(v)) }
         (rows(v, &orders.data, &customers))
-        (more(v, &orders, &v.query_string(&["q", "status", "parcel"])))
+        @if is_listed { div.steps { (attention::seen_button(v, &orders.data, &here)) } }
+        (more(v, &orders, &kept))
     };
-    let is_to_ship = v.query_string(&["status", "parcel"]) == "&status=paid&parcel=true";
-    Ok(titled(&word(v, if is_to_ship { "to_ship" } else { "orders" }), &body))
+    let title = match v.query_param("pre_order").as_deref() {
+        _ if is_listed => "attention",
+        _ if is_to_ship(v) => "to_ship",
+        Some("true") => "pre_orders",
+        _ => "orders",
+    };
+    Ok(titled(&word(v, title), &body))
+}
+
+/// Whether the page is the list to ship, which leaves pre-orders out.
+fn is_to_ship(v: &Visit) -> bool {
+    v.query_string(&["status", "parcel", "pre_order"]) == "&status=paid&parcel=true"
+}
+
+/// The value of `pre_order` for what is due to ship, if the feature level has that filter.
+pub(super) fn due_only(v: &Visit) -> Option<bool> {
+    v.shop.offers_field(op::list_all_orders::OPERATION, "pre_order").then_some(false)
+}
+
+pub(super) fn pre_orders_link(v: &Visit) -> Markup {
+    html! {
+        @if due_only(v).is_some() {
+            p.hint { a href="/console/orders?status=paid&parcel=true&pre_order=true" { (text!(v, "console-pre-orders-apart")) } }
+        }
+    }
 }
 
 /// The id of the one order that a search names.
@@ -79,7 +107,9 @@ async fn order_named(v: &Visit, search: &str) -> Result<Option<String>, PageErro
 
 /// A page of the list, with a value for one filter of the API unless that is empty.
 async fn find(v: &Visit, name: &'static str, value: &str) -> Result<List<OrderBody>, PageError> {
-    let page = v.page(op::list_all_orders(), 30, &["status", "parcel"]).local();
+    let page =
+        v.page(op::list_all_orders(), 30, &["status", "parcel", "pre_order", "attention"]).local();
+    let page = page.filter("pre_order", due_only(v).filter(|_| is_to_ship(v)));
     or_nothing(v.send(page.filter(name, Some(value).filter(|it| !it.is_empty()))).await)
 }
 
@@ -93,7 +123,7 @@ pub(super) fn rows(v: &Visit, orders: &[OrderBody], customers: &[OrderCustomerBo
             } },
             or_dash(customer.map(customers::name)),
             or_dash(order.number.as_ref().map(|number| html! { code { (number) } })),
-            html! { (badge(v, &order.status)) (test_mark(v, order.test)) },
+            html! { (badge(v, &order.status)) (test_mark(v, order.test)) (attention::marks(v, order)) },
             time(v, &order.placed_at),
             cell(money(v, &order.total)),
         ]

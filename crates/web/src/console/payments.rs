@@ -16,7 +16,8 @@ use crate::visit::Visit;
 use crate::words::{badge, word};
 
 /// The refund reasons that are codes. Any other was written by staff, and is shown as it is.
-const REASONS: [&str; 5] = [
+const REASONS: [&str; 6] = [
+    "withdrawn_by_customer",
     "order_canceled",
     "order_returned",
     "granted_by_staff",
@@ -78,7 +79,7 @@ pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError
             exact_time(v, &refund.created_at),
             cell(money(v, &refund.amount)),
             cell(money(v, &refund.tax)),
-            html! { (badge(v, &refund.status)) @if let Some(code) = &refund.failure_code { " " code { (code) } } },
+            html! { (badge(v, &refund.status)) @if let Some(code) = refund.failure_code.as_ref().or(refund.pending_reason.as_ref()) { " " code { (code) } } },
             if REASONS.contains(&&*refund.reason) { cell(word(v, &refund.reason)) } else { cell(&refund.reason) },
         ]
     });

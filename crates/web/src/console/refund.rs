@@ -152,12 +152,18 @@ fn preview<'o>(
         // A full refund covers all units, so that nothing unpaid is shipped.
         units = all;
     }
-    Ok(Preview {
-        order,
-        amount,
-        units,
-        restocks: restock.unwrap_or_else(|| restocks_by_default(v, order)),
-    })
+    // By default, a ticket is not scrapped with the parcel of its order.
+    let keeps_tickets = v.shop.level.has(Feature::LinesApart)
+        && order.status != OrderStatus::Confirmed
+        && !order.handed_over;
+    let mut each =
+        order.lines.iter().zip(&units).filter(|(_, units)| **units > 0).map(|(line, _)| {
+            restock.unwrap_or_else(|| {
+                restocks_by_default(v, order) || (keeps_tickets && line.no_shipping)
+            })
+        });
+    let restocks = each.next().filter(|first| each.all(|it| it == *first));
+    Ok(Preview { order, amount, units, restocks })
 }
 
 /// The amount in minor units. It is typed as a price, with or without the order's currency.

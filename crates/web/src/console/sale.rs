@@ -18,8 +18,8 @@ use serde_json::json;
 use super::cluster::{self};
 use super::consequence::has_opened;
 use super::{
-    access_codes, action, audience, call_off, cell, consequence, edit, if_allowed, message, orders,
-    product, stock, table, titled, totals, traffic, waitlist,
+    access_codes, action, audience, call_off, cell, consequence, edit, export, if_allowed, message,
+    orders, product, stock, table, titled, totals, traffic, waitlist,
 };
 use crate::error::PageError;
 use crate::format::{countdown, money, time};
@@ -84,6 +84,9 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
                 span { (word(v, "per_customer_limit")) ": " (sale.per_customer_limit) }
                 (waitlist::terms(v, &sale))
             }
+            @if let Some(note) = consequence::transfer_time(v, sale.pay_within_seconds).filter(|_| sale.state != SaleState::Closed) {
+                p.waiting { (note) }
+            }
         }
         div data-live=(draft.map_or(0, |it| it.version)) { @if let Some(draft) = draft { (product::draft_notice(v, draft)) } }
         (steps)
@@ -92,7 +95,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             @if !sale.variants.is_empty() { (variants(v, &sale)) }
         }
         section #line data-live { (lines) }
-        section data-live { (totals) }
+        (totals)
         div.charts hidden {
             (chart(v, "units", &text!(v, "console-sale-units"), ["sold", "held", "available"]))
             @if cluster.is_some() {
@@ -147,6 +150,7 @@ async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Mar
                 (button_with("closures", &closing))
             }
             (message::button(v))
+            @if product.is_some_and(|it| it.no_shipping) { (export::door_list_button(v, &sale.id)) }
             @if can_call_off { a.button.quiet href={ (v.path()) "/cancellations" } { (text!(v, "console-call-off")) "…" } }
         }
     }

@@ -9,6 +9,7 @@ use firstcome_api_types::list::List;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::revenue::RevenueBody;
+use firstcome_api_types::words::OrderConcern;
 use firstcome_domain::{Permission, Role};
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -30,14 +31,21 @@ const PERIODS: [&str; 3] = ["7", "30", "366"];
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let with =
         |status| op::list_all_orders().query("status", status).query("limit", COUNTED_MAX).local();
-    let to_ship = || with("paid").query("parcel", true);
+    let to_ship = || with("paid").query("parcel", true).filter("pre_order", orders::due_only(v));
     let mut parcels = v.send(to_ship().query("order", "asc")).await?;
     if parcels.data.is_empty() && parcels.next_cursor.is_some() {
         // A page scans a limited number of orders. Old orders without a parcel, such as event
         // tickets, stay paid and can use up that limit.
         parcels = v.send(to_ship()).await?;
     }
+    parcels.data.retain(|it| !it.attention.contains(&OrderConcern::Withdrawal));
     let returns = v.send(with("return_requested")).await?;
+    let mut listed = None;
+    if v.shop.offers_field(op::list_all_orders::OPERATION, "attention") {
+        let any = op::list_all_orders().query("attention", "any").query("limit", COUNTED_MAX);
+        listed =
+            Some(v.send(any.query("order", "asc").local()).await?).filter(|it| !it.data.is_empty());
+    }
     let role = Role::parse(v.send(op::get_me().local()).await?.role.as_str());
     let may = |permission: Permission| role.is_some_and(|role| permission.allows(role));
 
@@ -70,6 +78,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         @if may(Permission::SalesWrite) { (catalogue::sale_buttons(v, &products).await?) }
         dl.figures {
             (counter(v, "to_ship", "orders?status=paid&parcel=true", &parcels))
+            @if let Some(listed) = &listed { (counter(v, "attention", "orders?attention=any", listed)) }
             (counter(v, "return_requested", "orders?status=return_requested", &returns))
             (counter(v, "review", "payments?attention=review", &review))
             (counter(v, "to_refund", "payments?attention=owed", &owed))
@@ -77,6 +86,10 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
                 dt { a href="#revenue" { (text!(v, "console-today-sum", days = days)) } }
                 dd { (money(v, &MoneyBody { amount, currency: currency.to_owned() })) }
             } }
+        }
+        @if let Some(listed) = &listed {
+            h2 { (word(v, "attention")) }
+            (orders::rows(v, &listed.data[..listed.data.len().min(ROWS_MAX)], &[]))
         }
         @if !parcels.data.is_empty() {
             h2 { (word(v, "to_ship")) }

@@ -6,7 +6,7 @@ use firstcome_api_types::sale_totals::SaleTotalsBody;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::titled;
+use super::{action, titled};
 use crate::error::PageError;
 use crate::format::money;
 use crate::page::Page;
@@ -21,16 +21,29 @@ const LIVE_UNITS_MAX: u64 = 1000;
 pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
     let is_small = sale.stock.numbers.is_some_and(|it| it.stocked <= LIVE_UNITS_MAX);
 
-    if is_small && let Ok(totals) = v.send(op::get_sale_totals(&sale.id).local()).await {
-        return figures(v, &totals);
+    let totals =
+        if is_small { v.send(op::get_sale_totals(&sale.id).local()).await.ok() } else { None };
+    let has_failures = totals.as_ref().is_some_and(|it| it.failed_refunds > 0);
+    html! {
+        section data-live {
+            @if let Some(totals) = &totals { (figures(v, totals)) }
+            @else { p { a href={ "/console/sales/" (sale.id) "/totals" } { (text!(v, "console-totals-title")) } } }
+        }
+        // The script replaces this part only when its value changes, so that the form stays open.
+        div.steps data-live=(has_failures) { @if has_failures { (retry_button(v, &sale.id)) } }
     }
-    html! { p { a href={ "/console/sales/" (sale.id) "/totals" } { (text!(v, "console-totals-title")) } } }
+}
+
+fn retry_button(v: &Visit, sale_id: &str) -> Markup {
+    action::button(v, &format!("sales/{sale_id}/refund-retries"))
 }
 
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let totals = v.send(op::get_sale_totals(id)).await?;
     let sale = v.send(op::get_sale(id)).await?;
-    let body = html! { p { a href={ "/console/sales/" (sale.id) } { (sale.title) } } (figures(v, &totals)) };
+    let body = html! { p { a href={ "/console/sales/" (sale.id) } { (sale.title) } } (figures(v, &totals))
+        @if totals.failed_refunds > 0 { div.steps { (retry_button(v, id)) } }
+    };
     Ok(titled(&text!(v, "console-totals-title"), &body))
 }
 
@@ -47,7 +60,8 @@ fn figures(v: &Visit, totals: &SaleTotalsBody) -> Markup {
     ];
     let tests = totals.test_orders;
     html! {
-        @if let Some(it) = &totals.call_off { (super::call_off::progress(v, it)) }
+        @if let Some(it) = &totals.call_off { (super::call_off::progress(v, &totals.sale_id, it)) }
+        @if totals.failed_refunds > 0 { p.refused { (text!(v, "console-totals-failed-refunds", count = totals.failed_refunds)) } }
         dl.figures { @for (name, sum) in sums.into_iter().flatten() {
             div { dt { (word(v, name)) } dd { (money(v, sum)) } }
         } }

@@ -52,6 +52,7 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
         p { @if let Some(name) = &user.name { (name) br; } (user.email.as_deref().unwrap_or_default()) }
         @if user.email.is_some() {
             p.links {
+                a href="/account/name" { (text!(v, "account-change-name")) }
                 a href="/account/email" { (text!(v, "email-change")) }
                 a href="/account/password" {
                     @if user.has_password { (text!(v, "auth-change-my-password")) } @else { (text!(v, "account-set-password")) }

@@ -29,7 +29,8 @@ const TOSS_POLICY: &str = "default-src 'none'; script-src 'self' https://*.tossp
     connect-src 'self' https://*.tosspayments.com; frame-src https:; form-action 'self' https:; \
     style-src 'self' 'unsafe-inline'; img-src 'self' data: https:; base-uri 'none'; \
     frame-ancestors 'none'";
-const STRIPE_SCRIPT: &str = "https://js.stripe.com/v3/";
+/// The release of Stripe.js that goes with our version of the API.
+const STRIPE_SCRIPT: &str = "https://js.stripe.com/endive/stripe.js";
 const STRIPE_POLICY: &str = "default-src 'none'; \
     script-src 'self' https://js.stripe.com https://*.js.stripe.com; \
     frame-src https://js.stripe.com https://*.js.stripe.com https://hooks.stripe.com \

@@ -2,6 +2,7 @@
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
+use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::html;
@@ -34,8 +35,12 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
                 }
             }
             p { (text!(v, "erasure-removes")) }
+            p { (text!(v, "erasure-gives-up")) }
             p { (text!(v, "erasure-keeps")) }
-            p { (text!(v, "erasure-waits")) }
+            p {
+                (text!(v, "erasure-waits"))
+                @if v.shop.level.has(Feature::LinesApart) { " " (text!(v, "erasure-tickets")) }
+            }
             form method="post" action="/account/erasure" {
                 (form::hidden("next", "/account/erasure"))
                 button.big { (text!(v, "erasure-confirm")) }

@@ -51,7 +51,13 @@ fn link(v: &Visit, name: &str) -> Option<Markup> {
 
 /// The end of every page of the storefront.
 pub(crate) fn footer(v: &Visit) -> Markup {
-    let links: Vec<_> = PAGES.into_iter().filter_map(|name| link(v, name)).collect();
+    let withdrawal = v
+        .shop
+        .details
+        .withdrawal
+        .then(|| html! { a href="/withdrawal" { strong { (text!(v, "withdrawal-link")) } } });
+    let links: Vec<_> =
+        PAGES.into_iter().filter_map(|name| link(v, name)).chain(withdrawal).collect();
     html! {
         footer.bottom {
             span { (v.shop.details.seller.legal_name.as_ref().unwrap_or(&v.shop.name)) }

@@ -14,6 +14,7 @@ mod erasure;
 pub(crate) mod legal;
 mod load;
 pub(crate) mod loser;
+mod name;
 mod order;
 mod polling;
 mod product;
@@ -64,6 +65,9 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (true, ["orders", id, "confirmations"]) => checkout::confirm(v, id).await,
         (false, ["orders", id, "address"]) => Ok(Page::Redirect(url::order(id))),
         (true, ["orders", id, "address"]) => order::address::set(v, id).await,
+        (false, ["withdrawal"]) => order::withdrawal::list(v).await,
+        (false, ["orders", id, "withdrawals"]) => order::withdrawal::ask(v, id).await,
+        (true, ["orders", id, "withdrawals"]) => order::withdrawal::submit(v, id).await,
         (false, ["orders", id, step]) => steps::ask(v, id, Step::named(step)?).await,
         (true, ["orders", id, step]) => steps::take(v, id, Step::named(step)?).await,
         (true, ["places"]) => click::follow(v, waitlist::join(v).await).await,
@@ -84,6 +88,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
             account::change_address(v, id, step).await
         }
         (false, ["account", "export"]) => account::export(v).await,
+        (_, ["account", "name"]) => name::change(v).await,
         (_, ["account", "password"]) => credentials::set_password(v).await,
         (_, ["account", "email"]) => email_change::request(v).await,
         (true, ["account", "email", "confirmation"]) => email_change::confirm(v).await,

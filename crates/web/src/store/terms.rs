@@ -8,7 +8,8 @@ use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::{buy, shipping};
+use super::{buy, load, shipping};
+use crate::error::PageError;
 use crate::format::{money, time};
 use crate::visit::Visit;
 use crate::words::{SLOT, fill, word};
@@ -35,6 +36,17 @@ pub(super) fn of_line(v: &Visit, line: &LineBody, is_unshipped: bool) -> Markup 
         @if line.returning_quantity > 0 { strong.term { (text!(v, "order-returning", count = line.returning_quantity)) } }
         @if line.called_off { strong.term { (text!(v, "sale-called-off")) } }
     }
+}
+
+/// Says that a parcel waits for its latest pre-order, given the first shipping day of each item.
+pub(super) async fn all_waits(v: &Visit, days: Vec<Option<&str>>) -> Result<Markup, PageError> {
+    let last =
+        days.iter().copied().max().flatten().filter(|last| days.iter().any(|it| *it != Some(last)));
+    let Some(last) = last else { return Ok(html! {}) };
+    let is_ahead = load::ms_until(v, &format!("{last}T00:00:00Z")).await? > 0;
+    Ok(
+        html! { @if is_ahead { p.waiting { (text!(v, "terms-all-waits", date = v.locale.calendar_date(last))) } } },
+    )
 }
 
 fn pre_order(v: &Visit, date: &str, no_shipping: bool) -> Markup {

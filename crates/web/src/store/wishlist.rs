@@ -52,6 +52,9 @@ async fn page(
     let address = if no_shipping { None } else { buy::default_address(v).await? };
     let country = address.as_ref().map(|it| it.country.as_str());
     let country = country.unwrap_or_else(|| v.shop.home_country().code());
+    let parcel =
+        products.iter().flatten().filter(|it| !it.no_shipping).map(|it| it.ships_from.as_deref());
+    let waits = terms::all_waits(v, parcel.collect()).await?;
     let body = html! {
         h1 { (text!(v, "common-wishlist")) }
         @if let Some((old, new)) = old_total.zip(total.as_ref()) {
@@ -68,6 +71,7 @@ async fn page(
                     li { (row(v, wish, products.get(position).and_then(Option::as_ref), refusal.is_some())) }
                 }
             }
+            (waits)
             @if let Some(total) = &total {
                 form.costs method="post" action="/wishlist/orders" {
                     (form::key()) (price_fields(total, no_shipping))

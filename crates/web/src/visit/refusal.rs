@@ -155,6 +155,8 @@ fn for_everyone(v: &Visit, code: Code) -> Option<String> {
         Code::NothingToResolve => text!(v, "refusal-nothing-to-resolve"),
         Code::RefundExceedsPayment => text!(v, "refusal-refund-exceeds"),
         Code::PaymentUnderReview => text!(v, "refusal-under-review"),
+        Code::AmountDiffers => text!(v, "refusal-amount-differs"),
+        Code::WithdrawalOpen => text!(v, "refusal-withdrawal-open"),
         Code::AlreadyReinstated => text!(v, "refusal-already-reinstated"),
         Code::SecondFactorMissing => text!(v, "refusal-second-factor-missing"),
         code if is_stale_page(code) => text!(v, "field-reload"),

@@ -14,6 +14,7 @@ mod events;
 mod images;
 mod ledger;
 mod merge;
+mod messages;
 mod orders;
 mod page;
 mod payments;

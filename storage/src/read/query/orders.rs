@@ -5,12 +5,13 @@ use std::sync::Arc;
 
 use firstcome_domain::View;
 use firstcome_domain::id::{OrderId, ProductId, UserId};
+use firstcome_domain::kernel::date::Date;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::order::row::{
     EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, LiveOrders, LiveOrdersByPool,
-    OrdersByCustomer, OrdersByPool, OrdersByTicket,
+    OrdersByConcern, OrdersByCustomer, OrdersByPool, OrdersByTicket,
 };
-use firstcome_domain::order::{Order, Status};
+use firstcome_domain::order::{Concern, Order, Status};
 use firstcome_domain::product::Product;
 use firstcome_domain::sale::row::{Sale, SalesByProduct};
 use firstcome_domain::stock::PoolId;
@@ -48,6 +49,10 @@ pub struct OrderFilter {
     pub product: Option<ProductId>,
     /// With goods that are shipped, or without.
     pub has_parcel: Option<bool>,
+    /// Whose parcel has to wait beyond this day, or does not.
+    pub pre_order: Option<(bool, Date)>,
+    /// Listed for staff for one of these reasons.
+    pub concerns: Option<&'static [Concern]>,
     /// Placed later than this ticket.
     pub ticket_after: Option<Revision>,
     /// Placed later than this instant of log time.
@@ -63,6 +68,8 @@ impl OrderFilter {
             && self.pool.is_none_or(|pool| order.lines.iter().any(|line| line.is_from(pool)))
             && self.product.is_none_or(|id| order.lines.iter().any(|line| line.is_of(id)))
             && self.has_parcel.is_none_or(|wanted| order.needs_shipping() == wanted)
+            && self.pre_order.is_none_or(|(wanted, day)| order.is_pre_order_on(day) == wanted)
+            && self.concerns.is_none_or(|wanted| order.concerns().any(|it| wanted.contains(&it)))
             && self.ticket_after.is_none_or(|ticket| order.ticket.revision > ticket)
             && self.placed_after.is_none_or(|at| order.ticket.now > at)
             && self.placed_before.is_none_or(|at| order.ticket.now < at)
@@ -70,7 +77,7 @@ impl OrderFilter {
 }
 
 impl ReadView {
-    /// Orders by ticket, from the narrowest index the filter allows: customer, pool, product
+    /// Orders by ticket, from the narrowest index the filter allows: concern, customer, pool, product
     /// (through its pools, unless they are many), status, or all.
     pub fn orders(
         &self,
@@ -131,7 +138,9 @@ impl ReadView {
             }
             Some(status) => vec![IndexPrefix::of::<LiveOrdersByPool, _>(&(pool, status))],
         };
-        if let Some(customer) = filter.customer {
+        if let Some(concerns) = filter.concerns {
+            concerns.iter().map(|it| IndexPrefix::of::<OrdersByConcern, _>(&it.number())).collect()
+        } else if let Some(customer) = filter.customer {
             vec![IndexPrefix::of::<OrdersByCustomer, _>(&customer)]
         } else if let Some(pool) = filter.pool {
             let sale = if let PoolId::Sale(id) = pool { self.get::<Sale>(id) } else { None };

@@ -140,7 +140,8 @@ impl Check<'_> {
         let status = order.status;
         let is_ready = status == Status::Paid
             || order.lacks_tracking_no()
-            || (can_correct && status.is_sold());
+            || (can_correct && status.is_sold())
+            || (status == Status::Canceled && order.extra.had_label);
         let detail = format!("cannot be shipped: its status is {}", status.as_str());
         self.fields.check(is_ready, &order_at, "wrong_status", &detail);
         Some(shipment)

@@ -1,6 +1,7 @@
 //! Partial refunds at each provider: every one is made once, and in its own amount.
 
 mod failures;
+mod records;
 
 use std::time::Duration;
 

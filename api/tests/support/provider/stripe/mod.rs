@@ -62,6 +62,8 @@ pub(crate) struct Stripe {
     events: Vec<Value>,
     /// The status that a new refund has.
     pub(crate) refund_status: &'static str,
+    /// Pending refunds wait for the account to be topped up.
+    pub(crate) lacks_balance: bool,
     /// The `case_type` of disputes.
     pub(crate) case_type: &'static str,
     /// The resources that the key has no permission for, such as `refunds`.
@@ -79,6 +81,7 @@ impl Provider<Stripe> {
             disputes: BTreeMap::new(),
             events: Vec::new(),
             refund_status: "succeeded",
+            lacks_balance: false,
             case_type: "chargeback",
             forbidden: Vec::new(),
             default_version: VERSION,

@@ -114,6 +114,9 @@ impl Stripe {
         });
         match refund.status {
             "failed" => object["failure_reason"] = "expired_or_canceled_card".into(),
+            "pending" if self.lacks_balance => {
+                object["pending_reason"] = "insufficient_funds".into();
+            }
             "pending" => object["pending_reason"] = "processing".into(),
             _ => {}
         }

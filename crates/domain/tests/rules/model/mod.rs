@@ -2,6 +2,7 @@
 //! ever came into each pool, and counts everything anew for every question. `orders` has what becomes
 //! of an order once it is placed.
 
+mod mixed;
 mod orders;
 mod plans;
 
@@ -15,6 +16,7 @@ use firstcome_domain::settings::Settings;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::{Millis, OrderId, SaleId, UserId, WaitlistEntryId};
 
+use self::mixed::needs_level_4;
 pub(crate) use self::orders::Summary;
 use self::orders::{Item, Sold};
 use self::plans::needs_level_3;
@@ -61,6 +63,9 @@ pub(crate) struct Model {
     products: BTreeMap<PoolId, Goods>,
     /// Of the product that the sales are of.
     discontinued: bool,
+    offers_withdrawal: bool,
+    /// When staff last exported the addresses of all parcels.
+    exported_at: Option<i64>,
     /// Units that came in and did not leave, per pool.
     supply: BTreeMap<PoolId, u64>,
     scrapped: BTreeMap<PoolId, u64>,
@@ -87,7 +92,10 @@ impl Model {
         self.let_time_pass();
         self.serve_lines();
         let action = &command.action;
-        if (self.level < 2 && needs_level_2(action)) || (self.level < 3 && needs_level_3(action)) {
+        if (self.level < 2 && needs_level_2(action))
+            || (self.level < 3 && needs_level_3(action))
+            || (self.level < 4 && needs_level_4(action))
+        {
             return "feature_unavailable";
         }
         if let Some(key) = command.receipt
@@ -293,6 +301,17 @@ impl Model {
             Action::SaleUpdate(ask) => self.change_sale(ask),
             Action::SaleCallOff(ask) => self.call_off(ask),
             Action::WaitlistLower(ask) => self.lower(actor, ask),
+            Action::TransferRecord(ask) => self.transfer(actor, ask),
+            Action::OrderWithdraw(ask) => self.withdraw(ask),
+            Action::WithdrawalDecide(ask) => self.judge(actor, ask),
+            Action::ShopUpdate(ask) => {
+                self.offers_withdrawal = ask.profile.withdrawal;
+                Ok(())
+            }
+            Action::AddressExport(_) => {
+                self.exported_at = Some(self.now);
+                Ok(())
+            }
             Action::SettingsUpdate(ask)
             | Action::SettingsExtraUpdate(SettingsExtraUpdate { update: ask, .. }) => {
                 self.settings = Some(ask.settings);
@@ -412,7 +431,17 @@ impl Model {
     fn item(&self, (pool, quantity): (PoolId, u64)) -> Item {
         let Goods { price, no_shipping, is_final_sale, cancel_until, .. } = *self.product_of(pool);
         let price = self.sales.get(&pool).map_or(price, |offer| offer.price);
-        Item { pool, left: quantity, price, no_shipping, is_final_sale, cancel_until, keeps: 0 }
+        Item {
+            pool,
+            left: quantity,
+            price,
+            no_shipping,
+            is_final_sale,
+            cancel_until,
+            keeps: 0,
+            withdrawn: 0,
+            is_granted: false,
+        }
     }
 
     fn hold(&mut self, id: OrderId, customer: UserId, lines: Vec<Item>, has_address: bool) {
@@ -424,6 +453,7 @@ impl Model {
         wishes.retain(|wish| lines.iter().all(|line| line.pool != wish.target));
         let mut order = Sold::new(id, customer, lines, has_address, due, self.level >= 2);
         order.return_window = if self.level >= 3 { settings.return_window_ms } else { 0 };
+        order.offers_withdrawal = self.offers_withdrawal;
         self.orders.push(order);
         self.pay_if_free(self.orders.len() - 1);
     }

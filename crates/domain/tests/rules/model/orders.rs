@@ -26,6 +26,10 @@ pub(super) struct Item {
     pub(super) cancel_until: Option<i64>,
     /// Units that the requested return leaves out.
     pub(super) keeps: u64,
+    /// Units whose withdrawal waits for staff.
+    pub(super) withdrawn: u64,
+    /// The requested return has it, even if it is a final sale.
+    pub(super) is_granted: bool,
 }
 
 #[derive(Clone)]
@@ -42,17 +46,25 @@ pub(super) struct Sold {
     pub(super) is_from_line: bool,
     /// The return window that its buyer was promised.
     pub(super) return_window: i64,
-    total: i64,
+    pub(super) total: i64,
     /// Money that paid for it and is not going back.
     pub(super) kept: i64,
+    /// What a transfer had beyond the total.
+    pub(super) surplus: i64,
+    pub(super) paid_at: i64,
+    /// Its parcel changed after its address was exported.
+    had_label: bool,
+    pub(super) offers_withdrawal: bool,
+    /// Staff moved it on without a parcel.
+    pub(super) is_handed_over: bool,
     /// When time moves it on.
-    due: i64,
+    pub(super) due: i64,
     /// A timer shipped or delivered it.
-    is_assumed: bool,
+    pub(super) is_assumed: bool,
     /// Status, deadline and `is_assumed` when its return was requested. Level 1 forgets them.
-    before_return: Option<(Status, i64, bool)>,
+    pub(super) before_return: Option<(Status, i64, bool)>,
     return_requested_at: i64,
-    captures: Vec<String>,
+    pub(super) captures: Vec<String>,
     /// Whether the buyer said how they pay.
     chosen: bool,
     /// A provider is taking the money.
@@ -97,6 +109,11 @@ impl Sold {
             return_window: 0,
             total,
             kept: 0,
+            surplus: 0,
+            paid_at: 0,
+            had_label: false,
+            offers_withdrawal: false,
+            is_handed_over: false,
             due,
             is_assumed: false,
             before_return: None,
@@ -119,8 +136,11 @@ impl Sold {
         self.lines.iter().map(|line| if self.status.is_sold() { line.left } else { 0 }).collect()
     }
 
-    fn returnable(&self) -> Vec<u64> {
-        self.lines.iter().map(|line| if line.is_final_sale { 0 } else { line.left }).collect()
+    pub(super) fn returnable(&self) -> Vec<u64> {
+        let is_granted = |line: &Item| line.is_granted && self.status == Status::ReturnRequested;
+        let units =
+            |line: &Item| if line.is_final_sale && !is_granted(line) { 0 } else { line.left };
+        self.lines.iter().map(units).collect()
     }
 
     pub(super) fn price_of(&self, units: &[u64]) -> i64 {
@@ -128,7 +148,7 @@ impl Sold {
     }
 
     /// The units that the requested return gives back.
-    fn returning(&self) -> Vec<u64> {
+    pub(super) fn returning(&self) -> Vec<u64> {
         self.returnable()
             .iter()
             .zip(&self.lines)
@@ -146,21 +166,25 @@ impl Sold {
     }
 
     /// What a return gives back.
-    fn return_amount(&self) -> i64 {
+    pub(super) fn return_amount(&self) -> i64 {
         let units = self.returning();
         if units == self.sold() { self.kept } else { self.price_of(&units).min(self.kept) }
     }
 
-    fn has_parcel(&self) -> bool {
+    pub(super) fn has_parcel(&self) -> bool {
         self.lines.iter().any(|line| line.left > 0 && !line.no_shipping)
     }
 
-    fn lacks_address(&self) -> bool {
+    pub(super) fn has_label(&self, exported_at: Option<i64>) -> bool {
+        self.status == Status::Paid && self.has_parcel() && exported_at >= Some(self.paid_at)
+    }
+
+    pub(super) fn lacks_address(&self) -> bool {
         self.has_parcel() && !self.has_address
     }
 
     /// The units of each line that a refund names.
-    fn named(&self, asked: &[RequestedLine]) -> Result<Vec<u64>, &'static str> {
+    pub(super) fn named(&self, asked: &[RequestedLine]) -> Result<Vec<u64>, &'static str> {
         let mut units = vec![0; self.lines.len()];
         for RequestedLine { target, quantity } in asked {
             let positions = 0..self.lines.len();
@@ -187,12 +211,17 @@ impl Model {
                 let order = &self.orders[at];
                 let is_handover = order.status == Status::Paid && !order.has_parcel();
                 ensure(order.status == Status::Shipping || is_handover, "wrong_status")?;
+                ensure(!(is_handover && order.waits_for_staff()), "withdrawal_open")?;
                 self.enter(at, Status::Delivered);
                 Ok(())
             }
             Action::OrderConfirm(ask) => {
                 let at = self.in_status(self.reach(actor, ask.id)?, Status::Delivered)?;
-                self.enter(at, Status::Confirmed);
+                if self.offers_withdrawal || self.orders[at].offers_withdrawal {
+                    self.orders[at].is_assumed = false;
+                } else {
+                    self.enter(at, Status::Confirmed);
+                }
                 Ok(())
             }
             Action::OrderReturn(ask) => self.request_return(self.reach(actor, ask.id)?, &[]),
@@ -201,6 +230,9 @@ impl Model {
             }
             Action::ReturnReceive(ask) => {
                 let at = self.in_status(self.find(ask.id)?, Status::ReturnRequested)?;
+                if let Some(came) = ask.extra.lines.first() {
+                    return self.receive_less(actor, at, *came);
+                }
                 self.within_limit(actor, at, self.orders[at].return_amount())?;
                 self.take_back(at, ask.restock);
                 Ok(())
@@ -257,7 +289,14 @@ impl Model {
     }
 
     pub(super) fn enter(&mut self, at: usize, status: Status) {
-        (self.orders[at].status, self.orders[at].is_assumed) = (status, false);
+        let order = &mut self.orders[at];
+        if order.status == Status::Paid {
+            let has_none = order.lines.iter().all(|line| line.no_shipping);
+            order.is_handed_over = has_none || (self.level >= 4 && !order.has_parcel());
+        } else if status == Status::Paid {
+            order.paid_at = self.now;
+        }
+        (order.status, order.is_assumed) = (status, false);
         self.orders[at].due = self.next_due(&self.orders[at]);
     }
 
@@ -266,7 +305,8 @@ impl Model {
         if now < order.due {
             return;
         }
-        let lines = order.lines.iter().filter(|line| line.left > 0);
+        let lines =
+            order.lines.iter().filter(|it| it.left > 0 && !(it.no_shipping && self.level >= 4));
         let ships_from = lines.map(|line| self.product_of(line.pool).ships_from).max().unwrap_or(0);
         let is_off = self.level >= 2 && self.next_due(order) == NEVER;
         match order.status {
@@ -278,6 +318,7 @@ impl Model {
             }
             Status::PaymentPending => self.enter(at, Status::Expired),
             _ if is_off => self.orders[at].due = NEVER,
+            Status::Paid if order.waits_for_staff() => self.orders[at].due = now + 60 * MINUTE,
             Status::Paid if now < ships_from => self.orders[at].due = ships_from,
             Status::Paid => {
                 self.enter(at, Status::Shipping);
@@ -306,6 +347,7 @@ impl Model {
         ensure(is_unpaid || order.status == Status::Paid, "wrong_status")?;
         ensure(!(is_unpaid && order.confirming), "payment_in_progress")?;
         order.has_address = true;
+        order.had_label |= order.has_label(self.exported_at);
         self.pay_if_free(at);
         Ok(())
     }
@@ -333,10 +375,12 @@ impl Model {
     fn ship(&mut self, at: usize, ask: &OrderShip) -> Verdict {
         let order = &self.orders[at];
         if order.status == Status::Paid {
+            ensure(!order.waits_for_staff(), "withdrawal_open")?;
             self.enter(at, Status::Shipping);
             return Ok(());
         }
-        ensure(order.status.is_sold() && ask.carrier.is_some(), "wrong_status")?;
+        let has_slipped = order.status == Status::Canceled && order.had_label;
+        ensure((order.status.is_sold() || has_slipped) && ask.carrier.is_some(), "wrong_status")?;
         if order.status == Status::Shipping && order.is_assumed {
             self.enter(at, Status::Shipping);
         }
@@ -355,13 +399,13 @@ impl Model {
         let before = (self.level >= 2).then_some((order.status, order.due, order.is_assumed));
         (self.orders[at].before_return, self.orders[at].return_requested_at) = (before, self.now);
         for (line, keeps) in self.orders[at].lines.iter_mut().zip(kept) {
-            line.keeps = keeps;
+            (line.keeps, line.is_granted) = (keeps, false);
         }
         self.enter(at, Status::ReturnRequested);
         Ok(())
     }
 
-    fn take_back(&mut self, at: usize, restock: bool) {
+    pub(super) fn take_back(&mut self, at: usize, restock: bool) {
         let order = &self.orders[at];
         let (units, amount) = (order.returning(), order.return_amount());
         let goes_on = order.before_return.filter(|_| units != order.returnable());
@@ -379,20 +423,23 @@ impl Model {
     pub(super) fn give_back(&mut self, at: usize, units: &[u64], amount: i64, restock: bool) {
         let order = &mut self.orders[at];
         order.kept -= amount;
+        order.had_label |=
+            order.has_label(self.exported_at) && order.of(units).any(|it| !it.no_shipping);
         for (line, units) in order.lines.iter_mut().zip(units) {
             line.left -= units;
+            line.withdrawn = line.withdrawn.saturating_sub(*units);
             *self.scrapped.entry(line.pool).or_default() += if restock { 0 } else { *units };
         }
     }
 
-    fn limit_of(&self, actor: Actor) -> i64 {
+    pub(super) fn limit_of(&self, actor: Actor) -> i64 {
         let is_limited = matches!(actor, Actor::User { role: Role::Support | Role::Operator, .. });
         self.settings.and_then(|it| it.refund_limit).filter(|_| is_limited).unwrap_or(i64::MAX)
     }
 
-    fn within_limit(&self, actor: Actor, at: usize, amount: i64) -> Verdict {
+    pub(super) fn within_limit(&self, actor: Actor, at: usize, amount: i64) -> Verdict {
         let order = &self.orders[at];
-        let fits = order.total - order.kept + amount <= self.limit_of(actor);
+        let fits = order.total + order.surplus - order.kept + amount <= self.limit_of(actor);
         ensure(fits || amount == 0 || self.level < 2, "refund_limit_exceeded")
     }
 
@@ -418,7 +465,17 @@ impl Model {
         self.within_limit(actor, at, amount)?;
         let is_lost = self.level >= 3 && status != Status::Paid && !order.has_arrived();
         let comes_back = !matches!(status, Status::Shipping | Status::Confirmed) && !is_lost;
-        self.give_back(at, &units, amount, ask.restock.unwrap_or(comes_back));
+        let splits = self.level >= 4 && ask.restock.is_none() && status != Status::Confirmed;
+        let parts = order.lines.iter().zip(&units);
+        let (here, gone): (Vec<u64>, Vec<u64>) = parts
+            .map(
+                |(line, units)| {
+                    if splits && order.is_here(line) { (*units, 0) } else { (0, *units) }
+                },
+            )
+            .unzip();
+        self.give_back(at, &here, 0, true);
+        self.give_back(at, &gone, amount, ask.restock.unwrap_or(comes_back));
         match status {
             Status::Paid | Status::Shipping if units == all => self.enter(at, Status::Canceled),
             Status::Delivered | Status::ReturnRequested if units == all => {

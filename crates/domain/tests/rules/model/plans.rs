@@ -39,12 +39,9 @@ impl Model {
             match order.status {
                 _ if units.iter().all(|units| *units == 0) => {}
                 Status::PaymentPending => self.enter(at, Status::Canceled),
-                Status::Paid if units == order.sold() => {
-                    self.give_back(at, &units, order.kept, true);
-                    self.enter(at, Status::Canceled);
-                }
-                Status::Paid => {
-                    self.give_back(at, &units, order.price_of(&units).min(order.kept), true);
+                Status::Paid => self.undo(at, &units),
+                _ if self.level >= 4 && order.of(&units).all(|line| order.is_here(line)) => {
+                    self.undo(at, &units);
                 }
                 _ => {}
             }

@@ -10,7 +10,7 @@ use firstcome_domain::order::{EndReason, Line, Order, Status};
 use firstcome_domain::payment::facts::RefundReason;
 
 use super::writer::Writer;
-use super::{OrderFacts, Topic, refunds, stage};
+use super::{OrderFacts, Topic, refunds, stage, withdrawal};
 
 type Subject = &'static str;
 
@@ -28,7 +28,6 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
         Topic::Entered(Status::Canceled) => canceled(w, order),
         Topic::Entered(Status::Returned) => returned(w, order),
         Topic::Entered(Status::PaymentPending) => return placed(w, order),
-        Topic::Entered(Status::ReturnRequested | Status::Confirmed) => return None,
         Topic::Changed(OrderNotice::AddressChanged) => address_changed(w, facts)?,
         Topic::Changed(OrderNotice::TrackingChanged) => tracking_changed(w, order)?,
         Topic::Changed(OrderNotice::Refund(id)) => {
@@ -45,6 +44,50 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
             "mail-order-units-removed-subject"
         }
         Topic::Changed(OrderNotice::ReturnRejected) => return_rejected(w, order)?,
+        Topic::Changed(OrderNotice::AddressWanted) if order.lacks_address() => {
+            return placed(w, order);
+        }
+        // Another mail has taken the place of the first two, and the last needs none.
+        Topic::Changed(OrderNotice::AddressWanted)
+        | Topic::Entered(Status::ReturnRequested | Status::Confirmed) => return None,
+        Topic::Changed(OrderNotice::TotalChanged) => {
+            w.say("mail-order-total-changed");
+            ask_for_payment(w, order, "mail-order-reinstated-pay-by")?;
+            return Some("mail-order-total-changed-subject");
+        }
+        Topic::Changed(OrderNotice::Reminder) => {
+            w.say("mail-order-reminder");
+            ask_for_payment(w, order, "mail-order-reinstated-pay-by")?;
+            return Some("mail-order-reminder-subject");
+        }
+        Topic::Changed(OrderNotice::LateTransfer(capture)) => {
+            w.say_amount("mail-order-late-transfer", order.payment.capture(capture)?.amount);
+            refunds::write_way_back(w, order, capture);
+            "mail-order-refund-subject"
+        }
+        Topic::Changed(OrderNotice::RefundFailed(id)) => {
+            let refund = order.payment.extra.refunds.iter().find(|it| it.id == id);
+            w.say_amount(
+                "mail-order-refund-failed",
+                refund.filter(|_| order.payment.owed() > 0)?.amount,
+            );
+            w.say("mail-order-refund-again");
+            "mail-order-refund-failed-subject"
+        }
+        Topic::Changed(OrderNotice::Withdrawn(position)) => {
+            let statement = order.extra.withdrawals.get(usize::from(position))?;
+            withdrawal::acknowledge(
+                w,
+                order,
+                statement,
+                facts.signature.as_deref().unwrap_or_default(),
+            );
+            "mail-withdrawal-subject"
+        }
+        Topic::Changed(OrderNotice::WithdrawalRejected(at)) => {
+            withdrawal::reject(w, order, at)?;
+            "mail-withdrawal-rejected-subject"
+        }
     };
     w.items_if_none();
     w.link("mail-order-link");
@@ -121,12 +164,19 @@ fn confirmation(w: &mut Writer<'_>, facts: &OrderFacts) -> Subject {
     if let Some(expired) = &facts.replaces {
         w.say_with("mail-order-replaces", "expired", expired);
     }
+    if order.amount_due() != order.total {
+        w.say_amount("mail-order-accepted-amount", order.amount_due());
+    }
     w.say_time("mail-order-placed", order.ticket.now);
     w.prices();
     if let Some(address) = &facts.address {
         w.address(address);
     }
     if order.status == Status::Paid && order.needs_shipping() {
+        let parcel = || order.lines_left().filter(|line| !line.extra.no_shipping);
+        if parcel().any(|line| line.extra.ships_from != order.ships_from()) {
+            w.say("order-all-waits");
+        }
         w.say("mail-order-until-shipped");
     }
     let is_final = |line: &Line| line.extra.is_final_sale;
@@ -152,6 +202,7 @@ fn shipping(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     }
     w.say("mail-order-shipping");
     w.tracking();
+    w.items("mail-order-items", in_parcel);
     Some("mail-order-shipping-subject")
 }
 
@@ -167,7 +218,7 @@ fn delivered(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
         w.say("mail-order-delivered");
         "mail-order-delivered-subject"
     };
-    w.items_if_none();
+    w.items("mail-order-items", in_parcel);
     if order.lines.iter().any(|line| line.returnable_units() > 0) {
         w.say_time("mail-order-return-by", return_by);
         w.items("mail-order-not-returnable", final_units);
@@ -175,6 +226,10 @@ fn delivered(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
         w.say("mail-order-no-return");
     }
     Some(subject)
+}
+
+const fn in_parcel(line: &Line) -> u32 {
+    if line.extra.no_shipping { 0 } else { line.units_left() }
 }
 
 /// The units of a line that the customer has and cannot return.
@@ -202,6 +257,7 @@ fn canceled(w: &mut Writer<'_>, order: &Order) -> Subject {
     let is_own = order.reason == Some(EndReason::ByCustomer);
     w.say(if is_own { "mail-order-canceled-by-customer" } else { "mail-order-canceled" });
     w.items("mail-order-items", |line| line.quantity);
+    w.earlier_label();
     refunds::write_final(w, order);
     "mail-order-canceled-subject"
 }
@@ -222,6 +278,7 @@ fn address_changed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
         // The shipping fee depends on the country.
         w.prices();
     }
+    w.earlier_label();
     w.say("mail-order-address-check");
     Some("mail-order-address-changed-subject")
 }

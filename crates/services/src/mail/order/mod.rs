@@ -5,10 +5,12 @@
 //! is out of date is not sent.
 //!
 //! - `compose`: what each mail says; `refunds`: what it says about money that goes back
+//! - `withdrawal`: the acknowledgement of a withdrawal, and its rejection
 //! - `writer`: sentences, prices and addresses in the customer's language
 
 mod compose;
 mod refunds;
+mod withdrawal;
 mod writer;
 
 use std::sync::Arc;
@@ -47,6 +49,8 @@ pub(super) struct OrderFacts {
     pub(super) order: Order,
     /// Decrypted by the caller, if the mail shows it.
     pub(super) address: Option<DeliveryAddress>,
+    /// The name in a statement of withdrawal, decrypted likewise.
+    pub(super) signature: Option<String>,
     /// The name of the expired order that it reinstates.
     replaces: Option<String>,
     return_window_ms: i64,
@@ -62,6 +66,7 @@ impl OrderFacts {
         let name = |id| rows.get::<Order>(id).map_or_else(|| id.to_string(), |it| name_of(&it));
         Some(Self {
             address: None,
+            signature: None,
             products: order.lines.iter().filter_map(|line| rows.get(line.product)).collect(),
             replaces: order.extra.reinstates.map(name),
             return_window_ms: order

@@ -20,6 +20,7 @@ pub(super) fn write_partial(w: &mut Writer<'_>, order: &Order, id: RefundId) -> 
     let is_return = refund.reason == RefundReason::Returned;
     w.say(if is_return { "mail-order-returned-in-part" } else { "mail-order-refund" });
     w.say_amount(state, refund.amount);
+    write_way_back(w, order, refund.capture);
     write_tax(w, order, &[refund]);
     if let Some(note) = &refund.note {
         w.say_with("mail-order-reason", "reason", note);
@@ -35,8 +36,16 @@ pub(super) fn write_final(w: &mut Writer<'_>, order: &Order) {
             _ if order.total == 0 => "mail-order-was-free",
             (PaymentStatus::Confirming, _) => "mail-order-payment-unknown",
             (_, Status::PaymentFailed) => "mail-order-not-charged",
+            _ if w.may_have_transferred() => "mail-order-nothing-recorded",
             _ => "mail-order-not-paid",
         });
+        if w.may_have_transferred() {
+            w.say(if order.status == Status::Expired {
+                "order-transfer-expired"
+            } else {
+                "order-transfer-ended"
+            });
+        }
         return;
     }
     let all = listed(order);
@@ -63,11 +72,21 @@ pub(super) fn write_final(w: &mut Writer<'_>, order: &Order) {
             w.say_amount(id, amount);
         }
     }
+    if pending > 0 {
+        write_way_back(w, order, 0);
+    }
     write_tax(w, order, &last);
     let back: i64 = amounts.iter().map(|(_, amount)| (*amount).max(0)).sum();
     let fee = order.extra.shipping.amount;
     if fee > 0 && back + before >= order.total {
         w.say_amount("mail-order-refund-shipping", fee);
+    }
+}
+
+/// Says that money which came by transfer goes back by hand.
+pub(super) fn write_way_back(w: &mut Writer<'_>, order: &Order, capture: u32) {
+    if order.payment.capture(capture).is_some_and(|it| it.provider.is_none()) {
+        w.say("order-refund-by-transfer");
     }
 }
 

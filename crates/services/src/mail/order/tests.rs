@@ -71,6 +71,7 @@ fn facts(status: Status) -> OrderFacts {
     });
     let address = Some(serde_json::from_value(address).unwrap());
     OrderFacts {
+        signature: None,
         order,
         address,
         replaces: None,
@@ -214,6 +215,8 @@ Torstr. 1
 10119 Berlin
 Germany
 Phone: +49-30-123456
+
+Everything is sent in one parcel, so it all waits for the pre-order.
 
 We will write again when it is on its way. Until then, you can change the address or cancel the order.
 

@@ -55,6 +55,11 @@ impl<'a> Writer<'a> {
         self.say_with(id, "time", &self.locale.date_time(at.get(), &self.shop.zone));
     }
 
+    /// Like `say_time`, to the second.
+    pub(super) fn say_exact_time(&mut self, id: &str, at: Millis) {
+        self.say_with(id, "time", &self.locale.exact_date_time(at.get(), &self.shop.zone));
+    }
+
     /// Adds a message with a `$span` of time, in the largest unit that keeps it exact.
     pub(super) fn say_span(&mut self, id: &str, span_ms: i64) {
         self.say_with(id, "span", &self.locale.span(span_ms / 1_000));
@@ -80,6 +85,18 @@ impl<'a> Writer<'a> {
     pub(super) fn items_if_none(&mut self) {
         if !self.body.iter().any(|it| matches!(it, Block::Items { .. } | Block::Prices { .. })) {
             self.items("mail-order-items", Line::units_left);
+        }
+    }
+
+    /// Whether its buyer may have sent a transfer.
+    pub(super) const fn may_have_transferred(&self) -> bool {
+        self.shop.has_asked_for_transfer(self.order)
+    }
+
+    /// Warns that a parcel may follow a label from before the change.
+    pub(super) fn earlier_label(&mut self) {
+        if self.order.extra.had_label {
+            self.say("order-earlier-label");
         }
     }
 

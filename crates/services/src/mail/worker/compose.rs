@@ -1,5 +1,6 @@
 //! Builds the mail of an effect from the current rows.
 
+use firstcome_domain::effect::row::OrderNotice;
 use firstcome_domain::effect::{Effect, Mail, Notice, Work};
 use firstcome_domain::order::Status;
 use firstcome_domain::user::User;
@@ -98,6 +99,10 @@ impl MailWorker {
         if let Some(sealed) = facts.order.address.as_ref().filter(|_| topic.shows_address()) {
             let address = owner.key.open_address(sealed);
             facts.address = Some(address.ok_or(ComposeError::Failed("unreadable"))?);
+        }
+        if let Topic::Changed(OrderNotice::Withdrawn(position)) = topic {
+            let statement = facts.order.extra.withdrawals.get(usize::from(position));
+            facts.signature = statement.and_then(|it| owner.key.open_signature(&it.name));
         }
         let locale = locale_of(owner.account.language);
         facts.render(topic, recipient.to_owned(), locale, shop).ok_or(ComposeError::Obsolete)

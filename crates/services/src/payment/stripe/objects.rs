@@ -50,6 +50,7 @@ pub(super) struct Refund {
     amount: i64,
     status: Option<String>,
     failure_reason: Option<String>,
+    pending_reason: Option<String>,
     metadata: Metadata,
     pub(super) payment_intent: Option<Expandable<Intent>>,
 }
@@ -137,14 +138,18 @@ impl Refund {
             // Also `requires_action`: the buyer has to give their bank details first.
             _ => RefundStatus::Pending,
         };
-        let code = self.failure_reason.as_deref().or(self.status.as_deref());
+        let code = match status {
+            RefundStatus::Failed => self.failure_reason.as_deref().or(self.status.as_deref()),
+            RefundStatus::Pending => self.pending_reason.as_deref().filter(|it| *it == facts::HELD),
+            RefundStatus::Succeeded => None,
+        };
         let id = self.metadata.as_ref().and_then(|metadata| metadata.get("refund_id"));
         ChargeRefund {
             provider_ref: self.id.clone(),
             id: id.and_then(|id| id.parse().ok()),
             amount: self.amount,
             status,
-            failure_code: code.filter(|_| status == RefundStatus::Failed).map(plain_code),
+            failure_code: code.map(plain_code),
         }
     }
 

@@ -5,11 +5,18 @@ use firstcome_api_types::operation::Operation;
 use firstcome_i18n::{Locale, text};
 
 use crate::console::field::Kind::{
-    Flag, Given, Number, Password, Price, Scopes, Text, VariantOptions, Words,
+    Amount, Fixed, Flag, Given, Number, Password, Price, Scopes, Text, Time, VariantOptions, Words,
 };
 use crate::console::field::{Field, PRODUCT_DETAILS};
 
 const SHIPMENT: &[Field] = &[Field("tracking_no", Text), Field("carrier", Text)];
+
+const TRANSFER: &[Field] = &[
+    Field("reference", Text),
+    Field("amount", Amount),
+    Field("received_at", Time),
+    Field("accept_difference", Flag),
+];
 
 pub(super) struct Action {
     pub(super) operation: &'static Operation,
@@ -116,9 +123,41 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
             )
         },
         ["orders", _, "settlements"] => Action {
-            optional: &[Field("reference", Text)],
+            optional: TRANSFER,
             ..labelled(op::settle_order::OPERATION, text!(locale, "console-action-mark-as-paid"))
         },
+        ["orders", _, "settlements", "late"] => Action {
+            note: Some(text!(locale, "console-late-transfer-note")),
+            required: &[Field("late", Fixed(true))],
+            optional: TRANSFER,
+            ..labelled(op::settle_order::OPERATION, text!(locale, "console-late-transfer"))
+        },
+        ["orders", _, "withdrawal-decisions", "acceptance"] => Action {
+            note: Some(text!(locale, "console-withdrawal-accept-note")),
+            required: &[Field("accept", Fixed(true))],
+            optional: &[Field("reason", Text)],
+            ..labelled(op::decide_withdrawal::OPERATION, text!(locale, "console-withdrawal-accept"))
+        },
+        ["orders", _, "withdrawal-decisions", "shipped"] => Action {
+            note: Some(text!(locale, "console-withdrawal-shipped-note")),
+            required: &[Field("accept", Fixed(true)), Field("shipped", Fixed(true))],
+            ..labelled(
+                op::decide_withdrawal::OPERATION,
+                text!(locale, "console-withdrawal-shipped"),
+            )
+        },
+        ["orders", _, "withdrawal-decisions", "rejection"] => Action {
+            note: Some(text!(locale, "console-withdrawal-reject-note")),
+            required: &[Field("accept", Fixed(false)), Field("reason", Text)],
+            ..labelled(op::decide_withdrawal::OPERATION, text!(locale, "console-withdrawal-reject"))
+        },
+        ["sales", _, "refund-retries"] => Action {
+            optional: &[Field("reason", Text)],
+            ..labelled(op::retry_sale_refunds::OPERATION, text!(locale, "console-retry-refunds"))
+        },
+        ["messages", _, "stops"] => {
+            labelled(op::stop_message::OPERATION, text!(locale, "console-message-stop"))
+        }
         ["orders", _, "shipments"] => Action {
             optional: SHIPMENT,
             ..labelled(op::ship_order::OPERATION, text!(locale, "console-action-mark-as-shipped"))

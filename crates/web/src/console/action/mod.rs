@@ -1,6 +1,6 @@
 //! What the buttons of the console do. A form at `/console/PATH` is one operation, whose path it
 //! mirrors; `/removal` at its end stands for `DELETE`. A second form for the same operation ends
-//! in `/correction`, `/handover` or `/variant`. A field `variant` replaces the id in the path.
+//! in one more word, such as `/correction`. A field `variant` replaces the id in the path.
 
 mod list;
 

@@ -34,7 +34,7 @@ impl Field {
         let invalid = form::is_invalid(v, name);
         let keyboard = match self.1 {
             Kind::Percent => Some("decimal"),
-            Kind::Price if currency.is_some() => Some("decimal"),
+            Kind::Price | Kind::Amount if currency.is_some() => Some("decimal"),
             // The keypad of a phone has no minus sign.
             Kind::Number | Kind::NumberOr(_) if name != "delta" => Some("numeric"),
             _ => None,
@@ -60,9 +60,12 @@ impl Field {
         let words =
             |words: &[&str]| words.iter().map(|it| ((*it).to_owned(), word(v, it))).collect();
         let control = match self.1 {
-            Kind::Text | Kind::Number | Kind::Words | Kind::VariantOptions | Kind::Price => {
-                input("text", text, None)
-            }
+            Kind::Text
+            | Kind::Number
+            | Kind::Words
+            | Kind::VariantOptions
+            | Kind::Price
+            | Kind::Amount => input("text", text, None),
             Kind::TextOr(default) => input("text", text, Some(default(v))),
             Kind::Percent => {
                 let of_shop =
@@ -87,10 +90,10 @@ impl Field {
             Kind::Choice(list) => select(with_blank(list(v), text)),
             Kind::Pictures(kind) => return kind.input(v, name, &label, text),
             Kind::Scopes => return scope_boxes(v, &label),
-            Kind::Given => return html! {},
+            Kind::Given | Kind::Fixed(_) => return html! {},
         };
         let unit = match self.1 {
-            Kind::Price => currency,
+            Kind::Price | Kind::Amount => currency,
             Kind::Percent => Some("%"),
             Kind::Time => Some(v.shop.zone.name()),
             _ => None,

@@ -38,6 +38,8 @@ pub(super) enum Kind {
     NumberOr(&'static str),
     /// In the currency of the form, unless it names one.
     Price,
+    /// Typed like a price, and sent in minor units of the form's currency.
+    Amount,
     /// Typed in percent, sent in basis points.
     Percent,
     /// In the shop's zone.
@@ -56,6 +58,8 @@ pub(super) enum Kind {
     Pictures(pictures::Kind),
     /// What an API key may do.
     Scopes,
+    /// Always this yes or no, without an input.
+    Fixed(bool),
     /// The page makes the input itself.
     Given,
 }
@@ -176,6 +180,7 @@ impl Field {
             Kind::Scopes => scopes().filter(|scope| v.form().contains_key(*scope)).collect(),
             Kind::Pictures(kind) => kind.entered(v, name).map_err(|error| why(v, &error))?,
             Kind::Password => v.form().get(name).filter(|it| !it.is_empty()).cloned().into(),
+            Kind::Fixed(flag) => flag.into(),
             _ if text.is_empty() => Value::Null,
             Kind::Pick(values) if !values.contains(&text) => return Err(text!(v, "field-choice")),
             Kind::Text
@@ -202,6 +207,17 @@ impl Field {
             }
             Kind::Time => rfc3339::format(local_time::entered(v, name)?).into(),
             Kind::Price => json!(decimal::price(v, text, currency)?),
+            Kind::Amount => {
+                let price = decimal::price(v, text, currency)?;
+                if currency.is_some_and(|it| it != price.currency) {
+                    return Err(text!(
+                        v,
+                        "console-refund-invalid-amount",
+                        example = decimal::example(currency.unwrap_or_default())
+                    ));
+                }
+                price.amount.into()
+            }
             Kind::Percent => decimal::percent(v, text)?.into(),
         })
     }

@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use super::plan::{PAY_UNIT, PAY_WITHIN, draw_seconds, row_fields};
 use crate::console::field::Kind::{Number, Paragraphs, Price, Text, Time};
 use crate::console::field::{Field, IMAGES};
-use crate::console::{admission, pictures};
+use crate::console::{admission, consequence, pictures};
 use crate::form::{count_input, error, hidden, is_invalid, new_key};
 use crate::visit::Visit;
 use crate::words::word;
@@ -95,6 +95,7 @@ fn form(v: &Visit, key: &str, value: &dyn Fn(&str) -> String) -> Markup {
                 div.fields { (admission::inputs(v)) }
                 div.fields { (input(PAY_WITHIN, false)) (input(PAY_UNIT, false)) }
                 p.hint { (text!(v, "console-pay-within-default", time = v.locale.span(v.shop.pay_within_seconds), draw = v.locale.span(draw_seconds(v)))) }
+                @if let Some(note) = consequence::transfer_time(v, None) { p.waiting { (note) } }
             }
             button { (text!(v, "console-drop-create")) }
         }

@@ -12,7 +12,7 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::{Map, Value, json};
 
-use super::field::Kind::{Choice, Paragraphs, Pictures, Text, TextOr};
+use super::field::Kind::{Choice, Flag, Paragraphs, Pictures, Text, TextOr};
 use super::field::{Field, TAX_RATE};
 use super::{audience, choices, consequence, pictures, redisplay, require_staff, titled};
 use crate::error::PageError;
@@ -48,6 +48,7 @@ const PAGES: &[Field] = &[
     Field("pages.terms", Paragraphs),
     Field("pages.privacy", Paragraphs),
     Field("pages.returns", Paragraphs),
+    Field("withdrawal", Flag),
 ];
 
 /// The request fields that the form sends.
@@ -66,6 +67,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let line = audience::of_shop(v, |_| true).await?;
     let body = html! {
         @if v.query_param("saved").is_some() { p.won role="status" { (text!(v, "console-shop-saved")) } }
+        @if let Some(note) = consequence::transfer_time(v, None) { p.waiting { (note) } }
         (shop_form(v, &shop, &version, line))
     };
     Ok(titled(&word(v, "shop"), &body))

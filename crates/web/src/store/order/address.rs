@@ -128,11 +128,7 @@ pub(in crate::store) async fn set(v: &Visit, id: &str) -> Result<Page, PageError
 async fn send(v: &Visit, id: &str) -> Result<(), PageError> {
     let saves = form::flag(v, "save").map_err(|why| form::invalid(v, "save", why))?;
     let address_id = v.optional_form_value("address_id");
-    let mut address = address_id.is_none().then(|| address_form::complete(v)).transpose()?;
-    // A correction that names no country keeps the order's.
-    if let Some(address) = address.as_mut().filter(|it| it.country.is_none()) {
-        address.country = load(v, id).await?.address.and_then(|it| it.country);
-    }
+    let address = address_id.is_none().then(|| address_form::complete(v)).transpose()?;
     let body = OrderAddress { address_id, address };
     v.submit(op::set_order_address(id, &body)).await?;
     if let Some(address) = body.address {

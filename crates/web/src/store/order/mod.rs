@@ -7,6 +7,7 @@ mod returns;
 mod status;
 pub(super) mod steps;
 pub(super) mod summary;
+pub(super) mod withdrawal;
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::money::MoneyBody;
@@ -17,9 +18,10 @@ use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
 
-use super::checkout;
+use super::{checkout, name, terms};
 use crate::error::PageError;
 use crate::format::{money, time};
+use crate::order_lines::{has_parcel, units_left};
 use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
 use crate::url;
@@ -30,10 +32,6 @@ const REFRESH_SECONDS: u32 = 3;
 
 async fn load(v: &Visit, id: &str) -> Result<OrderBody, PageError> {
     v.send(op::get_order(id)).await
-}
-
-fn has_parcel(order: &OrderBody) -> bool {
-    order.lines.iter().any(|line| !line.no_shipping)
 }
 
 fn is_unshipped(order: &OrderBody) -> bool {
@@ -114,6 +112,12 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         None
     };
     let steps = steps::buttons(v, order).await?;
+    let parcel = order
+        .lines
+        .iter()
+        .filter(|it| !it.no_shipping && units_left(it) > 0 && is_unshipped(order));
+    let waits = terms::all_waits(v, parcel.map(|it| it.ships_from.as_deref()).collect()).await?;
+    let name = name::request(v, order).await;
     let title = status::title(v, order);
     let body = html! {
         h1 { (title) }
@@ -127,11 +131,14 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         @if is_confirming {
             p.won data-again=(REFRESH_SECONDS) { (text!(v, "order-confirming-hint")) }
         }
+        (withdrawal::section(v, order))
         (status::details(v, order))
+        (name)
         // What the buyer has to do, or to read, comes first.
         @let is_address_first = order.address_required || refusal.is_some();
         @if is_address_first { (address) }
         (summary::table(v, order))
+        (waits)
         @if let Some(payment) = payment { div.pay { (payment) } }
         @if receipt::exists(order) {
             p { a href={ (url::order(&order.id)) "/receipt" } { (text!(v, "receipt-title")) } }

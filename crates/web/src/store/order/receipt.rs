@@ -7,11 +7,12 @@ use maud::html;
 
 use super::{has_parcel, load, refunds, summary};
 use crate::error::PageError;
-use crate::format::{address_lines, time};
+use crate::format::{address_lines, money, time};
 use crate::page::Page;
 use crate::store::legal;
 use crate::url;
 use crate::visit::Visit;
+use crate::words::word;
 
 /// Whether the order was ever paid. Feature level 1 does not always record when.
 pub(super) fn exists(order: &OrderBody) -> bool {
@@ -45,6 +46,12 @@ pub(in crate::store) async fn show(v: &Visit, id: &str) -> Result<Page, PageErro
                 div { dt { (text!(v, "receipt-number")) } dd { (order.name()) } }
                 div { dt { (text!(v, "receipt-ordered")) } dd { (time(v, &order.placed_at)) } }
                 @if let Some(at) = &order.paid_at { div { dt { (text!(v, "receipt-paid")) } dd { (time(v, at)) } } }
+                @if let Some(paid) = order.payment.captures.first().filter(|it| it.amount != order.total) {
+                    div { dt { (text!(v, "receipt-amount-paid")) } dd { (money(v, &paid.amount)) } }
+                }
+                @if let Some(country) = &order.tax_country {
+                    div { dt { (word(v, "tax_country")) } dd { (v.locale.country(country)) } }
+                }
             }
             div.pair {
                 section { h2 { (text!(v, "receipt-seller")) } (legal::seller(v, order.seller.as_deref().unwrap_or(&v.shop.details.seller))) }

@@ -19,6 +19,9 @@ pub(super) fn section(v: &Visit, payment: &PaymentBody) -> Markup {
                     (row(v, refund))
                 }
             }
+            @if payment.captures.iter().any(|it| it.outside) && payment.refunds.iter().any(|it| it.status == RefundProgress::Pending) {
+                p.hint { (text!(v, "order-refund-by-transfer")) }
+            }
         }
     }
 }
@@ -51,6 +54,8 @@ fn is_made_up_for(payment: &PaymentBody, position: usize, failed: &RefundBody) -
 
 /// Without a text by staff, the API gives a code, which says no more than the order's status.
 fn is_written_by_staff(reason: &str) -> bool {
-    use RefundReason::{AtProvider, Canceled, Granted, Returned, Unwanted};
-    [Canceled, Returned, Unwanted, AtProvider, Granted].iter().all(|code| code.as_str() != reason)
+    use RefundReason::{AtProvider, Canceled, Granted, Returned, Unwanted, Withdrawn};
+    [Canceled, Returned, Unwanted, AtProvider, Granted, Withdrawn]
+        .iter()
+        .all(|code| code.as_str() != reason)
 }

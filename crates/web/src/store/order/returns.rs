@@ -1,7 +1,7 @@
-//! The buyer's choice of which units of an order to return.
+//! The buyer's choice of which units of an order go back.
 
 use firstcome_api_types::op;
-use firstcome_api_types::order::{LineBody, NewReturn, OrderBody};
+use firstcome_api_types::order::{NewLine, OrderBody};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -14,18 +14,19 @@ use crate::visit::Visit;
 /// Whether there is more than one unit to choose from.
 pub(super) fn has_choice(v: &Visit, order: &OrderBody) -> bool {
     v.shop.offers_field(op::return_order::OPERATION, "lines")
-        && order.lines.iter().map(returnable).sum::<u32>() > 1
+        && returnable(order).iter().sum::<u32>() > 1
 }
 
-const fn returnable(line: &LineBody) -> u32 {
-    if line.returnable { units_left(line) } else { 0 }
+/// The units of each line that can be returned.
+pub(super) fn returnable(order: &OrderBody) -> Vec<u32> {
+    order.lines.iter().map(|line| if line.returnable { units_left(line) } else { 0 }).collect()
 }
 
-/// A quantity selector for each line. By default, everything is returned.
-pub(super) fn inputs(v: &Visit, order: &OrderBody) -> Markup {
+/// A quantity selector for each line. By default, `all` of its units go back.
+pub(super) fn inputs(v: &Visit, order: &OrderBody, all: &[u32]) -> Markup {
     html! {
-        @for (position, line) in order.lines.iter().enumerate().filter(|(_, it)| returnable(it) > 0) {
-            @let (name, most) = (format!("units{position}"), returnable(line));
+        @for (position, (line, &most)) in order.lines.iter().zip(all).enumerate().filter(|(_, it)| *it.1 > 0) {
+            @let name = format!("units{position}");
             @let chosen = v.form_value(&name).parse().ok().filter(|it| *it <= most).unwrap_or(most);
             label { (text!(v, "order-return-units", name = format!("{} × {most}", line.full_name()), price = money(v, &line.unit_price)))
                 select name=(name) aria-invalid=[form::is_invalid(v, &name)] {
@@ -37,10 +38,13 @@ pub(super) fn inputs(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// The request for the chosen units. A form without the selectors returns everything.
-pub(super) fn entered(v: &Visit, order: &OrderBody) -> Result<NewReturn, PageError> {
-    let all: Vec<_> = order.lines.iter().map(returnable).collect();
-    let (mut units, mut errors) = (all.clone(), Errors::default());
+/// The chosen units; `None` for `all` of them, as with a form without the selectors.
+pub(super) fn entered(
+    v: &Visit,
+    order: &OrderBody,
+    all: &[u32],
+) -> Result<Option<Vec<NewLine>>, PageError> {
+    let (mut units, mut errors) = (all.to_vec(), Errors::default());
     for (position, count) in units.iter_mut().enumerate() {
         if v.form().contains_key(&format!("units{position}")) {
             let read = form::count(v, v.form_value(&format!("units{position}")), 0..=*count);
@@ -51,5 +55,5 @@ pub(super) fn entered(v: &Visit, order: &OrderBody) -> Result<NewReturn, PageErr
         errors.add("units", text!(v, "order-return-nothing"));
     }
     errors.finish(v)?;
-    Ok(NewReturn { lines: (units != all).then(|| named(order, &units)) })
+    Ok((units != all).then(|| named(order, &units)))
 }

@@ -1,7 +1,7 @@
 //! An order's status in words. A status that a timer assumed is never stated as a fact.
 
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::words::{OrderEnd, OrderStatus};
+use firstcome_api_types::words::{OrderConcern, OrderEnd, OrderStatus};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -48,7 +48,7 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
 pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
     let has_parcel = has_parcel(order);
     html! {
-        @if order.status == OrderStatus::Paid {
+        @if order.status == OrderStatus::Paid && !order.attention.contains(&OrderConcern::Withdrawal) {
             div.won {
                 p { strong { (text!(v, "order-thanks")) } }
                 @if has_parcel { p { (text!(v, "order-thanks-parcel")) } }
@@ -59,6 +59,15 @@ pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
         }
         @if order.reason == Some(OrderEnd::ByStaff) && order.status == OrderStatus::Canceled {
             p { (text!(v, "order-canceled-by-staff")) }
+        }
+        @if may_have_transferred(v, order) {
+            p.waiting {
+                @if order.status == OrderStatus::Expired { (text!(v, "order-transfer-expired")) }
+                @else { (text!(v, "order-transfer-ended")) }
+            }
+        }
+        @if order.changed_after_label && matches!(order.status, OrderStatus::Paid | OrderStatus::Canceled) {
+            p.waiting { (text!(v, "order-earlier-label")) }
         }
         @if let Some(id) = &order.reinstated_as {
             p.won { (text!(v, "order-reinstated")) " " a href=(url::order(id)) { (text!(v, "order-go-to-new")) } }
@@ -83,4 +92,15 @@ pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
             p { (fill(&text!(v, "order-returnable-until", time = SLOT), &time(v, until))) }
         }
     }
+}
+
+/// Whether an order has ended unpaid, while a transfer may be on its way.
+fn may_have_transferred(v: &Visit, order: &OrderBody) -> bool {
+    let is_offered = v.shop.details.payment_instructions.is_some() && order.total.amount > 0;
+    matches!(
+        order.status,
+        OrderStatus::Expired | OrderStatus::Canceled | OrderStatus::PaymentFailed
+    ) && (order.transfer_asked || is_offered)
+        && order.payment.captures.is_empty()
+        && order.reinstated_as.is_none()
 }

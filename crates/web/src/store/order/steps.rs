@@ -2,14 +2,14 @@
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
-use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::order::{NewReturn, OrderBody};
 use firstcome_api_types::words::OrderStatus;
 use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
 
-use super::{has_parcel, is_confirming, is_unshipped, load, returns};
+use super::{has_parcel, is_confirming, is_unshipped, load, returns, withdrawal};
 use crate::error::PageError;
 use crate::form::hidden;
 use crate::format::{money, time};
@@ -127,16 +127,22 @@ async fn why_bound(v: &Visit, order: &OrderBody) -> Result<Option<Markup>, PageE
 /// A button for each step that can be taken now.
 pub(super) async fn buttons(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let bound = why_bound(v, order).await?;
-    let is_offered =
-        |step: &Step| step.is_offered(order) && (*step != Step::Cancel || bound.is_none());
+    // With the withdrawal function, the buyer's report only confirms what a timer has assumed.
+    let keeps_window = withdrawal::applies(v, order);
+    let is_offered = |step: &Step| {
+        step.is_offered(order)
+            && (*step != Step::Cancel || bound.is_none())
+            && (*step != Step::Receive || !keeps_window || order.status_assumed)
+    };
     Ok(html! {
         div.steps {
             @for step in Step::ALL.into_iter().filter(is_offered) {
                 (step.form(order, &html! { button.quiet { (step.label(v, order)) } }))
             }
+            (withdrawal::button(v, order))
         }
         @if let Some(why) = &bound { p.hint data-code="not_cancelable" { (why) } }
-        @if Step::Receive.is_offered(order) && Step::Return.is_offered(order) {
+        @if Step::Receive.is_offered(order) && Step::Return.is_offered(order) && !keeps_window {
             p.hint { (text!(v, "order-receive-hint", button = Step::Receive.label(v, order))) }
         }
     })
@@ -152,13 +158,13 @@ pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Pa
         Step::Receive => op::confirm_order(id),
         Step::Return => {
             let order = load(v, id).await?;
-            match returns::entered(v, &order) {
+            match returns::entered(v, &order, &returns::returnable(&order)) {
                 Err(PageError::Refused(problem)) if step.is_offered(&order) => {
                     v.mark(&problem);
                     return Ok(question(v, &order, step, Some(&problem)));
                 }
                 // If no return is possible, the API says so.
-                units => op::return_order(id, &units.unwrap_or_default()),
+                lines => op::return_order(id, &NewReturn { lines: lines.unwrap_or_default() }),
             }
         }
         Step::WithdrawReturn => op::withdraw_return(id),
@@ -202,7 +208,7 @@ fn question(v: &Visit, order: &OrderBody, step: Step, problem: Option<&Problem>)
     };
     let content = html! {
         (hidden("confirmed", "true"))
-        @if has_choice { (returns::inputs(v, order)) }
+        @if has_choice { (returns::inputs(v, order, &returns::returnable(order))) }
         @else { ul { @for line in given_up { li { (line.full_name()) " × " (units_left(line)) } } } }
         @for line in kept { p { (text!(v, "confirm-return-kept", name = line.full_name())) } }
         @if !is_return { p { (text!(v, "confirm-cancel-final")) } }

@@ -28,7 +28,7 @@ pub(crate) fn contents() -> Vec<Content> {
 }
 
 /// The way a notice gets its id is format, too.
-fn mailing(content: Content) -> Mailing {
+pub(super) fn mailing(content: Content) -> Mailing {
     Mailing {
         id: content.notice_id(POOL),
         target: POOL,

@@ -1,9 +1,98 @@
 //! The values that feature level 4 added.
 
 use firstcome_domain::connection::Service;
-use firstcome_domain::effect::row::AdminNotice;
+use firstcome_domain::effect::row::{AdminNotice, OrderNotice};
+use firstcome_domain::event::OrderEvent;
+use firstcome_domain::id::RefundId;
+use firstcome_domain::mailing::{Audience, Content, Mailing};
+use firstcome_domain::order::statement::{Verdict, Withdrawal, WithdrawalEffect};
 
 use super::*;
+
+pub(crate) fn contents() -> Vec<Content> {
+    let (to, subject, text) = (Audience::CalledOff, "Late".into(), "Sorry".into());
+    vec![Content::Stopped { to, subject, text }, Content::RefundRetry]
+}
+
+pub(crate) fn refusals() -> Vec<Refusal> {
+    vec![
+        Refusal::AmountDiffers { total: money(222) },
+        Refusal::WithdrawalOff,
+        Refusal::NothingToWithdraw,
+        Refusal::WithdrawalOpen,
+        Refusal::MessageSent,
+    ]
+}
+
+pub(crate) fn order_events() -> Vec<OrderEvent> {
+    let lines = vec![EventLine { pool: PoolId::Sale(SALE), quantity: 2, unit_price: 223 }];
+    vec![
+        OrderEvent::Withdrawn(lines, WithdrawalEffect::Refunded),
+        OrderEvent::WithdrawalDecided(true),
+        OrderEvent::LabelOutdated,
+    ]
+}
+
+pub(crate) fn order_notices() -> Vec<OrderNotice> {
+    vec![
+        OrderNotice::AddressWanted,
+        OrderNotice::TotalChanged,
+        OrderNotice::Reminder,
+        OrderNotice::LateTransfer(224),
+        OrderNotice::RefundFailed(RefundId::new(225)),
+        OrderNotice::Withdrawn(226),
+        OrderNotice::WithdrawalRejected(Millis::new(227)),
+    ]
+}
+
+fn add_orders(all: &mut Values) {
+    let (labels, reminder, transaction) = order_rows();
+    add_row(all, &labels);
+    add_row(all, &reminder);
+    add_row(all, &transaction);
+    for (position, content) in contents().into_iter().enumerate() {
+        add(
+            all,
+            format!("mailings.level4.{position}"),
+            &Mailing { content, ..level3::mailing(Content::Terms) },
+        );
+    }
+    let mut order = order();
+    let verdict =
+        Verdict { at: Millis::new(228), is_accepted: true, reason: Some("agreed".into()) };
+    let extra = &mut order.extra;
+    extra.withdrawals.push(Withdrawal {
+        at: Millis::new(229),
+        name: Sealed(vec![230; 40]),
+        units: vec![(PoolId::Sale(SALE), 231)],
+        effect: WithdrawalEffect::WithStaff,
+        refund: 232,
+        verdict: Some(verdict),
+    });
+    (extra.tax_country, extra.is_transfer_asked, extra.offers_withdrawal) =
+        (Some(country()), true, true);
+    (extra.left_without_parcel, extra.is_reopened, extra.had_label) = (true, true, true);
+    (extra.is_label_outdated, extra.is_listed_by_call_off) = (true, true);
+    let line = &mut order.lines[0].extra;
+    (line.outlasts_call_off, line.withdrawn_quantity, line.is_return_granted) = (true, 233, true);
+    order.payment.extra.difference = -234;
+    order.payment.extra.received.push((235, Millis::new(236)));
+    add(all, "orders.withdrawn", &order);
+    let mut profile = profile();
+    profile.withdrawal = true;
+    add(all, "shop.withdrawal", &firstcome_domain::shop::Shop { profile, ..Default::default() });
+    for (position, change) in order_notices().into_iter().enumerate() {
+        let notice = Notice::OrderChanged { order: ORDER, change };
+        add(
+            all,
+            format!("effects.orders.{position}"),
+            &effect(Work::Mail(Mail::Notice { user: USER, notice })),
+        );
+    }
+    let changed = |what| Event::OrderChanged { order: ORDER, status: Status::Paid, what };
+    add_facts(all, order_events().into_iter().map(changed).collect());
+    add_outcomes(all, "level4.", Vec::new(), refusals());
+}
 
 /// Every value with its name, encoded.
 pub(crate) fn all() -> Values {
@@ -21,8 +110,9 @@ pub(crate) fn all() -> Values {
         let mail = effect(Work::Mail(Mail::Notice { user: USER, notice }));
         add(all, format!("effects.admins.{position}"), &mail);
     }
+    add_orders(all);
     add_actions(all, "level4.", level_4_actions());
-    for kind in [Kind::Connection, Kind::Invitation] {
+    for kind in [Kind::Connection, Kind::Invitation, Kind::Message] {
         add(all, format!("refused.{kind:?}"), &Outcome::Refused(Refusal::NotFound(kind)));
     }
     values

@@ -173,6 +173,7 @@ pub(crate) fn full_order() -> Order {
         open_at: vec![Provider::Toss],
         refusals: vec![(Provider::Stripe, Unpayable::AmountTooLarge)],
         granted: 72,
+        ..PaymentExtra::default()
     };
     order
 }

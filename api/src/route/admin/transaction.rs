@@ -1,0 +1,127 @@
+//! Staff: every payment and refund as a CSV file.
+//!
+//! Transactions are stored from feature level 4 on. Earlier ones are rebuilt from their orders, and
+//! come first.
+
+use firstcome_api_types::{op, rfc3339};
+use firstcome_domain::kernel::currency::format_price;
+use firstcome_domain::order::OrderNumber;
+use firstcome_domain::payment::Provider;
+use firstcome_domain::revenue::Transaction;
+use firstcome_domain::{Millis, Revision, View as _};
+use firstcome_storage::query::{Direction, OrderCursor, OrderFilter, ReadView};
+
+use super::export::{EXPORT, PAGE_ROWS, cut_off, file};
+use super::revenue::{day_in, zone_of};
+use crate::openapi::spec::{Form, parameter};
+use crate::pipeline::call::Call;
+use crate::problem::Problem;
+use crate::request::sheet::{optional, text};
+use crate::response::success::ApiResponse;
+use crate::route::table::routes;
+
+const COLUMNS: [&str; 12] = [
+    "at",
+    "day",
+    "kind",
+    "order_id",
+    "amount",
+    "tax",
+    "currency",
+    "order_number",
+    "tax_country",
+    "provider",
+    "refund_id",
+    "test",
+];
+
+routes! {
+    with { ..EXPORT }
+
+    /// Returns each payment and refund as a CSV file, in the order in which they were recorded. Money
+    /// that goes back is negative. In production, sandbox orders are left out.
+    export_transactions {
+        query: &[
+            parameter("after", Form::Instant, "Only those at this instant or later."),
+            parameter("before", Form::Instant, "Only those earlier than this instant."),
+        ],
+    } => export;
+}
+
+/// Where a page begins.
+#[derive(Clone, Copy)]
+enum Place {
+    Rebuilt(Option<OrderCursor>),
+    Stored((Revision, u16)),
+}
+
+const FIRST: (Revision, u16) = (Revision::new(0), 0);
+
+async fn export(call: Call) -> Result<ApiResponse, Problem> {
+    let (after, before) = (call.query.instant("after")?, call.query.instant("before")?);
+    let first = call.read(|view| view.rows::<Transaction>(FIRST, 1).pop()).await?.value;
+    let stored_from = first.map_or_else(|| call.now(), |it| it.stamp.now);
+    let is_production = call.app.options.production;
+    let is_wanted = move |it: &&Transaction| {
+        after.is_none_or(|at| at <= it.at)
+            && before.is_none_or(|at| it.at < at)
+            && !(is_production && it.is_test)
+    };
+    file(call, COLUMNS.to_vec(), move |call, until, place, sheet| {
+        let place = place.unwrap_or(Place::Rebuilt(None));
+        let read = call.read_applied(|view| (page(view, place, stored_from, until), zone_of(view)));
+        let ((rows, next), zone) = read.map_err(|problem| cut_off(&problem))?.value;
+        for it in rows.iter().filter(is_wanted) {
+            let currency = it.currency.as_str();
+            let plain = |amount: i64| {
+                let sign = if amount < 0 { "-" } else { "" };
+                text(&format_args!(
+                    "{sign}{}",
+                    format_price(amount.saturating_abs(), currency).trim_end_matches(currency)
+                ))
+            };
+            sheet.line_with_numbers([
+                text(&rfc3339::format(it.at)),
+                optional(day_in(&zone, it.at)),
+                it.kind.as_str().into(),
+                text(&it.order),
+                plain(it.amount),
+                plain(it.tax),
+                text(&currency),
+                optional(it.number.map(|(ticket, position)| OrderNumber { ticket, position })),
+                optional(it.tax_country.as_ref().map(|it| it.as_str().to_owned())),
+                it.provider.map_or("outside", Provider::as_str).into(),
+                optional(it.refund),
+                text(&it.is_test),
+            ])?;
+        }
+        Ok(next)
+    })
+    .await
+}
+
+fn page(
+    view: &ReadView,
+    place: Place,
+    stored_from: Millis,
+    until: Revision,
+) -> (Vec<Transaction>, Option<Place>) {
+    match place {
+        Place::Rebuilt(after) => {
+            let filter = OrderFilter { placed_before: Some(stored_from), ..OrderFilter::default() };
+            let page = view.orders(filter, Direction::Ascending, after, PAGE_ROWS);
+            let rows = page.items.iter().flat_map(|order| Transaction::rebuilt(order, stored_from));
+            (
+                rows.collect(),
+                Some(page.next.map_or(Place::Stored(FIRST), |next| Place::Rebuilt(Some(next)))),
+            )
+        }
+        Place::Stored(first) => {
+            let mut rows = view.rows::<Transaction>(first, PAGE_ROWS + 1);
+            rows.retain(|it| it.stamp.revision <= until);
+            let next =
+                rows.get(PAGE_ROWS).map(|it| Place::Stored((it.stamp.revision, it.position)));
+            (rows.iter().take(PAGE_ROWS).map(|it| (**it).clone()).collect(), next)
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! Withdrawal from the contract, for each row of its table.
+
+use super::lines::listed;
+use super::*;
+
+async fn offering() -> Shop {
+    let shop = Shop::start().await;
+    shop.set_profile(json!({ "withdrawal": true, "url": "https://shop.example" })).await;
+    shop
+}
+
+impl Person<'_> {
+    /// Withdraws from all of an order, and returns the effect and the one mail that follows.
+    async fn withdraw(&self, order: &Value) -> (Value, Mail) {
+        self.mails().await;
+        let mut statement =
+            self.act(order, "/withdrawals", json!({ "name": "Ann <Lee>" })).await.is(201);
+        assert!(statement["object"] == "withdrawal" && statement["received_at"].is_string());
+        let mail =
+            self.mail().await.says(&["I, Ann <Lee>, withdraw", "We received this statement on"]);
+        (statement["effect"].take(), mail)
+    }
+}
+
+async fn decide(shop: &Shop, order: &Value, body: Value) -> Reply {
+    shop.act(ORDERS, order, "/withdrawal-decisions", body).await
+}
+
+#[tokio::test]
+async fn a_statement_takes_effect_at_once_where_that_needs_no_judgement() {
+    let shop = offering().await;
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({ "cancel_until": shop.site.instant(-1) })).await;
+    let two = [line_of(&lamp, 2)];
+    let unpaid = ann.order(&two).await;
+    let paid = ann.buy(&two).await;
+    ann.mail().await.says(&["https://shop.example/withdrawal"]);
+    let shipped = ann.buy(&two).await;
+    for step in ["/shipments", "/deliveries"] {
+        shop.act(ORDERS, &shipped, step, json!({})).await.is(201);
+    }
+    assert_eq!(ann.act(&shipped, "/receptions", json!({})).await.is(201)["status"], "delivered");
+
+    for (order, effect, status, back) in [
+        (&unpaid, "canceled", "canceled", 0),
+        (&paid, "refunded", "canceled", 30_000),
+        (&shipped, "return_requested", "return_requested", 0),
+    ] {
+        let (found, mail) = ann.withdraw(order).await;
+        mail.says(&["2 x Lamp"]);
+        assert_eq!((found, refunded(&shop, order).await), (json!(effect), back));
+        let statements = json!([{ "effect": effect, "name": "Ann <Lee>" }]);
+        has(
+            &ann.get("/v1/orders", order).await,
+            &json!({ "status": status, "withdrawals": statements }),
+        );
+    }
+    has(&shop.stock(&lamp).await, &json!({ "available": 8 }));
+    ann.act(&paid, "/withdrawals", json!({ "name": "Ann" }))
+        .await
+        .is_problem(409, "nothing_to_withdraw");
+    let events = shop.get("/v1/admin/events?limit=100").await.to_string();
+    assert_eq!((events.matches("order.withdrawn").count(), events.contains("Ann")), (3, false));
+}
+
+#[tokio::test]
+async fn anything_else_holds_the_order_until_staff_decide() {
+    let shop = offering().await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let custom = shop.lamp(json!({ "returnable": false })).await;
+    let one = [line_of(&lamp, 1)];
+    let (old, labeled, gone) = (ann.buy(&one).await, ann.buy(&one).await, ann.buy(&one).await);
+    for step in ["/shipments", "/deliveries"] {
+        shop.act(ORDERS, &old, step, json!({})).await.is(201);
+    }
+    shop.table("parcels?reason=courier").await;
+    advance(&shop.site, 15 * DAY).await;
+    has_status(&shop, &old, "confirmed").await;
+    let made = ann.buy(&[line_of(&custom, 1)]).await;
+    decide(&shop, &made, json!({ "accept": true })).await.is_problem(409, "wrong_status");
+    for order in [&old, &labeled, &gone, &made] {
+        let (effect, mail) = ann.withdraw(order).await;
+        mail.says(&["write to you with our decision"]);
+        assert_eq!(effect, "with_staff");
+    }
+    assert_eq!(listed(&shop, "attention=withdrawal").await.len(), 4);
+    shop.act(ORDERS, &made, "/shipments", json!({})).await.is_problem(409, "withdrawal_open");
+    assert_eq!(shop.table("parcels?reason=courier").await, json!([]));
+
+    is_invalid(&decide(&shop, &made, json!({ "accept": false })).await, "/reason", "required");
+    let rejection = json!({ "accept": false, "reason": "It is made to measure." });
+    decide(&shop, &made, rejection).await.is(201);
+    ann.mail().await.says(&["was declined", "It is made to measure."]);
+    shop.act(ORDERS, &made, "/shipments", json!({})).await.is(201);
+    for (order, shipped, status) in [
+        (&old, false, "return_requested"),
+        (&labeled, false, "canceled"),
+        (&gone, true, "return_requested"),
+    ] {
+        ann.mails().await;
+        assert_eq!(
+            decide(&shop, order, json!({ "accept": true, "shipped": shipped })).await.is(201)["status"],
+            status
+        );
+        ann.mail().await;
+    }
+    shop.act(ORDERS, &old, "/return-receipts", json!({ "restock": true })).await.is(201);
+    assert_eq!((refunded(&shop, &old).await, refunded(&shop, &labeled).await), (15_000, 15_000));
+    assert!(listed(&shop, "attention=withdrawal").await.is_empty());
+}
+
+#[tokio::test]
+async fn an_order_keeps_the_function_and_a_wrong_statement_changes_nothing() {
+    let shop = Shop::start().await;
+    let (ann, bo, lamp) =
+        (shop.person("ann").await, shop.person("bo").await, shop.lamp(json!({})).await);
+    let asks =
+        async || shop.get("/v1/admin/checklist").await.to_string().contains("withdrawal=true");
+    let before = ann.buy(&[line_of(&lamp, 1)]).await;
+    assert!(!asks().await);
+    shop.set_profile(json!({ "country": "DE" })).await;
+    assert!(asks().await);
+    shop.set_profile(json!({ "withdrawal": true })).await;
+    assert!(!asks().await);
+    let order = ann.buy(&[line_of(&lamp, 2)]).await;
+    shop.set_profile(json!({ "withdrawal": false })).await;
+    let say = async |body: Value| ann.act(&order, "/withdrawals", body).await;
+    ann.act(&before, "/withdrawals", json!({ "name": "Ann" }))
+        .await
+        .is_problem(409, "withdrawal_off");
+    bo.act(&order, "/withdrawals", json!({ "name": "Bo" })).await.is_problem(404, "not_found");
+
+    let other = shop.site.product("Ticket", 1).await;
+    for (body, pointer) in [
+        (json!({}), "/name"),
+        (json!({ "name": " " }), "/name"),
+        (json!({ "name": "A\r\nBcc: eve@example.com" }), "/name"),
+        (json!({ "name": "a".repeat(101) }), "/name"),
+        (json!({ "name": "Ann", "lines": [] }), "/lines"),
+        (json!({ "name": "Ann", "lines": [line_of(&lamp, 3)] }), "/lines"),
+        (json!({ "name": "Ann", "lines": [line_of(&other, 1)] }), "/lines/0"),
+    ] {
+        assert_eq!(
+            say(body).await.is_problem(422, "validation_failed")["errors"][0]["pointer"],
+            pointer
+        );
+    }
+    let part = say(json!({ "name": "Ann", "lines": [line_of(&lamp, 1)] })).await.is(201);
+    has(
+        &part,
+        &json!({ "effect": "refunded", "refund": won(15_000), "lines": [{ "quantity": 1 }] }),
+    );
+    has(
+        &ann.get("/v1/orders", &order).await,
+        &json!({ "status": "paid", "withdrawals": [{ "effect": "refunded" }] }),
+    );
+}

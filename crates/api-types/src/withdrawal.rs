@@ -1,0 +1,108 @@
+//! Withdrawal from the contract.
+
+use std::borrow::Cow;
+
+use firstcome_domain::order::Order;
+use firstcome_domain::order::statement::Withdrawal;
+use firstcome_domain::stock::PoolId;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::money::MoneyBody;
+use crate::{rfc3339, words};
+
+/// The most characters in the name of a statement.
+pub const NAME_CHARS_MAX: usize = 100;
+
+/// A buyer's statement that they withdraw from the contract.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Withdrawal)]
+pub struct WithdrawalBody {
+    /// Always `withdrawal`.
+    #[schema(example = "withdrawal")]
+    pub object: Cow<'static, str>,
+    /// `ord_...`
+    pub order_id: String,
+    pub received_at: String,
+    /// The name that the buyer gave; shown only to them, with a single order.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "Ann Lee")]
+    pub name: Option<String>,
+    pub lines: Vec<WithdrawnLine>,
+    pub effect: words::WithdrawalEffect,
+    /// The money that it gave back at once.
+    pub refund: MoneyBody,
+    /// What staff decided, if its effect was `with_staff`.
+    pub decision: Option<DecisionBody>,
+}
+
+/// The units of one line in a statement.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct WithdrawnLine {
+    /// `sal_...`; absent for general stock.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sale_id: Option<String>,
+    /// `prd_...`; absent if an exchange has since replaced the line of a sale.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub product_id: Option<String>,
+    pub quantity: u32,
+}
+
+/// The decision of staff about a withdrawal.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = WithdrawalVerdict)]
+pub struct DecisionBody {
+    /// Whether the units go back.
+    pub accepted: bool,
+    /// What staff told the buyer.
+    #[schema(example = "Tickets for a fixed date cannot be returned.")]
+    pub reason: Option<String>,
+    pub decided_at: String,
+}
+
+impl WithdrawalBody {
+    /// Shows a statement without its name.
+    pub fn of(order: &Order, statement: &Withdrawal) -> Self {
+        let line = |&(pool, quantity): &(PoolId, u32)| {
+            let (sale_id, product) = match pool {
+                PoolId::Sale(id) => (
+                    Some(id.to_string()),
+                    order.lines.iter().find(|it| it.pool == pool).map(|it| it.product),
+                ),
+                PoolId::Product(id) => (None, Some(id)),
+            };
+            WithdrawnLine { sale_id, product_id: product.map(|id| id.to_string()), quantity }
+        };
+        Self {
+            object: "withdrawal".into(),
+            order_id: order.id.to_string(),
+            received_at: rfc3339::format(statement.at),
+            name: None,
+            lines: statement.units.iter().map(line).collect(),
+            effect: statement.effect.as_str().into(),
+            refund: MoneyBody::of(statement.refund, order.currency),
+            decision: statement.verdict.as_ref().map(|it| DecisionBody {
+                accepted: it.is_accepted,
+                reason: it.reason.clone(),
+                decided_at: rfc3339::format(it.at),
+            }),
+        }
+    }
+}
+
+/// How staff decide about the open withdrawals of an order.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "accept": true }))]
+pub struct WithdrawalDecision {
+    /// Accepting refunds the units, or requests their return if they were shipped.
+    pub accept: bool,
+    /// Shown and mailed to the customer; required for a rejection. It stays with the order, so leave
+    /// personal data out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 200)]
+    pub reason: Option<String>,
+    /// With `accept`: the parcel has left, although the order is not marked as shipped.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub shipped: bool,
+}

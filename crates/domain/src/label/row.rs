@@ -1,0 +1,92 @@
+//! The latest exports of addresses for labels.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::date::Date;
+use crate::kernel::extra::optional_fields;
+use crate::kernel::id::{ProductId, UserId};
+use crate::kernel::row::{Row, TableId};
+use crate::kernel::value::{Millis, Revision};
+use crate::kernel::version::Versioned;
+use crate::order::row::{Order, Status};
+use crate::stock::row::PoolId;
+
+/// The most filters that are told apart. The oldest beyond them counts as an export of all orders.
+const SCOPES_MAX: usize = 64;
+
+optional_fields! {
+    /// The paid orders that an export had. Without any field, all of them.
+    pub struct LabelScope {
+        /// With a line of this sale.
+        pub pool: Option<PoolId>,
+        /// With a line of this product.
+        pub product: Option<ProductId>,
+        /// Of this customer.
+        pub customer: Option<UserId>,
+        /// With this number: its ticket, and its position.
+        pub number: Option<(Revision, u16)>,
+        /// With a higher ticket.
+        pub ticket_after: Option<Revision>,
+        /// Placed later.
+        pub placed_after: Option<Millis>,
+        /// Placed earlier.
+        pub placed_before: Option<Millis>,
+        /// Not a pre-order on this day.
+        pub due_by: Option<Date>,
+    }
+}
+
+impl LabelScope {
+    fn covers(&self, order: &Order) -> bool {
+        self.pool.is_none_or(|pool| order.lines.iter().any(|line| line.is_from(pool)))
+            && self.product.is_none_or(|id| order.lines.iter().any(|line| line.is_of(id)))
+            && self.customer.is_none_or(|customer| order.customer == customer)
+            && self
+                .number
+                .is_none_or(|it| order.number().is_some_and(|own| it == (own.ticket, own.position)))
+            && self.ticket_after.is_none_or(|ticket| order.ticket.revision > ticket)
+            && self.placed_after.is_none_or(|at| order.ticket.now > at)
+            && self.placed_before.is_none_or(|at| order.ticket.now < at)
+            && self.due_by.is_none_or(|day| !order.is_pre_order_on(day))
+    }
+}
+
+/// The one row: the time of the latest export with each set of filters, oldest first.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Labels(pub Vec<(Millis, LabelScope)>);
+
+impl Labels {
+    /// When the address of a paid order's parcel was last exported, if it was.
+    pub fn exported_at(&self, order: &Order) -> Option<Millis> {
+        if order.status != Status::Paid || !order.needs_shipping() {
+            return None;
+        }
+        let mut since = self.0.iter().rev().take_while(|(at, _)| order.entered_at <= *at);
+        since.find(|(_, scope)| scope.covers(order)).map(|(at, _)| *at)
+    }
+
+    pub(super) fn add(&mut self, now: Millis, scope: &LabelScope) {
+        // The same filters on a later day match all that they did before.
+        let is_covered = |old: &LabelScope| {
+            old.due_by.is_some() == scope.due_by.is_some()
+                && old.due_by <= scope.due_by
+                && *scope == LabelScope { due_by: scope.due_by, ..old.clone() }
+        };
+        self.0.retain(|(_, old)| !is_covered(old));
+        self.0.push((now, scope.clone()));
+        if self.0.len() > SCOPES_MAX {
+            self.0.remove(0);
+            self.0.iter_mut().take(1).for_each(|(_, oldest)| *oldest = LabelScope::default());
+        }
+    }
+}
+
+impl Versioned for Labels {}
+
+impl Row for Labels {
+    const TABLE: TableId = TableId(129);
+    const NAME: &'static str = "labels";
+    type Key = ();
+
+    fn key(&self) {}
+}

@@ -1,0 +1,40 @@
+//! Staff say that they have seen what an order was listed for.
+
+use super::command::OrdersAcknowledge;
+use super::lifecycle::load;
+use crate::draft::Draft;
+use crate::field;
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::rule::{Rule, Touch};
+use crate::view::View;
+
+/// An order that is not listed stays as it is, and so does an open withdrawal.
+impl Rule for OrdersAcknowledge {
+    const SINCE: Level = Feature::LinesApart.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::OrdersAct)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        self.ids.iter().take(Self::MAX).copied().map(Touch::Order).collect()
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        field::check().range("/order_ids", self.ids.len(), 1..=Self::MAX).refuse()?;
+        let orders = self.ids.iter().map(|id| load(draft, *id)).collect::<Result<Vec<_>, _>>()?;
+        for mut order in orders {
+            let extra = &mut order.extra;
+            if std::mem::take(&mut extra.is_label_outdated)
+                | std::mem::take(&mut extra.is_listed_by_call_off)
+            {
+                draft.put(order);
+            }
+        }
+        Ok(Done::Noted(self.ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")))
+    }
+}

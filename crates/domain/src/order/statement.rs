@@ -1,0 +1,62 @@
+//! What an order keeps of a buyer's withdrawal from the contract.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::value::{Millis, Sealed};
+use crate::stock::row::PoolId;
+
+/// The most statements that an order keeps. A further one takes the place of the last.
+pub const WITHDRAWALS_MAX: usize = 20;
+
+/// One statement.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Withdrawal {
+    /// When it was received.
+    pub at: Millis,
+    /// The name that the buyer gave, sealed under their key.
+    pub name: Sealed,
+    /// The units that it is about.
+    pub units: Vec<(PoolId, u32)>,
+    /// What it did.
+    pub effect: WithdrawalEffect,
+    /// The money that it gave back at once, in minor units.
+    pub refund: i64,
+    /// What staff decided, if it was left to them.
+    pub verdict: Option<Verdict>,
+}
+
+/// What a statement did.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum WithdrawalEffect {
+    /// It ended the unpaid order.
+    Canceled,
+    /// It refunded its units.
+    Refunded,
+    /// It requested their return.
+    ReturnRequested,
+    /// Staff decide, and the order is not shipped until they have.
+    WithStaff,
+}
+
+impl WithdrawalEffect {
+    /// The name in the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Canceled => "canceled",
+            Self::Refunded => "refunded",
+            Self::ReturnRequested => "return_requested",
+            Self::WithStaff => "with_staff",
+        }
+    }
+}
+
+/// The decision of staff about a statement.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Verdict {
+    /// When they decided.
+    pub at: Millis,
+    /// Whether they accepted it.
+    pub is_accepted: bool,
+    /// What the buyer is told.
+    pub reason: Option<String>,
+}

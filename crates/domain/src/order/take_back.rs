@@ -1,0 +1,47 @@
+//! Takes back units that never left the shop, for a call-off or a withdrawal.
+
+use std::sync::Arc;
+
+use super::lifecycle::{release_units, transition};
+use super::refund::{self, PartialRefund, needless_fee, price_of, units_left};
+use super::returns;
+use super::row::{EndReason, Order, Status};
+use crate::draft::Draft;
+use crate::payment::facts::RefundReason;
+use crate::payment::refunds::refundable;
+use crate::payment::state;
+use crate::stock::row::Reason;
+use crate::view::View;
+
+/// Cancels an unpaid order whole, or refunds and restocks these units of a paid one.
+pub(super) fn take_back<V: View>(
+    draft: &mut Draft<'_, V>,
+    mut order: Order,
+    units: Vec<u32>,
+    by: EndReason,
+    note: Option<String>,
+) -> Arc<Order> {
+    // The outcome of a draw reads from this who gave the units up.
+    order.reason = matches!(order.status, Status::PaymentPending | Status::Paid | Status::Shipping)
+        .then_some(by);
+    if order.status == Status::PaymentPending {
+        // If a provider is capturing the money right now, it is refunded like any late payment.
+        release_units(draft, &mut order, Reason::Release);
+        state::cancel(draft, &mut order);
+        return transition(draft, order, Status::Canceled);
+    }
+    let (left, is_last) = (refundable(&order), units == units_left(&order));
+    if is_last && order.status != Status::Confirmed {
+        return refund::end(draft, order, left, Reason::Cancel, note);
+    }
+    let free = left.saturating_sub(order.payment.shortfall(0));
+    let price = price_of(&order, &units).saturating_add(needless_fee(&order, &units));
+    let amount = if is_last { free } else { price.min(free) };
+    let reason =
+        if by == EndReason::ByCustomer { RefundReason::Withdrawn } else { RefundReason::Granted };
+    PartialRefund { units, scrapped: Vec::new(), amount, movement: Reason::Cancel, reason, note }
+        .apply(draft, &mut order);
+    order.reason = None;
+    returns::end_if_empty(draft, &mut order);
+    draft.put(order)
+}

@@ -1,0 +1,219 @@
+//! Withdrawal from the contract. A statement is always recorded. It takes effect at once where that
+//! needs no judgement, and otherwise holds the order until staff decide.
+
+use std::sync::Arc;
+
+use super::command::{OrderWithdraw, WithdrawalDecide};
+use super::lifecycle::{amend, done, load, load_own, transition};
+use super::refund::{
+    named_units, needless_fee, price_of, require_lines, require_within_limit, units_left,
+};
+use super::returns;
+use super::row::{EndReason, Line, Order, Status};
+use super::statement::{Verdict, WITHDRAWALS_MAX, Withdrawal, WithdrawalEffect};
+use super::take_back::take_back;
+use crate::draft::Draft;
+use crate::effect::row::OrderNotice;
+use crate::effect::rules::notify_of_change;
+use crate::field::{self, Errors};
+use crate::journal::event::{EventLine, OrderEvent};
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::value::{NOTE_CHARS_MAX, SEALED_BYTES_MAX, Sealed};
+use crate::kernel::version::Level;
+use crate::label::rules as label;
+use crate::outcome::{Done, Refusal};
+use crate::payment::refunds::{REFUNDS_MAX, refundable};
+use crate::permission::{Needs, user};
+use crate::rule::{Rule, Touch};
+use crate::shop::row::Shop;
+use crate::view::View;
+
+impl Rule for OrderWithdraw {
+    const SINCE: Level = Feature::Withdrawals.level();
+
+    fn needs(&self) -> Needs {
+        Needs::AnyUser
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.id)]
+    }
+
+    fn sealed(&self) -> Option<&Sealed> {
+        Some(&self.name)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        field::require(self.name.0.len() <= SEALED_BYTES_MAX, "/name", "too_long")?;
+        require_lines(&self.lines)?;
+        let order = load_own(draft, user(actor)?, self.id)?;
+        if !is_offered(draft, &order) {
+            return Err(Refusal::WithdrawalOff);
+        }
+        let units = self.units(&order)?;
+        let lines = order.lines.iter().zip(&units).filter(|(_, units)| **units > 0);
+        let lines: Vec<_> = lines.map(|(line, units)| EventLine::of(line, *units)).collect();
+        let (effect, before) =
+            (effect_of(draft, &order, &units), order.payment.refunded_or_pending(0));
+        // The acknowledgement is the only mail.
+        let mut order =
+            Arc::unwrap_or_clone(draft.quietly(|draft| apply(draft, order, units, effect)));
+        let statements = &mut order.extra.withdrawals;
+        statements.truncate(WITHDRAWALS_MAX.saturating_sub(1));
+        let position = u8::try_from(statements.len()).unwrap_or(u8::MAX);
+        statements.push(Withdrawal {
+            at: draft.now(),
+            name: self.name.clone(),
+            units: lines.iter().map(|line| (line.pool, line.quantity)).collect(),
+            effect,
+            refund: order.payment.refunded_or_pending(0).saturating_sub(before),
+            verdict: None,
+        });
+        notify_of_change(draft, &order, OrderNotice::Withdrawn(position));
+        Ok(done(amend(draft, order, OrderEvent::Withdrawn(lines, effect))))
+    }
+}
+
+impl OrderWithdraw {
+    /// The units of each line that it withdraws from. An unpaid order can only end whole.
+    fn units(&self, order: &Order) -> Result<Vec<u32>, Refusal> {
+        let all: Vec<_> = order.lines.iter().map(|line| order.units_of(line)).collect();
+        if all.iter().all(|units| *units == 0) {
+            return Err(Refusal::NothingToWithdraw);
+        }
+        let named = named_units(order, &self.lines)?;
+        let fits = named.iter().zip(&all).all(|(named, left)| named <= left);
+        field::require(fits, "/lines", "more_than_ordered")?;
+        Ok(if self.lines.is_empty() || order.status == Status::PaymentPending {
+            all
+        } else {
+            named
+        })
+    }
+}
+
+/// Whether the shop offers the function now, or did when the order was placed.
+pub(super) fn is_offered<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
+    order.extra.offers_withdrawal || draft.get::<Shop>(()).is_some_and(|it| it.profile.withdrawal)
+}
+
+fn all_named(order: &Order, units: &[u32], holds: impl Fn(&Line, u32) -> bool) -> bool {
+    order.lines.iter().zip(units).all(|(line, units)| *units == 0 || holds(line, *units))
+}
+
+fn effect_of<V: View>(draft: &mut Draft<'_, V>, order: &Order, units: &[u32]) -> WithdrawalEffect {
+    let is_returning = order.status == Status::ReturnRequested;
+    let stage = order.extra.before_return.map_or(order.status, |before| before.status);
+    let end = order.extra.before_return.map_or(order.due_at, |before| before.due_at);
+    let is_in_time = matches!(stage, Status::Paid | Status::Shipping)
+        || (stage == Status::Delivered && end.is_none_or(|end| draft.now() < end));
+
+    if order.status == Status::PaymentPending {
+        WithdrawalEffect::Canceled
+    } else if is_returning && all_named(order, units, |line, units| units <= line.returning_units())
+    {
+        WithdrawalEffect::ReturnRequested
+    } else if !is_in_time || !all_named(order, units, |line, _| !line.extra.is_final_sale) {
+        WithdrawalEffect::WithStaff
+    } else if !all_named(order, units, |line, _| order.is_outstanding(line)) {
+        WithdrawalEffect::ReturnRequested
+    } else if label::concerns(draft, order, units)
+        || order.payment.extra.refunds.len() >= REFUNDS_MAX
+    {
+        WithdrawalEffect::WithStaff
+    } else {
+        WithdrawalEffect::Refunded
+    }
+}
+
+fn apply<V: View>(
+    draft: &mut Draft<'_, V>,
+    mut order: Order,
+    units: Vec<u32>,
+    effect: WithdrawalEffect,
+) -> Arc<Order> {
+    match effect {
+        WithdrawalEffect::Canceled | WithdrawalEffect::Refunded => {
+            take_back(draft, order, units, EndReason::ByCustomer, None)
+        }
+        WithdrawalEffect::ReturnRequested => returns::include(draft, order, &units),
+        WithdrawalEffect::WithStaff => {
+            for (line, units) in order.lines.iter_mut().zip(units) {
+                // Not the sum: a buyer who has no answer yet may well say the same again.
+                line.extra.withdrawn_quantity = line.extra.withdrawn_quantity.max(units);
+            }
+            draft.put(order)
+        }
+    }
+}
+
+impl WithdrawalDecide {
+    /// Its invalid fields.
+    pub fn check(&self) -> Errors {
+        field::check()
+            .require(self.accept || self.reason.is_some(), "/reason", "required")
+            .line("/reason", self.reason.as_deref(), NOTE_CHARS_MAX)
+            .require(self.accept || !self.shipped, "/shipped", "only_with_accept")
+    }
+}
+
+/// Decides all open statements of an order.
+impl Rule for WithdrawalDecide {
+    const SINCE: Level = Feature::Withdrawals.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::OrdersAct)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.id)]
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        self.check().refuse()?;
+        let mut order = load(draft, self.id)?;
+        if !order.has_open_withdrawal() {
+            return Err(Refusal::WrongStatus { status: order.status });
+        }
+        let units: Vec<_> = order.lines.iter().map(|line| line.extra.withdrawn_quantity).collect();
+        let has_left = self.shipped && order.status == Status::Paid && order.needs_shipping();
+        let refunds = all_named(&order, &units, |line, _| {
+            order.is_outstanding(line) && (line.extra.no_shipping || !has_left)
+        });
+        if self.accept && refunds {
+            let price = price_of(&order, &units).saturating_add(needless_fee(&order, &units));
+            let left = refundable(&order);
+            let amount = if units == units_left(&order) { left } else { price.min(left) };
+            require_within_limit(draft, actor, &order, amount)?;
+        }
+
+        order.lines.iter_mut().for_each(|line| line.extra.withdrawn_quantity = 0);
+        let verdict =
+            Verdict { at: draft.now(), is_accepted: self.accept, reason: self.reason.clone() };
+        let statements = order.extra.withdrawals.iter_mut();
+        for statement in statements.filter(|it| it.effect == WithdrawalEffect::WithStaff) {
+            statement.verdict.get_or_insert_with(|| verdict.clone());
+        }
+        if has_left {
+            order = Arc::unwrap_or_clone(
+                draft.quietly(|draft| transition(draft, order, Status::Shipping)),
+            );
+        }
+        let order = if !self.accept {
+            notify_of_change(draft, &order, OrderNotice::WithdrawalRejected(draft.now()));
+            order
+        } else if refunds {
+            Arc::unwrap_or_clone(take_back(
+                draft,
+                order,
+                units,
+                EndReason::ByCustomer,
+                verdict.reason,
+            ))
+        } else {
+            Arc::unwrap_or_clone(returns::include(draft, order, &units))
+        };
+        Ok(done(amend(draft, order, OrderEvent::WithdrawalDecided(self.accept))))
+    }
+}

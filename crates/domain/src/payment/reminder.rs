@@ -1,0 +1,34 @@
+//! The reminder of a buyer who was asked for a transfer.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::id::OrderId;
+use crate::kernel::row::{LiveRows, Row, TableId};
+use crate::kernel::value::Millis;
+use crate::kernel::version::Versioned;
+
+/// It stays for as long as its order is unpaid, so that the buyer gets only one.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Reminder {
+    /// The unpaid order.
+    pub order: OrderId,
+    /// When it is sent; `None` once it was.
+    pub due_at: Option<Millis>,
+}
+
+impl Versioned for Reminder {}
+
+impl Row for Reminder {
+    const TABLE: TableId = TableId(130);
+    const NAME: &'static str = "reminders";
+    const LIVE: LiveRows = LiveRows::All;
+    type Key = OrderId;
+
+    fn key(&self) -> OrderId {
+        self.order
+    }
+
+    fn due_at(&self) -> Option<Millis> {
+        self.due_at
+    }
+}

@@ -1,0 +1,122 @@
+//! The transactions that follow from an order's payment.
+
+use std::collections::BTreeMap;
+
+use super::transaction::{Transaction, TransactionKind};
+use crate::kernel::value::{Millis, Stamp};
+use crate::order::row::Order;
+use crate::payment::facts::{RefundEntry, RefundReason, RefundStatus};
+use crate::payment::refunds;
+
+/// The money of an order that has gone back or has to, also by a lost dispute.
+pub(super) fn going_back(order: &Order) -> i64 {
+    refunds::refunded(order).saturating_add(order.payment.owed()).saturating_add(lost(order))
+}
+
+fn lost(order: &Order) -> i64 {
+    order.payment.extra.dispute.as_ref().map_or(0, |it| order.payment.charged_back(it.0))
+}
+
+impl Transaction {
+    fn new(order: &Order, capture: u32, kind: TransactionKind, at: Millis, amount: i64) -> Self {
+        Self {
+            stamp: Stamp::default(),
+            position: 0,
+            at,
+            kind,
+            order: order.id,
+            number: order.number().map(|it| (it.ticket, it.position)),
+            amount,
+            tax: 0,
+            currency: order.currency,
+            tax_country: order.extra.tax_country,
+            provider: order.payment.capture(capture).and_then(|it| it.provider),
+            is_test: order.is_test(),
+            refund: None,
+        }
+    }
+
+    fn payment(order: &Order, capture: u32, at: Millis) -> Self {
+        let amount = order.payment.capture(capture).map_or(0, |it| it.amount);
+        let tax = if capture == 0 { order.paid_tax() } else { 0 };
+        Self { tax, ..Self::new(order, capture, TransactionKind::Payment, at, amount) }
+    }
+
+    /// This much of a refund; a negative part reverses it.
+    fn refund(order: &Order, refund: &RefundEntry, at: Millis, part: i64) -> Self {
+        let kind = if part > 0 { TransactionKind::Refund } else { TransactionKind::Reversal };
+        let amount = part.saturating_neg();
+        let tax = i128::from(order.refund_tax(refund.id)).saturating_mul(amount.into());
+        let tax =
+            tax.checked_div(refund.amount.into()).and_then(|it| it.try_into().ok()).unwrap_or(0);
+        Self { tax, refund: Some(refund.id), ..Self::new(order, refund.capture, kind, at, amount) }
+    }
+
+    /// The movements between two states of an order. They add up to the change of its revenue.
+    pub(super) fn between(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Self> {
+        let known = before.map_or(0, |it| it.payment.captures.len());
+        let captures =
+            (0u32..).zip(&order.payment.captures).skip(known).map(|(position, _)| position);
+        let mut all: Vec<_> = captures
+            .map(|it| Self::payment(order, it, order.payment.received_at(it).unwrap_or(now)))
+            .collect();
+
+        let mut rest = going_back(order).saturating_sub(before.map_or(0, going_back));
+        let standing =
+            |it: &RefundEntry| if it.status == RefundStatus::Failed { 0 } else { it.amount };
+        let earlier = before.map(refunds::listed).unwrap_or_default();
+        for refund in refunds::listed(order).iter() {
+            let was = earlier.iter().find(|it| it.id == refund.id).map_or(0, standing);
+            let part = standing(refund).saturating_sub(was).clamp(rest.min(0), rest.max(0));
+            all.extend((part != 0).then(|| Self::refund(order, refund, now, part)));
+            rest = rest.saturating_sub(part);
+        }
+        let kind = match rest {
+            0 => return all,
+            ..0 => TransactionKind::Reversal,
+            _ if lost(order) > before.map_or(0, lost) => TransactionKind::Chargeback,
+            _ => TransactionKind::Refund,
+        };
+        all.push(Self::new(order, 0, kind, now, rest.saturating_neg()));
+        all
+    }
+
+    /// The movements of an order before `until`, as far as its row still tells: for the time when
+    /// none were stored.
+    pub fn rebuilt(order: &Order, until: Millis) -> Vec<Self> {
+        let (refunds, mut all) = (refunds::listed(order), Vec::new());
+        for (capture, _) in (0u32..).zip(&order.payment.captures) {
+            // Money that did not pay for the order got its refund when it came.
+            let refunded_at =
+                refunds.iter().find(|it| it.capture == capture).map(|it| it.created_at);
+            let at = order
+                .paid_at()
+                .filter(|_| capture == 0)
+                .or(refunded_at)
+                .unwrap_or(order.ticket.now);
+            let is_stored = order.payment.received_at(capture).is_some();
+            all.extend((!is_stored).then(|| Self::payment(order, capture, at)));
+        }
+        let mut to_retry = BTreeMap::<u32, i64>::new();
+        for refund in refunds.iter() {
+            let has_failed = refund.status == RefundStatus::Failed;
+            if has_failed && refund.reason == RefundReason::AtProvider {
+                continue;
+            }
+            let owed = to_retry.entry(refund.capture).or_default();
+            let part = refund.amount.saturating_sub(*owed).max(0);
+            *owed = if has_failed {
+                refund.amount.max(*owed)
+            } else {
+                owed.saturating_sub(refund.amount).max(0)
+            };
+            all.extend((part > 0).then(|| Self::refund(order, refund, refund.created_at, part)));
+        }
+        let counted = all.iter().map(|it| it.amount.min(0)).fold(0, i64::saturating_add);
+        let rest = going_back(order).saturating_add(counted).min(lost(order));
+        let (kind, at) = (TransactionKind::Chargeback, order.row.updated.now);
+        all.extend((rest > 0).then(|| Self::new(order, 0, kind, at, rest.saturating_neg())));
+        all.retain(|it| it.at < until);
+        all
+    }
+}

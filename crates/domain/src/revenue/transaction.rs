@@ -1,0 +1,77 @@
+//! Transactions: each movement of money that the revenue counts, from level 4 on.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::id::{OrderId, RefundId};
+use crate::kernel::row::{Row, TableId};
+use crate::kernel::value::{CountryCode, Currency, Millis, Revision, Stamp};
+use crate::kernel::version::Versioned;
+use crate::payment::row::Provider;
+
+/// One movement. It never changes, and stays when its order is archived.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Transaction {
+    /// The log entry that recorded it.
+    pub stamp: Stamp,
+    /// Its position among the transactions of that entry.
+    pub position: u16,
+    /// When the money came, or its refund was granted.
+    pub at: Millis,
+    /// What moved.
+    pub kind: TransactionKind,
+    /// The order.
+    pub order: OrderId,
+    /// The order's number: its ticket, and its position.
+    pub number: Option<(Revision, u16)>,
+    /// Minor units; negative if they leave the shop.
+    pub amount: i64,
+    /// The tax that the amount includes, with the same sign.
+    pub tax: i64,
+    /// The currency of both.
+    pub currency: Currency,
+    /// The country whose tax it is.
+    pub tax_country: Option<CountryCode>,
+    /// Who moved it; `None` for a transfer.
+    pub provider: Option<Provider>,
+    /// Whether its order was paid through the sandbox.
+    pub is_test: bool,
+    /// The refund that it is about.
+    pub refund: Option<RefundId>,
+}
+
+/// What a transaction is.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum TransactionKind {
+    /// Money came.
+    Payment,
+    /// Money goes back. If that fails, it is still owed, so a retry is no further transaction.
+    Refund,
+    /// A dispute was lost.
+    Chargeback,
+    /// Money that was counted as gone stays with the shop after all.
+    Reversal,
+}
+
+impl TransactionKind {
+    /// The name in exports.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Payment => "payment",
+            Self::Refund => "refund",
+            Self::Chargeback => "chargeback",
+            Self::Reversal => "reversal",
+        }
+    }
+}
+
+impl Versioned for Transaction {}
+
+impl Row for Transaction {
+    const TABLE: TableId = TableId(131);
+    const NAME: &'static str = "transactions";
+    type Key = (Revision, u16);
+
+    fn key(&self) -> (Revision, u16) {
+        (self.stamp.revision, self.position)
+    }
+}

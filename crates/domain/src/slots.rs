@@ -1,0 +1,87 @@
+//! The rows that a decision has read or written, sorted by table and key.
+//!
+//! A purchase has some twenty, nearly each of another table. So they lie in one list as they came, and
+//! only their positions are kept in order; a search rarely compares a key.
+
+use crate::change::Change;
+use crate::kernel::key::Key;
+use crate::kernel::row::TableId;
+use crate::registry::AnyRow;
+
+/// Room for the rows of a purchase.
+const ROWS_USUAL: usize = 24;
+
+/// One row: as it was, and as it is now.
+pub(crate) struct Slot {
+    key: Key,
+    pub(crate) before: Option<AnyRow>,
+    pub(crate) now: Option<AnyRow>,
+    pub(crate) written: bool,
+}
+
+pub(crate) struct Slots {
+    rows: Vec<Slot>,
+    /// The table and the position of each row.
+    sorted: Vec<(TableId, usize)>,
+}
+
+impl Slots {
+    pub(crate) fn new() -> Self {
+        Self { rows: Vec::with_capacity(ROWS_USUAL), sorted: Vec::with_capacity(ROWS_USUAL) }
+    }
+
+    /// The position of a row in `rows`, or else where it belongs in `sorted`.
+    fn find(&self, table: TableId, key: &Key) -> Result<usize, usize> {
+        let key_at = |at: usize| self.rows.get(at).map(|slot| &slot.key);
+        let found = self.sorted.binary_search_by(|(of, at)| {
+            of.cmp(&table).then_with(|| key_at(*at).cmp(&Some(key)))
+        })?;
+        self.sorted.get(found).map(|(_, at)| *at).ok_or(found)
+    }
+
+    pub(crate) fn is_written(&self, table: TableId, key: &Key) -> bool {
+        self.find(table, key).is_ok_and(|at| self.rows.get(at).is_some_and(|slot| slot.written))
+    }
+
+    /// The slot of a row, which is `read` the first time.
+    pub(crate) fn get(
+        &mut self,
+        table: TableId,
+        key: Key,
+        read: impl FnOnce() -> Option<AnyRow>,
+    ) -> &mut Slot {
+        let at = self.find(table, &key).unwrap_or_else(|place| {
+            let (at, before) = (self.rows.len(), read());
+            self.sorted.insert(place, (table, at));
+            self.rows.push(Slot { key, now: before.clone(), before, written: false });
+            at
+        });
+        self.rows.get_mut(at).expect("rows are never removed")
+    }
+
+    /// The written rows of one table, by key.
+    pub(crate) fn written_in(&self, table: TableId) -> impl Iterator<Item = &Slot> {
+        let first = self.sorted.partition_point(|(of, _)| *of < table);
+        let places = self.sorted.iter().skip(first).take_while(move |(of, _)| *of == table);
+        places.filter_map(|(_, at)| self.rows.get(*at)).filter(|slot| slot.written)
+    }
+
+    /// All written rows, in the order of their first use.
+    pub(crate) fn written(&self) -> impl Iterator<Item = &Slot> {
+        self.rows.iter().filter(|slot| slot.written)
+    }
+
+    /// Appends the writes, by table and key. A row that was created and deleted is no change.
+    pub(crate) fn append_to(mut self, changes: &mut Vec<Change>) {
+        changes.extend(self.sorted.into_iter().filter_map(|(table, at)| {
+            let slot = self.rows.get_mut(at).filter(|slot| slot.written)?;
+            let (before, after) = (slot.before.take(), slot.now.take());
+            (before.is_some() || after.is_some()).then_some(Change {
+                table,
+                key: slot.key,
+                before,
+                after,
+            })
+        }));
+    }
+}

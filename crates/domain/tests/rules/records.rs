@@ -1,0 +1,128 @@
+//! Properties of level 4: a call-off reaches every paid unit, and all records of money agree.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use firstcome_domain::command::*;
+use firstcome_domain::effect::{Effect, Mail, Notice, Work};
+use firstcome_domain::mailing::{Content, Mailing};
+use firstcome_domain::order::row::Concern;
+use firstcome_domain::order::{Order, Status};
+use firstcome_domain::payment::refunds::refundable;
+use firstcome_domain::revenue::{Revenue, Transaction};
+use firstcome_domain::stock::PoolId;
+use firstcome_domain::user::User;
+use firstcome_domain::{Millis, UserId, View as _};
+use firstcome_testing::memory::{Lookups as _, Memory};
+use proptest::prelude::*;
+
+use crate::history::{Operation, Run, Step, level_4_steps};
+use crate::mixed::Mixed;
+use crate::properties::{enough, try_each};
+use crate::shop::*;
+use crate::told::finish_mailings;
+
+/// What a call-off made of the units that a paid order had of its sale.
+fn fate(before: &Order, after: &Order, sale: PoolId) -> Option<&'static str> {
+    let position = before.lines.iter().position(|line| line.pool == sale)?;
+    let (old, new) = (&before.lines[position], &after.lines[position]);
+    let price = old.unit_price.amount * i64::from(old.units_left());
+    if new.units_left() == 0 || !after.status.is_sold() {
+        let is_mixed = before.status != Status::Paid;
+        (refundable(after) <= (refundable(before) - price).max(0)).then_some(if is_mixed {
+            "refunded beside a parcel"
+        } else {
+            "refunded"
+        })
+    } else if !new.extra.no_shipping && after.status != Status::Paid {
+        Some("shipped")
+    } else {
+        after.concerns().any(|it| it == Concern::CalledOff).then_some("listed")
+    }
+}
+
+fn is_told(memory: &Memory, customer: UserId, sale: PoolId) -> bool {
+    memory.all::<Effect>().any(|effect| {
+        let Work::Mail(Mail::Notice { user, notice: Notice::Mailing(mail) }) = effect.work else {
+            return false;
+        };
+        let mailing = memory.get::<Mailing>(mail.mailing).unwrap();
+        (user, mailing.target) == (customer, sale)
+            && matches!(mailing.content, Content::CalledOff(_))
+    })
+}
+
+/// Rule N2. Each sale is called off in a copy, after every fifth step.
+#[test]
+fn a_call_off_reaches_every_paid_unit() {
+    let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();
+    try_each(level_4_steps(), |steps| {
+        let mut run = Run::new();
+        for (count, step) in steps.iter().enumerate() {
+            run.step(step);
+            if count % 5 > 0 || run.memory.level() < Level::FOURTH {
+                continue;
+            }
+            let (mut memory, sale) = (run.memory.clone(), S);
+            let command = |actor, action| Command { actor, receipt: None, newcomer: None, action };
+            memory.step(&command(Actor::Node, Action::Tick(Tick)), Millis::new(run.now));
+            let before = memory.clone();
+            if code(&memory.step(&command(ADMIN, call_off(SALE)), Millis::new(run.now))) != "done" {
+                continue;
+            }
+            finish_mailings(&mut memory);
+            let has_units = |it: &&Order| {
+                it.lines.iter().any(|line| line.pool == sale && line.units_left() > 0)
+            };
+            for order in before.orders().filter(|it| it.status.is_sold()).filter(has_units) {
+                let after = memory.order(order.id).unwrap();
+                let fate = fate(order, &after, sale);
+                prop_assert!(fate.is_some(), "the call-off has missed {after:?}");
+                *met.borrow_mut().entry(fate.unwrap()).or_default() += 1;
+                let has_account =
+                    memory.get::<User>(order.customer).is_some_and(|it| it.account.is_some());
+                prop_assert!(
+                    !has_account || is_told(&memory, order.customer, sale),
+                    "nobody tells {after:?}"
+                );
+            }
+        }
+        Ok(())
+    });
+    let wanted =
+        [("refunded", 50), ("refunded beside a parcel", 50), ("shipped", 50), ("listed", 10)];
+    enough(&met.into_inner(), &wanted);
+}
+
+/// Rule P8. The naive model vouches for what the orders keep.
+#[test]
+fn transactions_add_up_to_the_revenue_of_each_day() {
+    let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();
+    try_each(level_4_steps(), |steps| {
+        let (mut run, mut raised_at) = (Run::new(), Millis::new(0));
+        for step in steps {
+            run.step(step);
+            if matches!(step, Step { operation: Operation::Mixed(Mixed::Raise), .. }) {
+                raised_at = Millis::new(run.now);
+            }
+        }
+        let earlier = run.memory.orders().flat_map(|order| Transaction::rebuilt(order, raised_at));
+        let all: Vec<_> = earlier.chain(run.memory.all::<Transaction>().cloned()).collect();
+        let mut days: BTreeMap<i64, i64> = BTreeMap::new();
+        for transaction in &all {
+            *days.entry(transaction.at.get() / DAY).or_default() += transaction.amount;
+            *met.borrow_mut().entry(transaction.kind.as_str()).or_default() += 1;
+        }
+        for revenue in run.memory.all::<Revenue>() {
+            let sums = revenue.sums.iter().map(|(.., sums)| sums.paid - sums.refunded);
+            *days.entry(revenue.from.get() / DAY).or_default() -= sums.sum::<i64>();
+        }
+        prop_assert!(days.values().all(|difference| *difference == 0), "{days:?} of {all:#?}");
+        for order in run.memory.orders() {
+            let moved: i64 = all.iter().filter(|it| it.order == order.id).map(|it| it.amount).sum();
+            prop_assert_eq!(moved, refundable(order), "{:?}", order);
+        }
+        Ok(())
+    });
+    enough(&met.into_inner(), &[("payment", 500), ("refund", 500)]);
+}

@@ -1,0 +1,30 @@
+### Withdrawal from the contract: pages, console and mails.
+
+withdrawal-link = Withdraw from contract here
+withdrawal-title = Withdraw from the contract
+withdrawal-log-in-first = Log in with the e-mail address that you ordered with. Then choose the order, and confirm.
+withdrawal-log-in = Log in to continue
+withdrawal-choose = Choose the order. You confirm on the next page.
+withdrawal-no-orders = There is no order here to withdraw from.
+withdrawal-statement = I withdraw from the contract for these items of order { $id }:
+withdrawal-unpaid = The order is not paid yet, so all of it is canceled.
+withdrawal-mail-to = We send the acknowledgement to { $email }.
+withdrawal-confirm = Confirm withdrawal
+withdrawal-received = We received your withdrawal on { $time }.
+withdrawal-with-staff = We will check your withdrawal, and write to you with our decision.
+withdrawal-accepted = The shop has accepted it.
+withdrawal-rejected = The shop has declined it.
+mail-withdrawal-subject = We have received your withdrawal from order { $order } at { $shop }
+mail-withdrawal-received = We received this statement on { $time }:
+mail-withdrawal-statement = I, { $name }, withdraw from the contract for these items of order { $order }.
+mail-withdrawal-rejected-subject = Your withdrawal from order { $order } at { $shop } was declined
+mail-withdrawal-rejected = We are sorry, but we cannot accept your withdrawal from order { $order }.
+console-withdrawal-accept = Accept the withdrawal
+console-withdrawal-accept-note = Its units are refunded at once. If they were shipped or handed over, their return is requested instead.
+console-withdrawal-shipped = Accept: the parcel has left
+console-withdrawal-shipped-note = The order is marked as shipped, and its return is requested.
+console-withdrawal-reject = Reject the withdrawal
+console-withdrawal-reject-note = The buyer gets your reason by mail, and the order goes on.
+checklist-withdrawal = Withdrawal function
+checklist-no-withdrawal = You sell in the EU, which asks for a function with which buyers withdraw from the contract. It is off.
+refusal-withdrawal-open = The buyer has withdrawn from this order. Accept or reject that first.

@@ -1,0 +1,30 @@
+### 청약 철회: 페이지, 콘솔, 메일.
+
+withdrawal-link = 여기에서 청약 철회하기
+withdrawal-title = 청약 철회
+withdrawal-log-in-first = 주문할 때 사용한 이메일로 로그인한 뒤 주문을 선택하고 확인해 주세요.
+withdrawal-log-in = 로그인하고 계속하기
+withdrawal-choose = 주문을 선택해 주세요. 다음 페이지에서 확인합니다.
+withdrawal-no-orders = 철회할 수 있는 주문이 없습니다.
+withdrawal-statement = 주문 { $id }의 다음 상품에 대한 청약을 철회합니다.
+withdrawal-unpaid = 아직 결제되지 않은 주문이므로 전체가 취소됩니다.
+withdrawal-mail-to = 접수 확인 메일을 { $email }(으)로 보내 드립니다.
+withdrawal-confirm = 철회 확인
+withdrawal-received = { $time }에 청약 철회가 접수되었습니다.
+withdrawal-with-staff = 철회 내용을 검토한 뒤 결과를 메일로 알려 드리겠습니다.
+withdrawal-accepted = 판매자가 철회를 승인했습니다.
+withdrawal-rejected = 판매자가 철회를 거절했습니다.
+mail-withdrawal-subject = { $shop } 청약 철회가 접수되었습니다 (주문 { $order })
+mail-withdrawal-received = { $time }에 다음 내용이 접수되었습니다.
+mail-withdrawal-statement = 본인 { $name }은(는) 주문 { $order }의 다음 상품에 대한 청약을 철회합니다.
+mail-withdrawal-rejected-subject = { $shop } 청약 철회가 거절되었습니다 (주문 { $order })
+mail-withdrawal-rejected = 죄송합니다. 주문 { $order }의 청약 철회를 승인할 수 없습니다.
+console-withdrawal-accept = 철회 승인
+console-withdrawal-accept-note = 해당 수량이 즉시 환불됩니다. 이미 발송했거나 전달했다면 반품이 요청됩니다.
+console-withdrawal-shipped = 철회 승인: 이미 발송됨
+console-withdrawal-shipped-note = 주문이 발송됨으로 표시되고 반품이 요청됩니다.
+console-withdrawal-reject = 철회 거절
+console-withdrawal-reject-note = 사유가 구매자에게 메일로 전달되고 주문은 계속 진행됩니다.
+checklist-withdrawal = 청약 철회 기능
+checklist-no-withdrawal = EU에 판매하는 경우 청약 철회 기능이 필요하지만 현재 꺼져 있습니다.
+refusal-withdrawal-open = 구매자가 청약을 철회했습니다. 먼저 승인하거나 거절해 주세요.

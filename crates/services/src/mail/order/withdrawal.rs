@@ -1,0 +1,49 @@
+//! The mails about a withdrawal from the contract.
+
+use firstcome_domain::Millis;
+use firstcome_domain::order::statement::{Withdrawal, WithdrawalEffect};
+use firstcome_domain::order::{Line, Order, Status};
+
+use super::refunds;
+use super::writer::Writer;
+
+/// The buyer's proof of a statement: its content, its time, and what it did.
+pub(super) fn acknowledge(w: &mut Writer<'_>, order: &Order, statement: &Withdrawal, name: &str) {
+    w.say_exact_time("mail-withdrawal-received", statement.at);
+    w.say_with("mail-withdrawal-statement", "name", name);
+    w.items("mail-order-items", |line| units_in(statement, line));
+    match statement.effect {
+        WithdrawalEffect::Canceled => {
+            w.say("mail-order-canceled-by-customer");
+            refunds::write_final(w, order);
+        }
+        WithdrawalEffect::Refunded if statement.refund > 0 => {
+            w.say_amount("mail-order-refund-pending", statement.refund);
+            refunds::write_way_back(w, order, 0);
+        }
+        WithdrawalEffect::Refunded => w.say("mail-order-refund-none"),
+        WithdrawalEffect::ReturnRequested if order.status == Status::ReturnRequested => {
+            if order.needs_shipping() {
+                w.return_address();
+            }
+            w.say("mail-order-return-next");
+        }
+        WithdrawalEffect::ReturnRequested => {}
+        WithdrawalEffect::WithStaff => w.say("withdrawal-with-staff"),
+    }
+}
+
+/// `None` if a later statement has taken the place of the rejected one.
+pub(super) fn reject(w: &mut Writer<'_>, order: &Order, at: Millis) -> Option<()> {
+    let mut statements = order.extra.withdrawals.iter();
+    let statement = statements.rfind(|it| it.verdict.as_ref().is_some_and(|it| it.at == at))?;
+    w.say("mail-withdrawal-rejected");
+    w.items("mail-order-items", |line| units_in(statement, line));
+    w.say_with("mail-order-reason", "reason", statement.verdict.as_ref()?.reason.as_ref()?);
+    w.say("mail-order-questions");
+    Some(())
+}
+
+fn units_in(statement: &Withdrawal, line: &Line) -> u32 {
+    statement.units.iter().find(|it| it.0 == line.pool).map_or(0, |it| it.1)
+}

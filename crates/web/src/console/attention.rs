@@ -1,0 +1,93 @@
+//! What an order is listed for: withdrawals, labels that are out of date, and units that a call-off
+//! could not take back.
+
+use firstcome_api_types::op;
+use firstcome_api_types::order::{Acknowledgement, OrderBody};
+use firstcome_api_types::words::{OrderConcern, OrderStatus};
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::order_lookup::path_of;
+use super::{action, cell, table};
+use crate::error::PageError;
+use crate::form;
+use crate::format::exact_time;
+use crate::order_lines::line_of;
+use crate::page::Page;
+use crate::visit::Visit;
+use crate::words::word;
+
+/// The marks of an order in a list.
+pub(super) fn marks(v: &Visit, order: &OrderBody) -> Markup {
+    html! { @for it in &order.attention { " " span.state.is-failed { (word(v, format!("attention.{it}"))) } } }
+}
+
+/// What staff have to know or decide, with the buttons for it.
+pub(super) fn notices(v: &Visit, order: &OrderBody) -> Markup {
+    let decide = |verdict: &str| {
+        action::button_with(
+            v,
+            &format!("orders/{}/withdrawal-decisions/{verdict}", order.id),
+            &path_of(order),
+            &html! {},
+        )
+    };
+    html! {
+        @for it in &order.attention {
+            p.refused role="alert" data-attention=(it) {
+                strong { (word(v, format!("attention.{it}"))) ". " } (word(v, format!("hint.attention.{it}")))
+            }
+        }
+        @if !order.attention.is_empty() {
+            div.steps {
+                @if order.attention.contains(&OrderConcern::Withdrawal) {
+                    (decide("acceptance"))
+                    @if order.status == OrderStatus::Paid && crate::order_lines::has_parcel(order) { (decide("shipped")) }
+                    (decide("rejection"))
+                }
+                (seen_button(v, std::slice::from_ref(order), &path_of(order)))
+            }
+        }
+    }
+}
+
+/// The statements of an order.
+pub(super) fn withdrawals(v: &Visit, order: &OrderBody) -> Markup {
+    let rows = order.withdrawals.iter().map(|statement| {
+        let lines = statement.lines.iter().filter_map(|it| Some((line_of(order, it)?, it.quantity)));
+        [
+            exact_time(v, &statement.received_at),
+            html! { @for (line, units) in lines { (line.full_name()) " × " (units) br; } },
+            match &statement.decision {
+                Some(it) => html! { (word(v, if it.accepted { "accepted" } else { "rejected" })) " " (it.reason.as_deref().unwrap_or_default()) },
+                None => cell(word(v, &statement.effect)),
+            },
+        ]
+    });
+    html! { @if !order.withdrawals.is_empty() { h2 { (word(v, "withdrawals")) } (table(v, ["time", "items", "status"], rows)) } }
+}
+
+/// The button that takes these orders off the lists that only inform.
+pub(super) fn seen_button(v: &Visit, orders: &[OrderBody], next: &str) -> Markup {
+    let informs =
+        |it: &OrderConcern| matches!(it, OrderConcern::LabelOutdated | OrderConcern::CalledOff);
+    let ids: Vec<_> = orders
+        .iter()
+        .filter(|it| it.attention.iter().any(informs))
+        .map(|it| it.id.as_str())
+        .collect();
+    html! {
+        @if !ids.is_empty() {
+            form method="post" action="/console/order-acknowledgements" {
+                (form::key()) (form::hidden("next", next)) (form::hidden("order_ids", &ids.join(" ")))
+                button.quiet { (text!(v, "console-attention-seen", count = ids.len())) }
+            }
+        }
+    }
+}
+
+pub(super) async fn acknowledge(v: &Visit) -> Result<Page, PageError> {
+    let order_ids = v.form_value("order_ids").split(' ').map(str::to_owned).collect();
+    v.submit(op::acknowledge_orders(&Acknowledgement { order_ids })).await?;
+    Ok(Page::Redirect(v.next()))
+}

@@ -1,0 +1,92 @@
+//! Receiving a return whose parcel has less, or worse, than was announced.
+
+use firstcome_api_types::op;
+use firstcome_api_types::order::{OrderBody, ReceivedLine, ReturnReceipt};
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::confirmation::{Preview, amount_for, is_confirmed};
+use super::order_lookup::{load, path_of};
+use super::{redisplay, unfolding};
+use crate::error::PageError;
+use crate::form::{self, Errors};
+use crate::order_lines::named;
+use crate::page::Page;
+use crate::visit::Visit;
+
+/// The button, if more than one unit is on its way back.
+pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
+    let announced: u32 = order.lines.iter().map(|line| line.returning_quantity).sum();
+    html! {
+        @if announced > 1 && v.shop.offers_field(op::receive_return::OPERATION, "lines") {
+            (unfolding(&text!(v, "console-receive-part"), &receipt_form(v, order)))
+        }
+    }
+}
+
+fn receipt_form(v: &Visit, order: &OrderBody) -> Markup {
+    let input = |name: String, label: String, default: u32| {
+        let value = v.form().get(&name).cloned().unwrap_or_else(|| default.to_string());
+        html! { label { span { (label) } (form::count_input(v, &name, &value)) } }
+    };
+    html! {
+        form method="post" action={ (path_of(order)) "/return-receipts/lines" } {
+            (form::hidden("next", &path_of(order)))
+            p.hint { (text!(v, "console-receive-part-note")) }
+            div.fields {
+                @for (at, line) in order.lines.iter().enumerate().filter(|(_, it)| it.returning_quantity > 0) {
+                    (input(format!("units{at}"), text!(v, "console-receive-good", name = line.full_name()), line.returning_quantity))
+                    (input(format!("scrapped{at}"), text!(v, "console-receive-damaged", name = line.full_name()), 0))
+                }
+            }
+            button { (text!(v, "console-refund-review")) }
+        }
+    }
+}
+
+/// Asks for confirmation, and then records the parcel.
+pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let order = load(v, id).await?;
+    match receive(v, &order).await {
+        Err(PageError::Refused(problem)) if matches!(problem.status, 409 | 422) => {
+            Ok(redisplay(v, &text!(v, "console-receive-part"), &problem, || {
+                receipt_form(v, &order)
+            }))
+        }
+        page => page,
+    }
+}
+
+async fn receive(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
+    let (mut good, mut damaged, mut errors) = (Vec::new(), Vec::new(), Errors::default());
+    for (at, line) in order.lines.iter().enumerate() {
+        let mut read = |name: &str, most: u32| {
+            let typed = v.optional_form_value(&format!("{name}{at}"));
+            typed
+                .and_then(|it| errors.check(&format!("{name}/{at}"), form::count(v, &it, 0..=most)))
+                .unwrap_or(0)
+        };
+        let units = read("units", line.returning_quantity);
+        good.push(units);
+        damaged.push(read("scrapped", line.returning_quantity - units));
+    }
+    errors.finish(v)?;
+    let units: Vec<_> = good.iter().zip(&damaged).map(|(good, damaged)| good + damaged).collect();
+    if units.iter().all(|it| *it == 0) {
+        return Err(form::invalid(v, "units", text!(v, "order-return-nothing")));
+    }
+    if !is_confirmed(v) {
+        let amount = amount_for(v, order, &units).min(order.payment.refundable.amount);
+        let restocks = (good == units || damaged == units).then_some(good == units);
+        return Ok(Preview { order, amount, units, restocks }.page(v));
+    }
+    let lines = [(good, true), (damaged, false)].into_iter().flat_map(|(units, restock)| {
+        named(order, &units).into_iter().map(move |line| ReceivedLine::of(line, restock))
+    });
+    v.submit(op::receive_return(
+        &order.id,
+        &ReturnReceipt { restock: None, lines: Some(lines.collect()) },
+    ))
+    .await?;
+    Ok(Page::Redirect(path_of(order)))
+}

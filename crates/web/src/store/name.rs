@@ -1,0 +1,76 @@
+//! The buyer's own name and phone number. An account that was made with a code has neither.
+
+use firstcome_api_types::me::ProfileChange;
+use firstcome_api_types::op;
+use firstcome_api_types::order::OrderBody;
+use firstcome_i18n::text;
+use http::Method;
+use maud::{Markup, html};
+
+use crate::auth::{form_page, redisplay};
+use crate::error::PageError;
+use crate::form::{error, field, hidden, is_invalid};
+use crate::order_lines::units_of;
+use crate::page::Page;
+use crate::problem::Problem;
+use crate::url;
+use crate::visit::Visit;
+
+const PATH: &str = "/account/name";
+
+/// Shows the form, or saves it.
+pub(super) async fn change(v: &Visit) -> Result<Page, PageError> {
+    let user = v.send(op::get_me()).await?;
+    let back = Some(v.next()).filter(|it| it != "/").unwrap_or_else(|| "/account".to_owned());
+    let typed = |name: &str, stored: &Option<String>| {
+        v.form().get(name).or(stored.as_ref()).cloned().unwrap_or_default()
+    };
+    let page = |problem: Option<&Problem>| {
+        let phone = html! {
+            label {
+                (text!(v, "common-phone")) span.optional { " " (text!(v, "address-optional")) }
+                input type="tel" name="phone" value=(typed("phone", &user.phone)) autocomplete="tel" aria-invalid=[is_invalid(v, "phone")];
+                (error(v, "phone"))
+            }
+        };
+        let content = html! { (form(v, &typed("name", &user.name), &back, &phone)) p { a href=(back) { (text!(v, "error-back")) } } };
+        form_page(v, &text!(v, "account-change-name"), problem, &content)
+    };
+    if v.method() != Method::POST {
+        return Ok(page(None));
+    }
+    let change = ProfileChange {
+        name: Some(v.form_value("name").to_owned()),
+        phone: v.optional_form_value("phone"),
+    };
+    match v.send(op::update_me(&change)).await {
+        Ok(_) => Ok(Page::Redirect(back)),
+        Err(error) => redisplay(v, error, |problem| page(Some(problem))),
+    }
+}
+
+fn form(v: &Visit, name: &str, next: &str, more: &Markup) -> Markup {
+    html! {
+        form method="post" action=(PATH) {
+            (hidden("next", next))
+            (field(v, &text!(v, "account-your-name"), "name", "text", name, "name"))
+            (more)
+            button { (text!(v, "account-save-name")) }
+        }
+    }
+}
+
+/// Asks for a name if the order has a ticket or the like, and nothing else tells the shop whose it is.
+pub(super) async fn request(v: &Visit, order: &OrderBody) -> Markup {
+    let has_ticket =
+        order.lines.iter().zip(units_of(order)).any(|(line, units)| line.no_shipping && units > 0);
+    if !has_ticket || order.handed_over || order.address.is_some() || order.address_required {
+        return html! {};
+    }
+    let user = v.send(op::get_me().local()).await.ok();
+    html! {
+        @if user.is_some_and(|it| it.name.is_none() && it.email.is_some()) {
+            div.waiting #name { p { (text!(v, "order-name-wanted")) } (form(v, "", &url::order(&order.id), &html! {})) }
+        }
+    }
+}

@@ -1,0 +1,175 @@
+//! Withdrawal from the contract: the page that every page links to, the statement, and what became of
+//! it.
+
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
+use firstcome_api_types::order::{NewWithdrawal, OrderBody};
+use firstcome_api_types::withdrawal::WithdrawalBody;
+use firstcome_api_types::words::{OrderConcern, OrderStatus, WithdrawalEffect};
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::{load, returns, status};
+use crate::auth::{form_page, redisplay};
+use crate::error::PageError;
+use crate::format::{exact_time, money, time};
+use crate::order_lines::{line_of, units_of};
+use crate::page::Page;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use crate::words::{SLOT, fill};
+use crate::{form, url};
+
+/// Whether the order has the function: the shop offers it, or did when the order was placed.
+pub(super) fn applies(v: &Visit, order: &OrderBody) -> bool {
+    v.shop.details.withdrawal || order.withdrawal_offered
+}
+
+fn is_possible(v: &Visit, order: &OrderBody) -> bool {
+    applies(v, order) && units_of(order).iter().any(|units| *units > 0)
+}
+
+fn path(order: &OrderBody) -> String {
+    format!("{}/withdrawals", url::order(&order.id))
+}
+
+/// The page `/withdrawal`: the buyer's orders that they can withdraw from.
+pub(in crate::store) async fn list(v: &Visit) -> Result<Page, PageError> {
+    let title = text!(v, "withdrawal-title");
+    let orders = match v.send(v.page(op::list_orders(), 50, &[])).await {
+        Err(PageError::Unauthenticated) => None,
+        orders => Some(orders?),
+    };
+    let open: Vec<_> =
+        orders.iter().flat_map(|it| &it.data).filter(|it| is_possible(v, it)).collect();
+    if open.is_empty() && !v.shop.details.withdrawal {
+        return Err(PageError::NotFound);
+    }
+    let body = html! {
+        h1 { (title) }
+        @if let Some(orders) = &orders {
+            @if open.is_empty() { p.empty { (text!(v, "withdrawal-no-orders")) } }
+            @else { p { (text!(v, "withdrawal-choose")) } }
+            ul.rows {
+                @for order in open {
+                    li { a href=(path(order)) {
+                        span { (items(order)) }
+                        strong { (money(v, &order.total)) }
+                        span.hint { (order.name()) br; (time(v, &order.placed_at)) }
+                        span.state.{ "is-" (order.status) } { (status::title(v, order)) }
+                    } }
+                }
+            }
+            @if let Some(cursor) = &orders.next_cursor {
+                p { a.button.quiet href={ "/withdrawal?cursor=" (url::encode(cursor)) } { (text!(v, "order-older-orders")) } }
+            }
+        } @else {
+            p { (text!(v, "withdrawal-log-in-first")) }
+            p { a.button href=(url::login("/withdrawal")) { (text!(v, "withdrawal-log-in")) } }
+        }
+    };
+    Ok(Page::private(title, html! { div.column { (body) } }))
+}
+
+fn items(order: &OrderBody) -> Markup {
+    let lines = order.lines.iter().zip(units_of(order)).filter(|(_, units)| *units > 0);
+    html! { @for (line, units) in lines { (line.full_name()) " × " (units) br; } }
+}
+
+/// The statement, for the buyer to confirm.
+pub(in crate::store) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let order = load(v, id).await?;
+    if !is_possible(v, &order) {
+        return Ok(Page::Redirect(url::order(id)));
+    }
+    statement(v, &order).await.map(|page| page(None))
+}
+
+async fn statement<'v>(
+    v: &'v Visit,
+    order: &'v OrderBody,
+) -> Result<impl FnOnce(Option<&Problem>) -> Page + 'v, PageError> {
+    let user = v.send(op::get_me().local()).await?;
+    let known = user.name.or_else(|| Some(order.address.as_ref()?.recipient.clone()));
+    let name = v.form().get("name").cloned().or(known).unwrap_or_default();
+    let (all, is_unpaid) = (units_of(order), order.status == OrderStatus::PaymentPending);
+    Ok(move |problem: Option<&Problem>| {
+        let content = html! {
+            form method="post" action=(path(order)) {
+                (form::key()) (form::hidden("next", &path(order)))
+                p { (text!(v, "withdrawal-statement", id = order.name())) }
+                @if is_unpaid || all.iter().sum::<u32>() == 1 { p { (items(order)) } }
+                @else { (returns::inputs(v, order, &all)) }
+                @if is_unpaid { p.hint { (text!(v, "withdrawal-unpaid")) } }
+                (form::field(v, &text!(v, "account-your-name"), "name", "text", &name, "name"))
+                @if let Some(email) = &user.email { p.hint { (text!(v, "withdrawal-mail-to", email = email)) } }
+                button.big { (text!(v, "withdrawal-confirm")) }
+            }
+            p { a href=(url::order(&order.id)) { (text!(v, "confirm-keep-order")) } }
+        };
+        form_page(v, &text!(v, "withdrawal-title"), problem, &content)
+    })
+}
+
+pub(in crate::store) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let order = load(v, id).await?;
+    let sent = async {
+        let lines = returns::entered(v, &order, &units_of(&order))?;
+        v.submit(op::withdraw_from_order(
+            id,
+            &NewWithdrawal { name: v.form_value("name").to_owned(), lines },
+        ))
+        .await
+    };
+    // The order's page shows the statement, also if this form has been sent before.
+    let shown = Page::Redirect(format!("{}#withdrawals", url::order(id)));
+    match sent.await {
+        Ok(_) => Ok(shown),
+        Err(error)
+            if error.code() == Some(Code::IdempotencyKeyReused) || !is_possible(v, &order) =>
+        {
+            Ok(shown)
+        }
+        Err(error) => {
+            let page = statement(v, &order).await?;
+            redisplay(v, error, |problem| page(Some(problem)))
+        }
+    }
+}
+
+/// The link on an order's page.
+pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
+    html! { @if is_possible(v, order) { a.button.quiet href=(path(order)) { (text!(v, "withdrawal-link")) } } }
+}
+
+/// The order's statements, newest first, and what became of each.
+pub(super) fn section(v: &Visit, order: &OrderBody) -> Markup {
+    html! {
+        @if !order.withdrawals.is_empty() {
+            section #withdrawals { @for it in order.withdrawals.iter().rev() { (row(v, order, it)) } }
+        }
+    }
+}
+
+fn row(v: &Visit, order: &OrderBody, statement: &WithdrawalBody) -> Markup {
+    let is_open = order.attention.contains(&OrderConcern::Withdrawal);
+    html! {
+        div.waiting role="status" data-effect=(statement.effect) {
+            p { strong { (fill(&text!(v, "withdrawal-received", time = SLOT), &exact_time(v, &statement.received_at))) } }
+            p {
+                @for it in &statement.lines {
+                    @if let Some(line) = line_of(order, it) { (line.full_name()) " × " (it.quantity) br; }
+                }
+                @if let Some(name) = &statement.name { bdi { (name) } }
+            }
+            @match (&statement.decision, &statement.effect) {
+                (Some(decision), _) => p {
+                    @if decision.accepted { (text!(v, "withdrawal-accepted")) } @else { (text!(v, "withdrawal-rejected")) }
+                    @if let Some(reason) = &decision.reason { " " q { (reason) } }
+                },
+                (None, WithdrawalEffect::WithStaff) if is_open => p { (text!(v, "withdrawal-with-staff")) },
+                _ => {},
+            }
+        }
+    }
+}
