@@ -1,5 +1,5 @@
 //! The shop and the console in chromium, on three nodes of the fault build. The steps are in `main.js`,
-//! `preorder.js`, `draw.js`, `outcome.js`, `plans.js` and `storefront.js`.
+//! `preorder.js`, `draw.js`, `outcome.js`, `plans.js`, `withdrawal.js` and `storefront.js`.
 
 #[path = "../support/mod.rs"]
 mod support;
@@ -41,6 +41,11 @@ fn a_new_buyer_pays_in_few_steps_in_a_shop_with_real_material() {
 #[test]
 fn open_pages_follow_a_change_of_plans() {
     run("plans");
+}
+
+#[test]
+fn a_phone_pays_by_transfer_and_withdraws() {
+    run("withdrawal");
 }
 
 fn run(name: &str) {
