@@ -152,6 +152,15 @@ impl AdminClient {
         Ok(id.context("a product without id")?.to_owned())
     }
 
+    /// Gives buyers the function to withdraw.
+    pub fn offer_withdrawal(&mut self, api: SocketAddr) -> anyhow::Result<()> {
+        let version =
+            self.get(api, "/v1/shop")?["version"].as_u64().context("a shop without version")?;
+        let request =
+            Request::patch("/v1/admin/shop", self.token(), version, json!({"withdrawal": true}));
+        self.write(api, &request).map(drop)
+    }
+
     /// The state hash of every one of `nodes` members at one revision, once all of them report it.
     pub fn hashes(
         &mut self,

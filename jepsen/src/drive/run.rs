@@ -126,11 +126,11 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let mut metadata = describe(plan, &cluster, binary_sha256)?;
     (metadata.required, metadata.missing, metadata.without) =
         (drawn.required, drawn.missing, drawn.without);
-    // Copies need their timers to wait for the restore, and an upgrade begins without call-offs.
+    // Copies need their timers to wait for the restore, and an upgrade begins without newer commands.
     let is_upgrade = plan.nemesis == Nemesis::Upgrade;
     let is_left_out = match plan.workload {
         Kind::Variants | Kind::Draw => plan.nemesis.takes_copies(),
-        Kind::CallOff => plan.nemesis.takes_copies() || is_upgrade,
+        Kind::CallOff | Kind::Withdrawal => plan.nemesis.takes_copies() || is_upgrade,
         _ => false,
     };
     if is_left_out {
@@ -175,6 +175,9 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     }
     metadata.feature_level = admin.feature_level(api)?;
     let (product, opens_at) = admin.set_up(api)?;
+    if plan.workload == Kind::Withdrawal && !is_left_out {
+        admin.offer_withdrawal(api)?;
+    }
     let timed = if plan.nemesis.takes_copies() {
         TimedStock::set_up(&cluster, &mut admin, &name_of(&dir), plan.seconds + plan.calm_seconds)?
     } else {

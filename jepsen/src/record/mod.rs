@@ -44,3 +44,4 @@ pub mod timestamp;
 pub mod variants;
 pub mod visit;
 pub mod waitlist;
+pub mod withdrawal;

@@ -5,11 +5,10 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use crate::judge::check::{Evidence, Finding, Judgement, Verdict};
-use crate::record::history::{End, Event};
-
 use super::plot::{bands, whole};
 use super::text::{number, seconds};
+use crate::judge::check::{Evidence, Finding, Judgement, Verdict};
+use crate::record::history::{End, Event};
 
 /// The claims, and the checkers that look for the opposite.
 pub(super) const CLAIMS: &[(&str, &str, &[&str])] = &[
@@ -40,7 +39,7 @@ pub(super) const CLAIMS: &[(&str, &str, &[&str])] = &[
     (
         "Exactly once",
         "One idempotency key has one effect and one answer, however often it is sent.",
-        &["once", "refunds"],
+        &["once", "refunds", "withdrawal"],
     ),
     (
         "The money adds up",
@@ -130,6 +129,9 @@ pub(super) fn meaning(checker: &str) -> &'static str {
         "call_off" => {
             "A sale that is called off keeps no money, units or places, and each person has one notice."
         }
+        "withdrawal" => {
+            "A withdrawal is one statement, and order and money show the effect that was answered."
+        }
         "limit" => {
             "No customer is over the limit of a sale over variants, and none is refused below it."
         }
@@ -177,7 +179,7 @@ pub fn unit(checker: &str) -> &'static str {
         "last_admin" => "demotions",
         "convergence" => "comparisons",
         "recovery" => "nodes",
-        "payments" | "refunds" | "restore" => "orders",
+        "payments" | "refunds" | "restore" | "withdrawal" => "orders",
         "call_off" => "orders and people",
         "closed_shop" => "attempts to buy",
         "pages" => "buyers",

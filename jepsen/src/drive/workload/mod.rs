@@ -22,6 +22,7 @@ mod sales;
 mod sessions;
 mod variants;
 mod waitlist;
+mod withdrawals;
 
 use std::time::Duration;
 
@@ -46,6 +47,7 @@ use self::sale_workload::SaleDriver;
 use self::sessions::Sessions;
 use self::variants::Variants;
 use self::waitlist::Waitlist;
+use self::withdrawals::Withdrawals;
 use crate::record;
 use crate::record::invocation::{Customer, Invocation, Reply};
 use crate::record::payment::Provider;
@@ -94,6 +96,8 @@ pub enum Kind {
     Draw,
     /// Buy a sale out, pay or wait in line, and have it called off; `kill` aims at the call-off.
     CallOff,
+    /// Withdraw from an order while it is paid for or shipped.
+    Withdrawal,
     /// Buy at a modest rate, after a quiet phase and a burst; for the faults of distant hosts.
     Clicks,
     /// A whole drop through the pages of the storefront.
@@ -118,6 +122,7 @@ impl Kind {
             Self::Variants => "variants",
             Self::Draw => "draw",
             Self::CallOff => "call_off",
+            Self::Withdrawal => "withdrawal",
             Self::Clicks => "clicks",
             Self::Pages => "pages",
         }
@@ -131,7 +136,7 @@ impl Kind {
 
     /// Whether its buyers pay through a provider.
     pub const fn pays(self) -> bool {
-        matches!(self, Self::Payments | Self::CallOff)
+        matches!(self, Self::Payments | Self::CallOff | Self::Withdrawal)
     }
 
     /// Whether it is made for the faults of distant hosts.
@@ -164,6 +169,7 @@ impl Kind {
             Self::Waitlist => Box::new(SaleDriver::new(config, Waitlist)),
             Self::Variants => Box::new(SaleDriver::new(config, Variants::new())),
             Self::Draw => Box::new(SaleDriver::new(config, Draws::default())),
+            Self::Withdrawal => Box::new(SaleDriver::new(config, Withdrawals::default())),
             Self::Clicks => Box::new(Clicks::new(config)),
             Self::Pages => Box::new(Clicks::sale_only(config, PAGES_UNITS)),
             Self::CallOff => {

@@ -36,6 +36,7 @@ pub mod sign_in_code;
 pub mod tries;
 pub mod undersell;
 pub mod wgl;
+pub mod withdrawal;
 pub mod witness;
 
 use std::collections::BTreeMap;
@@ -60,6 +61,7 @@ use crate::record::payment::{self, Charge};
 pub use crate::record::run_metadata::RunMetadata;
 use crate::record::variants::{self, VariantSale};
 use crate::record::waitlist;
+use crate::record::withdrawal::WITHDRAW;
 use effects::Effects;
 use product_edits::ProductEdits;
 
@@ -223,6 +225,7 @@ impl Evidence {
             let (f, asked) = (&attempt.f, &attempt.asked);
             let known = f == TIME
                 || f == CALL_OFF
+                || f == WITHDRAW
                 || account::covers(f)
                 || crate::record::draw::covers(f)
                 || crate::record::outcome::covers(f)
@@ -287,9 +290,14 @@ fn has_call_offs(test: &RunMetadata) -> bool {
     test.workload == "call_off"
 }
 
+/// Runs in which buyers withdraw.
+fn has_withdrawals(test: &RunMetadata) -> bool {
+    test.workload == "withdrawal"
+}
+
 /// Runs with a payment provider.
 fn has_payments(test: &RunMetadata) -> bool {
-    has_refunds(test) || has_call_offs(test)
+    has_refunds(test) || has_call_offs(test) || has_withdrawals(test)
 }
 
 /// Runs with sales over variants.
@@ -374,7 +382,7 @@ pub const CHECKERS: &[Checker] = &[
     checker("undersell", |test| sells(test) && test.workload != "clicks", undersell::check),
     checker(
         "conservation",
-        |test| sells(test) || has_call_offs(test) || has_pages(test),
+        |test| sells(test) || has_call_offs(test) || has_withdrawals(test) || has_pages(test),
         conservation::check,
     ),
     checker("set_full", lists, set_full::check),
@@ -388,6 +396,7 @@ pub const CHECKERS: &[Checker] = &[
     checker("payments", has_payments, payments::check),
     checker("refunds", has_refunds, refunds::check),
     checker("call_off", has_call_offs, call_off::check),
+    checker("withdrawal", has_withdrawals, withdrawal::check),
     checker("limit", has_variants, limit::check),
     checker("line", has_waitlists, line::check),
     checker("draw", has_draws, draw::check),

@@ -20,13 +20,13 @@ mod restore;
 mod sessions;
 mod stock;
 mod wgl;
+mod withdrawal;
 mod witness;
 
-use firstcome_jepsen::judge::check::{CHECKERS, Checker, RunMetadata, Verdict};
-use serde_json::{Value, json};
-
 use Verdict::{False, True, Unknown};
+use firstcome_jepsen::judge::check::{CHECKERS, Checker, RunMetadata, Verdict};
 use fixture::{Run, stock as balances};
+use serde_json::{Value, json};
 
 /// What is changed, the verdict, and the facts that one note names. A fact that starts with `!`
 /// must not be named. A true finding without facts has no notes at all.
@@ -66,7 +66,7 @@ fn a_correct_run_is_true_for_every_checker() {
     let others = [
         &accounts::CHECKERS[..],
         &["payments", "refunds", "call_off", "limit", "line", "draw", "restore", "closed_shop"],
-        &["availability", "pages", "coverage"],
+        &["withdrawal", "availability", "pages", "coverage"],
     ]
     .concat();
     let applies = |c: &&Checker| !others.contains(&c.name);
@@ -90,6 +90,7 @@ fn a_checker_applies_only_to_runs_it_can_judge() {
         ("accounts", &[][..]),
         ("payments", &[]),
         ("call_off", &["conservation"]),
+        ("withdrawal", &["conservation"]),
         ("waitlist", &[]),
         ("variants", &sells),
         ("draw", &sells),
@@ -105,6 +106,7 @@ fn a_checker_applies_only_to_runs_it_can_judge() {
             "accounts" => &accounts::CHECKERS,
             "payments" => &["payments", "refunds"],
             "call_off" => &["payments", "call_off"],
+            "withdrawal" => &["payments", "withdrawal"],
             "waitlist" => &["line"],
             "variants" => &["once", "limit", "line"],
             "draw" => &["once", "draw"],

@@ -147,6 +147,14 @@ const FLOORS: &[Floors] = &[
         sold_out: 0,
         concurrency: 2,
     },
+    // Its races are counted by the checker `withdrawal`.
+    Floors {
+        workload: "withdrawal",
+        decided: 40,
+        kinds: &[("order", 20), ("ship", 10)],
+        sold_out: 0,
+        concurrency: 2,
+    },
     // Fifteen purchases a second, after a quiet phase.
     Floors {
         workload: "clicks",
