@@ -5,6 +5,7 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::{LazyLock, Mutex};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
@@ -17,8 +18,8 @@ pub(crate) const PATIENCE: Duration = Duration::from_mins(1);
 /// Pause between two checks of a condition.
 const POLL_PAUSE: Duration = Duration::from_millis(25);
 /// Below the kernel's range for outgoing connections, so that none of them can take a node's port
-/// while the node is down.
-const PORTS: std::ops::Range<u64> = 15_000..32_000;
+/// while the node is down, and below the range in which `demo` and `bench` pick theirs.
+const PORTS: std::ops::Range<u64> = 10_000..15_000;
 const NODES: usize = 3;
 
 pub(crate) struct Node {
@@ -277,19 +278,18 @@ fn tokens(directory: &Path, role: &str, count: usize) -> Vec<String> {
     stdout(&made).lines().map(ToOwned::to_owned).collect()
 }
 
-/// Free ports.
+/// Free ports. They are handed out in turn, because a test binds its own only later, and not all the time.
 pub(crate) fn free_ports(count: usize) -> Vec<u16> {
-    // Kept bound until all are found, so that none is found twice.
-    let mut held = Vec::new();
-    let random = RandomState::new();
-    for attempt in 0..1000_u32 {
-        if held.len() == count {
-            break;
-        }
-        let offset = random.hash_one(attempt) % (PORTS.end - PORTS.start);
-        let port = u16::try_from(PORTS.start + offset).expect("below 65536");
-        held.extend(TcpListener::bind(("127.0.0.1", port)).ok().map(|listener| (port, listener)));
-    }
-    assert_eq!(held.len(), count, "no free ports on 127.0.0.1");
-    held.into_iter().map(|(port, _)| port).collect()
+    static NEXT: LazyLock<Mutex<u64>> =
+        LazyLock::new(|| Mutex::new(RandomState::new().hash_one(0) >> 1));
+    let mut next = NEXT.lock().expect("a lock");
+    let in_turn = (0..1000).map(|_| {
+        *next += 1;
+        u16::try_from(PORTS.start + *next % (PORTS.end - PORTS.start)).expect("below 65536")
+    });
+    let is_free = |port: &u16| TcpListener::bind(("127.0.0.1", *port)).is_ok();
+    let found: Vec<_> = in_turn.filter(is_free).take(count).collect();
+    drop(next);
+    assert_eq!(found.len(), count, "no free ports on 127.0.0.1");
+    found
 }

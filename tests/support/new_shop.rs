@@ -1,7 +1,6 @@
 //! A shop that `firstcome init` has written, from its start to its first admin.
 
 use std::fs::File;
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
@@ -16,9 +15,8 @@ pub(crate) const PASSWORD: &str = "vXq9-kfz-lamp";
 
 /// The first of six free ports in a row, and the arguments of `init` that use them.
 pub(crate) fn ports() -> (u16, String) {
-    let is_free = |port| TcpListener::bind(("127.0.0.1", port)).is_ok();
     let first = until("six ports in a row are free", || {
-        Some(free_ports(1)[0]).filter(|first| (*first..first + 6).all(is_free))
+        Some(free_ports(6)).filter(|ports| ports[5] == ports[0] + 5).map(|ports| ports[0])
     });
     (first, format!("--port {first} --peer-port {}", first + 3))
 }
