@@ -207,12 +207,12 @@ async function interventionsAreAboveTheFold(world) {
       assert(y + height <= PHONE.height, `${selector} ends at ${y + height}`);
     };
     await check(page, `/places/${entrants[0].id}/check`, "passed");
-    assert.equal(await page.locator("#interventions li").count(), 6);
+    assert.equal(await page.locator("#interventions li").count(), 7);
     await isAboveTheFold("#interventions");
     assert(await page.isVisible("[data-fate=removed_by_shop]"));
     await sees(page, REASON);
     await record(page, "outcome-intervened", locale);
-    await until("the page of all sizes", async () => (await page.goto(`/sales/${sale.id}/draw`)) && (await page.locator("#interventions li").count()) === 6);
+    await until("the page of all sizes", async () => (await page.goto(`/sales/${sale.id}/draw`)) && (await page.locator("#interventions li").count()) === 7);
     await isAboveTheFold("#interventions");
     await record(page, "outcome-sizes", locale);
     for (const [name, path] of [["room", `/places/${entrants[0].id}`], ["account", "/account"]]) {

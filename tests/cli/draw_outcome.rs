@@ -6,9 +6,9 @@ use serde_json::{Value, json};
 
 use crate::draw::{exits, report};
 use crate::support::draw::DrawShop;
-use crate::support::process::{code, stderr, stdout};
+use crate::support::process::{code, program, stderr, stdout};
 
-/// A drawn sale of one unit with four entrants.
+/// A drawn sale of one unit with four entrants. A pause over its opening is one intervention.
 struct Drop<'s> {
     shop: &'s DrawShop,
     sale: String,
@@ -96,7 +96,7 @@ fn blocking_the_leaders_and_canceling_winners_are_named() {
     for user in &leaders {
         drop.staff(&format!("customer unblock {user}"), None);
     }
-    let printed = drop.shows(3, "3 INTERVENTIONS");
+    let printed = drop.shows(4, "4 INTERVENTIONS");
     assert!(
         printed.contains("came number 1 of 4") && printed.contains("the shop REMOVED it"),
         "{printed}"
@@ -113,21 +113,21 @@ fn units_that_are_taken_out_a_second_draw_and_a_higher_price_are_named() {
     let drop = Drop::new(&shop, true);
     drop.staff("sale allot SALE --delta -1 --reason friend", Some("went past people"));
     assert!(
-        drop.shows(1, "1 unit went past entrants").contains("The shop took 1 out of the sale.")
+        drop.shows(2, "1 unit went past entrants").contains("The shop took 1 out of the sale.")
     );
 
     let first = Drop::new(&shop, true);
     first.staff("sale close SALE", Some("went past people"));
-    first.shows(1, "left free at the closing");
+    first.shows(2, "left free at the closing");
     let product = shop.json(&format!("sale show {}", first.sale))["product_id"].clone();
     let again = format!(
         "--product {} --title Again --units 1 --opens-at +1h --opening draw",
         product.as_str().unwrap()
     );
     let second = Drop::entered(&shop, shop.id(&format!("sale create {again}")), true);
-    second.shows(1, &format!("In an earlier draw of this product, {}", first.sale));
+    second.shows(2, &format!("In an earlier draw of this product, {}", first.sale));
     second.staff("sale update SALE --price 900EUR", Some("a change of terms"));
-    second.shows(2, "changed the price to 900");
+    second.shows(3, "changed the price to 900");
 }
 
 #[test]
@@ -142,9 +142,9 @@ fn a_sale_that_was_closed_before_its_draw_says_so_and_no_outcome_is_not_strictly
         "{printed}"
     );
 
-    let drop = Drop::new(&shop, false);
-    drop.staff("sale update SALE --disclosure hidden", None);
-    let page = shop.page(&drop.sale);
+    let sale = shop.sale("local");
+    shop.id(&format!("sale update {sale} --disclosure hidden"));
+    let page = shop.page(&Drop::entered(&shop, sale, false).sale);
     assert!(exits(shop.home(), 0, &page).contains("until the sale closes"));
     assert_eq!(report(shop.home(), 75, &format!("{page} --strict"))["interventions"], Value::Null);
 }
@@ -183,4 +183,39 @@ fn a_saved_outcome_verifies_without_the_shop_until_anything_in_it_is_changed() {
         assert!(printed.contains(said) && !printed.contains("went to"), "{from}: {printed}");
         fs::write(&file, right).unwrap();
     }
+}
+
+#[test]
+fn acts_are_named_and_an_outcome_may_only_move_on() {
+    let shop = DrawShop::start();
+    let (drop, home) = (Drop::new(&shop, false), shop.home());
+    let page = shop.page(&drop.sale);
+    exits(home, 0, &format!("{page} --save first"));
+    let order = drop.at(0, "order_id");
+    drop.staff(&format!("order settle {order}"), None);
+    drop.staff("sale pause SALE", Some("could cost an entrant"));
+    drop.staff("sale update SALE --disclosure hidden", None);
+    drop.shows(1, "the shop kept entrants waiting by a pause");
+    exits(home, 0, &format!("{page} --earlier first --save second"));
+
+    // A restore takes the shop back to the first one.
+    let printed = exits(home, 65, "first --earlier second");
+    for what in
+        ["the revision, which went back", "the interventions", "place 0 (from paid to holding)"]
+    {
+        assert!(printed.contains(what), "{printed}");
+    }
+}
+
+#[test]
+#[ignore = "needs PREVIOUS_BINARY, which `.ci/run --all` builds"]
+fn the_previous_release_verifies_an_outcome_with_acts() {
+    let shop = DrawShop::start();
+    let drop = Drop::new(&shop, true);
+    drop.shows(1, "by a pause");
+    let previous = std::env::var("PREVIOUS_BINARY").expect("a program");
+    let arguments = ["verify", "draw", &shop.page(&drop.sale), "--json"];
+    let output = program(&previous, shop.home(), &arguments).output().expect("it runs");
+    let report: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    assert!(report["result"] == "verified" && report["interventions"].is_u64(), "{report}");
 }

@@ -99,7 +99,7 @@ fn signed(home: &Path, path: &str, value: &Value) -> (Output, Output) {
     both(home, "signed")
 }
 
-/// Passes the only unit down the line, with three interventions: a removed winner, a change of terms, and
+/// Passes the only unit down the line, with four interventions: a removed winner, a change of terms, a pause, and
 /// closing the sale while the unit is free. Returns the entry of the removed winner.
 fn intervene(shop: &DrawShop, sale: &str, receipts: &[Value]) -> Value {
     let entry = |buyer: u32| shop.entry(&receipts[buyer as usize - 1], buyer);
@@ -143,7 +143,7 @@ fn both_verifiers_find_the_same_order_and_outcome_and_refuse_the_same_changes() 
         fs::write(home.join("example").join(name), example_file(name)).unwrap();
     }
     for (folder, expected) in
-        [("real", json!([3, "removed_by_shop"])), ("example", json!([null, null]))]
+        [("real", json!([4, "removed_by_shop"])), ("example", json!([null, null]))]
     {
         let found = agree(home, folder);
         assert_eq!(json!([found["interventions"], found["fate"]]), expected, "{folder}");
@@ -166,9 +166,10 @@ fn both_verifiers_find_the_same_order_and_outcome_and_refuse_the_same_changes() 
             "to_others": 0, "free": 9 - to_the_draw, "past_entrants": 0})
     };
     for (path, value, interventions) in [
-        ("later", json!({"b": [1, "2"], "a": null}), 3),
-        ("earlier_draws", json!([sale]), 4),
-        ("units", units(3), 2),
+        ("later", json!({"b": [1, "2"], "a": null}), 4),
+        ("earlier_draws", json!([sale]), 5),
+        ("units", units(3), 3),
+        ("acts", json!([{"at": "2023-08-23T15:59:18.000Z", "kind": "later", "count": 5}]), 8),
     ] {
         for output in <[Output; 2]>::from(signed(home, path, &value)) {
             assert_eq!(code(&output), 0, "{path}: {}{}", stdout(&output), stderr(&output));

@@ -256,7 +256,10 @@ def check_outcome(draw: Json, outcome: Json, places: list[tuple[int, str]]) -> i
 
     lists = [outcome["changes"], outcome["earlier_draws"]]
     need(all(type(it) is list for it in lists), "changes or earlier_draws is no list")
-    return fates["removed_by_shop"] + units["past_entrants"] + sum(map(len, lists))
+    acts = outcome.get("acts", [])
+    need(type(acts) is list, "acts is no list")
+    listed = sum(map(len, lists)) + sum(count(act, "count") for act in acts)
+    return fates["removed_by_shop"] + units["past_entrants"] + listed
 
 
 def unique(members: list[tuple[str, Any]]) -> Json:

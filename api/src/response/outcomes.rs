@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::outcome::{OutcomeBody, canonical};
+use firstcome_domain::draw::report::act::DrawActs;
 use firstcome_domain::draw::report::{DrawPlace, DrawReport, PlaceStatus};
 use firstcome_domain::draw::{Draw, tree};
 use firstcome_domain::{Revision, SaleId, View as _};
@@ -48,7 +49,8 @@ impl SignedOutcome {
                 (leaf, (u8::try_from(it.quantity).unwrap_or(u8::MAX), it.fate))
             })
             .unzip();
-        let mut body = OutcomeBody::of(&row, &tree::root_of(&leaves));
+        let mut body =
+            OutcomeBody::of(&row, view.get::<DrawActs>(sale).as_deref(), &tree::root_of(&leaves));
         let json = canonical(serde_json::to_value(&body).ok()?);
         body.signature = hex::encode(keys.sign(&Statement::Outcome { root, json }));
         Some(Self { body, places, read_at: view.applied().revision.unwrap_or_default(), made })

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use firstcome_domain::draw::report::act::{Act, DrawActs};
 use firstcome_domain::draw::report::row::{ReportState, Term, TermsChange};
 use firstcome_domain::draw::report::{DrawReport, DrawTerms, PlaceStatus};
 use firstcome_domain::draw::tree::Hash;
@@ -30,6 +31,10 @@ pub struct OutcomeBody {
     /// The product's earlier draws whose `past_entrants` is above 0, up to 1,000.
     #[schema(example = json!([]))]
     pub earlier_draws: Vec<String>,
+    /// The interventions that no other field shows, oldest first. Absent for a list that was frozen
+    /// below feature level 4, until it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub acts: Option<Vec<DrawActBody>>,
     pub units: UnitsBody,
     /// The places that have had their turn.
     pub reached: u32,
@@ -44,7 +49,7 @@ pub struct OutcomeBody {
 
 impl OutcomeBody {
     /// Shows an outcome, not signed yet.
-    pub fn of(row: &DrawReport, places_root: &Hash) -> Self {
+    pub fn of(row: &DrawReport, acts: Option<&DrawActs>, places_root: &Hash) -> Self {
         let [holding, paid, unpaid, left, over_limit, waiting, removed_by_shop] =
             PlaceStatus::ALL.map(|fate| row.count(fate));
         Self {
@@ -59,6 +64,7 @@ impl OutcomeBody {
             terms: DrawTermsBody::of(&row.terms),
             changes: row.changes.iter().map(DrawChangeBody::of).collect(),
             earlier_draws: row.earlier_draws.iter().map(ToString::to_string).collect(),
+            acts: acts.map(|it| it.acts.iter().map(DrawActBody::of).collect()),
             units: UnitsBody {
                 at_freeze: row.units.at_freeze,
                 added: row.units.added,
@@ -75,10 +81,35 @@ impl OutcomeBody {
         }
     }
 
-    /// Each removed place, each unit past entrants, each change and each earlier draw.
+    /// Each removed place, each unit past entrants, each change, each earlier draw and each act.
     pub fn interventions(&self) -> u64 {
         let listed = (self.changes.len() + self.earlier_draws.len()) as u64;
-        self.units.past_entrants.saturating_add(listed + u64::from(self.fates.removed_by_shop))
+        let counts =
+            [self.units.past_entrants, self.fates.removed_by_shop.into(), self.acts_total()];
+        counts.into_iter().fold(listed, u64::saturating_add)
+    }
+
+    /// The sum of the counts of its acts.
+    pub fn acts_total(&self) -> u64 {
+        self.acts.iter().flatten().map(|it| it.count).fold(0, u64::saturating_add)
+    }
+}
+
+/// Acts of staff of one kind.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = DrawAct)]
+pub struct DrawActBody {
+    /// When the first of them was.
+    #[schema(example = "2026-11-22T01:00:00.000Z")]
+    pub at: String,
+    pub kind: words::DrawActKind,
+    /// Units, for the kinds that are about units; otherwise commands.
+    pub count: u64,
+}
+
+impl DrawActBody {
+    fn of(act: &Act) -> Self {
+        Self { at: rfc3339::format(act.at), kind: act.kind.as_str().into(), count: act.count }
     }
 }
 

@@ -11,7 +11,7 @@ use crate::audit::rules as audit;
 use crate::change::Change;
 use crate::command::{Action, Actor, Command, WaitlistJoin, WishlistSet};
 use crate::draft::Draft;
-use crate::draw::report::terms;
+use crate::draw::report::{acts, terms};
 use crate::extension::rules as extension;
 use crate::journal::event::Event;
 use crate::journal::receipt::{OutcomeBytes, Receipt, ReceiptKey, ReceiptScope};
@@ -25,6 +25,7 @@ use crate::mailing::notices;
 use crate::order::{create, unpaid};
 use crate::outcome::{Done, Outcome, Refusal};
 use crate::payment::{calls, transfer};
+use crate::permission::Needs;
 use crate::product::row::Product;
 use crate::registry::AnyRow;
 use crate::revenue::rules as revenue;
@@ -151,7 +152,7 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
         if receipt.key.fingerprint != key.fingerprint && !seeded::ignores_body() {
             return refuse(draft, Refusal::IdempotencyKeyReused);
         }
-        return end(draft, Answer::Replayed { outcome: receipt.outcome, decided }, None);
+        return end(draft, Answer::Replayed { outcome: receipt.outcome, decided }, None, None);
     }
     // A node that lags behind may have sealed with a retired key. Store no receipt, so that a retry
     // is sealed again.
@@ -189,7 +190,9 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
     };
     let receipt = key.filter(|_| is_lasting && !seeded::forgets_receipt());
     let receipt = receipt.map(|key| (key, stamp.now.plus(draft.settings().receipt_retention_ms)));
-    end(draft, Answer::Decided(outcome), receipt)
+    let is_by_staff = matches!(outcome, Outcome::Done(_))
+        && matches!(action.needs(), Needs::Staff(it) | Needs::OwnerOr(it) if permission::may(actor, it));
+    end(draft, Answer::Decided(outcome), receipt, is_by_staff.then_some(actor))
 }
 
 /// Gives the units that the command freed to the waitlists, and updates the stock in the outcome.
@@ -345,15 +348,21 @@ fn receipt_key(command: &Command) -> Option<ReceiptKey> {
 
 /// A refusal that stores no receipt.
 fn refuse<V: View>(draft: Draft<'_, V>, refusal: Refusal) -> Decision {
-    end(draft, Answer::Decided(Outcome::Refused(refusal)), None)
+    end(draft, Answer::Decided(Outcome::Refused(refusal)), None, None)
 }
 
 fn end<V: View>(
     mut draft: Draft<'_, V>,
     answer: Answer,
     receipt: Option<(ReceiptKey, Millis)>,
+    staff: Option<Actor>,
 ) -> Decision {
     terms::follow(&mut draft);
+    if let Some(staff) = staff {
+        draft.act_as(staff);
+        acts::follow(&mut draft);
+        draft.act_as(Actor::Node);
+    }
     notices::follow(&mut draft);
     calls::follow(&mut draft);
     transfer::follow(&mut draft);

@@ -16,7 +16,7 @@ use crate::kernel::feature::Feature;
 use crate::kernel::id::UserId;
 use crate::kernel::id::derived;
 use crate::kernel::key::Key;
-use crate::kernel::row::{Due, TableId};
+use crate::kernel::row::{Due, Index, TableId};
 use crate::kernel::value::{Millis, RowStamp, Stamp};
 use crate::kernel::version::Level;
 use crate::registry::{AnyRow, Declared, DueRow};
@@ -79,6 +79,11 @@ impl<'a, V: View> Draft<'a, V> {
     /// The rows before this decision.
     pub(crate) const fn base(&self) -> &'a V {
         self.base
+    }
+
+    /// The rows as this decision leaves them. Indexes and lists are those before it.
+    pub(crate) const fn after(&self) -> impl View + use<'_, 'a, V> {
+        After(self)
     }
 
     /// The log entry that decides.
@@ -198,7 +203,7 @@ impl<'a, V: View> Draft<'a, V> {
     }
 
     fn is_written(&self, table: TableId, key: Key) -> bool {
-        self.slots.is_written(table, &key)
+        self.slots.peek(table, &key).is_some_and(|slot| slot.written)
     }
 
     // Writes.
@@ -290,5 +295,24 @@ impl<'a, V: View> Draft<'a, V> {
         let mut changes = Vec::with_capacity(self.written.saturating_add(1));
         self.slots.append_to(&mut changes);
         (journal, changes)
+    }
+}
+
+struct After<'d, 'a, V: View>(&'d Draft<'a, V>);
+
+impl<V: View> View for After<'_, '_, V> {
+    fn get<R: Declared>(&self, key: R::Key) -> Option<Arc<R>> {
+        let Some(slot) = self.0.slots.peek(R::TABLE, &Key::of(&key)) else {
+            return self.0.base.get(key);
+        };
+        slot.now.as_ref().and_then(R::from_any).cloned()
+    }
+
+    fn scan<I: Index>(&self, first: I::Key, last: I::Key, limit: usize) -> Vec<I::Key> {
+        self.0.base.scan::<I>(first, last, limit)
+    }
+
+    fn rows<R: Declared>(&self, first: R::Key, limit: usize) -> Vec<Arc<R>> {
+        self.0.base.rows(first, limit)
     }
 }

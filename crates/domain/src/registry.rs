@@ -15,6 +15,7 @@ use crate::api_key::row::{ApiKey, ApiKeysByEnd, ApiKeysByTicket};
 use crate::audit::row::{AuditEntry, AuditHead};
 use crate::cluster::row::FeatureLevel;
 use crate::connection::row::Connection;
+use crate::draw::report::act::DrawActs;
 use crate::draw::report::row::{
     DrawPlace, DrawReport, DrawsPastEntrants, EarlyStatus, RemovedAhead,
 };
@@ -288,7 +289,7 @@ rows! {
     IssuedCodes,
     Labels,
     Reminder,
-    Transaction,
+    Transaction, DrawActs,
     #[cfg(feature = "next")]
     OrderNote
 }

@@ -39,8 +39,8 @@ impl Slots {
         self.sorted.get(found).map(|(_, at)| *at).ok_or(found)
     }
 
-    pub(crate) fn is_written(&self, table: TableId, key: &Key) -> bool {
-        self.find(table, key).is_ok_and(|at| self.rows.get(at).is_some_and(|slot| slot.written))
+    pub(crate) fn peek(&self, table: TableId, key: &Key) -> Option<&Slot> {
+        self.rows.get(self.find(table, key).ok()?)
     }
 
     /// The slot of a row, which is `read` the first time.

@@ -162,6 +162,10 @@ named! {
         CallOffSkipsShippedOrders = "call_off_skips_shipped_orders",
         /// A customer's limit counts for each variant of a sale, not for the whole sale.
         LimitPerVariant = "limit_per_variant",
+        /// Units that staff take out of a draw before its opening are no act.
+        WithdrawnUnitsOverlooked = "withdrawn_units_overlooked",
+        /// People in line get no notice when their variant becomes another.
+        ItemChangedInSilence = "item_changed_in_silence",
         /// People in line get no notice of a new limit.
         LimitChangedInSilence = "limit_changed_in_silence",
         /// The freeze leaves the last entry out of the list of a draw.

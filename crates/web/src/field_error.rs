@@ -144,6 +144,7 @@ fn by_code(locale: Locale, code: &str) -> String {
         "postponed_too_often" => text!(locale, "field-postponed-too-often"),
         "in_the_future" => text!(locale, "field-in-the-future"),
         "too_long_ago" => text!(locale, "field-too-long-ago"),
+        "would_end_places" => text!(locale, "field-would-end-places"),
         "already_recorded" => text!(locale, "field-already-recorded"),
         "more_than_announced" => text!(locale, "field-more-than-announced"),
         "only_lower" => text!(locale, "field-only-lower"),

@@ -9,7 +9,7 @@ use firstcome_api_types::code::Code;
 use firstcome_api_types::draw::DrawBody;
 use firstcome_api_types::op;
 use firstcome_api_types::outcome::{DrawTermsBody, OutcomeBody};
-use firstcome_api_types::words::{DrawChange, DrawState, OutcomeState};
+use firstcome_api_types::words::{DrawActKind, DrawChange, DrawState, OutcomeState};
 use firstcome_i18n::{Args, Value, text};
 use maud::{Markup, html};
 
@@ -124,6 +124,14 @@ pub(crate) fn interventions(v: &Visit, lines: &[Outcome]) -> Markup {
         change(DrawChange::Shipping, &|_| String::new()).map(|_| text!(v, "intervention-shipping")),
     ];
     named.extend(changes.into_iter().flatten());
+    for kind in DrawActKind::WORDS {
+        let acts = signed
+            .iter()
+            .flat_map(|it| it.acts.iter().flatten())
+            .filter(|it| it.kind.as_str() == *kind);
+        let count = acts.map(|it| it.count).fold(0, u64::saturating_add);
+        named.extend((count > 0).then(|| counted(v, &format!("word-act-{kind}"), count)));
+    }
     let earlier: BTreeSet<_> = signed.iter().flat_map(|it| &it.earlier_draws).collect();
     html! {
         @if signed.iter().any(|it| it.interventions() > 0) {

@@ -994,7 +994,7 @@ fn resealed(shop: &[u8]) -> std::io::Result<()> {
     write("resealed_with_rows_of_level_4", &|records| {
         let (connection, invitations, acme) = samples::host_rows();
         records.rows.extend([record(&connection), record(&invitations), record(&acme)]);
-        records.rows.push(record(&samples::issued_codes()));
+        records.rows.extend([record(&samples::issued_codes()), record(&samples::draw_acts())]);
         let (labels, reminder, transaction) = samples::order_rows();
         records.rows.extend([record(&labels), record(&reminder), record(&transaction)]);
     })?;

@@ -219,6 +219,14 @@ pub const ROWS: &[Row] = &[
     rule("refunded_units_stay_sold", MONEY_MODEL),
     live("refunded_units_stay_sold", "payments", "kill", "refunds"),
     rule("call_off_skips_shipped_orders", "records::a_call_off_reaches_every_paid_unit"),
+    rule(
+        "withdrawn_units_overlooked",
+        "draw_report_histories::the_outcome_equals_a_recount_and_shows_each_unit_that_goes_past_an_entrant",
+    ),
+    rule(
+        "item_changed_in_silence",
+        "changed_drop::everybody_is_told_whatever_staff_change_in_a_drop",
+    ),
     rule("limit_changed_in_silence", "properties::nothing_changes_for_a_buyer_in_silence"),
     rule("limit_per_variant", "variants::the_limit_holds_for_the_whole_sale_in_every_history"),
     live("limit_per_variant", "variants", "kill", "limit"),

@@ -12,6 +12,7 @@ use firstcome_domain::acme::{Acme, AcmeAccount, AcmeCertificate};
 use firstcome_domain::api_key::Network;
 use firstcome_domain::command::*;
 use firstcome_domain::connection::{Connection, Service};
+use firstcome_domain::draw::report::act::{Act, ActKind, DrawActs};
 use firstcome_domain::draw::report::row::{
     DrawPlace, DrawReport, DrawTerms, EarlyStatus, PlaceStatus, RemovedAhead, ReportState, Term,
     TermsChange, Units,
@@ -1027,4 +1028,10 @@ pub fn issued_codes() -> IssuedCodes {
         sends: Sends { last_at: Millis::new(198), counted_from: Millis::new(199), count: 2 },
         row: host_rows().0.row,
     }
+}
+
+/// What staff did to a draw.
+pub fn draw_acts() -> DrawActs {
+    let act = Act { at: Millis::new(237), kind: ActKind::UnitsTakenBack, count: 238 };
+    DrawActs { sale: SALE, acts: vec![act], was_public: true }
 }

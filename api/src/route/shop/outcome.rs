@@ -6,6 +6,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::outcome::{PlaceBody, PlacesBody};
 use firstcome_domain::View as _;
 use firstcome_domain::draw::report::DrawReport;
+use firstcome_domain::draw::report::act::DrawActs;
 use firstcome_domain::sale::Disclosure;
 
 use super::draw::{DRAW, LIMIT, draw_of, page_of, read_sale};
@@ -72,7 +73,8 @@ async fn signed(call: &Call, named: Option<u64>) -> Result<Arc<SignedOutcome>, P
             let detail = "It has not been drawn, or was drawn before the shop kept outcomes.";
             Problem::new(Code::NotFound).detail(detail)
         })?;
-        if sale.disclosure != Disclosure::Exact && !sale.closed {
+        let was_public = || view.get::<DrawActs>(sale.id).is_some_and(|it| it.was_public);
+        if sale.disclosure != Disclosure::Exact && !sale.closed && !was_public() {
             return Err(Problem::new(Code::NotDisclosed));
         }
         Ok(row)

@@ -136,11 +136,11 @@ async fn advance(site: &Site, seconds: i64) {
 async fn an_honest_draw_has_no_intervention_and_no_warning() {
     let site = shop().await;
     let more = json!({ "units": 1, "pay_within_seconds": 300 });
-    let mut draw = Draw::entered(&site, &site.product("Lamp", 5).await, more).await.open().await;
-    draw.says("1 unit: no place has had its turn.").await;
+    let mut draw = Draw::entered(&site, &site.product("Lamp", 5).await, more).await;
+    draw.press("resumptions", &[]).await;
+    let mut draw = draw.open().await;
     let mut leaver = draw.room(1, "Yes, give up my place").await;
     leaver.submit(&format!("{}/removal", leaver.path), &[]).await;
-    draw.press("resumptions", &[]).await;
     draw.order_of(0).await;
     advance(&site, 400).await;
     let order = draw.order_of(2).await;
@@ -221,7 +221,7 @@ async fn taking_the_units_out_is_named() {
     let mut draw = Draw::drawn(&site).await;
     draw.press("allotments", &[("delta", "-1")]).await;
     let again = draw.staff.form(&format!("{}?intervene=true", draw.staff.path), &[]);
-    draw.says(NONE).await;
+    draw.says("It kept entrants waiting by a pause").await.lacks(WITHHOLDS);
     for _double_click in 0..2 {
         draw.staff.path = format!("{}/allotments?intervene=true", draw.console);
         draw.staff.request(Some(again.clone())).await;

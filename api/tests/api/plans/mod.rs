@@ -316,5 +316,5 @@ async fn level_2_keeps_its_rules_and_finalizing_mails_nobody() {
     assert!(shop.get("/v1/admin/checklist").await.to_string().contains("ann+1@"));
     ann.has_no_mail().await;
     shop.patch(SALES, &sale, later).await.is(200);
-    ann.mail().await.says(&["The terms of Drop have changed"]);
+    ann.mail().await.says(&["Drop is postponed to"]);
 }

@@ -115,11 +115,8 @@ async fn staff_can_have_an_intervention_refused_and_then_repeat_it_with_the_same
     let wrong = proposes_nothing.header("x-draw-interventions", "no").send().await;
     is_invalid(&wrong, "/header/X-Draw-Interventions", "invalid");
 
-    ask(path(&sale, SALES, "/pauses"))
-        .header("x-draw-interventions", "refuse")
-        .send()
-        .await
-        .is(201);
+    let pause = ask(path(&sale, SALES, "/pauses")).header("x-draw-interventions", "refuse");
+    has(&pause.send().await.is_problem(409, "draw_intervention"), &json!({ "causes": ["acts"] }));
     cancel().send().await.is(201);
     cancel().header("x-draw-interventions", "refuse").send().await.is(201);
 }
@@ -168,4 +165,76 @@ async fn staff_list_and_export_the_line_and_remove_an_entry_with_a_reason() {
         file.lines().count() == 4 && file.contains(&format!("removed_by_shop,'{reason}")),
         "{file}"
     );
+}
+
+#[tokio::test]
+async fn what_gets_worse_is_mailed_first_and_shown_as_an_act_whatever_staff_hide() {
+    let shop = Shop::start().await;
+    let (ann, (parent, sizes)) = (shop.person("ann").await, shop.runner().await);
+    let variants: Vec<_> =
+        sizes.iter().map(|it| json!({ "product_id": it["id"], "units": 2 })).collect();
+    let body = json!({
+        "product_id": parent["id"], "title": "Drop", "variants": variants,
+        "opens_at": shop.site.instant(HOUR_MS / 2), "opening": { "mode": "draw" },
+    });
+    let sale = shop.send("POST", SALES, &shop.site.admin(), &body).await.is(201);
+    let size = json!({ "id": sale["variants"][1]["sale_id"] });
+    let ships = |amount: i64| {
+        let fee = json!({ "amount": amount, "currency": sale["price"]["currency"] });
+        json!({ "shipping": [{ "countries": ["DE"], "fee": fee }] })
+    };
+    shop.set_profile(ships(500)).await;
+    let entries = path(&size, "/v1/sales", "/waitlist-entries");
+    ann.send("POST", &entries, json!({ "quantity": 1, "address_later": true })).await.is(201);
+    shop.forget_mails().await;
+
+    shop.patch("/v1/admin/products", &sizes[1], json!({ "options": { "Size": "36" } }))
+        .await
+        .is(200);
+    ann.mail().await.says(&["The item has changed. It is now: ", "36", "You keep your place"]);
+    shop.act(SALES, &size, "/allotments", json!({ "delta": -1 })).await.is(201);
+    ann.mail().await.says(&["The draw has fewer units: 1."]);
+    shop.set_profile(ships(50_000)).await;
+    ann.mail().await.says(&["now costs more to some countries", "Germany"]);
+    let mut elsewhere = ships(500);
+    elsewhere["shipping"][0]["fee"]["currency"] = "CHF".into();
+    is_invalid(
+        &shop.patch_at("/v1/shop", "/v1/admin/shop", elsewhere).await,
+        "/shipping",
+        "would_end_places",
+    );
+    shop.patch(SALES, &sale, json!({ "opens_at": shop.site.instant(HOUR_MS - 60_000) }))
+        .await
+        .is(200);
+    ann.mail().await.says(&["Subject: Drop", "is postponed to"]);
+    shop.act(SALES, &sale, "/pauses", json!({})).await.is(201);
+    ann.has_no_mail().await;
+    open(&shop, &size).await;
+    ann.mail().await.says(&["is paused, so nobody is served yet"]);
+
+    shop.patch(SALES, &sale, json!({ "disclosure": "hidden" })).await.is(200);
+    shop.patch("/v1/admin/products", &parent, json!({ "draft": true })).await.is(200);
+    let acts = ["item", "units_withdrawn", "shipping", "pause", "pause"]
+        .map(|it| json!({ "kind": it, "count": 1 }));
+    has(&read(&shop, &size, "?consistency=linearizable").await.is(200)["acts"], &json!(acts));
+    let page = shop.site.get(&path(&sale, "/sales", "/draw")).send().await;
+    let page = String::from_utf8_lossy(&page.body);
+    assert!(page.contains("It changed the item or its terms."), "{page}");
+}
+
+#[tokio::test]
+async fn an_order_by_staff_that_ends_a_place_says_so() {
+    let shop = Shop::start().await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let sale = shop
+        .site
+        .sale_of(&lamp, json!({ "units": 1, "waitlist": true, "per_customer_limit": 2 }))
+        .await;
+    ann.join(&sale, 2).await;
+    shop.forget_mails().await;
+    let lines = json!([{ "sale_id": sale["id"], "quantity": 1 }]);
+    let order = json!({ "customer_id": ann.id.to_string(), "lines": lines, "address": address() });
+    shop.send("POST", ORDERS, &shop.site.admin(), &order).await.is(201);
+    let mails = format!("{:?}", ann.mails().await);
+    assert!(mails.contains("so your place in line has ended"), "{mails}");
 }

@@ -10,6 +10,7 @@ use firstcome_services::beacon;
 use sha2::{Digest as _, Sha256};
 
 use super::document::{Announced, Document, Receipt};
+use super::earlier::moved_on;
 use super::leaves;
 use super::outcome::Finding;
 use super::outcome::{Outcome, Reported};
@@ -19,6 +20,7 @@ use super::report::{Check, Placed, Report, Verdict};
 pub(super) struct Evidence {
     pub(super) receipts: Vec<Receipt>,
     pub(super) earlier: Vec<Document>,
+    pub(super) earlier_outcomes: Vec<Outcome>,
     /// Of a chain that they trust besides quicknet.
     pub(super) beacon_key: Option<Vec<u8>>,
 }
@@ -64,6 +66,12 @@ pub(super) fn check(
     for (name, finding) in reported.iter().flat_map(|outcome| outcome.check(draw)) {
         add(name, finding);
     }
+    for earlier in
+        evidence.earlier_outcomes.iter().filter(|it| it.body.sale_id == draw.sale.to_string())
+    {
+        add("earlier_outcome", moved_on(earlier, reported, draw));
+    }
+
     let result = match (checks.iter().all(|check| check.ok), &shuffle) {
         (false, _) => Verdict::Failed,
         (true, None) => Verdict::NotDrawn,

@@ -41,7 +41,7 @@ pub(super) struct Args {
     #[arg(long, value_name = "FILE")]
     receipt: Vec<PathBuf>,
     /// A draw document, or a directory of --save, from an earlier time: nothing that it says may
-    /// have changed. May be repeated.
+    /// have changed, and an outcome beside it may only have moved on. May be repeated.
     #[arg(long, value_name = "FILE")]
     earlier: Vec<PathBuf>,
     /// Keep the draw, its list and its outcome in this directory, to check them without the shop.
@@ -65,6 +65,11 @@ pub(super) async fn run(args: Args, remote: &Remote, format: Format) -> anyhow::
     let earlier = args.earlier.iter().map(|path| files::documents(path));
     let earlier = earlier.collect::<anyhow::Result<Vec<Vec<Document>>>>()?;
 
+    let earlier_outcomes = args
+        .earlier
+        .iter()
+        .map(|path| files::outcomes(path))
+        .collect::<anyhow::Result<Vec<_>>>()?;
     let documents = source.documents().await?;
     for (file, receipt) in args.receipt.iter().zip(&receipts) {
         require_among(&documents, &[receipt.sale], &format!("--receipt {}", file.display()))?;
@@ -89,6 +94,7 @@ pub(super) async fn run(args: Args, remote: &Remote, format: Format) -> anyhow::
     let evidence = Evidence {
         receipts,
         earlier: earlier.into_iter().flatten().collect(),
+        earlier_outcomes: earlier_outcomes.into_iter().flatten().collect(),
         beacon_key: args.beacon_key.map(Vec::from),
     };
     let draws = documents.iter().zip(&lists).zip(&outcomes);

@@ -54,6 +54,15 @@ pub(super) fn documents(path: &Path) -> anyhow::Result<Vec<Document>> {
     document_paths(path)?.iter().map(|file| document(file)).collect()
 }
 
+/// The outcomes that were saved beside the documents that a path names.
+pub(super) fn outcomes(path: &Path) -> anyhow::Result<Vec<Outcome>> {
+    let mut found = Vec::new();
+    for file in document_paths(path)? {
+        found.extend(outcome(&file, document(&file)?.entries)?);
+    }
+    Ok(found)
+}
+
 pub(super) fn document(file: &Path) -> anyhow::Result<Document> {
     Document::read(json(file)?).map_err(|why| unreadable(file, &format!("not a draw: {why}")))
 }

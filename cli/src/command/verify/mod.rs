@@ -9,6 +9,7 @@
 mod check;
 mod document;
 mod draw;
+mod earlier;
 mod files;
 mod leaves;
 mod order;

@@ -1,8 +1,10 @@
 //! The outcome of a draw: its checks, and what it says in plain words.
 
-use firstcome_api_types::outcome::{DrawChangeBody, OutcomeBody, PlaceBody, canonical};
+use firstcome_api_types::outcome::{
+    DrawActBody, DrawChangeBody, OutcomeBody, PlaceBody, canonical,
+};
 use firstcome_api_types::rfc3339;
-use firstcome_api_types::words::{DrawChange, Fate, OutcomeState};
+use firstcome_api_types::words::{DrawActKind, DrawChange, Fate, OutcomeState};
 use firstcome_domain::draw::tree;
 use firstcome_domain::kernel::currency::format_price;
 use firstcome_secrets::fairness::Statement;
@@ -116,7 +118,7 @@ impl Outcome {
 
     /// A sentence for each kind of intervention, and for each change.
     pub(super) fn interventions(&self) -> Vec<String> {
-        let OutcomeBody { units, fates, changes, earlier_draws, .. } = &self.body;
+        let OutcomeBody { units, fates, changes, earlier_draws, acts, .. } = &self.body;
         let removed = (fates.removed_by_shop > 0).then(|| {
             let places = count(fates.removed_by_shop, "place", "places");
             format!("The shop removed {places}: it blocked, erased, canceled or refunded.")
@@ -128,7 +130,13 @@ impl Outcome {
         let earlier = earlier_draws.iter().map(|sale| {
             format!("In an earlier draw of this product, {sale}, units went past entrants.")
         });
-        removed.into_iter().chain(past).chain(changes.iter().map(change)).chain(earlier).collect()
+        removed
+            .into_iter()
+            .chain(past)
+            .chain(changes.iter().map(change))
+            .chain(earlier)
+            .chain(acts.iter().flatten().map(act))
+            .collect()
     }
 
     /// The fate of a place; `None` if it has not had its turn.
@@ -165,6 +173,33 @@ fn change(DrawChangeBody { at, what, terms }: &DrawChangeBody) -> String {
         DrawChange::Other(word) => word.clone(),
     };
     format!("At {at}, while entrants were waiting, the shop changed {what}.")
+}
+
+fn act(DrawActBody { at, kind, count: number }: &DrawActBody) -> String {
+    let units = count(*number, "unit", "units");
+    let what = match kind {
+        DrawActKind::Pause => {
+            "kept entrants waiting by a pause, or by withdrawing the product".into()
+        }
+        DrawActKind::Closing => {
+            "closed the sale while units could still come back, or set an earlier end".into()
+        }
+        DrawActKind::UnitsWithdrawn => format!("took {units} out"),
+        DrawActKind::UnitsHeldBack => format!("put in {units} that it had held back"),
+        DrawActKind::UnitsTakenBack => {
+            format!("took {units} back from winners who had not asked for that")
+        }
+        DrawActKind::Terms => {
+            "changed the price, the limit, the time to pay or the admission".into()
+        }
+        DrawActKind::Item => "changed the item or its terms".into(),
+        DrawActKind::Shipping => "raised a shipping fee, or stopped shipping to a country".into(),
+        DrawActKind::Settings => "changed a setting that buyers depend on".into(),
+        DrawActKind::Order => "placed an order for somebody, or changed a winner's".into(),
+        DrawActKind::Account => "changed an entrant's account".into(),
+        DrawActKind::Other(word) => format!("did something that it calls {word:?}"),
+    };
+    format!("At {at}, the shop {what}.")
 }
 
 /// A number with the word that fits it.

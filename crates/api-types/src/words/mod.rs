@@ -154,6 +154,12 @@ words! {
         Price "price", PerCustomerLimit "per_customer_limit", PayWithinSeconds "pay_within_seconds",
         Shipping "shipping"
     }
+    /// What staff did to a draw.
+    DrawActKind {
+        Pause "pause", Closing "closing", UnitsWithdrawn "units_withdrawn",
+        UnitsHeldBack "units_held_back", UnitsTakenBack "units_taken_back", Terms "terms", Item "item",
+        Shipping "shipping", Settings "settings", Order "order", Account "account"
+    }
     /// What became of a place in a draw.
     Fate {
         Holding "holding", Paid "paid", Unpaid "unpaid", Left "left", OverLimit "over_limit",

@@ -122,6 +122,9 @@ features! {
         Records,
         /// Buyers withdraw from the contract.
         Withdrawals,
+    /// A staff command counts against a draw unless it is known to be harmless. Notices follow from what
+    /// buyers were shown, and no edit ends their places.
+    Acts,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

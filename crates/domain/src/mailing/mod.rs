@@ -11,6 +11,7 @@ pub(crate) mod notices;
 pub mod people;
 pub mod row;
 pub(crate) mod rules;
+pub(crate) mod shown;
 pub mod walk;
 
 pub use row::{About, Audience, Content, Mailing, MailingMail, Stage};

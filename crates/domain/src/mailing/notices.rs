@@ -4,14 +4,17 @@
 //! Changes are detected by comparing the written rows with their old values, whichever rule wrote
 //! them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::row::{Content, Mailing, Stage};
+use super::row::{Content, Detail, Mailing, Stage};
+use super::shown::Shown;
 use super::{people, walk};
 use crate::draft::Draft;
+use crate::draw::row::Draw;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::MessageId;
 use crate::kernel::value::Revision;
+use crate::order::unpaid;
 use crate::product::row::Product;
 use crate::registry::Declared;
 use crate::sale::row::Sale;
@@ -29,15 +32,18 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
         return;
     }
     let mut due: BTreeMap<MessageId, Mailing> = BTreeMap::new();
-    for (content, pool) in changes(draft) {
+    for (content, pool) in if draft.has(Feature::Acts) { compared(draft) } else { changes(draft) } {
         // Check the waitlist as it was before this decision, which may already have served it on
         // the new terms.
-        let has_line = draft.base().get::<Pool>(pool).is_some_and(|pool| pool.waiting > 0);
+        let row = draft.base().get::<Pool>(pool);
+        let holds = is_for_unpaid(&content) && row.as_ref().is_some_and(|it| it.balances.held > 0);
         if let Some(target) = target_of(draft, &content, pool)
-            && (has_line || content == Content::ShipsFrom)
+            && (row.is_some_and(|it| it.waiting > 0) || holds || is_for_orders(&content))
         {
-            let new = Mailing::new(target, content, Vec::new(), draft.stamp());
-            due.entry(new.id).or_insert(new).pools.push(pool);
+            let new = Mailing::new(target, content, vec![pool], draft.stamp());
+            let joined =
+                due.remove(&new.id).map_or_else(|| new.clone(), |earlier| join(earlier, &new));
+            due.insert(new.id, joined);
         }
     }
     for mailing in due.into_values() {
@@ -46,7 +52,89 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     line_mails(draft);
 }
 
-/// The changes to announce, each with the pool whose customers it affects.
+/// One notice with the pools and the details of two.
+fn join(mut mailing: Mailing, other: &Mailing) -> Mailing {
+    mailing.pools.extend(&other.pools);
+    if let (Content::Changed(details), Content::Changed(more)) =
+        (&mut mailing.content, &other.content)
+    {
+        details.extend(more);
+        mailing.stage = mailing.content.stage_after(None);
+    }
+    mailing
+}
+
+/// Whether it also reaches the paid orders of a sale that has closed.
+const fn is_for_orders(content: &Content) -> bool {
+    matches!(content, Content::ShipsFrom | Content::CancelUntil)
+}
+
+/// Whether it also reaches unpaid orders.
+const fn is_for_unpaid(content: &Content) -> bool {
+    matches!(content, Content::Changed(_) | Content::Fees)
+}
+
+/// The changes to announce, each with the pool whose customers it affects: what differs in the offer of
+/// each pool that this decision may have changed.
+fn compared<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
+    let (base, after, mut found) = (draft.base(), draft.after(), Vec::new());
+    let mut pools = BTreeSet::new();
+    for (before, now) in changed::<V, Sale>(draft).filter(|(before, now)| before.row != now.row) {
+        pools.insert(PoolId::Sale(now.id));
+        let is_closed = now.closed && !before.closed && now.extra.called_off_at.is_none();
+        found.extend(is_closed.then_some((Content::Closed, PoolId::Sale(now.id))));
+    }
+    for (_, now) in changed::<V, Draw>(draft).filter(|(before, now)| before.root != now.root) {
+        let is_paused = after.get::<Sale>(now.sale).is_some_and(|it| it.paused);
+        found.extend(is_paused.then_some((Content::Delayed, PoolId::Sale(now.sale))));
+    }
+    for (_, now) in changed::<V, Product>(draft)
+        .filter(|(before, now)| before.row != now.row && !now.is_parent())
+    {
+        pools.extend(people::pools_of(base, PoolId::Product(now.id)).unwrap_or_default());
+    }
+    pools.extend(draft.movements().iter().filter(|it| it.order.is_none()).map(|it| it.pool));
+    if draft.has_written::<Settings>(()) || draft.has_written::<Shop>(()) {
+        pools.extend(queue::pools(draft).into_iter().chain(unpaid::pools(base)));
+    }
+    for pool in pools {
+        let Some((was, is)) = Shown::of(base, pool).zip(Shown::of(&after, pool)) else { continue };
+        let is_closed = people::offer(&after, pool).and_then(|it| it.1).is_some_and(|it| it.closed);
+        let mut details = BTreeSet::new();
+        for (detail, is_worse) in was.changes(&is) {
+            let own = match detail {
+                Detail::ShipsFrom => vec![Content::ShipsFrom],
+                Detail::Offer => vec![Content::Offer],
+                Detail::Shipping => {
+                    let rules = Content::Shipping(Some(base.shop().profile.shipping.clone()));
+                    [rules].into_iter().chain(is_worse.then_some(Content::Fees)).collect()
+                }
+                Detail::Opening
+                | Detail::Item
+                | Detail::Price
+                | Detail::Units
+                | Detail::Limit
+                | Detail::PayWithin
+                | Detail::Closing
+                | Detail::Parcel
+                | Detail::Returnable
+                | Detail::CancelUntil => {
+                    // Of a closed sale only orders are left, which keep their terms.
+                    details.extend((!is_closed || detail == Detail::Item).then_some(detail));
+                    Vec::from_iter(
+                        (detail == Detail::CancelUntil && !is_worse)
+                            .then_some(Content::CancelUntil),
+                    )
+                }
+            };
+            found.extend(own.into_iter().map(|content| (content, pool)));
+        }
+        found.extend((!details.is_empty()).then_some((Content::Changed(details), pool)));
+    }
+    found
+}
+
+/// The same at level 3, which lists the cases.
 fn changes<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
     let mut found = Vec::new();
     for (before, now) in changed::<V, Sale>(draft) {
@@ -117,8 +205,9 @@ fn target_of<V: View>(draft: &mut Draft<'_, V>, content: &Content, pool: PoolId)
         PoolId::Product(id) => id,
         PoolId::Sale(id) => {
             let sale = draft.get::<Sale>(id)?;
-            if *content != Content::ShipsFrom {
-                let is_news = sale.closed == (*content == Content::Closed);
+            if !is_for_orders(content) {
+                let is_news =
+                    is_for_unpaid(content) || sale.closed == (*content == Content::Closed);
                 return is_news.then_some(PoolId::Sale(sale.whole()));
             }
             sale.product
@@ -130,8 +219,15 @@ fn target_of<V: View>(draft: &mut Draft<'_, V>, content: &Content, pool: PoolId)
 /// Starts a notice that replaces the last one of its kind, and takes over that one's pools if it
 /// was still sending.
 fn replace<V: View>(draft: &mut Draft<'_, V>, mut mailing: Mailing) {
-    if let Some(last) = draft.get::<Mailing>(mailing.id).filter(|last| last.is_sending()) {
-        mailing.pools.extend(&last.pools);
+    let last = draft.get::<Mailing>(mailing.id);
+    if let Some(last) = last.as_ref().filter(|it| {
+        matches!(it.content, Content::Changed(_)) && !walk::waiting(draft.base()).is_empty()
+    }) {
+        // Some of its mails may be unsent, and are dropped for this one's.
+        mailing = join(mailing, &Mailing { pools: Vec::new(), ..Mailing::clone(last) });
+    }
+    if let Some(last) = last.filter(|last| last.is_sending()) {
+        mailing = join(mailing, &last);
         if let Content::Shipping(rules) = &mut mailing.content {
             *rules = None;
         }

@@ -8,7 +8,7 @@ use crate::kernel::id::{OrderId, SaleId, WaitlistEntryId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::{Millis, Money, Revision};
 use crate::kernel::version::Level;
-use crate::order::row::{ExchangedOrdersByPool, Line, Order, OrdersByPool, ShippingFee};
+use crate::order::row::{ExchangedOrdersByPool, Line, Order, OrdersByPool, ShippingFee, Status};
 use crate::product::row::Product;
 use crate::sale::row::{Sale, SalesByProduct};
 use crate::shop::row::Profile;
@@ -86,6 +86,10 @@ impl Mailing {
             line.extra.is_called_off || line.extra.outlasts_call_off
         } else if matches!(self.content, Content::Message { to: Audience::CalledOff, .. }) {
             line.extra.is_called_off
+        } else if matches!(self.content, Content::Changed(_)) {
+            order.status == Status::PaymentPending
+        } else if self.content == Content::Fees {
+            order.status == Status::PaymentPending && order.lacks_address()
         } else if self.content == Content::ShipsFrom {
             is_with_shop(order, line, level) && line.extra.ordered_ships_from.is_some()
         } else {
@@ -102,9 +106,10 @@ impl Mailing {
         match &self.content {
             Content::Message { .. } => goes_on || is_closed,
             Content::CalledOff(_) | Content::Closed => entry.is_waiting() || is_closed,
-            Content::Terms | Content::ShipsFrom => goes_on,
-            Content::Stopped { .. } | Content::RefundRetry => false,
-            Content::Offer | Content::SoldOut => entry.is_waiting(),
+            Content::Fees => goes_on && entry.country.is_none(),
+            Content::Terms | Content::Changed(_) | Content::ShipsFrom => goes_on,
+            Content::Stopped { .. } | Content::RefundRetry | Content::CancelUntil => false,
+            Content::Offer | Content::SoldOut | Content::Delayed => entry.is_waiting(),
             Content::Entered => entry.is_waiting() && entry.lot.is_some(),
             Content::Shipping(None) => goes_on && entry.country.is_some(),
             Content::Shipping(Some(rules)) => {
@@ -131,8 +136,12 @@ pub fn terms_changed_at(view: &impl View, entry: &WaitlistEntry) -> Option<Milli
     let (product, sale) = offer(view, entry.pool)?;
     let product = PoolId::Product(product.extra.parent.unwrap_or(product.id));
     let own = sale.map_or(product, |sale| PoolId::Sale(sale.whole()));
-    let notices =
-        [(Content::Terms, own), (Content::Shipping(None), own), (Content::ShipsFrom, product)];
+    let notices = [
+        (Content::Terms, own),
+        (Content::Shipping(None), own),
+        (Content::Fees, own),
+        (Content::ShipsFrom, product),
+    ];
     let notices =
         notices.into_iter().filter_map(|(it, target)| view.get::<Mailing>(it.notice_id(target)));
     let is_news = |it: &Arc<Mailing>| {

@@ -1,7 +1,7 @@
 //! The rows of mailings: each mailing's cursor and recipients, and the total number of mails
 //! queued.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -69,6 +69,45 @@ pub enum Content {
     },
     /// Nothing is mailed: failed refunds are requested again.
     RefundRetry,
+    /// These details have changed. It takes the place of `Terms`.
+    Changed(BTreeSet<Detail>),
+    /// Nothing is mailed: orders get the later `cancel_until` of their product.
+    CancelUntil,
+    /// The draw's opening has come while the sale is paused.
+    Delayed,
+    /// Shipping has got worse for some country, and the recipient has named none yet.
+    Fees,
+}
+
+/// One part of an offer, in the order in which a notice names them.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub enum Detail {
+    /// When the sale opens.
+    Opening,
+    /// The options of the variant.
+    Item,
+    /// The price of one unit.
+    Price,
+    /// The units of a draw, until its freeze.
+    Units,
+    /// The limit per customer.
+    Limit,
+    /// The time to pay.
+    PayWithin,
+    /// When the sale closes.
+    Closing,
+    /// Whether it comes in a parcel.
+    Parcel,
+    /// Whether it can be returned.
+    Returnable,
+    /// Until when a paid order can be canceled.
+    CancelUntil,
+    /// The first day of shipping.
+    ShipsFrom,
+    /// Where it ships, and for how much.
+    Shipping,
+    /// Whether it is on offer.
+    Offer,
 }
 
 impl Content {
@@ -78,7 +117,10 @@ impl Content {
             Self::Message { .. } | Self::Stopped { .. } => "message",
             Self::RefundRetry => "refund_retry",
             Self::CalledOff(_) => "called_off",
-            Self::Terms => "terms",
+            Self::Terms | Self::Changed(_) => "terms",
+            Self::CancelUntil => "cancel_until",
+            Self::Delayed => "delayed",
+            Self::Fees => "fees",
             Self::Shipping(_) => "shipping",
             Self::ShipsFrom => "ships_from",
             Self::Offer => "offer",
@@ -103,13 +145,16 @@ impl Content {
                 (false, *to != Audience::Line, matches!(to, Audience::Line | Audience::All))
             }
             Self::CalledOff(_) | Self::ShipsFrom => (true, true, true),
-            Self::RefundRetry => (true, false, false),
+            Self::RefundRetry | Self::CancelUntil => (true, false, false),
+            Self::Changed(details) => (false, details.contains(&Detail::Item), true),
+            Self::Fees => (false, true, true),
             Self::Stopped { .. } => (false, false, false),
             Self::Terms
             | Self::Shipping(_)
             | Self::Offer
             | Self::Entered
             | Self::SoldOut
+            | Self::Delayed
             | Self::Closed => (false, false, true),
         };
         match stage {
@@ -186,8 +231,14 @@ impl Mailing {
         // The other kinds of notice have different recipients each time.
         matches!(
             self.content,
-            Content::Terms | Content::Shipping(None) | Content::ShipsFrom | Content::Offer
-        ) && self.since.revision != mail.since
+            Content::Terms
+                | Content::Changed(_)
+                | Content::Shipping(None)
+                | Content::Fees
+                | Content::ShipsFrom
+                | Content::Offer
+        ) && !(matches!(self.content, Content::Changed(_)) && matches!(mail.about, About::Order(_)))
+            && self.since.revision != mail.since
             && self.pools.contains(&mail.pool)
     }
 }

@@ -130,6 +130,8 @@ impl Walk {
         }
         let is_changed = if let Content::CalledOff(reason) = &mailing.content {
             mailing_steps::call_off(draft, &order, mailing.target, reason)
+        } else if mailing.content == Content::CancelUntil {
+            mailing_steps::follow_cancel_until(draft, &order, pool)
         } else if mailing.content == Content::RefundRetry {
             mailing_steps::retry_refunds(draft, &order)
         } else {

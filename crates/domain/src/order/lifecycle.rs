@@ -96,7 +96,7 @@ pub(super) fn release<V: View>(
         if !seeded::loses_units(order) && !seeded::leaves_sold(line, quantity) {
             shift(draft, line.pool, reason, quantity, Cause::line(order.id, line));
         }
-        places::release(draft, order, line);
+        places::release(draft, order, line, reason);
         change_usage(draft, order, line, quantity);
     }
     if order.status.is_sold() && draft.level() >= Level::SECOND {

@@ -72,3 +72,21 @@ pub(crate) fn follow_ships_from<V: View>(
     amend(draft, order, OrderEvent::ShipsFromChanged);
     true
 }
+
+/// Gives the order's line from `pool` its product's `cancel_until`, if that is later. Returns whether it
+/// was.
+pub(crate) fn follow_cancel_until<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &Order,
+    pool: PoolId,
+) -> bool {
+    let mut order = if order.is_unshipped() { order.clone() } else { return false };
+    let Some(line) = order.lines.iter_mut().find(|line| line.pool == pool) else { return false };
+    let until = draft.get::<Product>(line.product).and_then(|product| product.extra.cancel_until);
+    let is_later = line.extra.cancel_until.is_some_and(|own| until.is_none_or(|it| own < it));
+    if is_later {
+        line.extra.cancel_until = until;
+        draft.put(order);
+    }
+    is_later
+}

@@ -227,6 +227,7 @@ pub(super) fn end<V: View>(
         (Status::Canceled, RefundReason::Canceled)
     };
     release_units(draft, &mut order, movement);
+    order.reason.take_if(|_| has_arrived);
     if amount < refundable(&order) {
         state::grant(draft, &mut order, NewRefund { capture: 0, amount, reason, note }, true);
     } else {

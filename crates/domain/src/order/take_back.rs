@@ -22,8 +22,7 @@ pub(super) fn take_back<V: View>(
     note: Option<String>,
 ) -> Arc<Order> {
     // The outcome of a draw reads from this who gave the units up.
-    order.reason = matches!(order.status, Status::PaymentPending | Status::Paid | Status::Shipping)
-        .then_some(by);
+    order.reason = Some(by);
     if order.status == Status::PaymentPending {
         // If a provider is capturing the money right now, it is refunded like any late payment.
         release_units(draft, &mut order, Reason::Release);

@@ -1,11 +1,13 @@
 //! Open orders: those of a pool that are overdue, and those that a customer has.
 
+use std::sync::Arc;
+
 use super::row::{
     HoldsDue, LiveOrdersByPool, Order, OwedByCustomer, PaidOrders, Source, Status, UnpaidOrders,
 };
 use crate::draft::Draft;
 use crate::kernel::feature::Feature;
-use crate::kernel::id::{OrderId, UserId};
+use crate::kernel::id::{OrderId, ProductId, SaleId, UserId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::Millis;
 use crate::sale::row::Sale;
@@ -19,6 +21,15 @@ pub(crate) fn overdue<V: View>(draft: &Draft<'_, V>, pool: PoolId, limit: usize)
     let most = limit.saturating_add(draft.written::<Order>().count());
     let ids = draft.base().scan::<HoldsDue>(first, last, most).into_iter().map(|(.., id)| id);
     ids.filter(|id| !draft.has_written::<Order>(*id)).take(limit).collect()
+}
+
+/// The pools that have unpaid orders.
+pub(crate) fn pools(view: &impl View) -> Vec<PoolId> {
+    let end_of = |pool| (pool, Millis::new(i64::MAX), OrderId::new(u128::MAX));
+    let last = end_of(PoolId::Sale(SaleId::new(u128::MAX)));
+    let next = |from| view.scan::<HoldsDue>(from, last, 1).pop().map(|key| key.0);
+    let first = next((PoolId::Product(ProductId::new(0)), Millis::new(i64::MIN), OrderId::new(0)));
+    std::iter::successors(first, |pool| next(end_of(*pool))).collect()
 }
 
 /// Whether rows that are due by `now` may give units to `pool`.
@@ -115,4 +126,14 @@ fn count<V: View>(draft: &Draft<'_, V>, customer: UserId, limit: usize) -> usize
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
     let base = draft.base().scan::<UnpaidOrders>(first, last, limit.saturating_add(ended)).len();
     base.saturating_sub(ended).saturating_add(begun).min(limit)
+}
+
+/// The orders of a customer that were unpaid before this decision, or that it has written.
+pub(crate) fn of_customer<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<Arc<Order>> {
+    let first = (customer, REVISIONS.0, OrderId::new(0));
+    let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
+    let stored = draft.base().scan::<UnpaidOrders>(first, last, usize::MAX);
+    let written = draft.written::<Order>().map(|(_, it)| it).filter(|it| it.customer == customer);
+    let ids: Vec<_> = stored.into_iter().map(|key| key.2).chain(written.map(|it| it.id)).collect();
+    ids.into_iter().filter_map(|id| draft.get(id)).collect()
 }

@@ -16,6 +16,7 @@ use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::sale::corrections;
 use crate::view::View;
+use crate::waitlist::queue;
 
 impl Rule for ProductCreate {
     fn since(&self) -> Level {
@@ -46,6 +47,16 @@ impl Rule for ProductUpdate {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let begins_to_ship = |it: &Product| {
+            it.no_shipping && [Some(it.id), it.extra.parent].contains(&Some(self.id))
+        };
+        let strands = self.no_shipping == Some(false)
+            && queue::would_be_stranded(
+                draft,
+                &draft.base().shop().profile.shipping,
+                begins_to_ship,
+            );
+        field::require(!strands, "/no_shipping", "would_end_places")?;
         update(draft, self)
     }
 }

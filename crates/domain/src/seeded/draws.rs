@@ -5,6 +5,7 @@ use std::sync::Arc;
 use firstcome_fault::{Bug, armed};
 
 use crate::draft::Draft;
+use crate::draw::report::act::ActKind;
 use crate::draw::report::row::PlaceStatus;
 use crate::draw::row::{Draw, DrawLeaf, Leaves, Lot};
 use crate::draw::tree::{self, Tree as _};
@@ -66,4 +67,9 @@ pub(crate) fn throw_again<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) {
 /// [`Bug::RemovedWinnerUnpaid`]: the place status of a winner whose order staff have ended.
 pub(crate) fn removed_winner() -> PlaceStatus {
     if armed(Bug::RemovedWinnerUnpaid) { PlaceStatus::Unpaid } else { PlaceStatus::RemovedByShop }
+}
+
+/// [`Bug::WithdrawnUnitsOverlooked`]: whether acts of this kind go unrecorded.
+pub(crate) fn overlooks(kind: ActKind) -> bool {
+    kind == ActKind::UnitsWithdrawn && armed(Bug::WithdrawnUnitsOverlooked)
 }

@@ -18,3 +18,8 @@ pub(crate) fn trusts_the_line() -> bool {
 pub(crate) fn told_limit(limit: u32) -> u32 {
     if armed(Bug::LimitChangedInSilence) { 0 } else { limit }
 }
+
+/// [`Bug::ItemChangedInSilence`]: whether notices miss that a variant has other options.
+pub(crate) fn hides_options() -> bool {
+    armed(Bug::ItemChangedInSilence)
+}

@@ -22,8 +22,10 @@ use crate::kernel::value::TAX_BASIS_POINTS_MAX;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::{Needs, may};
+use crate::product::row::Product;
 use crate::rule::Rule;
 use crate::view::View;
+use crate::waitlist::queue;
 
 impl Rule for ShopUpdate {
     fn since(&self) -> Level {
@@ -48,6 +50,14 @@ impl Rule for ShopUpdate {
         errors.refuse()?;
         let has_logo = self.profile.logo.is_none_or(|id| draft.get::<Image>(id).is_some());
         field::require(has_logo, "/logo", "not_found")?;
+        let was_served = |it: &Product| {
+            !it.no_shipping && profile.shipping.iter().all(|rule| rule.fee_for(it.price).is_some())
+        };
+        field::require(
+            !queue::would_be_stranded(draft, &self.profile.shipping, was_served),
+            "/shipping",
+            "would_end_places",
+        )?;
         let terms = &self.profile.pages.terms;
         if let Some(text) = terms.clone().filter(|_| *terms != profile.pages.terms) {
             last_terms = last_terms.saturating_add(1);

@@ -2,28 +2,31 @@
 //!
 //! `Pool::waiting` counts the entries, so that an empty waitlist costs no index scan.
 
+use std::sync::Arc;
+
 use super::heads::head;
 use super::heads::size_max;
 use super::row::EntryRemoval;
+use super::row::{EntryEnd, EntryStatus, WaitingByTicket, WaitlistByCustomer, WaitlistEntry};
 use super::wait;
 use crate::access_code::uses;
 use crate::address::row::Address;
+use crate::draft::Draft;
 use crate::draw::list as draw;
 use crate::draw::report::places;
 use crate::draw::row::Draw;
 use crate::effect::row::Notice;
 use crate::effect::rules::notify_customer;
-use crate::kernel::feature::Feature;
-use crate::sale::row::Sale;
-use std::sync::Arc;
-
-use super::row::{EntryEnd, EntryStatus, WaitingByTicket, WaitlistByCustomer, WaitlistEntry};
-use crate::draft::Draft;
 use crate::journal::event::Event;
+use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::WAITLIST_ENTRIES_MAX;
+use crate::mailing::people;
 use crate::order::row::{Line, Order};
+use crate::product::row::Product;
+use crate::sale::row::Sale;
+use crate::shop::row::ShippingRule;
 use crate::stock::movements::pool_of;
 use crate::stock::row::{Pool, PoolId};
 use crate::view::View;
@@ -57,6 +60,19 @@ pub(crate) fn pools<V: View>(draft: &Draft<'_, V>) -> Vec<PoolId> {
     let next = |from| draft.base().scan::<WaitingByTicket>(from, last, 1).pop().map(|key| key.0);
     let first = next((PoolId::Product(ProductId::new(0)), REVISIONS.0, WaitlistEntryId::new(0)));
     std::iter::successors(first, |pool| next(end_of(*pool))).collect()
+}
+
+/// Whether somebody waits for a parcel of this product that these rules would charge for in another
+/// currency, so that their turn would end their place.
+pub(crate) fn would_be_stranded<V: View>(
+    draft: &Draft<'_, V>,
+    rules: &[ShippingRule],
+    is_concerned: impl Fn(&Product) -> bool,
+) -> bool {
+    let strands = |it: &Product| rules.iter().any(|rule| rule.fee_for(it.price).is_none());
+    let mut offers = pools(draft).into_iter().filter_map(|pool| people::offer(draft.base(), pool));
+    draft.has(Feature::Acts)
+        && offers.any(|(product, _)| is_concerned(&product) && strands(&product))
 }
 
 /// A customer's waiting entries, in the order of the log.
@@ -99,7 +115,11 @@ pub(crate) fn end<V: View>(
     };
     places::end_entry(draft, entry, reason);
     // When a sale closes, one notice goes to its whole waitlist instead.
-    let is_news = status == EntryStatus::Closed && reason != EntryEnd::SaleClosed;
+    let is_bought_for = reason == EntryEnd::Bought
+        && draft.is_staff_act_on(entry.customer)
+        && draft.has(Feature::Acts);
+    let is_news =
+        is_bought_for || (status == EntryStatus::Closed && reason != EntryEnd::SaleClosed);
     if is_news && draft.has(Feature::Mailings) {
         notify_customer(draft, entry.customer, Notice::PlaceEnded(entry.id));
     }

@@ -50,6 +50,7 @@ pub(crate) enum Operation {
     AddSize,
     Withdraw,
     Draft,
+    Rename,
     Slip,
     Fee,
     Block,
@@ -86,6 +87,7 @@ fn steps(count: std::ops::Range<usize>, is_open: bool) -> impl Strategy<Value = 
         (2, AddSize),
         (2, Withdraw),
         (1, Draft),
+        (2, Rename),
         (3, Slip),
         (3, Fee),
         (1, Block),
@@ -133,7 +135,11 @@ pub(crate) fn by_buyer(shop: &Shop, fresh: u128, step: Step) -> Option<(Actor, A
     let (buyer, target) = (customer(pick.into()), PoolId::Sale(sale_of_size(memory, size)));
     let waiting: Vec<_> = memory.all::<WaitlistEntry>().filter(|it| it.is_waiting()).collect();
     let entry = waiting.get(usize::from(pick) % waiting.len().max(1));
-    let address = Some(ShipTo::sent(Sealed(vec![7; 40]), CountryCode::new("DE")));
+    let address = Some(if pick == PEOPLE {
+        ShipTo::Later
+    } else {
+        ShipTo::sent(Sealed(vec![7; 40]), CountryCode::new("DE"))
+    });
     Some(match (operation, entry) {
         (Operation::Order, _) => (buyer, order_of(fresh, &[(target, quantity.min(2))])),
         (Operation::Join, _) => {
@@ -193,6 +199,11 @@ pub(crate) fn by_staff(shop: &Shop, (_, pick, size, quantity, operation): Step) 
         }
         Operation::Postpone => update.opens_at = Some(sale.opens_at.plus(MINUTE)),
         Operation::ProductPrice => change.price = price,
+        Operation::Rename => {
+            change = no_product_update(product, memory.product(product).unwrap().row.version);
+            change.extra.options =
+                Some([("Size".into(), format!("{}.{quantity}", SIZES[size]))].into());
+        }
         Operation::Draft => change.extra.is_draft = Some(quantity == 1),
         Operation::Slip => {
             let day = Date::of(Millis::new(i64::from(quantity) * 100 * DAY));
@@ -204,7 +215,7 @@ pub(crate) fn by_staff(shop: &Shop, (_, pick, size, quantity, operation): Step) 
         Operation::Limit | Operation::Price | Operation::SizePrice | Operation::Postpone => {
             Action::SaleUpdate(update)
         }
-        Operation::ProductPrice | Operation::Draft | Operation::Slip => {
+        Operation::ProductPrice | Operation::Draft | Operation::Slip | Operation::Rename => {
             Action::ProductUpdate(change)
         }
         Operation::Allot => {

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use firstcome_domain::command::*;
 use firstcome_domain::draw::Draw;
+use firstcome_domain::draw::report::act::DrawActs;
 use firstcome_domain::draw::report::{DrawPlace, DrawReport, PlaceStatus};
 use firstcome_domain::order::{EndReason, Order, Status};
 use firstcome_domain::stock::PoolId;
@@ -27,6 +28,7 @@ enum Act {
     OwnErase,
     Ship,
     RefundShipped,
+    TakeBack,
     Restock,
     Remove,
     Erase,
@@ -50,11 +52,18 @@ fn steps(
         (2, Of(Lower)),
         (6 * open, Of(Order)),
         (10 * open, Of(Pay)),
-        (open, Of(Reinstate)),
+        (2 * staff * open, Of(Reinstate)),
         (3 * open, OwnCancel),
         (open, OwnErase),
         (4 * open, Ship),
         (3 * open, RefundShipped),
+        (2 * staff * open, TakeBack),
+        (staff, Of(Rename)),
+        (staff, Of(Fee)),
+        (staff, Of(Slip)),
+        (staff, Of(Draft)),
+        (staff, Of(SizePrice)),
+        (staff, Of(AddSize)),
         (3 * open, Restock),
         (2 * staff * open, Of(Cancel)),
         (2 * staff * open, Of(Refund)),
@@ -107,9 +116,15 @@ fn command(
             let id = order(Status::Paid)?.id;
             (STAFF, Action::OrderShip(OrderShip { id, tracking_no: None, carrier: None }))
         }
-        Act::RefundShipped => {
+        Act::RefundShipped | Act::TakeBack => {
             let whole = OrderRefund::whole(order(Status::Shipping)?.id);
-            (ADMIN, Action::OrderRefund(OrderRefund { restock: Some(quantity > 1), ..whole }))
+            (
+                ADMIN,
+                Action::OrderRefund(OrderRefund {
+                    restock: Some(matches!(act, Act::TakeBack)),
+                    ..whole
+                }),
+            )
         }
         Act::Restock => {
             let allotment = Allotment::UpFromNew;
@@ -148,6 +163,8 @@ struct Witness {
     /// Units that went from orders to scrap: of the draw (`true`), and of others.
     scrapped: BTreeMap<(SaleId, bool), u64>,
     met: BTreeMap<&'static str, u32>,
+    /// How staff have changed the odds of a draw, or what its entrants get, other than by their places.
+    steered: Vec<(SaleId, &'static str)>,
 }
 
 /// The units of a line that an order holds or has bought.
@@ -173,6 +190,7 @@ impl Witness {
                 self.entrants.entry((sale, lot.index)).or_insert(new);
             }
         }
+        self.see_steering(before, now, is_staff);
         let scrapped: Vec<_> = now
             .sales()
             .map(|it| it.id)
@@ -239,6 +257,60 @@ impl Witness {
                 self.emptied.insert((order.id, *sale));
             }
         }
+    }
+
+    /// Looks at a sale, its product and its orders as an entrant would.
+    fn see_steering(&mut self, before: &Memory, now: &Memory, is_staff: bool) {
+        for draw in before.all::<Draw>().filter(|it| it.entries > 0) {
+            let (id, pool) = (draw.sale, PoolId::Sale(draw.sale));
+            let [(old, was, had), (new, is, has)] = [before, now].map(|rows| {
+                let sale = rows.sale(id).unwrap();
+                (sale.clone(), rows.product(sale.product).unwrap(), rows.pool(pool).unwrap())
+            });
+            let (waits, is_frozen) = (had.waiting > 0, now.get::<Draw>(id).unwrap().root.is_some());
+            let fee =
+                |rows: &Memory| rows.shop().profile.shipping.first().map_or(0, |it| it.fee.amount);
+            let is_taken_back = |it: &Order| {
+                it.status == Status::Shipping
+                    && self.winner(it.id, id).is_some()
+                    && units(&now.order(it.id).unwrap(), id) < units(it, id)
+                    && has.balances.scrapped == had.balances.scrapped
+            };
+            let seen = [
+                (
+                    "fewer units",
+                    waits && !is_frozen && has.balances.available < had.balances.available,
+                ),
+                (
+                    "paused",
+                    waits
+                        && is_frozen
+                        && new.paused
+                        && !new.closed
+                        && (!old.paused || draw.root.is_none()),
+                ),
+                (
+                    "worse terms",
+                    waits
+                        && (old.price.amount < new.price.amount
+                            || new.per_customer_limit < old.per_customer_limit
+                            || fee(before) < fee(now)),
+                ),
+                (
+                    "another item",
+                    waits
+                        && (was.extra.options != is.extra.options
+                            || was.extra.ships_from < is.extra.ships_from),
+                ),
+                ("withdrawn", waits && was.is_offered() && !is.is_offered()),
+                ("taken back", is_staff && before.orders().any(is_taken_back)),
+            ];
+            self.steered.extend(seen.into_iter().filter(|it| it.1).map(|it| (id, it.0)));
+        }
+    }
+
+    fn is_steered(&self, sale: SaleId) -> bool {
+        self.steered.iter().any(|it| it.0 == sale)
     }
 
     /// The index of the entrant who won the units that an order has of a line.
@@ -352,12 +424,21 @@ fn the_outcome_equals_a_recount_and_shows_each_unit_that_goes_past_an_entrant() 
                 witness.see(&before, now, actor, &action);
                 for outcome in now.all::<DrawReport>() {
                     witness.recount(now, outcome)?;
-                    let shown = interventions(outcome);
+                    let acts = |rows: &Memory| {
+                        rows.get::<DrawActs>(outcome.sale).map_or(0, |it| it.total())
+                    };
+                    let shown = interventions(outcome) + acts(now);
+                    prop_assert!(
+                        shown > 0 || !witness.is_steered(outcome.sale),
+                        "{:?} after {action:?}",
+                        witness.steered
+                    );
+                    count("acts", (acts(now) > 0).into());
                     let is_passed = witness.sees_one_passed(&before, now, outcome);
                     prop_assert!(shown > 0 || !is_passed, "{action:?}: {outcome:?}");
                     prop_assert!(shown == 0 || !is_honest, "{action:?}: {outcome:?}");
                     let earlier = before.get::<DrawReport>(outcome.sale);
-                    let grew = earlier.as_deref().map_or(0, interventions) < shown;
+                    let grew = earlier.as_deref().map_or(0, interventions) + acts(&before) < shown;
                     prop_assert!(!grew || !warned.is_empty(), "{action:?}: {outcome:?}");
                     let is_same =
                         earlier.as_deref().is_some_and(|it| it.revision == outcome.revision);
@@ -377,6 +458,6 @@ fn the_outcome_equals_a_recount_and_shows_each_unit_that_goes_past_an_entrant() 
     TestRunner::new(config()).run(&histories, property).unwrap();
     let fates =
         ["holding", "paid", "unpaid", "left", "waiting", "removed_by_shop"].map(|it| (it, 500));
-    let rare = [("passed", 50), ("past_entrants", 100), ("to_others", 500)];
+    let rare = [("passed", 50), ("past_entrants", 100), ("to_others", 500), ("acts", 500)];
     enough(&met.into_inner(), &[&fates[..], &rare].concat());
 }

@@ -22,9 +22,9 @@ use firstcome_testing::memory::Memory;
 use crate::shop::*;
 
 /// A draw whose entrants each want one unit, and the customers in the order of their places.
-struct Drop {
-    shop: Shop,
-    order: Vec<u128>,
+pub(crate) struct Drop {
+    pub(crate) shop: Shop,
+    pub(crate) order: Vec<u128>,
 }
 
 pub(crate) fn interventions(outcome: &DrawReport) -> u64 {
@@ -53,7 +53,7 @@ pub(crate) fn warning(shop: &Shop, actor: Actor, action: Action) -> Vec<&'static
     preview::interventions(&shop.memory, &command, stamp).into_iter().map(|it| it.1).collect()
 }
 
-const fn allot(allotment: Allotment, quantity: u64) -> Action {
+pub(crate) const fn allot(allotment: Allotment, quantity: u64) -> Action {
     Action::SaleAllot(SaleAllot { id: SALE, allotment, quantity, note: None })
 }
 
@@ -68,7 +68,7 @@ fn draw_of(id: SaleId, units: u64, opens_at: i64) -> Action {
 }
 
 impl Drop {
-    fn collecting(mut shop: Shop, units: u64, entrants: u8) -> Self {
+    pub(crate) fn collecting(mut shop: Shop, units: u64, entrants: u8) -> Self {
         shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 10)));
         shop.done(STAFF, draw_of(SALE, units, MINUTE));
         for number in 1..=entrants {
@@ -85,7 +85,7 @@ impl Drop {
         Self { shop, order: Vec::new() }
     }
 
-    fn throw(mut self) -> Self {
+    pub(crate) fn throw(mut self) -> Self {
         self.shop.now = MINUTE;
         self.shop.done(Actor::Node, Action::DrawThrow(fixture::throw(SALE)));
         let draw = self.shop.memory.get::<Draw>(SALE).unwrap();
@@ -95,7 +95,7 @@ impl Drop {
         self
     }
 
-    fn drawn(units: u64, entrants: u8) -> Self {
+    pub(crate) fn drawn(units: u64, entrants: u8) -> Self {
         Self::collecting(Shop::empty(), units, entrants).throw()
     }
 
@@ -128,17 +128,17 @@ impl Drop {
         self.warned(Action::SaleUpdate(update), &["changes"]);
     }
 
-    fn won(&self, place: usize) -> Order {
+    pub(crate) fn won(&self, place: usize) -> Order {
         let entry = self.shop.memory.get::<WaitlistEntry>(WaitlistEntryId::new(self.order[place]));
         self.shop.row(entry.unwrap().order.unwrap().get())
     }
 
-    fn wait(&mut self, span_ms: i64) {
+    pub(crate) fn wait(&mut self, span_ms: i64) {
         self.shop.now += span_ms;
         while self.shop.tick().0 {}
     }
 
-    fn outcome(&self) -> DrawReport {
+    pub(crate) fn outcome(&self) -> DrawReport {
         (*self.shop.memory.get::<DrawReport>(SALE).unwrap()).clone()
     }
 
@@ -213,7 +213,7 @@ fn a_winner_who_is_kept_from_paying_was_removed() {
     let rule =
         ShippingRule { countries: vec![CountryCode::new("KR")], fee: won(0), free_from: None };
     let profile = Profile { shipping: vec![rule], ..Profile::default() };
-    drop.honest(Action::ShopUpdate(ShopUpdate { if_version: 0, profile }));
+    drop.warned(Action::ShopUpdate(ShopUpdate { if_version: 0, profile }), &["acts"]);
     let mut drop = drop.throw();
     drop.wait(PAY_WITHIN);
     drop.shows(&[RemovedByShop], 1);

@@ -10,6 +10,7 @@ mod commands;
 mod corrections;
 mod domain_rules;
 mod draw;
+mod draw_acts;
 mod draw_report_histories;
 mod draw_reports;
 mod extension;

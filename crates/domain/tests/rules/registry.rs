@@ -214,6 +214,7 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(labels);
     memory.put(reminder);
     memory.put(transaction);
+    memory.put(firstcome_testing::samples::draw_acts());
 }
 
 /// Every row of one table.

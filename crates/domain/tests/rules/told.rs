@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use firstcome_domain::command::*;
+use firstcome_domain::draw::Draw;
 use firstcome_domain::effect::{Effect, Mail, Notice, Work};
 use firstcome_domain::mailing::{Content, Mailing, Stage};
 use firstcome_domain::order::{Line, Order, Status};
@@ -78,8 +79,30 @@ fn of_entry(before: &Memory, after: &Memory, entry: &WaitlistEntry) -> Option<&'
         EntryStatus::Closed => Some("place"),
         EntryStatus::Promoted => Some("turn"),
         EntryStatus::Left => None,
-        _ => (terms(before, entry) != terms(after, entry)).then_some("terms"),
+        _ => (terms(before, entry) != terms(after, entry) || has_got_worse(before, after, entry))
+            .then_some("terms"),
     }
+}
+
+/// From level 4 on: its item is another, its draw has fewer units, or it has no address and a higher fee.
+fn has_got_worse(before: &Memory, after: &Memory, entry: &WaitlistEntry) -> bool {
+    let PoolId::Sale(id) = entry.pool else { return false };
+    let [old, new] = [before, after].map(|rows| {
+        let product = rows.product(rows.sale(id).unwrap().product).unwrap();
+        let fee = rows
+            .shop()
+            .profile
+            .shipping
+            .first()
+            .filter(|_| !product.no_shipping)
+            .map_or(0, |it| it.fee.amount);
+        (product.extra.options.clone(), rows.pool(entry.pool).unwrap().balances.available, fee)
+    });
+    let is_collecting = after.get::<Draw>(id).is_some_and(|it| it.root.is_none());
+    before.level().has(Feature::Acts)
+        && (old.0 != new.0
+            || (is_collecting && new.1 < old.1)
+            || (entry.country.is_none() && old.2 < new.2))
 }
 
 /// All that the page of an entry shows of its offer.

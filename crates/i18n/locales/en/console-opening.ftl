@@ -95,3 +95,4 @@ word-intervention-removed_by_shop = It removed entrants, or took back their unit
 word-intervention-past_entrants = It withheld units from entrants who were waiting.
 word-intervention-changes = It changed the price, the limit, the time to pay or the shipping rules.
 word-intervention-earlier_draws = It withheld units in an earlier draw of this product.
+word-intervention-acts = It did something that could cost an entrant their unit.

@@ -95,3 +95,4 @@ word-intervention-removed_by_shop = 응모자를 제외하거나 배정을 취�
 word-intervention-past_entrants = 기다리는 응모자가 있는데도 재고를 배정하지 않았습니다.
 word-intervention-changes = 가격, 구매 한도, 결제 기한 또는 배송 조건을 바꿨습니다.
 word-intervention-earlier_draws = 이 상품의 이전 추첨에서 재고를 배정하지 않았습니다.
+word-intervention-acts = 응모자가 구매 기회를 잃을 수 있는 조치를 했습니다.

@@ -10,13 +10,15 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::variant::full_name;
 use firstcome_domain::draw::tree;
+use firstcome_domain::mailing::row::Detail;
 use firstcome_domain::mailing::{About, Content, Mailing, MailingMail, is_too_late, people};
 use firstcome_domain::order::{LineExtra, Order, PaymentStatus};
 use firstcome_domain::payment::facts::{RefundEntry, RefundStatus};
 use firstcome_domain::product::Product;
-use firstcome_domain::sale::Sale;
+use firstcome_domain::sale::{Disclosure, Sale};
+use firstcome_domain::shop::ShippingRule;
 use firstcome_domain::stock::{Pool, PoolId};
-use firstcome_domain::value::Money;
+use firstcome_domain::value::{CountryCode, Money};
 use firstcome_domain::waitlist::row::EntryRemoval;
 use firstcome_domain::waitlist::{EntryEnd, WaitlistEntry};
 use firstcome_domain::{Millis, UserId, View as _, WaitlistEntryId};
@@ -156,7 +158,37 @@ impl Writer<'_> {
                     vec![kept],
                 )
             }
-            Content::Stopped { .. } | Content::RefundRetry => None,
+            Content::Changed(details) => {
+                let entry = entry.as_deref();
+                let details = if entry.is_some() {
+                    details.iter().copied().collect()
+                } else {
+                    vec![Detail::Item]
+                };
+                let mut body: Vec<_> = details
+                    .iter()
+                    .filter_map(|it| self.change(&offer, mail.pool, *it))
+                    .map(Block::Text)
+                    .collect();
+                body.extend(entry.map(|it| self.terms(&offer, it)).into_iter().chain(kept));
+                let subject = if details.contains(&Detail::Opening) {
+                    text!(l, "mailing-postponed-subject", name = name)
+                } else {
+                    text!(l, "mailing-terms-subject", name = name)
+                };
+                Some((subject, body))
+            }
+            Content::Fees => say(
+                text!(l, "mailing-fees-subject", name = name),
+                text!(l, "mailing-fees", name = name),
+                [self.fees()].into_iter().chain(kept).collect(),
+            ),
+            Content::Delayed => say(
+                text!(l, "mailing-delayed-subject", name = name),
+                text!(l, "mailing-delayed", name = name),
+                vec![kept.filter(|_| offer.sale.as_ref().is_some_and(|it| it.paused))?],
+            ),
+            Content::Stopped { .. } | Content::RefundRetry | Content::CancelUntil => None,
             Content::Closed => say(
                 text!(l, "mailing-closed-subject", name = name),
                 text!(l, "mailing-closed", name = name),
@@ -173,6 +205,10 @@ impl Writer<'_> {
             let body = [removed, reason, text!(l, "mailing-ended-other")].map(Block::Text);
             return Some((text!(l, "mailing-ended-subject", name = name), body.into()));
         }
+        if entry.reason == Some(EntryEnd::Bought) {
+            let ordered = Block::Text(text!(l, "mailing-ended-ordered", name = name.as_str()));
+            return Some((text!(l, "mailing-ended-subject", name = name), vec![ordered]));
+        }
         let why = match entry.reason? {
             EntryEnd::LimitReached => text!(l, "mailing-ended-limit"),
             EntryEnd::UserBlocked => text!(l, "mailing-ended-blocked"),
@@ -187,6 +223,60 @@ impl Writer<'_> {
         let name =
             full_name(sale.as_ref().map_or(&product.name, |it| &it.title), &product.extra.options);
         Some(Offer { name, product, sale })
+    }
+
+    /// Says what a detail has become.
+    fn change(&self, offer: &Offer, pool: PoolId, detail: Detail) -> Option<String> {
+        let (l, name, product, sale) =
+            (self.locale, offer.name.as_str(), &offer.product, offer.sale.as_deref());
+        Some(match detail {
+            Detail::Opening => {
+                text!(l, "mailing-postponed", name = name, time = self.time(sale?.opens_at))
+            }
+            Detail::Item => text!(l, "mailing-changed-item", name = name),
+            Detail::Price => text!(
+                l,
+                "mailing-changed-price",
+                amount = self.money(sale.map_or(product.price, |it| it.price))
+            ),
+            Detail::Units => match self
+                .rows
+                .get::<Pool>(pool)
+                .filter(|_| sale.is_some_and(|it| it.disclosure == Disclosure::Exact && !it.opened))
+            {
+                Some(pool) => text!(l, "mailing-changed-units", count = pool.balances.available),
+                None => text!(l, "mailing-changed-fewer"),
+            },
+            Detail::Limit => text!(l, "mailing-changed-limit", count = sale?.per_customer_limit),
+            Detail::PayWithin => text!(l, "mailing-changed-hold"),
+            Detail::Closing => text!(l, "mailing-changed-closing"),
+            Detail::Parcel => text!(l, "mailing-changed-parcel"),
+            Detail::Returnable | Detail::CancelUntil => text!(l, "mailing-changed-returns"),
+            // They have their own notices.
+            Detail::ShipsFrom | Detail::Shipping | Detail::Offer => return None,
+        })
+    }
+
+    /// Where the shop ships now, and for how much.
+    fn fees(&self) -> Block {
+        let l = self.locale;
+        let line = |rule: &ShippingRule| {
+            let name = |it: &Option<CountryCode>| {
+                it.as_ref().map_or_else(
+                    || text!(l, "mailing-other-countries"),
+                    |it| l.country(it.as_str()),
+                )
+            };
+            format!(
+                "{}: {}",
+                rule.countries.iter().map(name).collect::<Vec<_>>().join(", "),
+                self.money(rule.fee)
+            )
+        };
+        Block::List {
+            heading: text!(l, "mailing-fees-now"),
+            lines: self.rows.shop().profile.shipping.iter().map(line).collect(),
+        }
     }
 
     /// The terms on which an entry would be served now.

@@ -26,6 +26,7 @@ pub(super) fn confirm(problem: &ProblemBody) -> anyhow::Result<()> {
         "removed_by_shop" => "a place that the shop removed, now or at its turn",
         "past_entrants" => "units that went past people who were waiting",
         "changes" => "a change of terms while people were waiting",
+        "acts" => "an act of staff that could cost an entrant their unit",
         other => other,
     });
     output::note(&format!(

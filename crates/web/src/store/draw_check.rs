@@ -5,7 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_api_types::draw::{BeaconBody, DrawBody};
+use firstcome_api_types::draw::{BeaconBody, DrawBody, WaitlistsBody};
 use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::options_text;
@@ -41,12 +41,13 @@ pub(super) async fn public(v: &Visit, id: &str) -> Result<Page, PageError> {
         return Err(PageError::NotFound);
     }
     let line = if sale.is_some() { load::sale(v, id).await?.id.clone() } else { id.to_owned() };
-    let content =
-        if let Some(sale) = sale.as_ref().filter(|it| it.id == line && !it.variants.is_empty()) {
-            variants(v, sale).await?
-        } else {
-            checks(v, &line, None).await?
-        };
+    let lines = v.get_local(op::get_line(&line)).await?;
+    let is_parent = lines.lines.iter().all(|it| it.sale_id != line);
+    let content = if is_parent {
+        variants(v, sale.as_deref(), &lines).await?
+    } else {
+        checks(v, &line, None).await?
+    };
     Ok(Page::public(text!(v, "room-check"), frame(v, sale.as_deref(), &line, &content)))
 }
 
@@ -86,14 +87,17 @@ fn frame(v: &Visit, sale: Option<&SaleBody>, line: &str, content: &Markup) -> Ma
 }
 
 /// The interventions in all of a sale's draws, then each variant with the link to its check.
-async fn variants(v: &Visit, sale: &SaleBody) -> Result<Markup, PageError> {
-    let (lines, mut outcomes) = (load::lines(v, sale).await?, Vec::new());
-    for it in &sale.variants {
+async fn variants(
+    v: &Visit,
+    sale: Option<&SaleBody>,
+    lines: &WaitlistsBody,
+) -> Result<Markup, PageError> {
+    let mut outcomes = Vec::new();
+    for it in &lines.lines {
         if outcomes.len() >= UNPACED_READS {
             tokio::time::sleep(PACE).await;
         }
-        let line = lines.lines.iter().find(|line| line.sale_id == it.sale_id);
-        outcomes.push(match line.and_then(|line| line.draw.as_ref()) {
+        outcomes.push(match it.draw {
             Some(DrawState::Drawn) => Outcome::of_drawn(v, &it.sale_id).await?,
             _ if lines.state == SaleState::Closed => {
                 Outcome::of(v, &*v.get_local(op::get_draw(&it.sale_id)).await?).await?
@@ -101,13 +105,21 @@ async fn variants(v: &Visit, sale: &SaleBody) -> Result<Markup, PageError> {
             _ => Outcome::Early,
         });
     }
+    // The variants of a draft have no public names.
+    let variants = sale.iter().flat_map(|it| &it.variants);
+    let name = |id: &str| {
+        variants
+            .clone()
+            .find(|it| it.sale_id == id)
+            .map_or_else(|| id.to_owned(), |it| options_text(&it.options))
+    };
     Ok(html! {
         (interventions(v, &outcomes))
         p { (text!(v, "check-choose")) }
-        ul.rows { @for (it, outcome) in sale.variants.iter().zip(&outcomes) {
+        ul.rows { @for (it, outcome) in lines.lines.iter().zip(&outcomes) {
             li {
                 a href={ (url::page_of(&it.sale_id)) "/draw" } {
-                    span { (options_text(&it.options)) }
+                    span { (name(&it.sale_id)) }
                     @if outcome.signed().is_some_and(|it| it.interventions() > 0) { span.state.is-failed { (text!(v, "intervention-mark")) } }
                 }
                 span.term.summary { (outcome.summary(v)) }

@@ -2,15 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use super::act::ActKind;
+use super::act_writes;
 use super::row::{DrawPlace, DrawReport, EarlyStatus, PlaceStatus, RemovedAhead};
 use crate::draft::Draft;
 use crate::draw::row::{Draw, Lot};
 use crate::kernel::feature::Feature;
-use crate::kernel::id::{OrderId, SaleId, UserId};
-use crate::kernel::row::REVISIONS;
-use crate::order::row::{EndReason, Line, Order, Status, UnpaidOrders};
+use crate::kernel::id::{SaleId, UserId};
+use crate::order::row::{EndReason, Line, Order, Status};
+use crate::order::unpaid;
 use crate::seeded::draws as seeded;
-use crate::stock::row::PoolId;
+use crate::stock::row::{PoolId, Reason};
 use crate::view::View;
 use crate::waitlist::row::{EntryEnd, WaitlistEntry};
 
@@ -112,6 +114,10 @@ pub(crate) fn lower<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, qu
 /// Records that a line of a new order holds its units.
 pub(crate) fn hold<V: View>(draft: &mut Draft<'_, V>, line: &Line) {
     if let Some(place) = of_line(draft, line) {
+        if place.fate == PlaceStatus::RemovedByShop {
+            // The intervention was made good, and still happened.
+            act_writes::record(draft, place.sale, ActKind::Order);
+        }
         let (quantity, fate) = (line.quantity, PlaceStatus::Holding);
         store(draft, DrawPlace { quantity, fate, is_blocked_by_staff: false, ..place });
     }
@@ -124,11 +130,16 @@ pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, line: &Line, fate: Place
     }
 }
 
-/// Records that an order line released units. Once the order is shipped, the place keeps its
-/// status.
-pub(crate) fn release<V: View>(draft: &mut Draft<'_, V>, order: &Order, line: &Line) {
+/// Records that an order line released units. Once they have left the shop, the place keeps its status.
+pub(crate) fn release<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &Order,
+    line: &Line,
+    reason: Reason,
+) {
+    let never_left = order.is_unshipped() || (reason == Reason::Cancel && draft.has(Feature::Acts));
     let fate = match order.reason {
-        _ if !order.is_unshipped() => return,
+        _ if !never_left => return,
         Some(EndReason::ByCustomer) => PlaceStatus::Left,
         Some(EndReason::Unpaid | EndReason::PaymentRefused)
             if !draft.is_staff_act_on(order.customer) =>
@@ -151,15 +162,8 @@ pub(crate) fn mark_order_blocked<V: View>(draft: &mut Draft<'_, V>, order: &Orde
 
 /// Records that a blocked customer cannot pay for the orders that they won.
 pub(crate) fn mark_customer_blocked<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
-    let first = (customer, REVISIONS.0, OrderId::new(0));
-    let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
-    let stored = draft.base().scan::<UnpaidOrders>(first, last, usize::MAX);
-    let written = draft.written::<Order>().map(|(_, it)| it).filter(|it| it.customer == customer);
-    let ids: Vec<_> = stored.into_iter().map(|key| key.2).chain(written.map(|it| it.id)).collect();
-    for id in ids {
-        if let Some(order) = draft.get::<Order>(id) {
-            mark_order_blocked(draft, &order);
-        }
+    for order in unpaid::of_customer(draft, customer) {
+        mark_order_blocked(draft, &order);
     }
 }
 

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use super::act::DrawActs;
 use super::row::{DrawPlace, DrawReport, EarlyStatus, PlaceStatus, ReportState};
 use crate::change::Change;
 use crate::command::Command;
@@ -42,6 +43,9 @@ pub fn interventions(
         ];
         found.extend(fields.into_iter().filter(|it| it.1).map(|it| (now.sale, it.0)));
     }
+    let acted = written::<DrawActs>(&changes)
+        .filter(|(before, now)| before.map_or(0, DrawActs::total) < now.total());
+    found.extend(acted.map(|(_, it)| (it.sale, "acts")));
     let blocked = written::<DrawPlace>(&changes).filter(|(before, now)| {
         now.is_blocked_by_staff && !before.is_some_and(|it| it.is_blocked_by_staff)
     });

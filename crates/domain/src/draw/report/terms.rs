@@ -6,6 +6,7 @@ use crate::draw::row::Draw;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::{SaleId, WaitlistEntryId};
 use crate::kernel::row::REVISIONS;
+use crate::product::row::Product;
 use crate::sale::row::Sale;
 use crate::settings::row::Settings;
 use crate::shop::row::Shop;
@@ -40,11 +41,13 @@ fn compare<V: View>(draft: &mut Draft<'_, V>, id: SaleId, has_new_shipping: bool
     let Some((mut outcome, sale)) = outcome.zip(draft.get::<Sale>(id)) else { return };
     let before = outcome.changes.last().map_or(outcome.terms, |change| change.terms);
     let (at, terms) = (draft.now(), DrawTerms::of(draft, &sale));
+    let ships = !draft.has(Feature::Acts)
+        || draft.get::<Product>(sale.product).is_some_and(|it| !it.no_shipping);
     let compared = [
         (Term::Price, before.price != terms.price),
         (Term::Limit, before.per_customer_limit != terms.per_customer_limit),
         (Term::PayWithin, before.pay_within_ms != terms.pay_within_ms),
-        (Term::Shipping, has_new_shipping),
+        (Term::Shipping, has_new_shipping && ships),
     ];
     let listed = outcome.changes.len();
     let changed = compared.into_iter().filter(|it| it.1).take(LISTED_MAX.saturating_sub(listed));

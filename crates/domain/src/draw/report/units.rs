@@ -1,7 +1,7 @@
 //! The units of a draw, from its freeze to its closing and beyond.
 
-use super::places;
 use super::row::{DrawReport, DrawTerms, DrawsPastEntrants, LISTED_MAX, ReportState, Units};
+use super::{act_writes, places};
 use crate::draft::Draft;
 use crate::draw::row::Draw;
 use crate::kernel::feature::Feature;
@@ -57,6 +57,7 @@ pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
         fates: [0; 7],
     };
     draft.put(outcome);
+    act_writes::begin(draft, sale);
 }
 
 /// Counts a movement that is about to change a pool.

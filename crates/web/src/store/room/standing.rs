@@ -65,7 +65,7 @@ pub(super) fn in_line(
                 }
             }
         }
-        div role="status" {
+        div role="status" hidden[!body.on_offer] {
             @for (order, name, text) in outlooks {
                 p data-when=(name) hidden[outlook != Some(order)] { strong { (text) } }
             }

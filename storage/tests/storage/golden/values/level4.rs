@@ -4,6 +4,7 @@ use firstcome_domain::connection::Service;
 use firstcome_domain::effect::row::{AdminNotice, OrderNotice};
 use firstcome_domain::event::OrderEvent;
 use firstcome_domain::id::RefundId;
+use firstcome_domain::mailing::row::Detail;
 use firstcome_domain::mailing::{Audience, Content, Mailing};
 use firstcome_domain::order::statement::{Verdict, Withdrawal, WithdrawalEffect};
 
@@ -11,7 +12,14 @@ use super::*;
 
 pub(crate) fn contents() -> Vec<Content> {
     let (to, subject, text) = (Audience::CalledOff, "Late".into(), "Sorry".into());
-    vec![Content::Stopped { to, subject, text }, Content::RefundRetry]
+    vec![
+        Content::Stopped { to, subject, text },
+        Content::RefundRetry,
+        Content::Changed([Detail::Opening, Detail::Offer].into()),
+        Content::CancelUntil,
+        Content::Delayed,
+        Content::Fees,
+    ]
 }
 
 pub(crate) fn refusals() -> Vec<Refusal> {
@@ -111,6 +119,7 @@ pub(crate) fn all() -> Values {
         add(all, format!("effects.admins.{position}"), &mail);
     }
     add_orders(all);
+    add_row(all, &draw_acts());
     add_actions(all, "level4.", level_4_actions());
     for kind in [Kind::Connection, Kind::Invitation, Kind::Message] {
         add(all, format!("refused.{kind:?}"), &Outcome::Refused(Refusal::NotFound(kind)));

@@ -1,0 +1,110 @@
+//! The row of a draw's acts: interventions that no other field of its report shows.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::id::SaleId;
+use crate::kernel::row::{Row, TableId};
+use crate::kernel::value::Millis;
+use crate::kernel::version::Versioned;
+
+/// The most acts that have their own time. A further one adds to the last of its kind.
+const ACTS_MAX: usize = 100;
+
+/// What staff did. `docs/sell/fairness.md` defines each.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub enum ActKind {
+    /// The sale was paused at its opening or later, or its product was not on offer.
+    Pause,
+    /// It was closed while units could still pass to entrants, or is to close sooner.
+    Closing,
+    /// Units were taken out.
+    UnitsWithdrawn,
+    /// Units were put into an empty draw once its order was known, or came out of scrap.
+    UnitsHeldBack,
+    /// A winner's units went back into stock, although the buyer did not ask for that.
+    UnitsTakenBack,
+    /// The price, the limit, the time to pay or the admission changed.
+    Terms,
+    /// The item changed, or the terms of its product.
+    Item,
+    /// The shipping rules got worse.
+    Shipping,
+    /// A setting changed that buyers depend on.
+    Settings,
+    /// An order was placed for somebody, or a winner's was changed.
+    Order,
+    /// An entrant's account was changed.
+    Account,
+}
+
+impl ActKind {
+    /// The name in the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Pause => "pause",
+            Self::Closing => "closing",
+            Self::UnitsWithdrawn => "units_withdrawn",
+            Self::UnitsHeldBack => "units_held_back",
+            Self::UnitsTakenBack => "units_taken_back",
+            Self::Terms => "terms",
+            Self::Item => "item",
+            Self::Shipping => "shipping",
+            Self::Settings => "settings",
+            Self::Order => "order",
+            Self::Account => "account",
+        }
+    }
+}
+
+/// One or more acts of a kind.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Act {
+    /// When the first of them was.
+    pub at: Millis,
+    /// What they were.
+    pub kind: ActKind,
+    /// Units, for the kinds that are about units; otherwise commands.
+    pub count: u64,
+}
+
+/// The acts of one draw, from level 4 on. It exists from the first act, or else from the freeze.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct DrawActs {
+    /// The draw's sale.
+    pub sale: SaleId,
+    /// Oldest first.
+    pub acts: Vec<Act>,
+    /// Its outcome was public when staff hid the stock.
+    pub was_public: bool,
+}
+
+impl DrawActs {
+    pub(super) const fn new(sale: SaleId) -> Self {
+        Self { sale, acts: Vec::new(), was_public: false }
+    }
+
+    /// How many interventions they are.
+    pub fn total(&self) -> u64 {
+        self.acts.iter().map(|it| it.count).fold(0, u64::saturating_add)
+    }
+
+    pub(super) fn add(&mut self, act: Act) {
+        let is_full = self.acts.len() >= ACTS_MAX;
+        match self.acts.iter_mut().rfind(|it| is_full && it.kind == act.kind) {
+            Some(last) => last.count = last.count.saturating_add(act.count),
+            None => self.acts.push(act),
+        }
+    }
+}
+
+impl Versioned for DrawActs {}
+
+impl Row for DrawActs {
+    const TABLE: TableId = TableId(132);
+    const NAME: &'static str = "draw_acts";
+    type Key = SaleId;
+
+    fn key(&self) -> SaleId {
+        self.sale
+    }
+}

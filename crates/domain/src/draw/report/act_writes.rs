@@ -1,0 +1,38 @@
+//! Writes the row of a draw's acts.
+
+use std::sync::Arc;
+
+use super::act::{Act, ActKind, DrawActs};
+use super::row::DrawReport;
+use crate::draft::Draft;
+use crate::kernel::feature::Feature;
+use crate::kernel::id::SaleId;
+use crate::sale::row::Sale;
+use crate::stock::row::{Pool, PoolId};
+use crate::view::View;
+
+/// Starts the row of a draw whose list is being frozen. A pause that lasts until now counts.
+pub(super) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
+    if sale.paused && draft.get::<Pool>(PoolId::Sale(sale.id)).is_some_and(|it| it.waiting > 0) {
+        record(draft, sale.id, ActKind::Pause);
+    } else if draft.has(Feature::Acts) && draft.get::<DrawActs>(sale.id).is_none() {
+        draft.put(DrawActs::new(sale.id));
+    }
+}
+
+/// Records one act that no comparison would find.
+pub(super) fn record<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, kind: ActKind) {
+    if draft.has(Feature::Acts) {
+        let mut row = draft.get(sale).map_or(DrawActs::new(sale), Arc::unwrap_or_clone);
+        row.add(Act { at: draft.now(), kind, count: 1 });
+        store(draft, row);
+    }
+}
+
+/// The outcome shows this row, so it gets a new revision.
+pub(super) fn store<V: View>(draft: &mut Draft<'_, V>, row: DrawActs) {
+    if let Some(report) = DrawReport::of(draft, row.sale) {
+        report.store(draft);
+    }
+    draft.put(row);
+}

@@ -1,0 +1,400 @@
+//! Finds the acts of a staff command, in the rows that it wrote.
+//!
+//! Each kind of row is compared whole, after the fields that are known to be harmless have been set
+//! aside. So a new command, or a new field, counts until somebody decides otherwise.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::act::{Act, ActKind, DrawActs};
+use super::act_writes::store;
+use super::row::{DrawPlace, DrawReport, EarlyStatus, PlaceStatus, RemovedAhead};
+use crate::draft::Draft;
+use crate::draw::row::Draw;
+use crate::kernel::feature::Feature;
+use crate::kernel::id::SaleId;
+use crate::mailing::people;
+use crate::mailing::row::Detail;
+use crate::mailing::shown::Shown;
+use crate::order::row::{Line, Order, Source, Status};
+use crate::order::unpaid;
+use crate::product::row::{Product, ProductExtra};
+use crate::sale::row::{Disclosure, Sale, SaleExtra};
+use crate::seeded::draws as seeded;
+use crate::settings::row::{Settings, SettingsExtra};
+use crate::shop::row::Shop;
+use crate::stock::row::{Bucket, Pool, PoolId, Reason};
+use crate::user::row::{User, UserStatus};
+use crate::view::View;
+use crate::waitlist::queue;
+
+/// The acts of one command in one draw, each with its count.
+type Found = BTreeMap<ActKind, u64>;
+
+/// Records the acts of this decision, which staff asked for.
+pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
+    if !draft.has(Feature::Acts) {
+        return;
+    }
+    let of_entrants = changed_entrants(draft);
+    for id in concerned(draft).into_iter().chain(of_entrants.clone()).collect::<BTreeSet<_>>() {
+        let base = draft.base();
+        let (Some(draw), Some(sale), Some(pool)) =
+            (base.get::<Draw>(id), base.get::<Sale>(id), base.get::<Pool>(PoolId::Sale(id)))
+        else {
+            continue;
+        };
+        if draw.entries == 0 {
+            continue;
+        }
+        let (before, mut found) = (draft.get::<DrawActs>(id), Found::new());
+        let mut row = before.as_deref().cloned().unwrap_or(DrawActs::new(id));
+        let is_waited_for = pool.waiting > 0 || base.get::<RemovedAhead>(id).is_some();
+        if !is_shown(draft, id) {
+            if !sale.closed || pool.balances.held > 0 {
+                of_orders(draft, &sale, is_waited_for, &mut found);
+                found.extend(of_entrants.contains(&id).then_some((ActKind::Account, 1)));
+            }
+            if is_waited_for || pool.balances.held > 0 {
+                found.extend(
+                    of_offer(draft, &sale, &draw, is_waited_for).into_iter().map(|kind| (kind, 1)),
+                );
+            }
+            of_units(draft, &draw, is_waited_for, &mut found);
+        }
+        let is_hidden = draft.get::<Sale>(id).is_some_and(|it| it.disclosure != Disclosure::Exact);
+        row.was_public |=
+            is_hidden && sale.disclosure == Disclosure::Exact && draw.randomness.is_some();
+        for (kind, count) in
+            found.into_iter().filter(|(kind, count)| *count > 0 && !seeded::overlooks(*kind))
+        {
+            row.add(Act { at: draft.now(), kind, count });
+        }
+        if *before.unwrap_or_else(|| Arc::new(DrawActs::new(id))) != row {
+            store(draft, row);
+        }
+    }
+}
+
+/// The sales whose draw this decision may have affected, except through an account.
+fn concerned<V: View>(draft: &Draft<'_, V>) -> Vec<SaleId> {
+    let base = draft.base();
+    if draft.has_written::<Shop>(())
+        || draft.has_written::<Settings>(())
+        || draft.has_written::<SettingsExtra>(())
+    {
+        return base.rows::<Draw>(SaleId::new(0), usize::MAX).iter().map(|it| it.sale).collect();
+    }
+    let sales = draft.written::<Sale>().map(|(_, it)| PoolId::Sale(it.id));
+    let products = draft.written::<Product>().map(|(_, it)| PoolId::Product(it.id));
+    let lines = draft.written::<Order>().flat_map(|(_, it)| &it.lines).map(|it| it.pool);
+    let pools =
+        sales.chain(products).filter_map(|it| people::pools_of(base, it)).flatten().chain(lines);
+    let pools = pools.chain(draft.movements().iter().map(|it| it.pool));
+    pools.filter_map(|pool| if let PoolId::Sale(id) = pool { Some(id) } else { None }).collect()
+}
+
+/// Whether the report shows this decision as an intervention, at once or at an entrant's turn.
+fn is_shown<V: View>(draft: &Draft<'_, V>, sale: SaleId) -> bool {
+    let count = |it: &DrawReport| {
+        (it.count(PlaceStatus::RemovedByShop), it.units.past_entrants, it.changes.len())
+    };
+    let is_blocked = |it: &DrawPlace| it.is_blocked_by_staff;
+    draft
+        .written::<DrawReport>()
+        .any(|(before, now)| now.sale == sale && before.map(count).unwrap_or_default() < count(now))
+        || draft.written::<DrawPlace>().any(|(before, now)| {
+            now.sale == sale && is_blocked(now) && !before.is_some_and(is_blocked)
+        })
+        || draft
+            .written::<EarlyStatus>()
+            .any(|(_, now)| now.sale == sale && now.fate != PlaceStatus::Left)
+}
+
+/// Changes of what entrants were shown, and of all else in the sale, its product and the settings.
+fn of_offer<V: View>(
+    draft: &Draft<'_, V>,
+    old: &Sale,
+    draw: &Draw,
+    is_waited_for: bool,
+) -> Vec<ActKind> {
+    let (base, after, pool) = (draft.base(), draft.after(), PoolId::Sale(old.id));
+    let Some((new, (was, is))) =
+        after.get::<Sale>(old.id).zip(Shown::of(base, pool).zip(Shown::of(&after, pool)))
+    else {
+        return Vec::new();
+    };
+    let closes = new.closed && !old.is_over(draft.now());
+    // An unpaid order has its own copy of the terms.
+    let kind = |detail| match detail {
+        // Entrants are told of a postponement, and units are counted as they move.
+        Detail::Opening | Detail::Units => None,
+        Detail::Item | Detail::ShipsFrom => Some(ActKind::Item),
+        Detail::Shipping => Some(ActKind::Shipping),
+        _ if !is_waited_for || closes => None,
+        Detail::Price | Detail::Limit | Detail::PayWithin => Some(ActKind::Terms),
+        Detail::Closing => Some(ActKind::Closing),
+        Detail::Parcel | Detail::Returnable | Detail::CancelUntil => Some(ActKind::Item),
+        Detail::Offer => Some(ActKind::Pause),
+    };
+    let holds = base.get::<Pool>(pool).is_some_and(|it| it.balances.held > 0);
+    let products = base.get::<Product>(old.product).zip(after.get::<Product>(old.product));
+    let others = [
+        (ActKind::Pause, is_waited_for && new.paused && !old.paused && draw.root.is_some()),
+        // A call-off shows in the places whose orders it cancels.
+        (ActKind::Closing, is_waited_for && closes && holds && new.extra.called_off_at.is_none()),
+        (ActKind::Terms, is_waited_for && rest_of_sale(old, &new) != *old),
+        (ActKind::Item, products.is_some_and(|(old, new)| rest_of_product(&old, &new) != *old)),
+        (ActKind::Settings, has_worse_settings(base, &after, old)),
+    ];
+    let worse =
+        was.changes(&is).filter(|(_, is_worse)| *is_worse).filter_map(|(detail, _)| kind(detail));
+    worse.chain(others.into_iter().filter(|it| it.1).map(|it| it.0)).collect()
+}
+
+/// The sale as it is now, with the old value of each field that is harmless or judged elsewhere.
+fn rest_of_sale(old: &Sale, new: &Sale) -> Sale {
+    let Sale {
+        opens_at,
+        closes_at,
+        per_customer_limit,
+        pay_within_ms,
+        price,
+        disclosure,
+        paused,
+        closed,
+        opened,
+        due_at,
+        row,
+        ..
+    } = *old;
+    let SaleExtra { follows_product, called_off_at, .. } = old.extra;
+    let mut extra = SaleExtra {
+        follows_product,
+        called_off_at,
+        earlier_openings: old.extra.earlier_openings.clone(),
+        ..new.extra.clone()
+    };
+    // Codes are checked on entering. A faster pace keeps nobody waiting.
+    let (was, admission) = (&old.extra.admission, &mut extra.admission);
+    admission.needs_code = was.needs_code;
+    if admission.per_second.is_none_or(|new| was.per_second.is_some_and(|old| old < new)) {
+        admission.per_second = was.per_second;
+    }
+    Sale {
+        title: old.title.clone(),
+        opens_at,
+        closes_at,
+        per_customer_limit,
+        pay_within_ms,
+        price,
+        disclosure,
+        paused,
+        closed,
+        opened,
+        due_at,
+        row,
+        extra,
+        ..new.clone()
+    }
+}
+
+/// The same for its product.
+fn rest_of_product(old: &Product, new: &Product) -> Product {
+    let Product {
+        name,
+        description,
+        image_url,
+        no_shipping,
+        price,
+        discontinued,
+        waitlist,
+        due_at,
+        row,
+        extra,
+        ..
+    } = old.clone();
+    let ProductExtra {
+        is_final_sale,
+        ships_from,
+        sku,
+        is_draft,
+        is_sale_only,
+        images,
+        tax_basis_points,
+        options,
+        has_own_price,
+        is_discontinued_alone,
+        cancel_until,
+        ..
+    } = extra;
+    let extra = ProductExtra {
+        is_final_sale,
+        ships_from,
+        sku,
+        is_draft,
+        is_sale_only,
+        images,
+        tax_basis_points,
+        options,
+        has_own_price,
+        is_discontinued_alone,
+        cancel_until,
+        ..new.extra.clone()
+    };
+    Product {
+        name,
+        description,
+        image_url,
+        no_shipping,
+        price,
+        discontinued,
+        waitlist,
+        due_at,
+        row,
+        extra,
+        ..new.clone()
+    }
+}
+
+fn has_worse_settings(base: &impl View, after: &impl View, sale: &Sale) -> bool {
+    let (old, new) = (base.settings(), after.settings());
+    let Settings {
+        pay_within_ms,
+        refund_limit,
+        max_pending_orders,
+        waitlist_cap,
+        ship_after_ms,
+        deliver_after_ms,
+        return_after_ms,
+        receipt_retention_ms,
+        event_retention_ms,
+        access_token_ms,
+        refresh_idle_ms,
+        refresh_absolute_ms,
+        order_retention_ms,
+        ledger_retention_ms,
+        require_second_factor,
+        second_factor_since,
+        row,
+        ..
+    } = old;
+    let rest = Settings {
+        // More of these is harmless.
+        confirm_grace_ms: new.confirm_grace_ms.min(old.confirm_grace_ms),
+        pay_attempts: new.pay_attempts.min(old.pay_attempts),
+        outage_grace_min_ms: new.outage_grace_min_ms.max(old.outage_grace_min_ms),
+        outage_grace_max_ms: new.outage_grace_max_ms.min(old.outage_grace_max_ms),
+        return_window_ms: new.return_window_ms.min(old.return_window_ms),
+        limit_by: if sale.extra.admission.limit_by.is_some() { old.limit_by } else { new.limit_by },
+        pay_within_ms,
+        refund_limit,
+        max_pending_orders,
+        waitlist_cap,
+        ship_after_ms,
+        deliver_after_ms,
+        return_after_ms,
+        receipt_retention_ms,
+        event_retention_ms,
+        access_token_ms,
+        refresh_idle_ms,
+        refresh_absolute_ms,
+        order_retention_ms,
+        ledger_retention_ms,
+        require_second_factor,
+        second_factor_since,
+        row,
+    };
+    let takes_codes = |row: Option<Arc<SettingsExtra>>| row.is_some_and(|it| it.code_login);
+    rest != old || (takes_codes(base.get(())) && !takes_codes(after.get(())))
+}
+
+/// Orders that staff placed in the sale, and changes to those of winners.
+fn of_orders<V: View>(draft: &Draft<'_, V>, sale: &Sale, is_waited_for: bool, found: &mut Found) {
+    let is_act = |(before, now): (Option<&Order>, &Order)| {
+        let Some(old) = before else {
+            let is_of_sale = now.lines.iter().any(|it| it.pool == PoolId::Sale(sale.id));
+            return is_waited_for && is_of_sale && now.source != Source::Waitlist;
+        };
+        let has_less_time = now.status == Status::PaymentPending && now.pay_by < old.pay_by;
+        let is_redirected =
+            old.address.is_some() && now.address.is_some() && old.address != now.address;
+        won_line(old, sale.id).is_some()
+            && draft.is_staff_act_on(old.customer)
+            && (has_less_time
+                || is_redirected
+                || now.customer != old.customer
+                || old.total < now.total)
+    };
+    found.extend(draft.written::<Order>().any(is_act).then_some((ActKind::Order, 1)));
+}
+
+fn won_line(order: &Order, sale: SaleId) -> Option<&Line> {
+    order.lines.iter().find(|it| it.pool == PoolId::Sale(sale) && it.extra.draw_place.is_some())
+}
+
+/// Units that staff moved out of the draw, into it, or back from a winner.
+fn of_units<V: View>(draft: &Draft<'_, V>, draw: &Draw, is_waited_for: bool, found: &mut Found) {
+    let (base, sale) = (draft.base(), draw.sale);
+    // Staff know the order, and could still close the sale without a trace.
+    let units = base.get::<DrawReport>(sale).map(|it| it.units);
+    let is_empty = units.is_some_and(|it| it.at_freeze.saturating_add(it.added) == it.withdrawn);
+    let is_untouched = draw.randomness.is_some() && draw.cursor == 0 && is_empty;
+    for entry in draft.movements().iter().filter(|it| it.pool == PoolId::Sale(sale) && !it.by_node)
+    {
+        let (it, order) = (entry.movement, entry.order.and_then(|id| base.get::<Order>(id)));
+        let (kind, count) = match (it.from, it.to, order) {
+            (Bucket::Sold, Bucket::Available, Some(order)) if it.reason == Reason::Restock => {
+                let asked = |line: &Line| {
+                    if order.status == Status::ReturnRequested { line.returning_units() } else { 0 }
+                };
+                (
+                    ActKind::UnitsTakenBack,
+                    won_line(&order, sale)
+                        .map_or(0, |line| it.quantity.saturating_sub(asked(line).into())),
+                )
+            }
+            // Scrap is the way back into stock that needs no order.
+            (Bucket::Scrapped, Bucket::Available, _) if draw.root.is_some() => {
+                (ActKind::UnitsHeldBack, it.quantity)
+            }
+            _ if entry.order.is_some() || it.reason == Reason::Leftover || !is_waited_for => {
+                continue;
+            }
+            (Bucket::Available, ..) => (ActKind::UnitsWithdrawn, it.quantity),
+            (_, Bucket::Available, _) if is_untouched => (ActKind::UnitsHeldBack, it.quantity),
+            _ => continue,
+        };
+        let sum = found.entry(kind).or_default();
+        *sum = sum.saturating_add(count);
+    }
+}
+
+/// The draws in which somebody waits or has to pay whose account staff have changed. A block shows in
+/// their place, if it costs them that.
+fn changed_entrants<V: View>(draft: &mut Draft<'_, V>) -> BTreeSet<SaleId> {
+    let is_changed = |old: &User, new: &User| {
+        let is_block =
+            [old.status, new.status].contains(&UserStatus::Blocked) && old.role == new.role;
+        let (data_key, row) = (old.data_key.clone().or_else(|| new.data_key.clone()), new.row);
+        !is_block && User { data_key, row, ..old.clone() } != *new
+    };
+    let users =
+        draft.written::<User>().filter(|(old, new)| old.is_some_and(|old| is_changed(old, new)));
+    let users: Vec<_> =
+        users.map(|(_, it)| it.id).filter(|id| draft.is_staff_act_on(*id)).collect();
+    let mut pools = Vec::new();
+    for user in users {
+        pools
+            .extend(queue::own(draft, user).iter().filter(|it| it.lot.is_some()).map(|it| it.pool));
+        for order in unpaid::of_customer(draft, user) {
+            pools.extend(
+                order.lines.iter().filter(|it| it.extra.draw_place.is_some()).map(|it| it.pool),
+            );
+        }
+    }
+    pools
+        .into_iter()
+        .filter_map(|pool| if let PoolId::Sale(id) = pool { Some(id) } else { None })
+        .collect()
+}

@@ -1,0 +1,140 @@
+//! What a person in line, or with an unpaid order, was shown of an offer.
+//!
+//! Notices and the acts of a draw both follow from comparing it before and after a decision, so a
+//! new term belongs here and nowhere else.
+
+use std::collections::BTreeSet;
+
+use super::people;
+use super::row::Detail;
+use crate::draw::row::Draw;
+use crate::kernel::date::Date;
+use crate::kernel::value::{Millis, Money};
+use crate::product::row::Options;
+use crate::seeded::waitlists as seeded;
+use crate::shop::row::ShippingRule;
+use crate::stock::row::{Pool, PoolId};
+use crate::view::View;
+
+/// An offer as it stands.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Shown {
+    opens_at: Option<Millis>,
+    options: Options,
+    price: Money,
+    units: Option<u64>,
+    limit: Option<u32>,
+    pay_within_ms: i64,
+    closes_at: Option<Millis>,
+    no_shipping: bool,
+    is_final_sale: bool,
+    cancel_until: Option<Millis>,
+    ships_from: Option<Date>,
+    shipping: Vec<ShippingRule>,
+    is_offered: bool,
+}
+
+impl Shown {
+    /// `None` if there is no such pool.
+    pub(crate) fn of(view: &impl View, pool: PoolId) -> Option<Self> {
+        let (product, sale) = people::offer(view, pool)?;
+        let sale = sale.as_deref();
+        let is_collecting =
+            sale.and_then(|it| view.get::<Draw>(it.id)).is_some_and(|it| it.root.is_none());
+        Some(Self {
+            opens_at: sale.map(|it| it.opens_at),
+            options: product.extra.options.clone(),
+            price: sale.map_or(product.price, |it| it.price),
+            units: view.get::<Pool>(pool).filter(|_| is_collecting).map(|it| it.balances.available),
+            limit: sale.map(|it| seeded::told_limit(it.per_customer_limit)),
+            pay_within_ms: sale
+                .and_then(|it| it.pay_within_ms)
+                .unwrap_or_else(|| view.settings().pay_within_ms),
+            closes_at: sale.and_then(|it| it.closes_at),
+            no_shipping: product.no_shipping,
+            is_final_sale: product.extra.is_final_sale,
+            cancel_until: product.extra.cancel_until,
+            ships_from: product.extra.ships_from,
+            shipping: view.shop().profile.shipping.clone(),
+            is_offered: product.is_offered_in(pool),
+        })
+    }
+
+    /// What differs `now`, each with whether that could put a buyer off.
+    pub(crate) fn changes(&self, now: &Self) -> impl Iterator<Item = (Detail, bool)> + use<> {
+        // Names every field, so that a new one cannot be left out.
+        let Self {
+            opens_at,
+            options,
+            price,
+            units,
+            limit,
+            pay_within_ms,
+            closes_at,
+            no_shipping,
+            is_final_sale,
+            cancel_until,
+            ships_from,
+            shipping,
+            is_offered,
+        } = self;
+        let ends_sooner = |old: &Option<Millis>, new: Option<Millis>| {
+            new.is_some_and(|new| old.is_none_or(|old| new < old))
+        };
+        let has_fewer = units.zip(now.units).is_some_and(|(old, new)| new < old);
+        let has_other_fees = !now.no_shipping && *shipping != now.shipping;
+        [
+            (Detail::Opening, *opens_at != now.opens_at, true),
+            (Detail::Item, *options != now.options && !seeded::hides_options(), true),
+            (Detail::Price, *price != now.price, price.amount < now.price.amount),
+            (Detail::Units, has_fewer, true),
+            (Detail::Limit, *limit != now.limit, now.limit < *limit),
+            (
+                Detail::PayWithin,
+                *pay_within_ms != now.pay_within_ms,
+                now.pay_within_ms < *pay_within_ms,
+            ),
+            (Detail::Closing, *closes_at != now.closes_at, ends_sooner(closes_at, now.closes_at)),
+            (Detail::Parcel, *no_shipping != now.no_shipping, true),
+            (Detail::Returnable, *is_final_sale != now.is_final_sale, now.is_final_sale),
+            (
+                Detail::CancelUntil,
+                *cancel_until != now.cancel_until,
+                ends_sooner(cancel_until, now.cancel_until),
+            ),
+            (Detail::ShipsFrom, *ships_from != now.ships_from, *ships_from < now.ships_from),
+            (Detail::Shipping, has_other_fees, has_other_fees && now.ships_worse_than(shipping)),
+            (Detail::Offer, *is_offered != now.is_offered, !now.is_offered),
+        ]
+        .into_iter()
+        .filter_map(|(detail, differs, is_worse)| differs.then_some((detail, is_worse)))
+    }
+
+    /// Whether some quantity costs more to some country than under these rules, or no longer gets there.
+    pub(crate) fn ships_worse_than(&self, old: &[ShippingRule]) -> bool {
+        let fee = |rules: &[ShippingRule], country, subtotal| {
+            let naming = |country| rules.iter().find(|rule| rule.countries.contains(&country));
+            if rules.is_empty() {
+                Some(0)
+            } else {
+                naming(country).or_else(|| naming(None))?.fee_for(subtotal)
+            }
+        };
+        let named =
+            old.iter().chain(&self.shipping).flat_map(|rule| rule.countries.iter().copied());
+        let amounts = [1, self.limit.unwrap_or(1).into()]
+            .map(|units: i64| self.price.amount.saturating_mul(units));
+        let thresholds = old.iter().filter_map(|rule| rule.free_from);
+        let amounts: Vec<_> = thresholds
+            .filter(|it| self.limit.is_none() || *it <= amounts[1])
+            .chain(amounts)
+            .collect();
+        let is_worse = |country| {
+            amounts.iter().map(|amount| Money { amount: *amount, ..self.price }).any(|subtotal| {
+                let new = fee(&self.shipping, country, subtotal);
+                fee(old, country, subtotal).is_some_and(|old| new.is_none_or(|new| old < new))
+            })
+        };
+        !self.no_shipping && named.chain([None]).collect::<BTreeSet<_>>().into_iter().any(is_worse)
+    }
+}

@@ -1,0 +1,354 @@
+//! Every command of staff, against a draw: what is an act, what the report shows otherwise, and what is
+//! harmless.
+
+use std::collections::BTreeSet;
+
+use firstcome_domain::command::*;
+use firstcome_domain::draw::report::act::DrawActs;
+use firstcome_domain::extension::ExtensionLength;
+use firstcome_domain::kernel::date::Date;
+use firstcome_domain::permission::Needs;
+use firstcome_domain::sale::Disclosure;
+use firstcome_domain::settings::{Settings, SettingsExtra};
+use firstcome_domain::shop::{Profile, ShippingRule};
+use firstcome_domain::user::User;
+use firstcome_domain::value::{CountryCode, Currency, Money, Sealed};
+use firstcome_domain::{Millis, OrderId, UserId, View as _};
+use firstcome_testing::memory::Lookups as _;
+use firstcome_testing::samples;
+
+use crate::draw_reports::{Drop, allot, block, erase, remove, warning};
+use crate::shop::*;
+
+/// These write no row of a sale, product, pool, entry, order, customer, the shop or its settings; or only
+/// new ones, which no draw depends on.
+const APART: &str = "ProductCreate VariantCreate SaleCreate SaleVariantAdd FeatureLevelRaise MasterVersionAdd \
+    MasterVersionActivate MasterVersionRetire ClusterKeyAdd ClusterChange SessionIssue ApiKeyCreate ApiKeyRevoke \
+    EffectsRelease MailResend OrderReveal OrdersReveal UserReveal ClockAdvance ReconciliationRequest WebhookCreate \
+    WebhookUpdate WebhookRemove WebhookRotate WebhookTest WebhookReplay AddressExport ImageChunkPut ImageAdd \
+    ImageRemove ImageShrink AccessCodesAdd AccessCodesRevoke MessageSend MessageStop ConnectionSet ConnectionRemove \
+    InvitationCreate CertificateRenew AdminBootstrap CredentialsDrop EffectsHold SecondFactorReset SecondFactorRestore";
+
+/// These change only an order's payment, or how it is listed for staff.
+const OF_MONEY: &str = "PaymentLook RefundRetry SaleRefundRetry PaymentReview OrdersAcknowledge";
+
+/// Four entrants wait for two units.
+fn collecting() -> Drop {
+    Drop::collecting(Shop::empty(), 2, 4)
+}
+
+/// Two of them have to pay.
+fn drawn() -> Drop {
+    collecting().throw()
+}
+
+/// The first has paid, and the parcel has left.
+fn shipped() -> (Drop, OrderId) {
+    let mut drop = drawn();
+    let id = drop.won(0).id;
+    drop.shop.pay(id.get());
+    drop.shop.done(STAFF, ship(id));
+    (drop, id)
+}
+
+const fn ship(id: OrderId) -> Action {
+    Action::OrderShip(OrderShip { id, tracking_no: None, carrier: None })
+}
+
+const fn adjust(adjustment: Adjustment, quantity: u64) -> Action {
+    Action::StockAdjust(StockAdjust { pool: S, adjustment, quantity, note: None })
+}
+
+fn sale(drop: &Drop, change: impl FnOnce(&mut SaleUpdate)) -> Action {
+    let mut update = no_update(SALE, drop.shop.sale().row.version);
+    change(&mut update);
+    Action::SaleUpdate(update)
+}
+
+fn product(drop: &Drop, change: impl FnOnce(&mut ProductUpdate)) -> Action {
+    let mut update =
+        no_product_update(PRODUCT, drop.shop.memory.product(PRODUCT).unwrap().row.version);
+    change(&mut update);
+    Action::ProductUpdate(update)
+}
+
+fn settings(drop: &Drop, change: impl FnOnce(&mut Settings)) -> SettingsUpdate {
+    let mut settings = drop.shop.memory.settings();
+    change(&mut settings);
+    SettingsUpdate { if_version: settings.row.version, settings }
+}
+
+fn shipping(drop: &Drop, country: &str, fee: Money) -> Action {
+    let shipping =
+        vec![ShippingRule { countries: vec![CountryCode::new(country)], fee, free_from: None }];
+    let profile = Profile { shipping, withdrawal: true, ..Profile::default() };
+    Action::ShopUpdate(ShopUpdate { if_version: drop.shop.memory.shop().row.version, profile })
+}
+
+/// Notes which commands were tried.
+#[derive(Default)]
+struct Tried(BTreeSet<&'static str>);
+
+impl Tried {
+    /// `expected` is the kinds of its acts, `shown` for another intervention, or nothing. Staff are warned of both.
+    #[track_caller]
+    fn is(&mut self, drop: &mut Drop, action: Action, expected: &str) {
+        let acts = |drop: &Drop| {
+            drop.shop.memory.get::<DrawActs>(SALE).map(|it| it.acts.clone()).unwrap_or_default()
+        };
+        let (before, warned) = (acts(drop).len(), warning(&drop.shop, ADMIN, action.clone()));
+        self.0.insert(action.name());
+        let name = format!("{action:?}");
+        drop.shop.done(ADMIN, action);
+        let mut found: Vec<_> = acts(drop)[before..].iter().map(|it| it.kind.as_str()).collect();
+        assert_eq!(warned.contains(&"acts"), !found.is_empty(), "{name}");
+        found.extend(warned.iter().any(|it| *it != "acts").then_some("shown"));
+        assert_eq!(found.join(" "), expected, "{name}");
+    }
+
+    /// The same for a command that depends on the rows.
+    #[track_caller]
+    fn with(&mut self, drop: &mut Drop, action: impl FnOnce(&Drop) -> Action, expected: &str) {
+        let action = action(drop);
+        self.is(drop, action, expected);
+    }
+
+    fn before_the_opening(&mut self) {
+        let drop = &mut collecting();
+        self.is(drop, pause(SALE), "");
+        self.is(drop, resume(SALE), "");
+        self.is(drop, allot(Allotment::UpFromGeneral, 3), "");
+        self.is(drop, allot(Allotment::Down, 2), "units_withdrawn");
+        self.is(drop, adjust(Adjustment::Scrap, 1), "units_withdrawn");
+        self.with(drop, |it| sale(it, |it| it.opens_at = Some(Millis::new(2 * MINUTE))), "");
+        self.with(
+            drop,
+            |it| sale(it, |it| (it.title, it.price) = (Some("New".into()), Some(won(1)))),
+            "",
+        );
+        self.with(drop, |it| sale(it, |it| it.price = Some(won(2))), "terms");
+        self.with(drop, |it| sale(it, |it| it.admission.per_second = Some(Some(1))), "terms");
+        self.with(drop, |it| sale(it, |it| it.closes_at = Some(Some(Millis::new(DAY)))), "closing");
+        self.with(drop, |it| product(it, |it| it.description = Some(Some("Red.".into()))), "");
+        self.with(drop, |it| product(it, |it| it.extra.is_final_sale = Some(true)), "item");
+        self.with(
+            drop,
+            |it| product(it, |it| it.extra.ships_from = Some(Some(Date::of(Millis::new(DAY))))),
+            "item",
+        );
+        self.with(drop, |it| shipping(it, "DE", won(500)), "shipping");
+        self.with(drop, |it| shipping(it, "DE", won(100)), "");
+        self.with(
+            drop,
+            |it| Action::SettingsUpdate(settings(it, |it| it.refund_limit = Some(1))),
+            "",
+        );
+        self.with(
+            drop,
+            |it| Action::SettingsUpdate(settings(it, |it| it.pay_within_ms = MINUTE)),
+            "terms",
+        );
+        self.with(
+            drop,
+            |it| Action::SettingsUpdate(settings(it, |it| it.pay_attempts = 1)),
+            "settings",
+        );
+        for (code_login, expected) in [(true, ""), (false, "settings")] {
+            let extra = SettingsExtra { code_login, ..SettingsExtra::default() };
+            self.with(
+                drop,
+                |it| {
+                    Action::SettingsExtraUpdate(SettingsExtraUpdate {
+                        update: settings(it, |_| ()),
+                        extra,
+                    })
+                },
+                expected,
+            );
+        }
+        let if_version = drop.shop.memory.product(PRODUCT).unwrap().row.version;
+        self.is(
+            drop,
+            Action::ProductSetStatus(ProductSetStatus {
+                id: PRODUCT,
+                if_version,
+                discontinued: true,
+            }),
+            "pause",
+        );
+        self.is(drop, remove(1), "shown");
+        self.is(drop, erase(2), "shown");
+        self.with(drop, |it| block(&it.shop.memory, 3, true), "shown");
+        let (id, role) = (UserId::new(4), Some(Role::Support));
+        let if_version = drop.shop.memory.get::<User>(id).unwrap().row.version;
+        self.is(
+            drop,
+            Action::UserManage(UserManage { id, if_version, role, blocked: None }),
+            "account",
+        );
+    }
+
+    fn while_winners_pay(&mut self) {
+        let drop = &mut drawn();
+        let (first, second) = (drop.won(0), drop.won(1).id);
+        let more = ExtensionLength::Add(DAY);
+        self.is(
+            drop,
+            Action::OrderExtend(OrderExtend { target: ExtensionTarget::Sale(SALE), more }),
+            "",
+        );
+        let address = ShipTo::sent(Sealed(vec![8; 40]), CountryCode::new("DE"));
+        let elsewhere =
+            OrderAddressSet { id: first.id, customer: first.customer, address, previous: None };
+        self.is(drop, Action::OrderAddressSet(elsewhere), "order");
+        self.is(drop, paid_outside(first.id.get()), "");
+        let transfer = TransferRecord {
+            order: second,
+            reference: None,
+            amount: None,
+            received_at: None,
+            accept_difference: false,
+            late: false,
+        };
+        self.is(drop, Action::TransferRecord(transfer), "");
+        self.is(drop, ship(first.id), "");
+        self.is(drop, Action::OrderDeliver(OrderDeliver { id: first.id }), "");
+        self.is(drop, Action::OrderCancel(OrderCancel { id: second }), "shown");
+        self.with(
+            drop,
+            |it| {
+                Action::OrderCancelWithRestock(OrderCancelWithRestock {
+                    id: it.won(2).id,
+                    restock: false,
+                })
+            },
+            "shown",
+        );
+        self.is(drop, adjust(Adjustment::In, 1), "");
+        self.is(drop, call_off(SALE), "shown");
+
+        let drop = &mut drawn();
+        self.with(drop, |it| sale(it, |it| it.per_customer_limit = Some(1)), "shown");
+        self.is(drop, pause(SALE), "pause");
+        self.is(drop, close(SALE), "closing");
+    }
+
+    fn after_shipping(&mut self) {
+        let (mut drop, id) = shipped();
+        self.is(&mut drop, Action::OrderRefund(OrderRefund::whole(id)), "");
+        self.is(&mut drop, adjust(Adjustment::Unscrap, 1), "units_held_back");
+
+        let (mut drop, id) = shipped();
+        drop.wait(3 * PAY_WITHIN);
+        self.is(&mut drop, close(SALE), "closing");
+        drop.wait(PAY_WITHIN);
+        self.with(
+            &mut drop,
+            |it| Action::OrderReinstate(OrderReinstate { expired: it.won(1).id, id: oid(100) }),
+            "",
+        );
+        self.is(
+            &mut drop,
+            Action::OrderRefund(OrderRefund { restock: Some(true), ..OrderRefund::whole(id) }),
+            "units_taken_back",
+        );
+
+        let (mut drop, id) = shipped();
+        let (buyer, back) = (customer(drop.order[0]), || Action::OrderReturn(OrderReturn { id }));
+        drop.shop.done(buyer, back());
+        self.is(&mut drop, Action::ReturnReject(ReturnReject { id, reason: "worn".into() }), "");
+        drop.shop.done(buyer, back());
+        self.is(
+            &mut drop,
+            Action::ReturnReceive(ReturnReceive {
+                id,
+                restock: true,
+                extra: ReturnReceiveExtra::default(),
+            }),
+            "",
+        );
+    }
+}
+
+/// These are tried in `draw_reports` and `draw_report_histories`, which check what the report shows.
+const ELSEWHERE: &str = "OrderCreateFor OrderExchange PaymentResolve";
+
+#[test]
+fn every_command_of_staff_is_classified() {
+    let mut tried = Tried::default();
+    tried.before_the_opening();
+    tried.while_winners_pay();
+    tried.after_shipping();
+
+    let mut drop = collecting();
+    let ticket = product(&drop, |it| it.extra.is_final_sale = Some(true));
+    drop.shop.done(ADMIN, ticket);
+    tried.with(&mut drop, |it| shipping(it, "DE", won(0)), "shipping");
+    let mut drop = drop.throw();
+    let id = drop.won(0).id;
+    drop.shop.pay(id.get());
+    drop.shop.done(
+        customer(drop.order[0]),
+        Action::OrderWithdraw(OrderWithdraw { id, name: Sealed(vec![9; 40]), lines: Vec::new() }),
+    );
+    tried.is(
+        &mut drop,
+        Action::WithdrawalDecide(WithdrawalDecide {
+            id,
+            accept: true,
+            reason: None,
+            shipped: false,
+        }),
+        "",
+    );
+
+    let listed = [APART, OF_MONEY, ELSEWHERE].into_iter().flat_map(str::split_whitespace);
+    let known: BTreeSet<_> = tried.0.into_iter().chain(listed).collect();
+    let of_staff = samples::all_actions()
+        .into_iter()
+        .filter(|it| matches!(it.needs(), Needs::Staff(_) | Needs::OwnerOr(_)));
+    let new: BTreeSet<_> =
+        of_staff.map(|it| it.name()).filter(|name| !known.contains(name)).collect();
+    assert!(new.is_empty(), "try {new:?} against a draw, or say why no draw depends on it");
+}
+
+#[test]
+fn a_pause_over_the_opening_and_units_that_come_only_after_the_order_is_known_are_acts() {
+    let mut drop = collecting();
+    drop.shop.done(STAFF, pause(SALE));
+    assert_eq!(drop.throw().shop.memory.get::<DrawActs>(SALE).unwrap().total(), 1);
+
+    let mut drop = collecting();
+    drop.shop.done(STAFF, allot(Allotment::Down, 2));
+    Tried::default().is(&mut drop.throw(), allot(Allotment::UpFromNew, 1), "units_held_back");
+}
+
+#[test]
+fn shipping_rules_do_not_concern_tickets_and_acts_are_bounded() {
+    let (mut drop, mut tried) = (collecting(), Tried::default());
+    tried.with(&mut drop, |it| product(it, |it| it.no_shipping = Some(true)), "item");
+    let mut drop = drop.throw();
+    tried.with(&mut drop, |it| shipping(it, "KR", won(900)), "");
+    for _ in 0..150 {
+        drop.shop.done(STAFF, pause(SALE));
+        drop.shop.done(STAFF, resume(SALE));
+    }
+    let row = drop.shop.memory.get::<DrawActs>(SALE).unwrap();
+    assert_eq!((row.acts.len(), row.total(), row.was_public), (100, 151, false));
+    tried.with(&mut drop, |it| sale(it, |it| it.disclosure = Some(Disclosure::Hidden)), "");
+    assert!(drop.shop.memory.get::<DrawActs>(SALE).unwrap().was_public);
+}
+
+#[test]
+fn an_edit_that_would_end_places_is_refused() {
+    let mut drop = collecting();
+    let in_euros =
+        shipping(&drop, "DE", Money { amount: 490, currency: Currency::new("EUR").unwrap() });
+    assert_eq!(drop.shop.code(ADMIN, in_euros.clone()), "invalid_field");
+    drop.shop.done(ADMIN, product(&drop, |it| it.no_shipping = Some(true)));
+    drop.shop.done(ADMIN, in_euros);
+    assert_eq!(
+        drop.shop.code(ADMIN, product(&drop, |it| it.no_shipping = Some(false))),
+        "invalid_field"
+    );
+}
