@@ -109,6 +109,10 @@ pub struct ImportNote {
     #[schema(example = "An update never changes stock.")]
     pub detail: String,
     pub lines: Vec<usize>,
+    /// The title of the column that it is about.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "Visible")]
+    pub column: Option<String>,
 }
 
 impl ImportNote {

@@ -6,10 +6,10 @@ use crate::{blank, number};
 /// them that way.
 const YES: &str = "true t yes y on 예 네 참 있음 사용 가능 はい 是 ja oui si sí sì sim tak да wahr vrai \
                    verdadero verdadeiro vero waar sant sand sann tosi prawda pravda igaz doğru \
-                   истина ✓ ✔ ☑ ✅";
+                   kyllä evet igen истина ✓ ✔ ☑ ✅";
 const NO: &str = "false f no n off 아니오 아니요 거짓 없음 미사용 불가 불가능 いいえ 否 nein non não nee nej \
                   nei nie нет falsch faux falso onwaar falskt falsk usann epätosi fałsz nepravda \
-                  hamis yanlış yanliş ложь ☐ ❌";
+                  hamis yanlış yanliş ei hayır nem ложь ☐ ❌";
 const CIRCLES: &str = "o ○ ◯ 〇 ⭕ ㅇ";
 const CROSSES: &str = "x × ✕ ✖ ✗ ✘";
 

@@ -12,6 +12,8 @@ use crate::date::{self, DateError};
 const EXACT_DIGITS: usize = 15;
 /// One real number in 10,000 ends in this many zeros.
 const SUSPECT_ZEROS: usize = 4;
+/// With words around it, a number needs this many digits.
+const DIGITS_MIN: usize = 6;
 /// What locales write between thousands, except spaces, which people also write.
 const SEPARATORS: [char; 3] = [',', '.', '\''];
 
@@ -97,7 +99,21 @@ pub fn read_cell(text: &str) -> Result<String, TrackingError> {
     }
     let digits = without_separators(text, ' ').filter(|it| it.len() <= EXACT_DIGITS);
     let number = read(digits.as_deref().unwrap_or(text))?;
-    if is_date(&number) { Err(TrackingError::Date(number)) } else { Ok(number) }
+    if is_date(&number) {
+        return Err(TrackingError::Date(number));
+    }
+    if is_remark(&number) { Err(TrackingError::NotANumber(number)) } else { Ok(number) }
+}
+
+/// Whether a text has words, and beside them no long number: `DHL 123456` is none, `ships 1/5` is one.
+fn is_remark(text: &str) -> bool {
+    let is_foreign = |c: char| c.is_alphabetic() && !c.is_ascii();
+    let is_word = |part: &&str| part.len() > 2 && !part.contains(|c: char| c.is_ascii_digit());
+    let parts = || text.split(|c| c == ' ' || is_foreign(c)).filter(|part| !part.is_empty());
+    let rest: Vec<_> = parts().filter(|part| !is_word(part)).collect();
+    let digits = rest.concat().bytes().filter(u8::is_ascii_digit).count();
+    (text.contains(is_foreign) || parts().any(|part| is_word(&part)))
+        && (digits < DIGITS_MIN || rest.iter().any(|part| is_date(part)))
 }
 
 fn is_date(text: &str) -> bool {

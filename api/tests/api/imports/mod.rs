@@ -1,6 +1,7 @@
 //! What the lines of an import mean.
 
 mod damage;
+mod doubts;
 mod guesses;
 mod mapping;
 mod matching;

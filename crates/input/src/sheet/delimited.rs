@@ -56,7 +56,7 @@ fn declared_separator(text: &str) -> Option<u8> {
 struct Rows<'a> {
     text: &'a str,
     separator: u8,
-    /// The offset of the next byte, which is ASCII or follows an ASCII byte. `number` is its line.
+    /// The offset of the next byte, which is ASCII or follows an ASCII byte. `number` is its row.
     at: usize,
     number: usize,
 }
@@ -125,11 +125,11 @@ impl<'a> Rows<'a> {
             let (inner, end) = (&self.text[open + 1..close], self.after_spaces(close + 1));
             if self.ends_cell(end) {
                 self.at = end;
-                self.number += line_ends(inner);
+
                 let is_plain = !inner.contains('"');
                 let text = if is_plain { inner.into() } else { inner.replace("\"\"", "\"").into() };
                 return Ok((text, Kind::Text));
-            } else if line_ends(inner) > 0 {
+            } else if inner.contains(['\r', '\n']) {
                 return Err(Cause::UnclosedQuote);
             } else if inner.as_bytes().contains(&self.separator) {
                 return Err(Cause::StrayQuote);
@@ -186,10 +186,4 @@ fn has_literal_quotes(text: &str) -> bool {
     let is_inch = |pair: &&[u8]| matches!(pair, [b'0'..=b'9', b'"']);
     let inches = text.as_bytes().windows(2).filter(is_inch).count();
     quotes.is_multiple_of(2) || (quotes - inches).is_multiple_of(2)
-}
-
-/// Counts line ends: `\n`, `\r\n`, or `\r` alone.
-fn line_ends(text: &str) -> usize {
-    let alone = text.split('\r').skip(1).filter(|rest| !rest.starts_with('\n')).count();
-    text.matches('\n').count() + alone
 }

@@ -17,6 +17,8 @@ pub struct Header {
     pub(super) places: BTreeMap<String, usize>,
     /// The columns of the layout that it has, with their positions, from left to right.
     pub(super) columns: Vec<(usize, &'static Column)>,
+    /// The positions of the columns that are not read, unless staff or the layout left them out.
+    pub(super) unread: Vec<usize>,
 }
 
 impl Header {
@@ -28,6 +30,11 @@ impl Header {
     /// The title of the column of this name, as the file writes it.
     pub fn title(&self, column: &str) -> Option<&str> {
         self.titles.get(&self.place_of(column)?).map(String::as_str)
+    }
+
+    /// The position and the title of each column that is not read, although nobody chose that.
+    pub fn unread(&self) -> impl Iterator<Item = (usize, &str)> {
+        self.unread.iter().filter_map(|place| Some((*place, self.titles.get(place)?.as_str())))
     }
 
     pub(super) fn place_of(&self, column: &str) -> Option<usize> {

@@ -8,7 +8,7 @@ use super::row::{Cell, Kind};
 /// One line of a file. Its cells are trimmed and unwrapped, and their line ends are `\n`.
 #[derive(Debug)]
 pub struct Line {
-    /// Where it begins: the line in an editor, or the row of a workbook, counted from 1.
+    /// The row that a spreadsheet shows it in, counted from 1.
     pub number: usize,
     header: Arc<Header>,
     /// The cells, one after the other: a string for each would take several times the memory.
@@ -33,13 +33,13 @@ impl Line {
 
     /// The cell in the column of this name; `None` if it is empty.
     pub fn filled(&self, column: &str) -> Option<&str> {
-        self.text_at(self.header.place_of(column)?)
+        self.at(self.header.place_of(column)?)
     }
 
     /// The filled cells of a column that the file may have several times.
     pub fn all(&self, column: &str) -> impl Iterator<Item = &str> {
         let columns = self.header.columns.iter().filter(move |(_, it)| it.name == column);
-        columns.filter_map(|(place, _)| self.text_at(*place))
+        columns.filter_map(|(place, _)| self.at(*place))
     }
 
     /// Whether the cell is merged with the one above, and repeats its value.
@@ -50,7 +50,7 @@ impl Line {
 
     /// The cell below this title, in any of its spellings, unless it is empty.
     pub fn titled(&self, title: &str) -> Option<&str> {
-        self.text_at(self.header.place_of_title(title)?)
+        self.at(self.header.place_of_title(title)?)
     }
 
     /// Whether the file has the column of this name.
@@ -87,7 +87,8 @@ impl Line {
         });
     }
 
-    fn text_at(&self, place: usize) -> Option<&str> {
+    /// The cell at a position, unless it is empty.
+    pub fn at(&self, place: usize) -> Option<&str> {
         let span = self.span_at(place)?;
         self.text.get(span.begin..span.end).filter(|text| !text.is_empty())
     }

@@ -7,7 +7,7 @@ use super::limits::{CELL_BYTES_MAX, COLUMNS_MAX, LINE_BYTES_MAX};
 use crate::blank;
 
 pub(super) struct Row<'a> {
-    /// The line where it begins, counted from 1.
+    /// Counted from 1. A line break in a cell begins no row.
     pub(super) number: usize,
     /// The cells that have content, from left to right.
     pub(super) cells: Vec<Cell<'a>>,

@@ -250,6 +250,7 @@ impl<'l> Search<'l> {
         }
         header.columns.sort_by_key(|(place, _)| *place);
         unknown.sort_unstable();
+        header.unread = unknown.iter().map(|(place, _)| *place).collect();
         let mut seen = BTreeSet::new();
         unknown.retain(|(_, title)| seen.insert(title.to_lowercase()));
         let required = layout.required.iter().map(|column| column.name);

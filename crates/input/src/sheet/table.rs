@@ -147,9 +147,10 @@ fn disagreement(
     rivals: &[(&'static str, usize, usize)],
 ) -> Option<Fault> {
     let text = |place| row.at(place).map_or("", |cell| blank::trim(&cell.text));
-    let &(column, one, other) = rivals.iter().find(|(_, one, other)| {
+    let &(column, one, other) = rivals.iter().find(|(column, one, other)| {
         let (one, other) = (text(*one), text(*other));
-        other.contains(|c: char| c.is_ascii_digit())
+        // Shops write 0 for a price that is not set.
+        other.contains(|c: char| c.is_ascii_digit() && (c != '0' || *column != "price"))
             && one.trim_end_matches(".00") != other.trim_end_matches(".00")
     })?;
     let title = |place| header.titles.get(&place).cloned();

@@ -36,6 +36,14 @@ pub(super) enum Note {
     Cleaned,
     LeftOut,
     UnclearStatus,
+    MayHide,
+    MayPrice,
+    MayVary,
+    OtherPrice,
+    Free,
+    NoPrice,
+    NotOurs,
+    NoParcel,
 }
 
 impl Note {
@@ -64,6 +72,14 @@ impl Note {
             Self::Cleaned => "cleaned",
             Self::LeftOut => "left_out",
             Self::UnclearStatus => "unclear_status",
+            Self::MayHide => "may_hide",
+            Self::MayPrice => "may_price",
+            Self::MayVary => "may_vary",
+            Self::OtherPrice => "other_price",
+            Self::Free => "free",
+            Self::NoPrice => "no_price",
+            Self::NotOurs => "not_ours",
+            Self::NoParcel => "no_parcel",
         }
     }
 }
@@ -82,7 +98,8 @@ pub(super) struct Report {
     skipped: BTreeSet<usize>,
     imported: BTreeMap<usize, ImportedLine>,
     refused: BTreeMap<usize, Code>,
-    notes: BTreeMap<Note, BTreeSet<usize>>,
+    /// With the title of the column that each is about.
+    notes: BTreeMap<(Note, Option<String>), BTreeSet<usize>>,
 }
 
 impl Report {
@@ -96,7 +113,11 @@ impl Report {
     }
 
     pub(super) fn note(&mut self, line: usize, note: Note) {
-        self.notes.entry(note).or_default().insert(line);
+        self.notes.entry((note, None)).or_default().insert(line);
+    }
+
+    pub(super) fn note_on(&mut self, line: usize, note: Note, title: String) {
+        self.notes.entry((note, Some(title))).or_default().insert(line);
     }
 
     pub(super) fn skip(&mut self, line: usize, why: Note) {
@@ -140,15 +161,22 @@ impl Report {
         let refused = refused
             .into_iter()
             .map(|(line, code)| RefusedLine { line, code: code.as_str().into() });
-        let notes = notes.into_iter().map(|(note, lines)| {
+        let notes = notes.into_iter().map(|((note, column), lines)| {
             let detail = Locale::ENGLISH.lookup(&format!("word-import-note-{}", note.code()), None);
-            let (detail, lines) = (detail.unwrap_or_default(), lines.into_iter().collect());
-            ImportNote { code: note.code().into(), detail, lines }
+            let title = column.as_ref().map(|title| format!("\"{title}\": ")).unwrap_or_default();
+            let detail = title + &detail.unwrap_or_default();
+            ImportNote {
+                code: note.code().into(),
+                detail,
+                lines: lines.into_iter().collect(),
+                column,
+            }
         });
         let sheets = (!file.ignored_sheets.is_empty()).then(|| ImportNote {
             code: "other_sheets".into(),
             detail: format!("Sheets that are not read: {}.", file.ignored_sheets.join(", ")),
             lines: Vec::new(),
+            column: None,
         });
         let ignored = || file.columns.iter().filter(|it| it.field.is_none()).map(|it| &it.title);
         let is_repeat = |title: &str| {

@@ -11,7 +11,7 @@ use firstcome_domain::order::{Order, OrderNumber, Status};
 use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::value::CARRIER_CHARS_MAX;
 use firstcome_domain::{Action, View as _};
-use firstcome_input::{blank, code, tracking};
+use firstcome_input::{blank, code, flag, tracking};
 use firstcome_storage::query::ReadView;
 
 use super::report::{CORRECT, Note, Report, SHIP};
@@ -19,7 +19,7 @@ use super::step::{self, Effect, Step, key_of};
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::request::fields::Fields;
-use crate::request::sheet::{self, Column, Layout, Line, Several, THEN};
+use crate::request::sheet::{self, Column, Layout, Line, Several, THEN, Table};
 use crate::response::success::ApiResponse;
 
 /// A courier has its own order numbers, so titles that can only mean our order number come first.
@@ -53,6 +53,9 @@ const LAYOUTS: &[Layout] = &[Layout {
 /// What people write where there is no number yet.
 const PLACEHOLDERS: [&str; 6] = ["", "-", "--", "n/a", "없음", "미발송"];
 
+const NO_PARCEL: &str = "void voided canceled cancelled deleted refund refunded return returned failed storniert storno retoure \
+                         annulé retour anulado cancelado annullato geannuleerd 취소 접수취소 반품 반송 回収 取消";
+
 struct Shipment {
     summary: ImportedLine,
     key: [u8; 32],
@@ -74,7 +77,20 @@ pub(super) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     let checked = step::check(&call, move |rows| {
         let report = Report::new(file);
         let mut check = Check { rows, fields, report, seen: BTreeMap::new() };
-        let shipments = table.lines.iter().filter_map(|line| check.line(line));
+        // A courier's file has other parcels too. If none is ours, the column may be the wrong one.
+        let is_couriers = !table.unknown.is_empty()
+            && table.lines.iter().all(|it| it.titled("order_total").is_none());
+        let is_mixed = is_couriers && table.lines.iter().any(|it| check.is_ours(it));
+        let shipments = table.lines.iter().filter_map(|line| {
+            if is_mixed && !lacks_number(line) && !check.is_ours(line) {
+                check.report.skip(line.number, Note::NotOurs);
+            } else if is_couriers && is_no_parcel(&table, line) {
+                check.report.skip(line.number, Note::NoParcel);
+            } else {
+                return check.line(line);
+            }
+            None
+        });
         let sequences: Vec<_> = shipments.map(|shipment| vec![shipment]).collect();
         check.fields.finish().map_err(|problem| sheet::refusal(problem, &check.report.file))?;
         Ok((sequences, check.report))
@@ -95,7 +111,7 @@ impl Check<'_> {
     /// What a line does, unless it is wrong, skipped or unchanged.
     fn line(&mut self, line: &Line) -> Option<Shipment> {
         let (at, written) = (sheet::pointer(line.number), line.cell("tracking_no"));
-        if PLACEHOLDERS.contains(&blank::fold(written).to_lowercase().as_str()) {
+        if lacks_number(line) {
             self.report.skip(line.number, Note::NoTrackingNo);
             return None;
         }
@@ -147,6 +163,13 @@ impl Check<'_> {
         Some(shipment)
     }
 
+    /// Whether a line names an order of this shop, or tries to.
+    fn is_ours(&self, line: &Line) -> bool {
+        let name = line.cell("order_id");
+        name.to_lowercase().starts_with("ord_")
+            || self.order_named(name).err().is_none_or(|it| it.0 == "archived")
+    }
+
     /// The order with this id or number, or the code and the reason why there is none.
     fn order_named(&self, name: &str) -> Result<Arc<Order>, (&'static str, &'static str)> {
         let (name, unknown) = (code::id(name), ("not_found", "there is no such order"));
@@ -160,6 +183,25 @@ impl Check<'_> {
             None => unknown,
         })
     }
+}
+
+fn lacks_number(line: &Line) -> bool {
+    PLACEHOLDERS.contains(&blank::fold(line.cell("tracking_no")).to_lowercase().as_str())
+}
+
+/// Whether a column that is not read says that the label was voided, or is for a return.
+fn is_no_parcel(table: &Table, line: &Line) -> bool {
+    let says_so = |text: &str| {
+        let text = text.to_lowercase();
+        let mut words = text.split(|c: char| !c.is_alphabetic());
+        words.clone().filter(|it| !it.is_empty()).count() <= 3
+            && words.any(|it| NO_PARCEL.split(' ').any(|word| word == it))
+    };
+    table.header.unread().any(|(place, title)| {
+        line.at(place).is_some_and(|cell| {
+            flag::read(cell).map_or_else(|_| says_so(cell), |yes| yes && says_so(title))
+        })
+    })
 }
 
 /// The step that gives an order this shipment, unless it already has it.

@@ -33,7 +33,7 @@ fn every_dialect_is_read_with_its_line_numbers() {
     let (korean, ..) = encoding_rs::EUC_KR.encode("상품명,가격,재고\n도자기 꽃병,1,2\n");
     assert_eq!(shown(korean).unwrap(), ["2 도자기 꽃병|1|2"]);
     let long = format!("{HEAD}a,1,2,\"x\r\ny\rz\"\nb,1,2\n");
-    assert_eq!(shown(long).unwrap(), ["2 a|1|2|x\ny\nz", "5 b|1|2"]);
+    assert_eq!(shown(long).unwrap(), ["2 a|1|2|x\ny\nz", "3 b|1|2"]);
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn broken_quotes_and_shifted_cells_are_named_with_their_line() {
         ("a,9EUR,1\nb,9EUR,1,\"x\nc,9EUR,1,27\" wide\n", "3 -: a quote is missing: "),
         ("a,9EUR,1,\"x\nb,9EUR,1,y\nc,8EUR,1,27\"\n", "2 -: a quote is missing: "),
         ("\"a,9EUR,1,x\nb 27\",8EUR,1,y\n", "2 -: a quote is missing: "),
-        ("\"a\nb\",9EUR,1,\"x\n", "3 -: a quote is missing: "),
+        ("\"a\nb\",9EUR,1,\"x\n", "2 -: a quote is missing: "),
         ("a\",9EUR,1\n", "2 -: a quote is missing or one too many"),
         ("\"the \"Moon\" lamp\",9EUR,1\n", "2 -: a quote is missing or one too many"),
         ("say \"a, b\",9EUR,1\n", "2 -: a quote is missing or one too many"),

@@ -195,7 +195,8 @@ fn notes(v: &Visit, done: &ImportBody) -> Markup {
     let notes = done.notes.iter().filter(|note| !note.lines.is_empty());
     let rows = notes.clone().map(|note| {
         let text = lookup(v, &format!("import-note-{}", note.code));
-        [cell(note.line_ranges()), cell(text.as_ref().unwrap_or(&note.detail))]
+        let title = note.column.as_ref().map(|it| format!("“{it}”: ")).unwrap_or_default();
+        [cell(note.line_ranges()), cell(text.map_or_else(|| note.detail.clone(), |it| title + &it))]
     });
     html! {
         @if notes.count() > 0 { (table(v, ["import_lines", "import_note"], rows)) }

@@ -4,15 +4,18 @@ use std::collections::BTreeMap;
 use std::fmt::{Display, Write as _};
 
 use firstcome_api_types::product_flag::PRODUCT_FLAGS;
-use firstcome_domain::field;
 use firstcome_domain::product::Options;
+use firstcome_domain::shop::Profile;
 use firstcome_domain::value::{
     Currency, DESCRIPTION_CHARS_MAX, IMAGE_URL_CHARS_MAX, Money, NAME_CHARS_MAX, SKU_CHARS_MAX,
 };
+use firstcome_domain::{Millis, field};
+use firstcome_i18n::Zone;
 use firstcome_input::flag::{self, FlagError};
+use firstcome_input::time::{self, Time, TimeError};
 use firstcome_input::{number, price};
 
-use super::super::report::Report;
+use super::super::report::{Note, Report};
 use super::entry::Entry;
 use crate::request::fields::Fields;
 use crate::request::sheet::{self, Line, Table};
@@ -41,17 +44,24 @@ pub(super) struct Reader<'a> {
     currency: Option<Currency>,
     /// The file uses O for yes, so X means no.
     has_circles: bool,
+    /// The position of the regular price, if the column that is read has the sale price.
+    pub(super) regular_price: Option<usize>,
+    zone: Option<Zone>,
+    now: Millis,
 }
 
 impl<'a> Reader<'a> {
     pub(super) fn new(
         table: &Table,
         origin: Origin,
-        shop: Option<Currency>,
+        (profile, now): (&Profile, Millis),
         fields: &'a mut Fields,
         report: &'a mut Report,
     ) -> Self {
-        let words = table.header.title("price").unwrap_or_default();
+        let (shop, words) = (profile.currency, table.header.title("price").unwrap_or_default());
+        let regular = table.header.unread().find(|it| it.1.eq_ignore_ascii_case("regular price"));
+        let regular_price =
+            regular.filter(|_| words.to_lowercase().starts_with("sale")).map(|it| it.0);
         let words = words.split([' ', '_', '(', ')', '[', ']']).filter(|it| !it.is_empty());
         let titled = words.skip(1).last().map(|word| price::read_currency(word, shop));
         let currency = match titled {
@@ -70,6 +80,9 @@ impl<'a> Reader<'a> {
             long_options: BTreeMap::new(),
             currency,
             has_circles: table.lines.iter().any(is_circled),
+            regular_price,
+            zone: profile.time_zone.as_deref().map(|name| Zone::named(Some(name))),
+            now,
         }
     }
 
@@ -149,7 +162,7 @@ impl<'a> Reader<'a> {
             return None;
         }
         let read = if is_plain || line.is_number(column) { price::read_plain } else { price::read };
-        let price = self.value(line, column, "invalid", |cell| {
+        let read = |cell: &str| {
             let price = read(cell, named.or(default)).map_err(|error| {
                 let hint = "; or add a currency column, or set the shop's currency";
                 format!("{error}{}", if error.needs_currency() { hint } else { "" })
@@ -158,11 +171,52 @@ impl<'a> Reader<'a> {
                 Some(named) => Err(format!("the currency column says {}", named.as_str())),
                 None => Ok(price),
             }
-        })?;
+        };
+        let cell = self.price_cell(line, column)?;
+        let price = read(cell)
+            .inspect_err(|why| self.unreadable(line, column, "invalid", cell, why))
+            .ok()?;
         let at = pointer(line, column);
         let currency = self.fields.currency(&at, price.currency.as_str());
         self.fields.add(field::check().price(&at, Some(price)));
         currency.map(|_| price)
+    }
+
+    /// The sale price if it is set, and otherwise the regular one.
+    fn price_cell<'l>(&mut self, line: &'l Line, column: &str) -> Option<&'l str> {
+        let (own, regular) = (line.filled(column), self.regular_price.and_then(|it| line.at(it)));
+        match (own, regular) {
+            (Some(own), Some(regular)) if amount(own) != Some(0) => {
+                if amount(own) != amount(regular) {
+                    self.report.note(line.number, Note::SalePrice);
+                }
+                Some(own)
+            }
+            _ => regular.or(own),
+        }
+    }
+
+    /// A time. Without an offset, it is in the shop's zone.
+    pub(super) fn time(&mut self, line: &Line, column: &str) -> Option<Millis> {
+        let (zone, now) = (self.zone.clone(), self.now);
+        self.value(line, column, "invalid", |cell| {
+            match time::read(cell).map_err(|it| it.to_string())? {
+                Time::Instant(at) => Ok(at),
+                Time::FromNow(ms) => Some(now.plus(ms))
+                    .filter(|it| it.is_valid())
+                    .ok_or_else(|| TimeError::Range.to_string()),
+                Time::Day(day) => Err(format!("add a time of day, such as {day} 23:59")),
+                Time::Local(local) => {
+                    let zone =
+                        zone.ok_or("the shop has no time zone, so add an offset such as +01:00")?;
+                    let unclear = |_| {
+                        "clocks skip or repeat this time, so add an offset such as +01:00"
+                            .to_owned()
+                    };
+                    zone.parse_local(&local.to_string()).map(Millis::new).map_err(unclear)
+                }
+            }
+        })
     }
 
     pub(super) fn sku(&mut self, line: &Line) -> Option<String> {
@@ -198,6 +252,18 @@ impl<'a> Reader<'a> {
         let url = encoded(line.filled("image_url")?);
         self.fields.optional_url(&pointer(line, "image_url"), Some(url), IMAGE_URL_CHARS_MAX)
     }
+}
+
+/// A number in hundredths, with or without a currency, in any locale.
+pub(super) fn amount(cell: &str) -> Option<u64> {
+    let number = cell.trim_matches(|c: char| !c.is_ascii_digit());
+    let is_number = cell.chars().count() - number.chars().count() <= 4
+        && !cell.contains(|c: char| c.is_ascii_lowercase() && !"krzł".contains(c))
+        && number.chars().all(|c| c.is_ascii_digit() || ".,' ".contains(c));
+    let (whole, cents) =
+        number.rsplit_once(['.', ',']).filter(|it| it.1.len() != 3).unwrap_or((number, ""));
+    let digits = format!("{whole}{cents:0<2.2}").replace(|c: char| !c.is_ascii_digit(), "");
+    digits.parse().ok().filter(|_| is_number && !number.is_empty())
 }
 
 pub(super) fn pointer(line: &Line, column: &str) -> String {

@@ -10,6 +10,7 @@ use firstcome_domain::product::Options;
 use firstcome_domain::value::{Millis, Money};
 use uuid::Builder;
 
+use super::super::report::Note;
 use super::super::step::key_of;
 use crate::request::sheet;
 
@@ -119,6 +120,8 @@ pub(super) struct Family {
     /// Whether the head has no line of its own, and is only the id or SKU that variants name as
     /// their parent.
     pub(super) is_reference: bool,
+    /// Why it is a draft if it is new: a line, what could be wrong there, and the title of the column.
+    pub(super) doubts: Vec<(usize, Note, String)>,
 }
 
 impl Family {

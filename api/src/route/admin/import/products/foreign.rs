@@ -104,7 +104,10 @@ impl Reader<'_> {
     /// An entry with the stock of a line, which may be oversold or not counted.
     pub(super) fn foreign_stock(&mut self, line: &Line) -> Entry {
         let cell = line.cell("stock");
-        let stock = if cell.eq_ignore_ascii_case("parent") || cell.starts_with('-') {
+        let stock = if cell.eq_ignore_ascii_case("parent")
+            || cell.eq_ignore_ascii_case("instock")
+            || cell.starts_with('-')
+        {
             None
         } else if line.is_repeated("stock") {
             self.stock(line)

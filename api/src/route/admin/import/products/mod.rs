@@ -6,6 +6,7 @@
 mod cells;
 mod changes;
 mod columns;
+mod doubts;
 mod entry;
 mod foreign;
 mod html;
@@ -59,7 +60,7 @@ pub(super) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     } else {
         Origin::Own
     };
-    let today = Date::of(call.now());
+    let now = call.now();
     let checked = step::check(&call, move |rows| {
         let mut report = Report::new(file.clone());
         let refusal = |problem| sheet::refusal(problem, &file);
@@ -69,15 +70,22 @@ pub(super) async fn import(call: Call) -> Result<ApiResponse, Problem> {
         for fault in &table.lost {
             report.note(fault.line, Note::LeftOut);
         }
-        let currency = rows.shop().profile.currency;
-        let mut reader = Reader::new(&table, origin, currency, &mut fields, &mut report);
+        let mut reader =
+            Reader::new(&table, origin, (&rows.shop().profile, now), &mut fields, &mut report);
+        reader.regular_price.take_if(|_| table.layout >= SHOPIFY);
         let mut families = match table.layout {
             SHOPIFY => shopify::read(&table, &mut reader),
-            WOOCOMMERCE => woocommerce::read(&table, today, &mut reader),
+            WOOCOMMERCE => woocommerce::read(&table, Date::of(now), &mut reader),
             _ => {
                 columns::check(&table, same_name != SameName::Update && origin != Origin::Mapped)
                     .map_err(refusal)?;
-                own::read(&table, &mut reader)
+                let mut families = own::read(&table, &mut reader);
+                let is_export = table.header.has("product_id") && table.unknown.is_empty();
+                // Level 1 has no drafts, and our own export has nothing to doubt.
+                if rows.level() >= Level::SECOND && !is_export {
+                    doubts::mark(&table, &mut families, &mut reader);
+                }
+                families
             }
         };
         if origin != Origin::Own && table.header.has("name") {

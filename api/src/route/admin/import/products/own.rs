@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 
 use firstcome_api_types::product_flag::PRODUCT_FLAGS;
-use firstcome_api_types::rfc3339;
 use firstcome_domain::id::ProductId;
 use firstcome_domain::product::Options;
 use firstcome_domain::value::TAX_BASIS_POINTS_MAX;
@@ -18,7 +17,7 @@ use super::cells::{Origin, Reader};
 use super::columns::OPTION_COLUMNS;
 use super::entry::{Entry, Family};
 use super::{html, sums};
-use crate::request::sheet::{Line, Table};
+use crate::request::sheet::{Line, MAPPING_HINT, Table};
 
 /// The columns of a product's optional values.
 const REMOVABLE: [&str; 6] =
@@ -35,8 +34,19 @@ enum Parent {
 pub(super) fn read(table: &Table, reader: &mut Reader<'_>) -> Vec<Family> {
     let (mut families, mut variants) = (Vec::new(), Vec::new());
     let mut places = BTreeMap::new();
-    let read = |line| (line, reader.entry(line, |reader| entry(table, line, reader)));
-    let mut entries = table.lines.iter().map(read).collect();
+    let (mut entries, mut named) = (Vec::new(), None);
+    for line in &table.lines {
+        // A name that is written once holds for the variants below it.
+        let is_variant = ["options", "option1_value"].iter().any(|it| line.filled(it).is_some());
+        let is_alone =
+            ["name", "product_id", "parent_id"].iter().any(|it| line.filled(it).is_some());
+        let above = named.filter(|_| is_variant && !is_alone);
+        named = above.or_else(|| line.filled("name").map(|_| line));
+        entries.push((
+            line,
+            reader.entry(line, |reader| entry(table, line, above.unwrap_or(line), reader)),
+        ));
+    }
     sums::remove(&mut entries, reader);
     for (line, entry) in entries {
         if let Some(parent) = parent_of(line, &entry) {
@@ -96,21 +106,25 @@ fn id_in(cell: &str) -> Option<ProductId> {
     code::id(cell).parse().ok().filter(|id: &ProductId| id.get() != 0)
 }
 
-fn entry(table: &Table, line: &Line, reader: &mut Reader<'_>) -> Entry {
+/// `named` is the line that has its name, and the names of its options if it has none.
+fn entry(table: &Table, line: &Line, named: &Line, reader: &mut Reader<'_>) -> Entry {
     let id = reader.value(line, "product_id", "invalid", |cell| {
         id_in(cell).ok_or("must be an ID such as prd_...; put your own code in the column sku")
     });
     let needs_shipping = reader.flag(line, "requires_shipping");
     let is_empty = |column: &&str| line.has(column) && line.filled(column).is_none();
-    let is_mapped = reader.origin == Origin::Mapped;
+    // Other shops write a word, such as `InStock`, where they do not count.
+    let is_word = line.filled("stock").is_some_and(|it| !it.contains(|c: char| c.is_ascii_digit()));
+    let is_lenient =
+        reader.origin == Origin::Mapped || (reader.origin == Origin::Foreign && is_word);
     let mut entry = Entry {
         id,
         sku: reader.sku(line),
-        name: reader.text(line, "name", line.cell("name")),
+        name: reader.text(line, "name", named.cell("name")),
         description: description(line, reader),
         image_url: reader.or_left_out(line, |it| it.image_url(line)),
         price: reader.price(line, "price", false),
-        stock: (!is_mapped).then(|| reader.stock(line)).flatten(),
+        stock: (!is_lenient).then(|| reader.stock(line)).flatten(),
         flags: PRODUCT_FLAGS
             .iter()
             .filter(|it| it.name != "draft")
@@ -118,26 +132,24 @@ fn entry(table: &Table, line: &Line, reader: &mut Reader<'_>) -> Entry {
             .collect(),
         ships_from: reader.value(line, "ships_from", "invalid", date::read),
 
-        cancel_until: reader.value(line, "cancel_until", "invalid", |cell| {
-            rfc3339::parse(cell)
-                .ok_or("must be a time with its zone, such as 2027-03-01T10:00:00+01:00")
-        }),
+        cancel_until: reader.time(line, "cancel_until"),
         tax_basis_points: tax(line, reader),
-        options: options_of(table, line, reader),
+        options: options_of(table, line, named, reader),
         empty: REMOVABLE.into_iter().filter(is_empty).collect(),
         ..Entry::default()
     }
     .with("draft", reader.is_draft(line, &[]));
-    if is_mapped {
+    if is_lenient {
         Entry { stock: entry.stock, is_stock_unknown: entry.is_stock_unknown, .. } =
             reader.foreign_stock(line);
     }
     if let Some(needs) = needs_shipping {
         entry.flags.entry("no_shipping").or_insert(!needs);
     }
-    if ["name", "product_id", "sku", "parent_id"].iter().all(|it| line.filled(it).is_none()) {
+    if ["name", "product_id", "sku", "parent_id"].iter().all(|it| named.filled(it).is_none()) {
         let column = ["name", "sku"].into_iter().find(|it| line.has(it)).unwrap_or("product_id");
-        reader.wrong(line, column, "required", "must not be empty");
+        let hint = if table.unknown.is_empty() { "" } else { MAPPING_HINT };
+        reader.wrong(line, column, "required", &format!("must not be empty{hint}"));
     }
     match reader.value(line, "status", "invalid", status) {
         Some(Status::Offered) => Entry { discontinued: Some(false), ..entry },
@@ -192,7 +204,7 @@ fn tax(line: &Line, reader: &mut Reader<'_>) -> Option<u16> {
     points.or(rate)
 }
 
-fn options_of(table: &Table, line: &Line, reader: &mut Reader<'_>) -> Options {
+fn options_of(table: &Table, line: &Line, named: &Line, reader: &mut Reader<'_>) -> Options {
     let pairs = reader.value(line, "options", "invalid", |cell| {
         options::read(cell)
             .ok_or("write a name and a value for each, such as Colour: Red, Size: 42")
@@ -205,7 +217,7 @@ fn options_of(table: &Table, line: &Line, reader: &mut Reader<'_>) -> Options {
             .header
             .title(value)
             .filter(|_| reader.origin == Origin::Mapped && !line.has(name));
-        match (line.filled(name).or(title), line.filled(value)) {
+        match (line.filled(name).or_else(|| named.filled(name)).or(title), line.filled(value)) {
             (Some(name), Some(value)) => pairs.push((name.to_owned(), value.to_owned())),
             (None, Some(_)) => reader.wrong(line, name, "required", "must name the option: Size"),
             (_, None) => {}

@@ -39,6 +39,17 @@ fn plan(planner: &mut Planner<'_>, mut family: Family, target: Target) {
         planner.report.read(entry.line);
     }
     let lowest_price = family.lowest_price();
+    let is_new = matches!(target, Target::New(_));
+    let is_repeat = matches!(&target, Target::Named(it) | Target::Repeated(it) if it.id == family.new_id() && family.head.id.is_none());
+    if is_new && !family.doubts.is_empty() {
+        family.head.flags.insert("draft", true);
+        for (line, note, title) in family.doubts.drain(..) {
+            planner.report.note_on(line, note, title);
+        }
+    } else if is_repeat && !family.doubts.is_empty() {
+        // The same lines made it a draft, so they must not publish it now.
+        family.head.flags.remove("draft");
+    }
     let (head, has_variants) = (&mut family.head, !family.variants.is_empty());
     let keeps_edits = matches!(target, Target::Repeated(_));
     let parent = match target {

@@ -77,7 +77,7 @@ fn family(lines: &[&Line], reader: &mut Reader<'_>) -> Option<Family> {
         }
     }
     let handle = first.filled("handle").map(str::to_owned);
-    let mut family = Family { head, variants, handle, is_reference: false };
+    let mut family = Family { head, variants, handle, ..Family::default() };
     reader.foreign_shipping(&mut family);
     if matches!(&*family.variants, [only] if only.options.is_empty()) {
         let Entry { sku, price, stock, is_stock_unknown, is_wrong, .. } = family.variants.pop()?;
