@@ -109,6 +109,8 @@ impl Shop<'_> {
         let draw = draw.to_string();
         let ask = Request::post("/v1/admin/sales", &draw).by(&self.token);
         let draw = ask.send(self.address).expect("an answer").text("id").to_owned();
+        let message = json!({ "to": "all", "subject": "Late", "text": "Sorry." });
+        let message = id(&format!("/v1/admin/sales/{sale}/messages"), message);
         let order = id("/v1/orders", json!({ "lines": [{ "sale_id": sale, "quantity": 1 }] }));
         let pay = format!("/v1/orders/{order}/payments");
         let payment = id(&pay, json!({ "provider": "sandbox" }));
@@ -134,6 +136,7 @@ impl Shop<'_> {
             ("path-regex = \"/products/\"", &[("id", product.as_str())][..]),
             ("path-regex = \"/sales/(?!.id./draw)\"", &[("id", &sale)]),
             ("path-regex = \"/sales/.id./draw\"", &[("id", &draw)]),
+            ("path-regex = \"/admin/messages/\"", &[("id", &message)]),
             ("path-regex = \"/orders/\"", &[("id", &order)]),
             ("path-regex = \"v1/(admin/)?payments/\"", &[("id", &payment)]),
             ("path-regex = \"/api-keys/\"", &[("id", &key)]),

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use firstcome_api_types::operation::{SchemaOf, Success};
 use firstcome_domain::kernel::id::{
-    AddressId, ApiKeyId, EffectId, EventId, ImageId, OrderId, PaymentId, ProductId, SaleId,
-    SessionId, UserId, WaitlistEntryId, WebhookId,
+    AddressId, ApiKeyId, EffectId, EventId, ImageId, MessageId, OrderId, PaymentId, ProductId,
+    SaleId, SessionId, UserId, WaitlistEntryId, WebhookId,
 };
 use serde_json::{Map, Value, json};
 
@@ -14,7 +14,7 @@ use crate::openapi::spec::Spec;
 
 /// Id prefixes, with the words that identify each kind of id: in a field name (`order_id`), in a
 /// path (`/orders/{id}`), and in the `object` field next to an `id`.
-const IDS: [(&str, &[&str]); 14] = [
+const IDS: [(&str, &[&str]); 15] = [
     (ImageId::PREFIX, &["image", "images"]),
     (UserId::PREFIX, &["user", "users", "customer", "owner", "actor"]),
     (ProductId::PREFIX, &["product", "products"]),
@@ -26,6 +26,7 @@ const IDS: [(&str, &[&str]); 14] = [
     (WaitlistEntryId::PREFIX, &["waitlist_entry", "waitlist-entries"]),
     (ApiKeyId::PREFIX, &["api_key", "api-keys"]),
     (WebhookId::PREFIX, &["webhook", "webhooks"]),
+    (MessageId::PREFIX, &["messages"]),
     (EventId::PREFIX, &["event"]),
     (EffectId::PREFIX, &["effect", "effects", "mail_resend"]),
     ("(sal|prd)_", &["target", "pool"]),

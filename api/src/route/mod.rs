@@ -275,7 +275,8 @@ mod tests {
         for (path, item) in document["paths"].as_object().unwrap() {
             for operation in item.as_object().unwrap().values() {
                 for parameter in operation["parameters"].as_array().unwrap() {
-                    assert!(!parameter["example"].is_null(), "{path} {parameter}");
+                    let example = &parameter["example"];
+                    assert!(!example.is_null() && *example != "", "{path} {parameter}");
                 }
                 let body = operation["requestBody"]["content"].as_object();
                 for content in body.into_iter().flat_map(|content| content.values()) {

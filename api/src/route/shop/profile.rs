@@ -10,6 +10,7 @@ use firstcome_domain::shop::Terms;
 use firstcome_domain::{Action, Done, Outcome, View};
 use firstcome_storage::query::ReadView;
 
+use crate::openapi::spec::{Form, parameter};
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::profile;
@@ -23,7 +24,9 @@ routes! {
     get_shop => get;
 
     /// Returns one version of the shop's terms, such as the one that a user accepted.
-    get_terms => terms;
+    get_terms {
+        names: &[parameter("version", Form::Whole(1, 4_294_967_295), "From `terms_version`.")],
+    } => terms;
 
     /// Changes the shop's profile. `If-Match` comes from `GET /v1/shop`. An API key cannot change
     /// `url`.
