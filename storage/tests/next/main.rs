@@ -331,7 +331,7 @@ fn a_node_at_level_5_is_recorded() {
 #[test]
 fn a_command_gains_a_field_without_changing_its_old_bytes() {
     let receive = |note: Option<&str>| {
-        let extra = ReturnReceiveExtra { note: note.map(Into::into) };
+        let extra = ReturnReceiveExtra { note: note.map(Into::into), lines: Vec::new() };
         by_staff(Action::ReturnReceive(ReturnReceive { id: OrderId::new(7), restock: true, extra }))
     };
     let (plain, noted) = (receive(None), receive(Some("worn")));
