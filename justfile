@@ -43,7 +43,7 @@ builds:
 # Runs the next three recipes, then nine workloads under nine nemeses, 60 s each: over two hours on two
 # cores. All long jobs need `just builds` first. The matrix also needs root, iproute2 and iptables.
 long-matrix: long-hosts long-operations long-upgrade
-    target/release/jepsen matrix --seconds 60 --fault-binary target/fault/release/firstcome --alternate '--network proxy' --alternate '--network netns' --alternate '--network proxy --certs' --workloads flash_sale,orders_once,order_set,conservation,sessions,accounts,variants,call_off,withdrawal --nemeses kill,pause,partition,link,power,disk,clock,membership,abuse
+    target/release/jepsen matrix --seconds 60 --fault-binary target/fault/release/firstcome --alternate '--network proxy' --alternate '--network netns' --alternate '--network proxy --certs' --workloads flash_sale,orders_once,order_set,conservation,sessions,accounts,variants,call_off,withdrawal,other_shop --nemeses kill,pause,partition,link,power,disk,clock,membership,abuse
 
 # Measures what each fault of distant hosts costs, three times.
 long-hosts:

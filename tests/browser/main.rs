@@ -1,5 +1,5 @@
 //! The shop and the console in chromium, on three nodes of the fault build. The steps are in `main.js`,
-//! `preorder.js`, `draw.js`, `outcome.js`, `plans.js`, `withdrawal.js` and `storefront.js`.
+//! `preorder.js`, `draw.js`, `outcome.js`, `plans.js`, `withdrawal.js`, `other-shop.js` and `storefront.js`.
 
 #[path = "../support/mod.rs"]
 mod support;
@@ -46,6 +46,11 @@ fn open_pages_follow_a_change_of_plans() {
 #[test]
 fn a_phone_pays_by_transfer_and_withdraws() {
     run("withdrawal");
+}
+
+#[test]
+fn a_phone_pays_in_the_other_shop() {
+    run("other-shop");
 }
 
 fn run(name: &str) {

@@ -32,6 +32,7 @@ mod node;
 mod odd_arguments;
 mod order_archive;
 mod orders;
+mod other_shop;
 mod oversized_files;
 mod page_reads;
 mod payment_keys;

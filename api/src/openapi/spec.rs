@@ -262,6 +262,11 @@ impl Spec {
         if self.operation.is_staff_write() {
             codes.push(Code::DrawIntervention);
         }
+        let path = self.operation.path;
+        let is_about_an_order = path.contains("/orders/{id}/") || path.contains("/payments/{id}/");
+        if is_about_an_order && self.operation.verb != Verb::Get {
+            codes.push(Code::HandledElsewhere);
+        }
         if self.body().is_some() {
             codes.extend([Code::MalformedJson, Code::UnsupportedMediaType]);
         }

@@ -146,12 +146,19 @@ impl Host for NodeHost {
 
     fn defaults(&self) -> ShopDefaults {
         let options = &self.app.options;
-        let PaymentOptions { toss, stripe, .. } = options.payments.options();
-        // A payment is one request at Toss, and one to each of two endpoints at Stripe.
+        let PaymentOptions { toss, stripe, external, .. } = options.payments.options();
+        // A payment is one request at Toss, and one to each of two endpoints at Stripe, and two in the other shop.
         let rates = [
             (Provider::Toss, "Toss Payments", "payments.toss.rate", toss.limits.rate, 1),
             (Provider::Stripe, "Stripe", "payments.stripe.rate", stripe.limits.rate, 1),
             (Provider::Stripe, "Stripe", "payments.stripe.total_rate", stripe.limits.total_rate, 2),
+            (
+                Provider::External,
+                "The other shop",
+                "payments.external.rate",
+                external.limits.rate,
+                2,
+            ),
         ];
         let rates = rates.into_iter().filter_map(|(of, provider, setting, rate, calls)| {
             (options.payments.offers(of) && rate > 0).then_some(ProviderRate {

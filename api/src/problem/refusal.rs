@@ -135,6 +135,9 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
         Refusal::WithdrawalOff => new(C::WithdrawalOff),
         Refusal::NothingToWithdraw => new(C::NothingToWithdraw),
         Refusal::WithdrawalOpen => new(C::WithdrawalOpen),
+        Refusal::HandledElsewhere { number } => {
+            new(C::HandledElsewhere).member("external_number", number.clone())
+        }
         Refusal::MessageSent => new(C::MessageSent),
         Refusal::RefundExceedsPayment { left } => {
             let left = json!({ "amount": left.amount, "currency": left.currency.as_str() });
@@ -437,6 +440,8 @@ mod tests {
         Refusal::WithdrawalOff => Refusal::WithdrawalOff, "withdrawal_off", 409, &[];
         Refusal::NothingToWithdraw => Refusal::NothingToWithdraw, "nothing_to_withdraw", 409, &[];
         Refusal::WithdrawalOpen => Refusal::WithdrawalOpen, "withdrawal_open", 409, &[];
+        Refusal::HandledElsewhere { .. } => Refusal::HandledElsewhere { number: Some("7".into()) },
+            "handled_elsewhere", 409, &["external_number"];
         Refusal::MessageSent => Refusal::MessageSent, "message_sent", 409, &[];
     }
 

@@ -110,6 +110,7 @@ mod tests {
                 "remove_connection",
                 "retire_key_version",
                 "set_connection",
+                "test_checkout",
                 "test_connection",
                 "upload_image",
             ]

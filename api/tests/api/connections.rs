@@ -46,7 +46,10 @@ async fn connected() -> Shop {
     let without_stripe =
         |options: &mut PaymentOptions| options.stripe = PaymentOptions::default().stripe;
     let shop = Shop::start_with(without_stripe, |providers| providers).await;
-    assert_eq!(listed(&shop.site).await, ["stripe unset null", "toss set file", "smtp unset null"]);
+    assert_eq!(
+        listed(&shop.site).await,
+        ["stripe unset null", "toss set file", "smtp unset null", "external unset null"]
+    );
     set(&shop.site, "stripe", &stripe_at(&shop.stripe.url)).await.is(200);
     shop
 }
@@ -241,5 +244,5 @@ async fn no_login_changes_a_connection_or_invites_and_the_master_key_does_in_pro
 async fn below_level_4_connections_are_listed_and_not_stored() {
     let site = Site::start_at(Level::THIRD, ApiOptions::default()).await;
     set(&site, "smtp", &json!({})).await.is_problem(409, "feature_unavailable");
-    assert_eq!(listed(&site).await.len(), 3);
+    assert_eq!(listed(&site).await.len(), 4);
 }

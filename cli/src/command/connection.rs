@@ -21,7 +21,7 @@ use crate::password;
 
 /// A node may wait 90 s for the service.
 const RESPONSE_TIME: Duration = Duration::from_secs(95);
-const NAMES: [&str; 3] = ["stripe", "toss", "smtp"];
+const NAMES: [&str; 4] = ["stripe", "toss", "smtp", "external"];
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -60,7 +60,7 @@ enum Verb {
 
 #[derive(clap::Args)]
 struct Which {
-    /// The provider, or smtp for the mail relay.
+    /// The provider, smtp for the mail relay, or external for your other shop.
     #[arg(value_parser = NAMES)]
     name: String,
 }
@@ -79,6 +79,9 @@ struct Options {
     /// Where its API is, if not at the usual address.
     #[arg(long, value_name = "URL", help_heading = "Provider")]
     api_url: Option<String>,
+    /// For external: what is at --api-url.
+    #[arg(long, value_parser = ["woocommerce", "bridge"], help_heading = "Provider")]
+    kind: Option<String>,
     /// Accept a key of another account. Earlier payments can then no longer be refunded here.
     #[arg(long, help_heading = "Provider")]
     new_account: bool,
@@ -196,6 +199,7 @@ impl Options {
             client_key: self.client_key,
             webhook_secret: secret(self.webhook_secret_file)?,
             api_url: self.api_url,
+            kind: self.kind,
             new_account: self.new_account.then_some(true),
             host: self.host,
             port: self.port,
@@ -256,6 +260,11 @@ fn ask(
             secret(&mut change.password, "That user's password")?;
         }
         return text(&mut change.from, "Sender of mails, such as shop@shop.example");
+    }
+    if name == "external" {
+        text(&mut change.kind, "woocommerce or bridge")?;
+        text(&mut change.api_url, "Its address, such as https://shop.example")?;
+        return secret(&mut change.secret_key, "USER:APPLICATION PASSWORD, or the bridge's secret");
     }
     text(&mut change.client_key, "Public key for the browser")?;
     if change.secret_key.is_none() && (is_new || is_bare || change.client_key.is_some()) {

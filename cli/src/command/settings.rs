@@ -20,6 +20,7 @@ Examples:
   firstcome settings set return_after_seconds=null       only staff receive returns
   firstcome settings set require_second_factor=true      staff need an authenticator app
   firstcome settings set limit_by=account,mailbox        ann+2@ counts as ann@
+  firstcome settings set checkout=external               winners pay in your other shop
 
 The settings of one node are in its cluster.toml; see firstcome serve --help.")]
 pub(crate) struct Args {
@@ -70,6 +71,9 @@ fn parse_change(text: &str) -> Result<(String, Value), String> {
         let list = serde_json::from_str::<Vec<String>>(value).map(Value::from);
         return Ok((name.to_owned(), list.or_else(|_| identities(value))?));
     }
+    if matches!(name, "checkout" | "external_total") {
+        return Ok((name.to_owned(), value.trim().to_lowercase().into()));
+    }
     let value: Value = match serde_json::from_str(value) {
         Ok(value) => value,
         Err(_) if name.ends_with("_seconds") => parse::seconds(value)?.into(),
@@ -92,6 +96,7 @@ mod tests {
         assert_eq!(parse_change("pay_attempts=3"), change("pay_attempts", 3.into()));
         assert_eq!(parse_change("a_seconds=1h30m"), change("a_seconds", 5400.into()));
         assert_eq!(parse_change("a=1,000"), change("a", 1000.into()));
+        assert_eq!(parse_change("checkout=External"), change("checkout", "external".into()));
         assert_eq!(parse_change("a=yes"), change("a", true.into()));
         assert_eq!(parse_change("a=true"), change("a", true.into()));
         assert_eq!(

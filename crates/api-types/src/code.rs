@@ -119,6 +119,7 @@ codes! {
     WithdrawalOff "withdrawal_off" 409 final;
     NothingToWithdraw "nothing_to_withdraw" 409 final;
     WithdrawalOpen "withdrawal_open" 409 final;
+    HandledElsewhere "handled_elsewhere" 409 final;
     MessageSent "message_sent" 409 final;
     NotSoldOut "not_sold_out" 409 final;
     WaitlistFull "waitlist_full" 409 final;

@@ -54,7 +54,10 @@ patch! {
         /// For a provider: where its API is, if not at the usual address.
         #[schema(example = "https://api.stripe.com")]
         pub api_url: String,
-        /// For a provider: accept keys that do not find the newest payment.
+        /// For `external`: `woocommerce` or `bridge`.
+#[schema(example = "woocommerce")]
+pub kind: String,
+/// For a provider: accept keys that do not find the newest payment.
         pub new_account: bool,
         /// For `smtp`: the relay. Another one clears all other settings but `from`.
         #[schema(example = "smtp.example.com")]

@@ -27,6 +27,7 @@ pub mod auth;
 pub mod bench;
 pub mod brief;
 pub mod certificate;
+pub mod checkout_test;
 pub mod cluster;
 pub mod code;
 pub mod connection;

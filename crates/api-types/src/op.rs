@@ -9,11 +9,12 @@
 
 use crate::list::List;
 use crate::{
-    access_code, address, api_key, audit, auth, certificate, cluster, connection, diagnosis, draw,
-    effect, empty, event, extension, file, health, host, image, import, keyring, ledger, me,
-    membership, message, money, operations, order, order_archive, outcome, payment, payment_method,
-    product, reconciliation, refund, revenue, sale, sale_totals, second_factor, session, settings,
-    setup, shop, stock, time, upgrade, user, waitlist, webhook, wishlist, withdrawal,
+    access_code, address, api_key, audit, auth, certificate, checkout_test, cluster, connection,
+    diagnosis, draw, effect, empty, event, extension, file, health, host, image, import, keyring,
+    ledger, me, membership, message, money, operations, order, order_archive, outcome, payment,
+    payment_method, product, reconciliation, refund, revenue, sale, sale_totals, second_factor,
+    session, settings, setup, shop, stock, time, upgrade, user, waitlist, webhook, wishlist,
+    withdrawal,
 };
 
 operations! {
@@ -308,6 +309,8 @@ operations! {
     #[since(Transfers)]
     retry_sale_refunds(id): Post "/v1/admin/sales/{id}/refund-retries", refund::NewRefundRetry
         => refund::RefundRetryBody;
+    #[since(OtherShop)]
+    test_checkout(id): Post "/v1/admin/sales/{id}/checkout-tests" => checkout_test::CheckoutTestBody;
     get_sale_totals(id): Get "/v1/admin/sales/{id}/totals" => sale_totals::SaleTotalsBody;
     #[since(SecondFactors)]
     reset_second_factor(): Post "/v1/admin/second-factor-resets",
@@ -318,6 +321,7 @@ operations! {
     #[since(Mailings: line_mails)]
     #[since(CodeLogin: code_login)]
     #[since(OrderListReveals: show_customers)]
+    #[since(OtherShop: checkout, external_total)]
     update_settings(): Patch "/v1/admin/settings", settings::SettingsChange
         => settings::SettingsBody;
     adjust_product_stock(id): Post "/v1/admin/products/{id}/stock-adjustments", stock::StockChange

@@ -108,6 +108,12 @@ pub struct OrderBody {
     /// Present if staff marked it as handed over, without a parcel.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub handed_over: bool,
+    /// Present if it is paid for in the seller's other shop.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub external: bool,
+    /// Present if that shop may add tax to the total.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub plus_tax: bool,
     /// Present if its buyer was shown how to pay by transfer.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub transfer_asked: bool,
@@ -322,6 +328,8 @@ impl OrderBody {
             tax_country: order.extra.tax_country.map(|it| it.as_str().to_owned()),
             ships_from: order.ships_from().map(rfc3339::format_date),
             handed_over: order.is_handed_over(),
+            external: order.is_external(),
+            plus_tax: order.payment.extra.external.as_ref().is_some_and(|it| it.adds_tax),
             transfer_asked: order.extra.is_transfer_asked,
             changed_after_label: order.extra.had_label,
             withdrawal_offered: order.extra.offers_withdrawal,

@@ -58,10 +58,32 @@ pub struct PaymentBody {
     /// buyer, while it can be paid.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checkout: Option<CheckoutBody>,
+    /// Its order in the seller's other shop, once there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub external: Option<ExternalBody>,
+}
+
+/// An order in the seller's other shop, as that shop last reported it.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = ExternalOrder)]
+pub struct ExternalBody {
+    pub state: words::LinkState,
+    /// What that shop calls it.
+    #[schema(example = "1042")]
+    pub number: Option<String>,
+    /// `null` if it is in another currency.
+    pub total: Option<MoneyBody>,
+    /// The host of that shop.
+    #[schema(example = "shop.example")]
+    pub shop: Option<String>,
+    /// Whether the order here ends once its link is closed, unless it turns out to be paid.
+    pub closing: bool,
+    /// Whether it was paid too late, and waits for staff.
+    pub paid_late: bool,
 }
 
 /// What the buyer's browser needs to pay at the provider.
-#[derive(Serialize, Deserialize, ToSchema)]
+#[derive(Default, Serialize, Deserialize, ToSchema)]
 #[schema(as = Checkout)]
 pub struct CheckoutBody {
     /// The public key of the shop.
@@ -84,6 +106,10 @@ pub struct CheckoutBody {
     /// The part of the total whose tax rate is 0, if there is one. For Toss: `taxFreeAmount`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tax_free_amount: Option<i64>,
+    /// For the other shop: where the buyer pays.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "https://shop.example/checkout/order-pay/1042/")]
+    pub url: Option<String>,
 }
 
 /// Money that goes back, or went back, or was meant to.
@@ -227,6 +253,17 @@ impl PaymentBody {
             dispute,
             refusals: refusals.collect(),
             checkout: None,
+            external: payment.extra.external.as_ref().and_then(|all| {
+                let main = all.main()?;
+                Some(ExternalBody {
+                    state: main.state.as_str().into(),
+                    number: main.number.clone(),
+                    total: main.total.map(money),
+                    shop: main.shop.clone(),
+                    closing: all.ending.is_some(),
+                    paid_late: payment.extra.review == Some(Review::PaidLate),
+                })
+            }),
         }
     }
 

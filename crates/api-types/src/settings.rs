@@ -48,6 +48,14 @@ pub struct SettingsBody {
     #[serde(default)]
     #[schema(required = true)]
     pub show_customers: bool,
+    /// Whether new orders are paid `here`, or in the seller's other shop.
+    #[serde(default = "here")]
+    #[schema(required = true)]
+    pub checkout: words::CheckoutPlace,
+    /// Whether the other shop may add tax to a total.
+    #[serde(default = "exact")]
+    #[schema(required = true)]
+    pub external_total: words::ExternalTotal,
     /// An outage of the cluster must last longer to give unpaid orders more time.
     pub outage_grace_min_seconds: i64,
     /// Maximum time that one outage gives an unpaid order.
@@ -99,6 +107,16 @@ impl SettingsBody {
             line_mails: extra.line_mails,
             code_login: extra.code_login,
             show_customers: extra.show_customers,
+            checkout: if extra.is_checkout_external {
+                words::CheckoutPlace::External
+            } else {
+                here()
+            },
+            external_total: if extra.adds_external_tax {
+                words::ExternalTotal::PlusTax
+            } else {
+                exact()
+            },
             outage_grace_min_seconds: settings.outage_grace_min_ms / 1000,
             outage_grace_max_seconds: settings.outage_grace_max_ms / 1000,
             ship_after_seconds: settings.ship_after_ms.map(|ms| ms / 1000),
@@ -119,6 +137,14 @@ impl SettingsBody {
     }
 }
 
+const fn here() -> words::CheckoutPlace {
+    words::CheckoutPlace::Here
+}
+
+const fn exact() -> words::ExternalTotal {
+    words::ExternalTotal::Exact
+}
+
 patch! {
     /// The settings to change; all others keep their values.
     #[derive(Default, Serialize, Deserialize, ToSchema)]
@@ -136,6 +162,8 @@ patch! {
         pub line_mails: bool,
         pub code_login: bool,
         pub show_customers: bool,
+        pub checkout: words::CheckoutPlace,
+        pub external_total: words::ExternalTotal,
         pub outage_grace_min_seconds: i64,
         pub outage_grace_max_seconds: i64,
         /// `null`: only staff move the order on.
@@ -160,13 +188,19 @@ patch! {
 }
 
 impl SettingsChange {
-    /// The settings of level 3 with this change, if it names any of them.
+    /// The settings of later levels with this change, if it names any of them.
     pub fn extra(&self, old: &SettingsExtra) -> Option<SettingsExtra> {
         let Self { line_mails, code_login, show_customers, .. } = *self;
-        line_mails.or(code_login).or(show_customers).map(|_| SettingsExtra {
-            line_mails: line_mails.unwrap_or(old.line_mails),
-            code_login: code_login.unwrap_or(old.code_login),
-            show_customers: show_customers.unwrap_or(old.show_customers),
+        let is_external = self.checkout.as_ref().map(|it| *it == words::CheckoutPlace::External);
+        let adds_tax = self.external_total.as_ref().map(|it| *it == words::ExternalTotal::PlusTax);
+        line_mails.or(code_login).or(show_customers).or(is_external).or(adds_tax).map(|_| {
+            SettingsExtra {
+                is_checkout_external: is_external.unwrap_or(old.is_checkout_external),
+                adds_external_tax: adds_tax.unwrap_or(old.adds_external_tax),
+                line_mails: line_mails.unwrap_or(old.line_mails),
+                code_login: code_login.unwrap_or(old.code_login),
+                show_customers: show_customers.unwrap_or(old.show_customers),
+            }
         })
     }
 

@@ -18,6 +18,7 @@ pub const REST_OF_WORLD: &str = "*";
 /// What the shop says of itself.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Shop)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts about one shop")]
 pub struct ShopBody {
     /// Always `shop`.
     #[schema(example = "shop")]
@@ -72,6 +73,9 @@ pub struct ShopBody {
     #[serde(default)]
     #[schema(required = true)]
     pub show_customers: bool,
+    /// Present if new orders are paid in another shop, which may add tax to them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub plus_tax: bool,
     /// Also the `ETag`; 0 until the profile is changed.
     pub version: u64,
     /// The log entry that last wrote the profile.
@@ -176,6 +180,7 @@ impl ShopBody {
             withdrawal: profile.withdrawal,
             code_login: settings.code_login,
             show_customers: settings.show_customers,
+            plus_tax: settings.is_checkout_external && settings.adds_external_tax,
             tax_basis_points: profile.tax_basis_points,
             version: shop.row.version,
             revision: shop.row.updated.revision.get(),

@@ -95,7 +95,7 @@ pub struct Settings {
     faces: Faces,
     payments: PaymentOptions,
     mail: MailOptions,
-    webhook_networks: Vec<IpNet>,
+
     beacon: BeaconOptions,
     limits: RateLimits,
     log_level: String,
@@ -209,7 +209,12 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "payments.stripe.concurrency" => Count(payments.stripe.limits.concurrency, 1);
     "payments.stripe.rate" => Count(payments.stripe.limits.rate, 0);
     "payments.stripe.total_rate" => Count(payments.stripe.limits.total_rate, 0);
-    "webhooks.private_networks" => Networks(webhook_networks);
+    "payments.external.kind" => Parsed(payments.external.kind);
+    "payments.external.url" => Trimmed(payments.external.url);
+    "payments.external.secret_file" => Text(payments.external.secret_file);
+    "payments.external.concurrency" => Count(payments.external.limits.concurrency, 1);
+    "payments.external.rate" => Count(payments.external.limits.rate, 0);
+    "webhooks.private_networks" => Networks(payments.external.private_networks);
     "beacon.relays" => Parsed(beacon.relays);
     "beacon.chain_hash" => Parsed(beacon.chain_hash);
     "beacon.public_key" => Parsed(beacon.public_key);
@@ -319,7 +324,7 @@ impl Default for Settings {
             backups: BackupOptions::default(),
             archive: node.archive,
             mail: MailOptions::default(),
-            webhook_networks: Vec::new(),
+
             beacon: BeaconOptions::default(),
             limits: RateLimits::default(),
             log_level: "info".to_owned(),
@@ -509,7 +514,7 @@ impl Settings {
 
     /// `webhooks.private_networks`
     pub fn webhook_networks(&self) -> &[IpNet] {
-        &self.webhook_networks
+        &self.payments.external.private_networks
     }
 
     /// `beacon`

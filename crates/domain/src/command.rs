@@ -50,9 +50,9 @@ pub use crate::order::command::{
 pub use crate::order_archive::command::ArchiveCommit;
 use crate::outcome::{Done, Refusal};
 pub use crate::payment::command::{
-    PaymentBegin, PaymentLook, PaymentReport, PaymentResolve, PaymentReview, PaymentSelect,
-    PaymentSettle, ProviderReport, RefundRetry, Resolution, SaleRefundRetry, Settlement,
-    TransferRecord,
+    LinkReport, PaymentBegin, PaymentLook, PaymentReport, PaymentResolve, PaymentReview,
+    PaymentSelect, PaymentSettle, ProviderReport, RefundRetry, Resolution, SaleRefundRetry,
+    Settlement, TransferRecord,
 };
 pub use crate::payment::incident::IncidentReport;
 use crate::permission::Needs;
@@ -369,6 +369,7 @@ macro_rules! list_commands {
             240 WithdrawalDecide,
             241 OrdersAcknowledge,
             242 MessageStop,
+            243 LinkReport,
     $($more)*
     } };
 }

@@ -24,7 +24,7 @@ use crate::keyring::rules as keyring;
 use crate::mailing::notices;
 use crate::order::{create, unpaid};
 use crate::outcome::{Done, Outcome, Refusal};
-use crate::payment::{calls, transfer};
+use crate::payment::{calls, elsewhere, transfer};
 use crate::permission::Needs;
 use crate::product::row::Product;
 use crate::registry::AnyRow;
@@ -131,7 +131,8 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
             return refuse(draft, refusal);
         }
     };
-    let is_current = sweep::catch_up(&mut draft, actor, &action.touches());
+    let touches = action.touches();
+    let is_current = sweep::catch_up(&mut draft, actor, &touches);
     // The waitlist is served before the sender of this command.
     promotion::run(&mut draft);
     draft.act_as(actor);
@@ -170,7 +171,9 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
         return refuse(draft, Refusal::Backlog);
     }
     let background = draft.changes();
-    let (outcome, is_lasting) = match action.decide(&mut draft, actor) {
+    let decided = elsewhere::refuse(&mut draft, actor, action, &touches)
+        .and_then(|()| action.decide(&mut draft, actor));
+    let (outcome, is_lasting) = match decided {
         Ok(done) => {
             if let Some(new) = newcomer {
                 user::keep(&mut draft, new);

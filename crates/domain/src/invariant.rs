@@ -386,7 +386,7 @@ impl Check {
         for capture in captures.filter(|capture| capture.refund == RefundState::None) {
             *kept = kept.saturating_add(i128::from(capture.amount));
         }
-        if is_paid_for {
+        if is_paid_for && !order.is_external() {
             *owed = owed.saturating_add(i128::from(order.amount_due()));
         }
     }

@@ -488,6 +488,11 @@ pub enum Refusal {
     WithdrawalOpen,
     /// All mails of the message have left.
     MessageSent,
+    /// Only the seller's other shop can do that with the order.
+    HandledElsewhere {
+        /// What that shop calls it.
+        number: Option<String>,
+    },
 }
 
 impl Refusal {
@@ -595,6 +600,7 @@ impl Refusal {
             Self::WithdrawalOff => "withdrawal_off",
             Self::NothingToWithdraw => "nothing_to_withdraw",
             Self::WithdrawalOpen => "withdrawal_open",
+            Self::HandledElsewhere { .. } => "handled_elsewhere",
             Self::MessageSent => "message_sent",
             Self::WaitlistOff => "waitlist_off",
             Self::AlreadyWaiting { .. } => "already_waiting",

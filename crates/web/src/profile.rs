@@ -88,6 +88,7 @@ impl ProfileSource {
         };
         let (cluster, shown) = ((level, pay_within_seconds), &latest.details);
         let is_known = cluster == (latest.level, latest.pay_within_seconds)
+            && shown.plus_tax == (settings.is_checkout_external && settings.adds_external_tax)
             && (shop.row.version, settings.code_login, settings.show_customers)
                 == (shown.version, shown.code_login, shown.show_customers);
         if is_known {

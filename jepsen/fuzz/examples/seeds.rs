@@ -964,7 +964,12 @@ fn rows_of_level_3() -> Vec<(u16, Vec<u8>, Vec<u8>)> {
         record(&mailing),
         record(&Recipient { mailing: id, user: samples::USER, since: Revision::new(1) }),
         record(&MailingQuota { queued: [(1, 2)].into() }),
-        record(&SettingsExtra { line_mails: true, code_login: true, show_customers: true }),
+        record(&SettingsExtra {
+            line_mails: true,
+            code_login: true,
+            show_customers: true,
+            ..SettingsExtra::default()
+        }),
         record(&FormerSeller { until, seller: samples::profile().seller }),
         record(&UnitsWait { sale, until }),
         record(&KeptUse { sale, holder: [1; 16], uses: 1 }),

@@ -152,6 +152,15 @@ impl AdminClient {
         Ok(id.context("a product without id")?.to_owned())
     }
 
+    /// Sends buyers to the other shop.
+    pub fn check_out_elsewhere(&mut self, api: SocketAddr) -> anyhow::Result<()> {
+        let path = "/v1/admin/settings";
+        let version =
+            self.get(api, path)?["version"].as_u64().context("settings without version")?;
+        let request = Request::patch(path, self.token(), version, json!({"checkout": "external"}));
+        self.write(api, &request).map(drop)
+    }
+
     /// Gives buyers the function to withdraw.
     pub fn offer_withdrawal(&mut self, api: SocketAddr) -> anyhow::Result<()> {
         let version =

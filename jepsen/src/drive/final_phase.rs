@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use crate::drive::admin_client::AdminClient;
 use crate::drive::client_loop::{ClientLoop, LiveRun};
 use crate::drive::provider::Provider;
+use crate::drive::provider::other_shop::OtherShop;
 use crate::drive::workload::{Route, Sale};
 use crate::record::dump::Dump;
 use crate::record::invocation::{self, Customer, Reply};
@@ -133,6 +134,38 @@ pub fn settle_payments(
         admin.post(api, &path, &format!("retry-{order}"), &body)?;
     }
     wait_for_calls(admin, api)
+}
+
+/// Lets the other shop answer, and moves the clock until every order is final and every link has been heard of.
+pub fn settle_links(
+    admin: &mut AdminClient,
+    api: SocketAddr,
+    shop: &OtherShop,
+) -> anyhow::Result<()> {
+    let began = Instant::now();
+    for round in 0_u64.. {
+        let is_done = shop.heal();
+        let is_open = !admin.list(api, "/v1/admin/orders?status=payment_pending")?.is_empty();
+        // A paid link is read for as long as its order is open.
+        let is_urgent = |it: &Value| it["kind"] == "payment" && it["last_code"] != "paid";
+        let call = admin.list(api, "/v1/admin/effects")?.into_iter().find(is_urgent);
+        if is_done && !is_open && call.is_none() {
+            break;
+        }
+        ensure!(
+            began.elapsed() < PAYMENTS_LIMIT,
+            "after {PAYMENTS_LIMIT:?}, the other shop is still to be asked: {call:?}"
+        );
+        let seconds = if is_open { 130 } else { 1 };
+        admin.post(
+            api,
+            "/v1/admin/test-clock/advances",
+            &format!("links-{round}"),
+            &json!({"seconds": seconds}),
+        )?;
+        thread::sleep(Duration::from_secs(1));
+    }
+    Ok(())
 }
 
 /// Waits until no node has anything left to ask the payment provider.

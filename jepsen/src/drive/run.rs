@@ -28,6 +28,7 @@ use crate::drive::nemesis::{self, Nemesis};
 use crate::drive::people::{self, People};
 use crate::drive::probe;
 use crate::drive::provider::Provider;
+use crate::drive::provider::other_shop::OtherShop;
 use crate::drive::resume;
 use crate::drive::workload::{self, Kind, Mailbox, Workload, WorkloadConfig};
 use crate::judge::check::{Evidence, Judgement, Verdict, judge};
@@ -97,8 +98,12 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
         .pays()
         .then(|| Provider::start(Seed::of(plan.seed, 3_000), has_late_outcomes))
         .transpose()?;
-    if let Some(provider) = &provider {
-        options.set.extend(provider.settings(&dir)?);
+    let other_shop = (plan.workload == Kind::OtherShop)
+        .then(|| OtherShop::start(Seed::of(plan.seed, 3_000)))
+        .transpose()?;
+    let settings = provider.as_ref().map(|it| it.settings(&dir));
+    if let Some(settings) = settings.or_else(|| other_shop.as_ref().map(|it| it.settings(&dir))) {
+        options.set.extend(settings?);
         // The provider listens on loopback, which nodes in namespaces cannot reach.
         if options.network == Backend::Netns {
             options.network = Backend::Proxy;
@@ -130,13 +135,15 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let is_upgrade = plan.nemesis == Nemesis::Upgrade;
     let is_left_out = match plan.workload {
         Kind::Variants | Kind::Draw => plan.nemesis.takes_copies(),
-        Kind::CallOff | Kind::Withdrawal => plan.nemesis.takes_copies() || is_upgrade,
+        Kind::CallOff | Kind::Withdrawal | Kind::OtherShop => {
+            plan.nemesis.takes_copies() || is_upgrade
+        }
         _ => false,
     };
     if is_left_out {
         let (workload, nemesis) = (plan.workload.name(), plan.nemesis.name());
         metadata.missing.push(format!("{workload} does not run under {nemesis}"));
-    } else if matches!(plan.workload, Kind::Variants | Kind::Draw) {
+    } else if matches!(plan.workload, Kind::Variants | Kind::Draw | Kind::OtherShop) {
         cluster.has_test_clock = true;
     }
     write_json(&dir.join("test.json"), &metadata)?;
@@ -177,6 +184,11 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let (product, opens_at) = admin.set_up(api)?;
     if plan.workload == Kind::Withdrawal && !is_left_out {
         admin.offer_withdrawal(api)?;
+    }
+    let other_shop = other_shop.filter(|_| !is_left_out);
+    if let Some(shop) = &other_shop {
+        admin.check_out_elsewhere(api)?;
+        shop.take_payments(live.nodes.iter().map(|it| it.1).collect());
     }
     let timed = if plan.nemesis.takes_copies() {
         TimedStock::set_up(&cluster, &mut admin, &name_of(&dir), plan.seconds + plan.calm_seconds)?
@@ -242,6 +254,11 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
             live.record_event(UNEXPECTED, json!({"what": format!("{error:#}")}));
         }
         write_json(&dir.join(payment::BOOKS), &provider.charges())?;
+    } else if let (true, Some(shop)) = (recovered, &other_shop) {
+        if let Err(error) = final_phase::settle_links(&mut admin, api, shop) {
+            live.record_event(UNEXPECTED, json!({"what": format!("{error:#}")}));
+        }
+        write_json(&dir.join(payment::BOOKS), &shop.charges())?;
     } else if recovered && !plan.workload.is_for_wan() {
         if let Err(error) = final_phase::sell_out(&live, &mut admin, &workload.sales(), &fresh) {
             live.record_event("sell_out_failed", json!(format!("{error:#}")));

@@ -60,6 +60,7 @@ const CODES: &[(u16, &[&str])] = &[
             "email_taken",
             "entry_removed",
             "feature_unavailable",
+            "handled_elsewhere",
             "id_in_use",
             "key_version_in_use",
             "key_version_missing",

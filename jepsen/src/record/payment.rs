@@ -52,6 +52,17 @@ pub fn choose(customer: &Customer, key: &str, order: &str, token: Option<&str>) 
     Invocation { f: CHOOSE, pool: None, value: json!({"order": order}), request }
 }
 
+/// A customer asks for the link at which they pay in the other shop.
+pub fn ask_for_link(customer: &Customer, key: &str, order: &str) -> Invocation {
+    let request = Request::post(
+        format!("/v1/orders/{order}/payments"),
+        &customer.token,
+        key,
+        json!({"provider": "external"}),
+    );
+    Invocation { f: CHOOSE, pool: None, value: json!({"order": order}), request }
+}
+
 /// A customer confirms a payment, which their browser has authenticated.
 pub fn pay(customer: &Customer, key: &str, checkout: &Checkout, units: u64) -> Invocation {
     let Checkout { payment, attempt } = checkout;

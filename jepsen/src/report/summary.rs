@@ -22,7 +22,7 @@ pub(super) const CLAIMS: &[(&str, &str, &[&str])] = &[
         "No oversell, no undersell",
         "Every unit is available, held, sold or scrapped, never two of these; a unit nobody owns \
          can be sold.",
-        &["oversell", "undersell", "conservation", "set_full", "closed_shop"],
+        &["other_shop", "oversell", "undersell", "conservation", "set_full", "closed_shop"],
     ),
     (
         "One limit for all sizes",
@@ -129,6 +129,7 @@ pub(super) fn meaning(checker: &str) -> &'static str {
         "call_off" => {
             "A sale that is called off keeps no money, units or places, and each person has one notice."
         }
+        "other_shop" => "What the other shop ships is what is paid here.",
         "withdrawal" => {
             "A withdrawal is one statement, and order and money show the effect that was answered."
         }
@@ -179,7 +180,7 @@ pub fn unit(checker: &str) -> &'static str {
         "last_admin" => "demotions",
         "convergence" => "comparisons",
         "recovery" => "nodes",
-        "payments" | "refunds" | "restore" | "withdrawal" => "orders",
+        "payments" | "refunds" | "restore" | "withdrawal" | "other_shop" => "orders",
         "call_off" => "orders and people",
         "closed_shop" => "attempts to buy",
         "pages" => "buyers",

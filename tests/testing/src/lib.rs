@@ -4,3 +4,4 @@ pub mod fixture;
 pub mod memory;
 pub mod samples;
 pub mod script;
+pub mod woocommerce;

@@ -39,6 +39,7 @@ use firstcome_domain::payment::facts::{
     Charge, ChargeRefund, Dispute, DisputeStatus, RefundStatus, Unpayable,
 };
 use firstcome_domain::payment::incident::Incidents;
+use firstcome_domain::payment::link::{Counterpart, LinkCall, LinkState};
 use firstcome_domain::payment::reminder::Reminder;
 use firstcome_domain::product::{Options, ProductExtra, ProductImage};
 use firstcome_domain::reconciliation::{Difference, Finding, Report};
@@ -774,7 +775,12 @@ pub fn level_3_actions() -> Vec<Action> {
         Action::OrderExchange(OrderExchange { id: ORDER, from: target, to, quantity: 4 }),
         Action::SettingsExtraUpdate(SettingsExtraUpdate {
             update,
-            extra: SettingsExtra { line_mails: true, code_login: true, show_customers: true },
+            extra: SettingsExtra {
+                line_mails: true,
+                code_login: true,
+                show_customers: true,
+                ..SettingsExtra::default()
+            },
         }),
         Action::ProductCreate(ProductCreate { extra, ..fixture::product(PRODUCT, 114) }),
         Action::WaitlistRemove(WaitlistRemove { id: ENTRY, reason: "a bot".into() }),
@@ -957,6 +963,19 @@ fn withdrawal_actions() -> Vec<Action> {
             late: false,
         }),
         Action::SaleRefundRetry(SaleRefundRetry { id: SALE, reason: Some(Sealed(vec![204; 40])) }),
+        Action::LinkReport(LinkReport {
+            order: id,
+            link: 2,
+            call: LinkCall::Read(Revision::new(210)),
+            seen: Counterpart {
+                state: LinkState::Fulfilled,
+                reference: "211".into(),
+                number: Some("W212".into()),
+                total: Some(213),
+                shop: Some("shop.example".into()),
+            },
+            url: Some(Sealed(vec![214; 40])),
+        }),
         Action::OrderWithdraw(OrderWithdraw {
             id,
             name: Sealed(vec![205; 40]),

@@ -5,6 +5,7 @@ mod admission;
 pub(crate) mod api_key;
 pub(crate) mod archive;
 pub(crate) mod audit;
+pub(crate) mod checkout_test;
 pub(crate) mod clock;
 pub(crate) mod effect;
 pub(crate) mod event;
@@ -60,6 +61,7 @@ pub(super) static TABLES: &[&[Route]] = &[
     revenue::ROUTES,
     sale::ROUTES,
     sale_totals::ROUTES,
+    checkout_test::ROUTES,
     second_factor::ROUTES,
     settings::ROUTES,
     stock::ROUTES,

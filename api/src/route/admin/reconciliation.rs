@@ -58,7 +58,9 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let NewReconciliation { day, provider } = call.json()?;
     let offered = |it: &Provider| {
-        it.as_str() == provider && *it != Provider::Sandbox && call.app.options.payments.offers(*it)
+        it.as_str() == provider
+            && matches!(it, Provider::Toss | Provider::Stripe)
+            && call.app.options.payments.offers(*it)
     };
     let (day, provider) = (day_of(&day), Provider::ALL.into_iter().find(offered));
     let mut fields = Fields::default();

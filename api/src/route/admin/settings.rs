@@ -4,12 +4,14 @@ use std::sync::Arc;
 
 use firstcome_api_types::op;
 use firstcome_api_types::settings::{SettingsBody, SettingsChange};
+use firstcome_api_types::words::{CheckoutPlace, ExternalTotal};
 use firstcome_domain::command::{SettingsExtraUpdate, SettingsUpdate};
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::{Action, Done, Outcome, View};
 
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::Problem;
+use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
@@ -37,6 +39,20 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
 async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let if_version = call.if_match()?;
     let change: SettingsChange = call.json()?;
+    let mut fields = Fields::default();
+    fields.check(
+        !matches!(change.checkout, Some(CheckoutPlace::Other(_))),
+        "/checkout",
+        "invalid",
+        "must be here or external",
+    );
+    fields.check(
+        !matches!(change.external_total, Some(ExternalTotal::Other(_))),
+        "/external_total",
+        "invalid",
+        "must be exact or plus_tax",
+    );
+    fields.finish()?;
     // Omitted fields keep the values read here. If those have changed since the editor read them,
     // the version check refuses the command.
     call.app.linearize().await?;

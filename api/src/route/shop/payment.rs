@@ -96,7 +96,7 @@ async fn select(call: Call) -> Result<ApiResponse, Problem> {
     let make = || {
         let command = select_command(call.json()?, &call, id)?;
         require_payable(&call, &command, order.as_deref())?;
-        if command.two_phase {
+        if command.two_phase || command.provider == Provider::External {
             // The provider's client secret will be sealed for the buyer, so they need a data key.
             call.data_key_or_create(Customer::caller(&call)?)?;
         }
@@ -106,11 +106,13 @@ async fn select(call: Call) -> Result<ApiResponse, Problem> {
     let chosen = order_of(&reply)?;
     let is_ready = |order: &Order| match &order.payment.method {
         Some(method) if order.status == Status::PaymentPending => {
-            !method.two_phase || method.reference.is_some()
+            let waits = order.payment.extra.external.as_ref().is_some_and(|it| it.is_asked);
+            !waits && (!method.two_phase || method.reference.is_some())
         }
         _ => true,
     };
-    let answer = if is_ready(chosen) {
+    // A repeated request must not show a link that was closed since.
+    let answer = if is_ready(chosen) && !chosen.is_external() {
         call.wrote(&shown(&call, chosen)?, &reply)?
     } else {
         // This node may not have applied the choice yet.
@@ -127,6 +129,13 @@ async fn select(call: Call) -> Result<ApiResponse, Problem> {
                           this request with the same key, or pay in another way.";
             let problem = Problem::new(Code::ProviderUnavailable).detail(detail);
             return Err(problem.executed(Executed::Maybe).at(revision));
+        }
+        if order.payment.extra.external.as_ref().is_some_and(|it| it.offered().is_none()) {
+            let problem =
+                Problem::new(Code::OrderNotPayable).member("order_status", order.status.as_str());
+            return Err(problem
+                .detail("This link can no longer be paid. Read the order.")
+                .at(revision));
         }
         let mut answer = call.shown(&shown(&call, &order)?, revision)?;
         answer.replayed = reply.replayed;
@@ -185,6 +194,18 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
     if !is_unpaid || order.status != Status::PaymentPending {
         return Ok(body);
     }
+    if let Some(sealed) =
+        order.payment.extra.external.as_ref().and_then(|it| it.offered()?.url.as_ref())
+    {
+        let url = call
+            .data_key(order.customer)?
+            .and_then(|key| key.open_client_secret(order.payment_id(), sealed));
+        return Ok(body.with_checkout(CheckoutBody {
+            url,
+            order_name: description(order),
+            ..CheckoutBody::default()
+        }));
+    }
     let Some(checkout) = call.app.options.payments.checkout(order) else { return Ok(body) };
     let user = call.read_applied(|view| view.get::<User>(order.customer))?.value;
     let account =
@@ -203,6 +224,7 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
         provider_order_id: checkout.order_id,
         client_secret: secret,
         tax_free_amount: Some(order.tax_free()).filter(|amount| has_rates && *amount > 0),
+        url: None,
         order_name: description(order),
         customer_email: email.map(|email| email.as_str().to_owned()),
     }))

@@ -36,7 +36,7 @@ routes! {
     receive_webhook {
         key: KeyRule::Unused,
         status: 200,
-        names: &[parameter("provider", Form::Words(&["sandbox", "toss", "stripe"]), "Who sends them.")],
+        names: &[parameter("provider", Form::Words(&["sandbox", "toss", "stripe", "external"]), "Who sends them.")],
         codes: &[ProviderUnavailable],
     } => webhook;
 }
@@ -76,6 +76,11 @@ async fn webhook(call: Call) -> Result<ApiResponse, Problem> {
 fn action_for(rows: &ReadView, provider: Provider, event: Callback) -> Option<Action> {
     let order = order_of(rows, &event)?;
     let payment = &order.payment;
+    if order.is_external() || provider == Provider::External {
+        let is_its_own = order.is_external() && provider == Provider::External;
+        return is_its_own
+            .then_some(Action::PaymentLook(PaymentLook { order: order.id, reason: None }));
+    }
     if event.claim == Claim::Canceled
         && order.unused_reference(provider) == Some(&event.name)
         && rows.level().has(Feature::ProviderIncidents)

@@ -52,7 +52,12 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
             reason: refusal.map(Unpayable::as_str).map(Into::into),
         }
     };
-    let data = Provider::ALL.into_iter().zip(refusing).map(shown).collect();
+    let data = Provider::ALL
+        .into_iter()
+        .zip(refusing)
+        .filter(|(it, _)| *it != Provider::External || payments.offers(*it))
+        .map(shown)
+        .collect();
     ApiResponse::json(call.route, &MethodsBody { object: "list".into(), data, next_cursor: None })
 }
 

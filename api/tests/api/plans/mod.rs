@@ -5,6 +5,7 @@ mod line;
 mod lines;
 mod messages;
 mod orders;
+mod other_shop;
 mod outcome;
 mod prices;
 mod transfers;

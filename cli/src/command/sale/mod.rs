@@ -2,6 +2,7 @@
 
 mod admission;
 mod create;
+mod test_checkout;
 mod update;
 
 use std::time::Duration;
@@ -178,6 +179,12 @@ enum Verb {
         #[arg(long)]
         reason: Option<String>,
     },
+    /// Ask your other shop for the sale's goods; exits with 1 if buyers could not pay there.
+    TestCheckout {
+        /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
+        id: String,
+    },
     /// Pause a sale.
     Pause {
         /// Sale id (sal_...).
@@ -289,6 +296,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             show(&client, op::retry_sale_refunds(&id, &NewRefundRetry { reason }), format, object)
                 .await
         }
+        Verb::TestCheckout { id } => test_checkout::run(client, &id, format).await,
         Verb::Pause { id } => show(&client, op::pause_sale(&id), format, shown).await,
         Verb::Resume { id } => show(&client, op::resume_sale(&id), format, shown).await,
         Verb::Extend { id, add, pay_by } => {

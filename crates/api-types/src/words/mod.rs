@@ -121,7 +121,8 @@ words! {
     DisputeStatus { Open "open", Won "won", Lost "lost" }
     /// Why staff have to look at a payment.
     PaymentReview {
-        RefundFailed "refund_failed", RefundedAtProvider "refunded_at_provider", Disputed "disputed"
+        RefundFailed "refund_failed", RefundedAtProvider "refunded_at_provider", Disputed "disputed",
+        PaidLate "paid_late", ClosedElsewhere "closed_elsewhere"
     }
     /// Why a provider does not take a payment.
     ProviderRefusal {
@@ -129,7 +130,13 @@ words! {
         CurrencyNotSupported "currency_not_supported"
     }
     /// Who takes money.
-    PaymentProvider { Sandbox "sandbox", Toss "toss", Stripe "stripe" }
+    PaymentProvider { Sandbox "sandbox", Toss "toss", Stripe "stripe", External "external" }
+    /// Where new orders are paid.
+    CheckoutPlace { Here "here", External "external" }
+    /// Whether the other shop may add tax to a total.
+    ExternalTotal { Exact "exact", PlusTax "plus_tax" }
+    /// What the other shop says of an order.
+    LinkState { Open "open", Paid "paid", Fulfilled "fulfilled", Closed "closed" }
     /// What a provider is asked.
     ProviderCall {
         Create "create", Confirm "confirm", Lookup "lookup", Void "void", Refund "refund"

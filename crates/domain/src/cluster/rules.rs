@@ -45,7 +45,12 @@ impl Rule for FeatureLevelRaise {
             let mut settings = draft.settings();
             settings.limit_by.mailbox = true;
             draft.put_unstamped(settings);
-            draft.put(SettingsExtra { line_mails: true, code_login: true, show_customers: true });
+            draft.put(SettingsExtra {
+                line_mails: true,
+                code_login: true,
+                show_customers: true,
+                ..SettingsExtra::default()
+            });
         }
         Ok(Done::FeatureLevel(self.to))
     }

@@ -16,11 +16,13 @@ pub enum Service {
     Toss,
     /// The mail relay.
     Smtp,
+    /// The seller's other shop.
+    External,
 }
 
 impl Service {
     /// Every service, in the order of their numbers.
-    pub const ALL: [Self; 3] = [Self::Stripe, Self::Toss, Self::Smtp];
+    pub const ALL: [Self; 4] = [Self::Stripe, Self::Toss, Self::Smtp, Self::External];
 
     /// Its number in keys.
     pub const fn number(self) -> u8 {
@@ -28,6 +30,7 @@ impl Service {
             Self::Stripe => 0,
             Self::Toss => 1,
             Self::Smtp => 2,
+            Self::External => 3,
         }
     }
 
@@ -37,6 +40,7 @@ impl Service {
             Self::Stripe => "stripe",
             Self::Toss => "toss",
             Self::Smtp => "smtp",
+            Self::External => "external",
         }
     }
 
@@ -45,6 +49,7 @@ impl Service {
         match self {
             Self::Stripe => Some(Provider::Stripe),
             Self::Toss => Some(Provider::Toss),
+            Self::External => Some(Provider::External),
             Self::Smtp => None,
         }
     }

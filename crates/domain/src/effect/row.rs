@@ -169,6 +169,8 @@ pub enum OrderNotice {
     Withdrawn(u8),
     /// Staff rejected their withdrawal at this instant.
     WithdrawalRejected(Millis),
+    /// They paid in the other shop after their link had ended.
+    PaidLate,
 }
 
 /// One effect row.

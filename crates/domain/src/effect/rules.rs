@@ -74,7 +74,9 @@ pub(crate) fn notify_of_order<V: View>(draft: &mut Draft<'_, V>, order: &Order) 
         // changes for the customer.
         Status::PaymentPending | Status::ReturnRequested | Status::Confirmed => false,
     };
-    if is_notifiable {
+    // From the payment on, the other shop writes to the buyer.
+    let is_elsewhere = order.is_external() && order.paid_at().is_some();
+    if is_notifiable && !is_elsewhere {
         notify_customer(draft, order.customer, Notice::Order { order: order.id, status });
     }
 }

@@ -125,6 +125,8 @@ features! {
     /// A staff command counts against a draw unless it is known to be harmless. Notices follow from what
     /// buyers were shown, and no edit ends their places.
     Acts,
+    /// Orders can be paid in the seller's other shop.
+    OtherShop,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

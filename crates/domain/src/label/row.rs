@@ -58,7 +58,7 @@ pub struct Labels(pub Vec<(Millis, LabelScope)>);
 impl Labels {
     /// When the address of a paid order's parcel was last exported, if it was.
     pub fn exported_at(&self, order: &Order) -> Option<Millis> {
-        if order.status != Status::Paid || !order.needs_shipping() {
+        if order.status != Status::Paid || !order.has_parcel_here() {
             return None;
         }
         let mut since = self.0.iter().rev().take_while(|(at, _)| order.entered_at <= *at);

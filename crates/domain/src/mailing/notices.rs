@@ -112,6 +112,7 @@ fn compared<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
                 Detail::Opening
                 | Detail::Item
                 | Detail::Price
+                | Detail::Tax
                 | Detail::Units
                 | Detail::Limit
                 | Detail::PayWithin

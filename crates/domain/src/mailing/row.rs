@@ -108,6 +108,8 @@ pub enum Detail {
     Shipping,
     /// Whether it is on offer.
     Offer,
+    /// Whether tax is added to the price.
+    Tax,
 }
 
 impl Content {

@@ -12,16 +12,19 @@ use crate::kernel::date::Date;
 use crate::kernel::value::{Millis, Money};
 use crate::product::row::Options;
 use crate::seeded::waitlists as seeded;
+use crate::settings::row::SettingsExtra;
 use crate::shop::row::ShippingRule;
 use crate::stock::row::{Pool, PoolId};
 use crate::view::View;
 
 /// An offer as it stands.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts about one offer")]
 pub(crate) struct Shown {
     opens_at: Option<Millis>,
     options: Options,
     price: Money,
+    adds_tax: bool,
     units: Option<u64>,
     limit: Option<u32>,
     pay_within_ms: i64,
@@ -45,6 +48,9 @@ impl Shown {
             opens_at: sale.map(|it| it.opens_at),
             options: product.extra.options.clone(),
             price: sale.map_or(product.price, |it| it.price),
+            adds_tax: view
+                .get::<SettingsExtra>(())
+                .is_some_and(|it| it.is_checkout_external && it.adds_external_tax),
             units: view.get::<Pool>(pool).filter(|_| is_collecting).map(|it| it.balances.available),
             limit: sale.map(|it| seeded::told_limit(it.per_customer_limit)),
             pay_within_ms: sale
@@ -67,6 +73,7 @@ impl Shown {
             opens_at,
             options,
             price,
+            adds_tax,
             units,
             limit,
             pay_within_ms,
@@ -87,6 +94,7 @@ impl Shown {
             (Detail::Opening, *opens_at != now.opens_at, true),
             (Detail::Item, *options != now.options && !seeded::hides_options(), true),
             (Detail::Price, *price != now.price, price.amount < now.price.amount),
+            (Detail::Tax, now.adds_tax && !adds_tax, true),
             (Detail::Units, has_fewer, true),
             (Detail::Limit, *limit != now.limit, now.limit < *limit),
             (

@@ -64,6 +64,7 @@ impl Rule for OrderAddressSet {
         }
         label::outdate(draft, &mut order);
         order.address = Some(new.sealed);
+        order.payment.extra.external.iter_mut().for_each(|it| it.close());
         if lacked_address || order.total != total {
             ask_for_transfer(draft, &mut order, lacked_address);
         }
@@ -84,6 +85,7 @@ fn ask_for_transfer<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, is_fir
         draft.get::<Shop>(()).is_some_and(|it| it.profile.payment_instructions.is_some());
     if status != Status::PaymentPending
         || order.total == 0
+        || order.is_external()
         || !takes_transfers
         || !draft.has(Feature::Transfers)
     {

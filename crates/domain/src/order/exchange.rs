@@ -18,6 +18,7 @@ use crate::kernel::value::{LINE_QUANTITY_MAX, LINES_MAX, Money};
 use crate::kernel::version::Level;
 use crate::label::rules as label;
 use crate::outcome::{Done, Refusal};
+use crate::payment::link::Link;
 use crate::permission::Needs;
 use crate::product::row::Product;
 use crate::restore::hold as restore;
@@ -47,6 +48,13 @@ impl Rule for OrderExchange {
         }
         if order.has_open_withdrawal() {
             return Err(Refusal::WithdrawalOpen);
+        }
+        if let Some(external) = &mut order.payment.extra.external {
+            // The other shop would sell the old variant.
+            if external.links.iter().any(Link::may_be_paid) {
+                return Err(Refusal::PaymentInProgress);
+            }
+            external.close();
         }
         let old = position_of(&order, self.from).and_then(|at| order.lines.get(at)).cloned();
         let old = old.ok_or_else(|| field::invalid("/from", "not_in_order"))?;

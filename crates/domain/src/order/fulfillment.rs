@@ -6,9 +6,9 @@ use super::lifecycle::{
 };
 use super::refund::require_within_limit;
 use super::row::{EndReason, Order, Status};
+use super::unpaid_end;
 use super::withdrawal;
 use crate::draft::Draft;
-use crate::draw::report::units::Party;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::field::{self, Errors};
@@ -20,12 +20,12 @@ use crate::kernel::value::{CARRIER_CHARS_MAX, TRACKING_CHARS_MAX};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::payment::facts::RefundReason;
+use crate::payment::link::Ending;
 use crate::payment::refunds::refundable;
 use crate::payment::row::PaymentStatus;
 use crate::payment::state;
 use crate::permission::{Needs, may, user};
 use crate::rule::{Rule, Touch};
-use crate::stock::movements::{Cause, free_units_of, shift};
 use crate::stock::row::Reason;
 use crate::view::View;
 
@@ -81,23 +81,14 @@ fn cancel<V: View>(
     if !is_own {
         require_within_limit(draft, actor, &order, refundable(&order))?;
     }
-    order.reason = Some(if is_own { EndReason::ByCustomer } else { EndReason::ByStaff });
-    if status == Status::Paid {
-        release_units(
-            draft,
-            &mut order,
-            if restock { Reason::Cancel } else { Reason::ReturnScrap },
-        );
-        state::refund(draft, &mut order, RefundReason::Canceled, None);
-    } else {
-        release_units(draft, &mut order, Reason::Release);
-        state::cancel(draft, &mut order);
-        for line in order.lines.iter().filter(|_| !restock) {
-            let pool = free_units_of(draft, line.pool);
-            let cause = Cause { party: Party::of(line), ..Cause::default() };
-            shift(draft, pool, Reason::Scrap, line.quantity.into(), cause);
-        }
+    if status == Status::PaymentPending {
+        let ending =
+            if is_own { Ending::ByCustomer { restock } } else { Ending::ByStaff { restock } };
+        return Ok(done(unpaid_end::begin(draft, order, ending)));
     }
+    order.reason = Some(if is_own { EndReason::ByCustomer } else { EndReason::ByStaff });
+    release_units(draft, &mut order, if restock { Reason::Cancel } else { Reason::ReturnScrap });
+    state::refund(draft, &mut order, RefundReason::Canceled, None);
     Ok(done(transition(draft, order, Status::Canceled)))
 }
 

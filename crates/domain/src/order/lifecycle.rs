@@ -25,9 +25,15 @@ use crate::stock::row::{Reason, Usage};
 use crate::view::View;
 use crate::waitlist::queue as waitlist;
 
+/// An order that was paid in the other shop counts as confirmed after 30 days.
+const ELSEWHERE_MS: i64 = 30 * 24 * 3_600_000;
+
 /// How long the order stays in its status, if a timer ends that status. No timer ships an order
 /// without a parcel, but once staff have shipped it, it still reaches a final status.
 pub(super) fn stay_ms<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> Option<i64> {
+    if order.is_paid_elsewhere() {
+        return (order.status == Status::Paid).then_some(ELSEWHERE_MS);
+    }
     let is_parcel_step = order.status == Status::Paid
         || (order.status == Status::Shipping && !draft.has(Feature::TimersWithoutParcel));
     // Orders of level 1 have no `no_shipping` flag, and keep their timers.
@@ -66,7 +72,8 @@ pub(crate) fn pay<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order>
 
 /// Pays an order that costs nothing, once it has any address that it needs.
 pub(super) fn pay_if_free<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) -> Arc<Order> {
-    if order.total > 0 || order.status != Status::PaymentPending || order.lacks_address() {
+    let is_free = order.total == 0 && !order.is_external();
+    if !is_free || order.status != Status::PaymentPending || order.lacks_address() {
         return order;
     }
     let mut order = Arc::unwrap_or_clone(order);
@@ -159,6 +166,10 @@ pub(super) fn enter<V: View>(
     }
     if to != Status::ReturnRequested {
         order.forget_return_request();
+    }
+    if let Some(external) = order.payment.extra.external.as_mut().filter(|_| to.is_terminal()) {
+        (external.ending, external.is_asked, external.is_final) = (None, false, true);
+        external.close();
     }
     order.status = to;
     order.entered_at = draft.now();

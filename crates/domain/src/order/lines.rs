@@ -26,7 +26,23 @@ impl Order {
     /// Whether a line has units that were neither shipped nor handed over.
     pub fn is_outstanding(&self, line: &Line) -> bool {
         self.units_of(line) > 0
+            && !self.is_paid_elsewhere()
             && (self.is_unshipped() || (line.extra.no_shipping && !self.is_handed_over()))
+    }
+
+    /// Whether it is paid for in the seller's other shop.
+    pub const fn is_external(&self) -> bool {
+        self.payment.extra.external.is_some()
+    }
+
+    /// Whether the other shop has taken its money, and does all else.
+    pub const fn is_paid_elsewhere(&self) -> bool {
+        self.is_external() && self.status.is_sold()
+    }
+
+    /// Whether this shop has a parcel to send for it.
+    pub fn has_parcel_here(&self) -> bool {
+        self.needs_shipping() && !self.is_external()
     }
 
     /// The first day on which its parcel may leave, if it has a pre-order.

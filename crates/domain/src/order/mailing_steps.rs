@@ -40,7 +40,8 @@ pub(crate) fn call_off<V: View>(
     } else if changed == *order {
         return false;
     } else {
-        changed.extra.is_listed_by_call_off = order.is_handed_over();
+        changed.extra.is_listed_by_call_off =
+            order.is_handed_over() || (order.is_external() && order.is_unshipped());
         draft.put(changed);
     }
     true

@@ -27,6 +27,7 @@ mod take_back;
 pub mod tax;
 pub(crate) mod timer;
 pub(crate) mod unpaid;
+pub(crate) mod unpaid_end;
 mod withdrawal;
 
 pub use number::OrderNumber;

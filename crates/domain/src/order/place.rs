@@ -15,9 +15,11 @@ use crate::kernel::id::{OrderId, UserId};
 use crate::kernel::identity::Digest;
 use crate::kernel::value::{CountryCode, Currency, RowStamp, Sealed};
 use crate::kernel::version::Level;
+use crate::payment::link::External;
 use crate::payment::row::Payment;
 use crate::person::limit as person;
 use crate::sale::row::Sale;
+use crate::settings::row::SettingsExtra;
 use crate::shop::row::Shop;
 use crate::stock::movements::{Cause, shift};
 use crate::stock::row::{PoolId, Reason, Usage};
@@ -73,7 +75,12 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
         draft.has(Feature::KeptReturnWindow).then(|| draft.settings().return_window_ms);
     let is_fee_split = shipping.amount > 0 && draft.has(Feature::ExactTax);
     let shop = draft.get::<Shop>(());
-    let takes_transfers = shop.as_ref().is_some_and(|it| it.profile.payment_instructions.is_some());
+    let mut payment = Payment::default();
+    let external = draft.get::<SettingsExtra>(()).filter(|it| it.is_checkout_external);
+    payment.extra.external = external
+        .map(|it| External { adds_tax: it.adds_external_tax, ..External::default() }.into());
+    let takes_transfers = payment.extra.external.is_none()
+        && shop.as_ref().is_some_and(|it| it.profile.payment_instructions.is_some());
     let is_transfer_asked = takes_transfers && total > 0 && draft.has(Feature::Transfers);
     let order = draft.put(Order {
         id,
@@ -89,7 +96,7 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
         pay_by_max: None,
         extended: None,
         due_at: Some(pay_by),
-        payment: Payment::default(),
+        payment,
         tracking_no: None,
         reason: None,
         ticket: draft.stamp(),

@@ -21,6 +21,8 @@ use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
+use crate::payment::external;
+use crate::payment::facts::Review;
 use crate::permission::Needs;
 use crate::person::limit::Buyer;
 use crate::product::row::Product;
@@ -43,7 +45,11 @@ impl Rule for OrderReinstate {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let mut expired = load(draft, self.expired)?;
-        require_status(&expired, Status::Expired)?;
+        let is_paid =
+            expired.payment.extra.review == Some(Review::PaidLate) && expired.paid_at().is_none();
+        if !(is_paid && expired.status == Status::Canceled) {
+            require_status(&expired, Status::Expired)?;
+        }
         if let Some(order) = expired.extra.reinstated_as {
             return Err(Refusal::AlreadyReinstated { order });
         }
@@ -91,8 +97,14 @@ impl Rule for OrderReinstate {
             source: Source::Direct,
             reinstates: Some(expired.id),
         };
-        let order = place(draft, placement);
-        notify_of_change(draft, &order, OrderNotice::Reinstated);
+        let order = if is_paid {
+            let order = draft.quietly(|draft| place(draft, placement));
+            external::take_over(draft, Arc::unwrap_or_clone(order), &mut expired)
+        } else {
+            let order = place(draft, placement);
+            notify_of_change(draft, &order, OrderNotice::Reinstated);
+            order
+        };
         expired.extra.reinstated_as = Some(self.id);
         amend(draft, expired, OrderEvent::Reinstated(self.id));
         Ok(done(order))

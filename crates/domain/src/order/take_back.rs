@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use super::lifecycle::{release_units, transition};
 use super::refund::{self, PartialRefund, needless_fee, price_of, units_left};
 use super::returns;
 use super::row::{EndReason, Order, Status};
+use super::unpaid_end;
 use crate::draft::Draft;
 use crate::payment::facts::RefundReason;
+use crate::payment::link::Ending;
 use crate::payment::refunds::refundable;
-use crate::payment::state;
 use crate::stock::row::Reason;
 use crate::view::View;
 
@@ -21,14 +21,16 @@ pub(super) fn take_back<V: View>(
     by: EndReason,
     note: Option<String>,
 ) -> Arc<Order> {
+    if order.status == Status::PaymentPending {
+        let ending = if by == EndReason::ByCustomer {
+            Ending::ByCustomer { restock: true }
+        } else {
+            Ending::CalledOff
+        };
+        return unpaid_end::begin(draft, order, ending);
+    }
     // The outcome of a draw reads from this who gave the units up.
     order.reason = Some(by);
-    if order.status == Status::PaymentPending {
-        // If a provider is capturing the money right now, it is refunded like any late payment.
-        release_units(draft, &mut order, Reason::Release);
-        state::cancel(draft, &mut order);
-        return transition(draft, order, Status::Canceled);
-    }
     let (left, is_last) = (refundable(&order), units == units_left(&order));
     if is_last && order.status != Status::Confirmed {
         return refund::end(draft, order, left, Reason::Cancel, note);

@@ -3,6 +3,7 @@
 use super::lifecycle::{enter, expire, stay_ms, transition};
 use super::returns;
 use super::row::{Order, Status};
+use super::unpaid_end;
 use crate::draft::Draft;
 use crate::extension::lazy::catch_up;
 use crate::kernel::date::Date;
@@ -10,7 +11,8 @@ use crate::kernel::feature::Feature;
 use crate::kernel::id::OrderId;
 use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
-use crate::payment::hold;
+use crate::payment::link::Ending;
+use crate::payment::{closing, hold};
 use crate::product::row::Product;
 use crate::seeded::orders as seeded;
 use crate::stock::row::Reason;
@@ -33,8 +35,15 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
             // The timer was switched off while the order waited for it.
             draft.put(Order { due_at: None, ..order });
         }
-        Status::PaymentPending if hold::extend(draft, &order) => {}
-        Status::PaymentPending => drop(expire(draft, order)),
+        Status::PaymentPending if hold::extend(draft, &order) || closing::extend(draft, &order) => {
+        }
+        Status::PaymentPending => {
+            let ending = order.payment.extra.external.as_ref().and_then(|it| it.ending);
+            unpaid_end::end(draft, order, ending.unwrap_or(Ending::Unpaid));
+        }
+        Status::Paid if order.is_external() && order.payment.extra.review.is_none() => {
+            drop(transition(draft, order, Status::Confirmed));
+        }
         Status::Canceled if seeded::expires_when_canceled() => drop(expire(draft, order)),
         Status::Paid => match shipping_put_off_until(draft, &order) {
             Some(due_at) => drop(draft.put(Order { due_at: Some(due_at), ..order })),

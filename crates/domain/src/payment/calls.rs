@@ -5,6 +5,7 @@ use crate::effect::row::PaymentCall;
 use crate::effect::rules as effect;
 use crate::kernel::version::Level;
 use crate::order::row::Order;
+use crate::payment::link::{LinkCall, Phase};
 use crate::payment::refunds::next_to_send;
 use crate::payment::row::Call;
 use crate::view::View;
@@ -14,6 +15,8 @@ use crate::view::View;
 pub const LAST_START_MS: i64 = 25_000;
 /// The delay before the first poll, after a provider reports that something is pending.
 const FIRST_POLL_MS: i64 = 5_000;
+/// The pause before a new link, for each one that has failed.
+const NEW_LINK_MS: i64 = 10_000;
 
 /// Updates the effect of each payment that this decision wrote, to match the call that it needs
 /// next.
@@ -29,10 +32,10 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
         let is_other = had != has || before.and_then(next_to_send) != next_to_send(now);
         let call_of = |wanted: Option<(Call, _)>| wanted.map(|(call, _)| call);
         if call_of(had) != call_of(has) || (is_other && draft.level() >= Level::SECOND) {
-            changed.push((now.payment_id(), has, now.pay_by));
+            changed.push((now.payment_id(), has, now.pay_by, pause_ms(draft, now)));
         }
     }
-    for (payment, wanted, pay_by) in changed {
+    for (payment, wanted, pay_by, wait_ms) in changed {
         let Some((call, provider)) = wanted else {
             effect::forget(draft, payment);
             continue;
@@ -45,7 +48,31 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
         // A lookup needs to know when the call that it investigates was started.
         let begun_at = if call == Call::Lookup { effect::begun_at(draft, payment) } else { None };
         let provider = provider.filter(|_| !is_level_1);
-        let wait_ms = if matches!(call, Call::Poll { .. }) { FIRST_POLL_MS } else { 0 };
         effect::call(draft, PaymentCall { payment, call, not_after, begun_at, provider }, wait_ms);
+    }
+}
+
+/// How long the next call of an order has to wait.
+fn pause_ms<V: View>(draft: &Draft<'_, V>, order: &Order) -> i64 {
+    let links = order.payment.extra.external.iter().flat_map(|it| &it.links);
+    let next = order.payment.next_call();
+    if let Some(Call::Link { link, call }) = next {
+        let phase =
+            order.payment.extra.external.as_ref().and_then(|it| it.link(link)).map(|it| it.phase);
+        if let (LinkCall::LastRead, Some(Phase::Closed(at))) = (call, phase) {
+            let end = at.plus(draft.after().settings().confirm_grace_ms);
+            return end.get().saturating_sub(draft.now().get());
+        }
+        if call == LinkCall::Open {
+            return links
+                .filter(|it| it.is_failed)
+                .map(|_| NEW_LINK_MS)
+                .fold(0, i64::saturating_add);
+        }
+    }
+    if matches!(next, Some(Call::Poll { .. } | Call::Link { call: LinkCall::Poll, .. })) {
+        FIRST_POLL_MS
+    } else {
+        0
     }
 }

@@ -7,6 +7,7 @@ use crate::draft::Draft;
 use crate::field;
 use crate::journal::event::PaymentEvent;
 use crate::kernel::actor::Actor;
+use crate::kernel::feature::Feature;
 use crate::kernel::id::UserId;
 use crate::kernel::value::Money;
 use crate::kernel::version::Level;
@@ -19,6 +20,10 @@ use crate::seeded::orders as seeded;
 use crate::view::View;
 
 impl Rule for PaymentSelect {
+    fn since(&self) -> Level {
+        if self.provider == Provider::External { Feature::OtherShop.level() } else { Level::FIRST }
+    }
+
     fn needs(&self) -> Needs {
         Needs::AnyUser
     }
@@ -59,6 +64,18 @@ fn select<V: View>(
     let PaymentSelect { provider, two_phase, ref reference, .. } = *command;
     field::require(provider.takes(order.total, order.currency), "/provider", "not_available")?;
     let payment = &mut order.payment;
+    let is_elsewhere = provider == Provider::External;
+    field::require(is_elsewhere == payment.extra.external.is_some(), "/provider", "not_available")?;
+    if let Some(external) = &mut payment.extra.external {
+        if external.ending.is_some() {
+            return Err(Refusal::PaymentInProgress);
+        }
+        if external.offered().is_none() {
+            external.asked_at.get_or_insert(draft.now());
+            external.is_asked = true;
+            external.open_next();
+        }
+    }
     if let Some((_, cause)) = payment.extra.refusals.iter().find(|(it, _)| *it == provider) {
         return Err(field::invalid("/provider", cause.as_str()));
     }

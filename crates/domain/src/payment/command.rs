@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::facts::{Charge, Unpayable};
+use super::link::{Counterpart, LinkCall};
 use super::row::Provider;
 use crate::kernel::id::{OrderId, RefundId, SaleId};
 use crate::kernel::value::{Millis, Revision, Sealed};
@@ -226,6 +227,22 @@ pub struct PaymentReview {
     pub reason: Sealed,
 }
 
+/// What the leader heard from the seller's other shop.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct LinkReport {
+    /// The link's order.
+    pub order: OrderId,
+    /// The link's number.
+    pub link: u32,
+    /// What that shop was asked.
+    pub call: LinkCall,
+    /// Its answer. A link that it refuses, or does not have, is closed.
+    pub seen: Counterpart,
+    /// Where the buyer pays, if the link was just made.
+    pub url: Option<Sealed>,
+}
+
+impl Versioned for LinkReport {}
 impl Versioned for PaymentReport {}
 impl Versioned for RefundRetry {}
 impl Versioned for PaymentReview {}

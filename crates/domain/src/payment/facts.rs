@@ -139,6 +139,10 @@ pub enum Review {
     RefundedAtProvider,
     /// A dispute was opened, or lost.
     Disputed,
+    /// It was paid in the other shop after its link had ended. This and the next are from level 4 on.
+    PaidLate,
+    /// The other shop has closed its order, which was paid.
+    ClosedElsewhere,
 }
 
 impl Review {
@@ -148,6 +152,8 @@ impl Review {
             Self::RefundFailed => "refund_failed",
             Self::RefundedAtProvider => "refunded_at_provider",
             Self::Disputed => "disputed",
+            Self::PaidLate => "paid_late",
+            Self::ClosedElsewhere => "closed_elsewhere",
         }
     }
 }

@@ -15,11 +15,15 @@
 
 pub mod calls;
 pub(crate) mod checkout;
+pub(crate) mod closing;
 pub mod command;
+pub(crate) mod elsewhere;
+pub(crate) mod external;
 pub mod facts;
 pub mod hold;
 pub mod incident;
 mod incident_rules;
+pub mod link;
 pub mod refunds;
 pub mod reminder;
 pub(crate) mod report;

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::facts::{Dispute, DisputeStatus, RefundEntry, RefundStatus, Review, Unpayable};
+use super::link::{External, LinkCall};
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::RefundId;
 use crate::kernel::value::{Currency, Millis, Revision, Sealed};
@@ -38,11 +39,13 @@ pub enum Provider {
     Toss,
     /// Stripe.
     Stripe,
+    /// The seller's other shop. From level 4 on.
+    External,
 }
 
 impl Provider {
     /// Every provider.
-    pub const ALL: [Self; 3] = [Self::Sandbox, Self::Toss, Self::Stripe];
+    pub const ALL: [Self; 4] = [Self::Sandbox, Self::Toss, Self::Stripe, Self::External];
 
     /// Its number in keys.
     pub const fn number(self) -> u8 {
@@ -50,6 +53,7 @@ impl Provider {
             Self::Sandbox => 0,
             Self::Toss => 1,
             Self::Stripe => 2,
+            Self::External => 3,
         }
     }
 
@@ -59,6 +63,7 @@ impl Provider {
             Self::Sandbox => "sandbox",
             Self::Toss => "toss",
             Self::Stripe => "stripe",
+            Self::External => "external",
         }
     }
 
@@ -71,7 +76,7 @@ impl Provider {
     /// Whether it takes payments of this amount in this currency.
     pub fn takes(self, amount: i64, currency: Currency) -> bool {
         let has_currency = match self {
-            Self::Sandbox => true,
+            Self::Sandbox | Self::External => true,
             Self::Toss => currency.as_str() == "KRW",
             // Stripe's minor units for these currencies differ from ISO 4217: it would charge a
             // hundred times as much, or a hundredth.
@@ -179,6 +184,8 @@ optional_fields! {
         pub difference: i64,
         /// When the money of a capture came, if staff said so.
         pub received: Vec<(u32, Millis)>,
+        /// Present if it is made in the other shop, and nowhere else.
+        pub external: Option<Box<External>>,
     }
 }
 
@@ -214,6 +221,13 @@ pub enum Call {
     Poll {
         /// The provider.
         provider: Provider,
+    },
+    /// Ask the other shop about a link. From level 4 on.
+    Link {
+        /// The link's number.
+        link: u32,
+        /// What it is asked.
+        call: LinkCall,
     },
 }
 
@@ -256,10 +270,10 @@ impl Call {
     /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
-            Self::Create => "create",
+            Self::Create | Self::Link { call: LinkCall::Open, .. } => "create",
             Self::Confirm { .. } => "confirm",
-            Self::Lookup | Self::Check { .. } | Self::Poll { .. } => "lookup",
-            Self::Void => "void",
+            Self::Void | Self::Link { call: LinkCall::Close | LinkCall::Flag, .. } => "void",
+            Self::Lookup | Self::Check { .. } | Self::Poll { .. } | Self::Link { .. } => "lookup",
             Self::Refund { .. } => "refund",
         }
     }
@@ -267,12 +281,18 @@ impl Call {
     /// Its kind.
     pub const fn kind(self) -> CallKind {
         match self {
-            Self::Create => CallKind::Create,
+            Self::Create | Self::Link { call: LinkCall::Open, .. } => CallKind::Create,
             Self::Confirm { .. } => CallKind::Confirm,
-            Self::Lookup => CallKind::Lookup,
-            Self::Void => CallKind::Void,
+            Self::Lookup | Self::Link { call: LinkCall::Read(_) | LinkCall::LastRead, .. } => {
+                CallKind::Lookup
+            }
+            Self::Void | Self::Link { call: LinkCall::Close | LinkCall::Flag, .. } => {
+                CallKind::Void
+            }
             Self::Refund { .. } => CallKind::Refund,
-            Self::Check { .. } | Self::Poll { .. } => CallKind::Check,
+            Self::Check { .. } | Self::Poll { .. } | Self::Link { call: LinkCall::Poll, .. } => {
+                CallKind::Check
+            }
         }
     }
 }
@@ -281,6 +301,9 @@ impl Payment {
     /// The next call to make to a provider. It is derived from the payment alone, so nothing that
     /// is owed can be forgotten.
     pub fn next_call(&self) -> Option<Call> {
+        if let Some(external) = &self.extra.external {
+            return external.next_call().map(|(link, call)| Call::Link { link, call });
+        }
         if let (PaymentStatus::Confirming, false) = (self.status, self.is_unknown) {
             return Some(Call::Confirm { attempt: self.attempt });
         }
@@ -312,6 +335,7 @@ impl Payment {
             Call::Void => self.to_void.as_ref().map(|method| method.provider),
             Call::Refund { capture } => self.capture(capture)?.provider,
             Call::Check { provider, .. } | Call::Poll { provider } => Some(provider),
+            Call::Link { .. } => Some(Provider::External),
         }
     }
 

@@ -81,7 +81,11 @@ impl Rule for PaymentLook {
         self.reason.as_ref().map_or(Ok(()), require_reason)?;
         let mut order = order::load(draft, self.order)?;
         let payment = &mut order.payment;
-        if draft.level() < Level::SECOND {
+        if let Some(external) = &mut payment.extra.external {
+            for link in external.links.iter_mut().filter(|it| it.seen.is_some()) {
+                link.news = Some(draft.stamp().revision);
+            }
+        } else if draft.level() < Level::SECOND {
             payment.has_news = payment.method.is_some();
         } else {
             let chosen = payment.method.iter().map(|method| method.provider);

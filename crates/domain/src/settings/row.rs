@@ -169,6 +169,12 @@ optional_fields! {
         /// Whether staff see the customers of orders without giving a reason.
         #[since(OrderListReveals)]
         pub show_customers: bool,
+        /// Whether new orders are paid in the seller's other shop.
+        #[since(OtherShop)]
+        pub is_checkout_external: bool,
+        /// Whether that shop may add tax to their totals.
+        #[since(OtherShop)]
+        pub adds_external_tax: bool,
     }
 }
 

@@ -24,6 +24,7 @@ mod mailings;
 mod mixed;
 mod model;
 mod order_archive;
+mod other_shop;
 mod payment_facts;
 mod payments;
 mod people;

@@ -347,3 +347,5 @@ problem-withdrawal_open-title = A withdrawal is open
 problem-withdrawal_open-detail = The buyer has withdrawn from this order. Accept or reject that first.
 problem-message_sent-title = Already sent
 problem-message_sent-detail = All mails of this message have left.
+problem-handled_elsewhere-title = Handled in the other shop
+problem-handled_elsewhere-detail = Only the shop where this order is paid can do that.

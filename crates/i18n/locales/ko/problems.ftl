@@ -344,3 +344,5 @@ problem-withdrawal_open-title = 청약 철회 대기 중
 problem-withdrawal_open-detail = 구매자가 청약을 철회했습니다. 먼저 승인하거나 거절하세요.
 problem-message_sent-title = 이미 발송됨
 problem-message_sent-detail = 이 메시지의 메일은 모두 발송되었습니다.
+problem-handled_elsewhere-title = 다른 쇼핑몰에서 처리
+problem-handled_elsewhere-detail = 이 주문을 결제하는 쇼핑몰에서만 처리할 수 있습니다.

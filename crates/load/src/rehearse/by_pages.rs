@@ -162,6 +162,7 @@ impl Way for ByPages {
         let data = |name: &str| attribute(&self.page.text, &format!("data-{name}"));
         let checkout = || {
             let form = CheckoutBody {
+                url: None,
                 client_key: data("client-key")?,
                 provider_order_id: data("order-id"),
                 client_secret: data("client-secret"),

@@ -109,7 +109,9 @@ fn finding(code: &'static str, advice: impl Into<String>) -> ChecklistFinding {
 
 fn payments(providers: &Providers, profile: &Profile) -> Vec<ChecklistFinding> {
     let mut found = Vec::new();
-    let has_provider = providers.offers(Provider::Toss) || providers.offers(Provider::Stripe);
+    let has_provider = [Provider::Toss, Provider::Stripe, Provider::External]
+        .into_iter()
+        .any(|it| providers.offers(it));
     if !has_provider && profile.payment_instructions.is_none() {
         let advice = "Buyers cannot pay: run `firstcome connection set stripe` or `toss` \
                       (docs/sell/payments.md), or say how to pay by transfer with \

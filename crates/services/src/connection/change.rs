@@ -65,7 +65,7 @@ impl Connections {
             row.as_ref().map(|it| (it.row.version, it.account_since)).unwrap_or_default();
         let (plain, left_behind) = if let Some(provider) = service.provider() {
             let before = row.map(|row| self.open(&row)).unwrap_or_default();
-            let keys = changed_keys(before, change, self.node.log_time())?;
+            let keys = changed_keys(provider, before, change, self.node.log_time())?;
             let may_differ = change.new_account == Some(true);
             let left_behind = self.test_keys(provider, &keys, since, may_differ).await?;
             (serde_json::to_vec(&keys), left_behind)
@@ -137,7 +137,8 @@ fn require_fields(service: Service, change: &ConnectionChange) -> Result<(), Inv
     let present = |is_sent: bool| is_sent.then_some("");
     for (pointer, belongs, value) in [
         ("/secret_key", !is_smtp, change.secret_key.as_ref().map(AsRef::as_ref)),
-        ("/client_key", !is_smtp, change.client_key.as_deref()),
+        ("/client_key", !is_smtp && service != Service::External, change.client_key.as_deref()),
+        ("/kind", service == Service::External, change.kind.as_deref()),
         ("/api_url", !is_smtp, change.api_url.as_deref()),
         ("/new_account", !is_smtp, present(change.new_account.is_some())),
         ("/webhook_secret", is_stripe, change.webhook_secret.as_ref().map(AsRef::as_ref)),
@@ -169,6 +170,7 @@ fn require_fields(service: Service, change: &ConnectionChange) -> Result<(), Inv
 }
 
 fn changed_keys(
+    provider: Provider,
     mut keys: ProviderKeys,
     change: &ConnectionChange,
     now: Millis,
@@ -177,7 +179,14 @@ fn changed_keys(
         Err(secret::SecretError::Empty) => Ok(String::new()),
         read => read.map(str::to_owned).map_err(|why| Invalid::new(pointer, &why)),
     };
-    if let Some(text) = &change.secret_key {
+    if provider == Provider::External {
+        // Another shop must not get the password of the old one, which has blanks.
+        if change.api_url.as_ref().is_some_and(|url| url.trim() != keys.url) {
+            keys.secret_key.clear();
+        }
+        set(&mut keys.secret_key, change.secret_key.as_ref().map(AsRef::as_ref));
+        set(&mut keys.kind, change.kind.as_deref());
+    } else if let Some(text) = &change.secret_key {
         keys.secret_key = key("/secret_key", text.as_ref())?;
     }
     if let Some(text) = &change.client_key {

@@ -248,6 +248,7 @@ impl Writer<'_> {
                 None => text!(l, "mailing-changed-fewer"),
             },
             Detail::Limit => text!(l, "mailing-changed-limit", count = sale?.per_customer_limit),
+            Detail::Tax => text!(l, "mailing-changed-tax"),
             Detail::PayWithin => text!(l, "mailing-changed-hold"),
             Detail::Closing => text!(l, "mailing-changed-closing"),
             Detail::Parcel => text!(l, "mailing-changed-parcel"),
@@ -360,6 +361,9 @@ impl Writer<'_> {
             let may_have_sent = is_unpaid && self.shop.has_asked_for_transfer(order);
             let is_taken = has(order, |it| it.is_called_off);
             let main = match payment.status {
+                _ if order.is_external() && (!is_taken || !order.status.is_terminal()) => {
+                    text!(l, "elsewhere-called-off", order = name)
+                }
                 _ if !is_taken && order.is_handed_over() => {
                     text!(l, "mailing-order-handed-over", order = name)
                 }

@@ -89,7 +89,8 @@ impl Storefront {
 
     /// Whether the buyer of an order was shown how to pay by transfer, or may have been.
     pub(super) const fn has_asked_for_transfer(&self, order: &Order) -> bool {
-        order.extra.is_transfer_asked || (self.payment_instructions.is_some() && order.total > 0)
+        order.extra.is_transfer_asked
+            || (self.payment_instructions.is_some() && order.total > 0 && !order.is_external())
     }
 
     pub(super) fn logo_url(&self) -> Option<String> {

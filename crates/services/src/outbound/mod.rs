@@ -92,6 +92,15 @@ impl WebUrl {
         self.text.ends_with(&self.authority)
     }
 
+    pub(crate) fn host(&self) -> &str {
+        &self.host
+    }
+
+    /// With the query.
+    pub(crate) fn path(&self) -> &str {
+        &self.path
+    }
+
     /// Another path on the same server.
     pub(crate) fn with_path(&self, path: &str) -> Self {
         Self { path: path.to_owned(), ..self.clone() }

@@ -11,11 +11,16 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::Providers;
-use super::gateway::Gateway;
+use super::external::OtherShop;
+use super::external::driver::{Goods, KEY_REFUSED};
+use super::gateway::{CallError, Gateway};
+use super::options::ExternalOptions;
 use super::options::{PaymentSetupError, ProviderUrl};
 use super::stripe::Stripe;
 use super::toss::Toss;
 use crate::outbound::check::{Invalid, TestFailure};
+use firstcome_api_types::checkout_test::CheckoutFinding;
+use firstcome_domain::value::Currency;
 
 /// How long the previous webhook secret is still accepted: for as long as Stripe retries an event.
 const FORMER_SECRET_MS: i64 = 3 * 24 * 3_600_000;
@@ -32,6 +37,8 @@ pub(crate) struct ProviderKeys {
     /// Empty for `payments.*.url`.
     pub(crate) url: String,
     pub(crate) webhook_secret: String,
+    /// For the other shop: its driver.
+    pub(crate) kind: String,
     /// Earlier webhook secrets, each after the time at which it ends.
     former_webhook_secrets: Vec<(Millis, String)>,
 }
@@ -51,10 +58,55 @@ impl ProviderKeys {
 #[derive(Clone)]
 pub(crate) struct Account {
     pub(super) gateway: Arc<dyn Gateway>,
+    /// For the other shop: its driver and its address.
     pub(crate) client_key: String,
+    pub(super) other_shop: Option<Arc<OtherShop>>,
+}
+
+impl Account {
+    pub(super) fn of_other_shop(
+        options: &ExternalOptions,
+        secret: &str,
+    ) -> Result<Self, PaymentSetupError> {
+        let shop = Arc::new(OtherShop::new(options, secret)?);
+        Ok(Self {
+            gateway: shop.clone(),
+            client_key: format!("{} {}", options.kind, options.url),
+            other_shop: Some(shop),
+        })
+    }
 }
 
 impl Providers {
+    /// What would keep buyers from paying for these goods in the other shop.
+    pub async fn test_checkout(
+        &self,
+        currency: Currency,
+        goods: &[Goods],
+    ) -> Result<Vec<CheckoutFinding>, TestFailure> {
+        let link = self.link(Provider::External);
+        let detail = "No other shop is set: run `firstcome connection set external`.".to_owned();
+        let shop = link
+            .account()
+            .and_then(|it| it.other_shop)
+            .ok_or(TestFailure { code: "not_configured", detail })?;
+        let (named, nameless): (Vec<_>, Vec<_>) =
+            goods.iter().cloned().partition(|it| !it.0.is_empty());
+        let mut found =
+            match shop.test(&link.limiter.permit(CallKind::Lookup), Some((currency, &named))).await
+            {
+                Err(error) if error.code == KEY_REFUSED => {
+                    vec![CheckoutFinding::of("key_refused", None)]
+                }
+                tested => tested.map_err(|CallError { code, .. }| TestFailure {
+                    code,
+                    detail: format!("The other shop gave no usable answer ({code})."),
+                })?,
+            };
+        found.extend(nameless.first().map(|_| CheckoutFinding::of("missing", Some(""))));
+        Ok(found)
+    }
+
     /// Checks keys for the usual mix-ups.
     pub(crate) fn account_of(
         &self,
@@ -62,6 +114,15 @@ impl Providers {
         keys: &ProviderKeys,
     ) -> Result<Account, Invalid> {
         let ProviderKeys { secret_key, client_key, url, webhook_secret, .. } = keys;
+        if provider == Provider::External {
+            let kind = match keys.kind.as_str() {
+                "" => return Err(Invalid::required("/kind")),
+                kind => kind.parse().map_err(|why| Invalid::new("/kind", &why))?,
+            };
+            let options =
+                ExternalOptions { kind, url: url.clone(), ..self.options.external.clone() };
+            return Account::of_other_shop(&options, secret_key).map_err(invalid);
+        }
         for (pointer, key) in [("/secret_key", secret_key), ("/client_key", client_key)] {
             if key.is_empty() {
                 return Err(Invalid::required(pointer));
@@ -82,7 +143,7 @@ impl Providers {
         } else {
             Arc::new(Toss::of(&url, secret_key, client_key).map_err(invalid)?)
         };
-        Ok(Account { gateway, client_key: client_key.clone() })
+        Ok(Account { gateway, client_key: client_key.clone(), other_shop: None })
     }
 
     /// Asks the provider for a payment, or for none. Returns whether it has the payment.
@@ -116,6 +177,7 @@ fn invalid(error: PaymentSetupError) -> Invalid {
         other => ("", other.to_string()),
     };
     let pointer = match key.rsplit('.').next() {
+        Some("url") => "/api_url",
         Some("client_key") => "/client_key",
         Some("webhook_secret_file") => "/webhook_secret",
         _ => "/secret_key",

@@ -43,7 +43,7 @@ pub(super) fn read_secrets(
     Ok(secrets)
 }
 
-fn read(key: &'static str, path: &str) -> Result<Zeroizing<String>, PaymentSetupError> {
+pub(super) fn read(key: &'static str, path: &str) -> Result<Zeroizing<String>, PaymentSetupError> {
     read_secret_file(Path::new(path)).map_err(|source| PaymentSetupError::File { key, source })
 }
 

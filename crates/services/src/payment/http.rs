@@ -17,6 +17,7 @@ use super::limiter::Permit;
 use super::options::{PaymentSetupError, ProviderUrl};
 use crate::outbound::breaker::wait_ms;
 use crate::outbound::{self, ConnectError, Connection, WebUrl};
+use crate::webhook::WebhookSender;
 
 /// The timeout from name resolution to the end of the TLS handshake.
 const CONNECT_TIME: Duration = Duration::from_secs(3);
@@ -35,6 +36,8 @@ pub(super) struct HttpClient {
     tls: Option<TlsConnector>,
     /// Sent with every request.
     headers: HeaderMap,
+    /// Which addresses it may reach; `None` for any.
+    policy: Option<WebhookSender>,
     pub(super) notes: Notes,
 }
 
@@ -45,6 +48,7 @@ pub(super) struct Outgoing<'a> {
     method: Method,
     path: &'a str,
     key: Option<&'a str>,
+    headers: Option<HeaderMap>,
     content: Content,
     is_wanted: Option<&'a (dyn Fn() -> bool + Sync)>,
 }
@@ -56,13 +60,30 @@ impl<'a> Outgoing<'a> {
             method: Method::GET,
             path,
             key: None,
+            headers: None,
             content: Content::Nothing,
             is_wanted: None,
         }
     }
 
     pub(super) const fn post(endpoint: &'static str, path: &'a str, content: Content) -> Self {
-        Self { endpoint, method: Method::POST, path, key: None, content, is_wanted: None }
+        Self {
+            endpoint,
+            method: Method::POST,
+            path,
+            key: None,
+            headers: None,
+            content,
+            is_wanted: None,
+        }
+    }
+
+    pub(super) fn by(self, method: Method) -> Self {
+        Self { method, ..self }
+    }
+
+    pub(super) fn with(self, headers: HeaderMap) -> Self {
+        Self { headers: Some(headers), ..self }
     }
 
     /// Adds an idempotency key, so that the provider acts on the request once however often it is
@@ -141,16 +162,22 @@ where
 
 impl HttpClient {
     /// A client that sends these headers with every request.
-    pub(super) fn new(
-        url: &ProviderUrl,
-        mut headers: HeaderMap,
-    ) -> Result<Self, PaymentSetupError> {
+    pub(super) fn new(url: &ProviderUrl, headers: HeaderMap) -> Result<Self, PaymentSetupError> {
+        Self::at(&url.0, headers)
+    }
+
+    /// Reaches only the addresses that webhooks may have.
+    pub(super) fn within(self, policy: WebhookSender) -> Self {
+        Self { policy: Some(policy), ..self }
+    }
+
+    pub(super) fn at(url: &WebUrl, mut headers: HeaderMap) -> Result<Self, PaymentSetupError> {
         headers.values_mut().for_each(|value| value.set_sensitive(true));
         let tls = outbound::tls();
-        if url.0.is_encrypted && tls.is_none() {
+        if url.is_encrypted && tls.is_none() {
             return Err(PaymentSetupError::NoAuthorities);
         }
-        Ok(Self { url: url.0.clone(), tls, headers, notes: Notes::default() })
+        Ok(Self { url: url.clone(), tls, headers, policy: None, notes: Notes::default() })
     }
 
     /// Sends a request when it is its turn. A 429 is an error, and slows its endpoint down.
@@ -166,8 +193,8 @@ impl HttpClient {
         if is_wanted.is_some_and(|is_wanted| !is_wanted()) {
             return Err(CallError { code: "hold_ending", kind: Failure::Busy(None) });
         }
-        // The operator configured the address, so any address is allowed.
-        let connecting = Connection::open(&url, self.tls.as_ref(), |_| true);
+        let allowed = |address| self.policy.as_ref().is_none_or(|it| it.allows(&url, address));
+        let connecting = Connection::open(&url, self.tls.as_ref(), allowed);
         let connected = tokio::time::timeout(CONNECT_TIME, connecting).await;
         let connected = connected.map_err(|_| not_sent("connect_timeout"))?;
         let mut connection = connected.map_err(|error| match error {
@@ -192,7 +219,7 @@ impl HttpClient {
             return Err(CallError { code: "busy", kind: Failure::Busy(reply.retry_after) });
         }
         match reply.status.as_u16() {
-            200 => {
+            200 | 201 => {
                 self.notes.worked(KEY);
                 self.notes.worked(endpoint);
             }
@@ -212,10 +239,10 @@ impl HttpClient {
     }
 
     fn request(&self, outgoing: Outgoing<'_>) -> Result<Request<Full<Bytes>>, http::Error> {
-        let Outgoing { method, key, content, .. } = outgoing;
+        let Outgoing { method, key, headers, content, .. } = outgoing;
         let mut request =
             Request::builder().method(method).header(header::ACCEPT, "application/json");
-        for (name, value) in &self.headers {
+        for (name, value) in self.headers.iter().chain(headers.iter().flatten()) {
             request = request.header(name, value);
         }
         if let Some(key) = key {

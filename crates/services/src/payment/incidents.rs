@@ -23,6 +23,11 @@ pub(super) const THIN_SIGNATURE: &str = "thin_signature";
 pub(super) const EVENT: &str = "event";
 pub(super) const REPLY: &str = "reply";
 pub(super) const STATUS: &str = "status";
+/// These are about the other shop.
+pub(super) const REACH: &str = "reach";
+pub(super) const SKU: &str = "sku";
+pub(super) const TOTAL: &str = "total";
+pub(super) const REFUSAL: &str = "refusal";
 
 const PERIOD: Duration = Duration::from_secs(1);
 /// How often an ongoing failure is recorded again.
@@ -48,7 +53,12 @@ impl Notes {
 pub(super) fn current(rows: &ReadView, now: Millis) -> Vec<(Millis, IncidentReport)> {
     let mut all = rows.get::<Incidents>(()).map(|all| all.0.clone()).unwrap_or_default();
     all.retain(|(at, it)| {
-        now < at.plus(if matches!(&*it.subject, EVENT | STATUS) { HOUR_MS } else { 24 * HOUR_MS })
+        now < at.plus(match &*it.subject {
+            // They are repeated for as long as a buyer waits.
+            SKU | TOTAL | REFUSAL => HOUR_MS / 12,
+            EVENT | STATUS => HOUR_MS,
+            _ => 24 * HOUR_MS,
+        })
     });
     all
 }
@@ -103,6 +113,14 @@ pub(super) fn sentence(IncidentReport { provider, subject, code }: &IncidentRepo
         SIGNATURE | THIN_SIGNATURE => format!(
             "the signatures of {name}'s webhooks ({code}) do not match its connection or payments.{name}.webhook_secret_file"
         ),
+        REACH => format!("the other shop does not answer ({code})"),
+        SKU => format!(
+            "the other shop has no product, or several, for a SKU ({code}): run `firstcome sale test-checkout`"
+        ),
+        TOTAL => format!(
+            "the other shop has another total, in minor units ({code}): compare its tax rates and currency"
+        ),
+        REFUSAL => format!("the other shop refuses a request ({code})"),
         EVENT => format!("{name} sent a webhook event that cannot be read ({code})"),
         REPLY => format!("{name} sent a reply that cannot be read ({code})"),
         STATUS => format!("{name} answered with an unknown status or code ({code})"),

@@ -7,6 +7,7 @@
 //! node or by another one, is the same call to the provider.
 //!
 //! - `gateway`: the one trait that `stripe`, `toss` and the `sandbox` implement
+//! - `external`: the seller's other shop
 //! - `options`, `credentials`: what the settings say, and the keys that they name
 //! - `connection`: keys that the cluster stores instead
 //! - `limiter`, `http`: rate limits, and the HTTP client
@@ -19,6 +20,7 @@ pub mod alarms;
 mod callback;
 pub(crate) mod connection;
 mod credentials;
+mod external;
 mod gateway;
 mod http;
 mod incidents;
@@ -46,12 +48,14 @@ use tokio::time::Instant;
 
 pub use self::callback::{Callback, CallbackError, Claim};
 use self::connection::Account;
+use self::external::OtherShop;
+pub use self::external::driver::Goods;
 pub use self::gateway::description;
 use self::gateway::{CallError, Checkout, Failure, Gateway};
 use self::limiter::Limiter;
 pub use self::options::{
-    InvalidUrl, PaymentOptions, PaymentSetupError, ProviderLimits, ProviderUrl, StripeOptions,
-    TossOptions,
+    ExternalKind, ExternalOptions, InvalidKind, InvalidUrl, PaymentOptions, PaymentSetupError,
+    ProviderLimits, ProviderUrl, StripeOptions, TossOptions,
 };
 pub use self::reconciler::Reconciler;
 use self::sandbox::Sandbox;
@@ -87,7 +91,11 @@ struct Channel {
 
 impl Channel {
     fn new(gateway: Option<impl Gateway + 'static>, client_key: &str, limiter: Limiter) -> Self {
-        let account = |it| Account { gateway: Arc::new(it), client_key: client_key.to_owned() };
+        let account = |it| Account {
+            gateway: Arc::new(it),
+            client_key: client_key.to_owned(),
+            other_shop: None,
+        };
         let (configured, stored) = (gateway.map(account), RwLock::default());
         let channel = Self { configured, stored, limiter, breakers: Default::default() };
         for kind in [CallKind::Create, CallKind::Confirm] {
@@ -137,7 +145,13 @@ impl Providers {
         let (toss, stripe) = (&options.toss, &options.stripe);
         let toss = (!toss.secret_file.is_empty()).then(|| Toss::new(toss)).transpose()?;
         let stripe = (!stripe.secret_file.is_empty()).then(|| Stripe::new(stripe)).transpose()?;
-        Ok(Self::of(options, toss, stripe))
+        let (mut all, external) = (Self::of(options, toss, stripe), &options.external);
+        if !external.secret_file.is_empty() {
+            let secret = credentials::read("payments.external.secret_file", &external.secret_file)?;
+            all.links[usize::from(Provider::External.number())].configured =
+                Some(Account::of_other_shop(external, &secret)?);
+        }
+        Ok(all)
     }
 
     fn of(options: &PaymentOptions, toss: Option<Toss>, stripe: Option<Stripe>) -> Self {
@@ -145,7 +159,9 @@ impl Providers {
         let toss = Channel::new(toss, &options.toss.client_key, limiter);
         let limiter = Limiter::new(options.stripe.limits, stripe::RESPONSE_TIMEOUT);
         let stripe = Channel::new(stripe, &options.stripe.client_key, limiter);
-        Self { options: options.clone(), links: [Channel::sandbox(), toss, stripe] }
+        let limiter = Limiter::new(options.external.limits, external::RESPONSE_TIMEOUT);
+        let external = Channel::new(None::<OtherShop>, "", limiter);
+        Self { options: options.clone(), links: [Channel::sandbox(), toss, stripe, external] }
     }
 
     /// Uses the cluster's connection from now on, or none. Failures with the old keys no longer count.

@@ -5,6 +5,8 @@ use std::str::FromStr;
 
 use firstcome_secrets::keys::KeyError;
 
+use ipnet::IpNet;
+
 use crate::outbound::WebUrl;
 
 /// The payment providers that a node can ask.
@@ -16,6 +18,8 @@ pub struct PaymentOptions {
     pub toss: TossOptions,
     /// Stripe.
     pub stripe: StripeOptions,
+    /// The seller's other shop.
+    pub external: ExternalOptions,
 }
 
 /// Toss Payments. Buyers can pay with it once there is a secret key.
@@ -46,6 +50,60 @@ pub struct StripeOptions {
     pub limits: ProviderLimits,
 }
 
+/// The other shop: `payments.external.*`. Buyers can pay there once there is a secret.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ExternalOptions {
+    /// Which driver talks to it.
+    pub kind: ExternalKind,
+    /// The shop's own address, or that of the bridge.
+    pub url: String,
+    /// Holds `USER:APPLICATION PASSWORD`, or the bridge's `whsec_` secret.
+    pub secret_file: String,
+    /// How fast it is called.
+    pub limits: ProviderLimits,
+    /// `webhooks.private_networks`
+    pub private_networks: Vec<IpNet>,
+}
+
+impl Default for ExternalOptions {
+    fn default() -> Self {
+        let limits = ProviderLimits { concurrency: 4, rate: 2, total_rate: 0 };
+        let (url, secret_file, private_networks) = Default::default();
+        Self { kind: ExternalKind::WooCommerce, url, secret_file, limits, private_networks }
+    }
+}
+
+/// What is at the other end.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ExternalKind {
+    /// The shop's REST API.
+    WooCommerce,
+    /// A program that answers our signed requests.
+    Bridge,
+}
+
+/// Text that is not an [`ExternalKind`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("use woocommerce or bridge")]
+pub struct InvalidKind;
+
+impl FromStr for ExternalKind {
+    type Err = InvalidKind;
+
+    fn from_str(text: &str) -> Result<Self, InvalidKind> {
+        [Self::WooCommerce, Self::Bridge]
+            .into_iter()
+            .find(|it| it.to_string() == text)
+            .ok_or(InvalidKind)
+    }
+}
+
+impl fmt::Display for ExternalKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if *self == Self::Bridge { "bridge" } else { "woocommerce" })
+    }
+}
+
 /// How fast a provider is called, at most. A 429 lowers the rate for a while.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ProviderLimits {
@@ -68,6 +126,7 @@ impl Default for PaymentOptions {
     fn default() -> Self {
         Self {
             sandbox: true,
+            external: ExternalOptions::default(),
             toss: TossOptions {
                 secret_file: String::new(),
                 client_key: String::new(),
@@ -89,6 +148,10 @@ impl PaymentOptions {
     /// Which setting is wrong or has no effect with the others, and what it needs.
     pub fn contradiction(&self) -> Option<(&'static str, String)> {
         let (toss, stripe) = (&self.toss, &self.stripe);
+        if self.external.url.is_empty() != self.external.secret_file.is_empty() {
+            let what = "it needs payments.external.secret_file, and that needs it".to_owned();
+            return Some(("payments.external.url", what));
+        }
         let needs = [
             ("payments.toss.client_key", &toss.client_key, "toss", &toss.secret_file),
             ("payments.stripe.client_key", &stripe.client_key, "stripe", &stripe.secret_file),

@@ -4,6 +4,7 @@
 //! each secret that is valid. What the server sends back does not matter, apart from the status.
 //! When and what is sent is up to [`worker`].
 
+pub(crate) mod signing;
 mod worker;
 
 use std::net::IpAddr;
@@ -21,12 +22,10 @@ use firstcome_domain::journal::Journal;
 use firstcome_domain::value::{Millis, WEBHOOKS_MAX};
 use firstcome_domain::webhook::{Delivery, Webhook, WebhookProgress};
 use firstcome_domain::{View, WebhookId};
-use firstcome_secrets::keys::{Keys, mac};
+use firstcome_secrets::keys::Keys;
 use firstcome_secrets::seal::{WEBHOOK_SECRET_BYTES, open_webhook_secret};
-use firstcome_secrets::token::access;
 use firstcome_storage::query::ReadView;
-use hmac::Mac as _;
-use http::header::{self, HeaderName, HeaderValue};
+use http::header::{self, HeaderValue};
 use http::{Method, Request, StatusCode};
 use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::body::Incoming;
@@ -38,6 +37,7 @@ use prometheus_client::registry::Registry;
 use tokio::time::Instant;
 use tokio_rustls::TlsConnector;
 
+use self::signing::SECRET_PREFIX;
 pub use self::worker::WebhookWorker;
 use crate::outbound::{self, ConnectError, Connection, WebUrl, is_public, retry_after};
 
@@ -48,13 +48,6 @@ pub const TIME_MAX: Duration = Duration::from_secs(15);
 const REPLY_BYTES_MAX: usize = 16 << 10;
 /// The timeout for reading that body.
 const REPLY_TIME_MAX: Duration = Duration::from_secs(1);
-
-const ID: HeaderName = HeaderName::from_static("webhook-id");
-const TIMESTAMP: HeaderName = HeaderName::from_static("webhook-timestamp");
-const SIGNATURE: HeaderName = HeaderName::from_static("webhook-signature");
-
-/// How the secrets of webhooks begin.
-const SECRET_PREFIX: &str = "whsec_";
 
 /// What sends events from this node, to addresses that it may reach.
 #[derive(Default)]
@@ -141,7 +134,7 @@ impl WebhookSender {
     }
 
     /// Whether an endpoint may be at this address. Without encryption, only in a private network.
-    fn allows(&self, url: &WebUrl, address: IpAddr) -> bool {
+    pub(crate) fn allows(&self, url: &WebUrl, address: IpAddr) -> bool {
         let address = address.to_canonical();
         self.private.iter().any(|network| network.contains(&address))
             || (url.is_encrypted && is_public(address))
@@ -238,27 +231,13 @@ pub fn secret_text(secret: &[u8; WEBHOOK_SECRET_BYTES]) -> String {
 }
 
 fn request(endpoint: &Endpoint, message: &Message) -> Request<Full<Bytes>> {
-    let (id, timestamp) = (message.id.to_string(), access::now().to_string());
-    let signatures = endpoint.secrets.iter();
-    let signatures = signatures.map(|secret| signature(secret, &id, &timestamp, &message.body));
-    let signatures = signatures.collect::<Vec<_>>().join(" ");
     let mut request = Request::new(Full::new(message.body.clone()));
     *request.method_mut() = Method::POST;
     let headers = request.headers_mut();
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
-    for (name, value) in [(ID, id), (TIMESTAMP, timestamp), (SIGNATURE, signatures)] {
-        // Letters, digits and base64 are always valid.
-        headers.extend(HeaderValue::try_from(value).ok().map(|value| (name, value)));
-    }
+    let secrets = endpoint.secrets.iter().map(<[u8; WEBHOOK_SECRET_BYTES]>::as_slice);
+    headers.extend(signing::headers(secrets, message.id.to_string(), &message.body));
     request
-}
-
-fn signature(secret: &[u8], id: &str, timestamp: &str, body: &[u8]) -> String {
-    let mut mac = mac(secret);
-    for part in [id.as_bytes(), b".", timestamp.as_bytes(), b".", body] {
-        mac.update(part);
-    }
-    format!("v1,{}", STANDARD.encode(mac.finalize().into_bytes()))
 }
 
 /// Reads a short body to its end; returns whether it was short.
@@ -298,7 +277,7 @@ mod tests {
     fn signatures_are_those_of_standard_webhooks() {
         let secret = STANDARD.decode("MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw").unwrap();
         let body = br#"{"test": 2432232314}"#;
-        let made = signature(&secret, "msg_p5jXN8AQM9LWM0D4loKWxJek", "1614265330", body);
+        let made = signing::signature(&secret, "msg_p5jXN8AQM9LWM0D4loKWxJek", "1614265330", body);
         assert_eq!(made, "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=");
     }
 }

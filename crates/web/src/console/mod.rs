@@ -12,6 +12,7 @@ mod audit;
 mod call_off;
 mod catalogue;
 mod checklist;
+mod checkout_test;
 mod choices;
 mod cluster;
 mod confirmation;
@@ -87,6 +88,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (true, ["sales"]) => new_sale::submit(v).await,
         (false, ["sales", id]) => sale::show(v, id).await,
         (false, ["sales", id, "entries"]) => entries::list(v, id).await,
+        (true, ["sales", id, "checkout-tests"]) => checkout_test::show(v, id).await,
         (false, ["sales", id, "totals"]) => totals::show(v, id).await,
         (true, ["sales", id, "access-codes"]) => access_codes::submit(v, id).await,
         (_, [kind @ ("sales" | "products"), id, "messages"]) => {

@@ -3,7 +3,7 @@
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::audit::OrderRevealBody;
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::words::{OrderConcern, OrderStatus};
+use firstcome_api_types::words::{LinkState, OrderConcern, OrderStatus};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
@@ -51,6 +51,10 @@ pub(super) async fn show(
         @if order.test { p.waiting { (text!(v, "console-order-test")) } }
         @if order.status_assumed { p.waiting { (text!(v, "console-order-assumed-note")) } }
         @if order.address_required { p.waiting { (text!(v, "console-order-address-required")) } }
+        @if let Some(it) = &order.payment.external {
+            @let (shop, number) = (it.shop.as_deref().unwrap_or_default(), it.number.as_deref().unwrap_or("–"));
+            p { (text!(v, "console-elsewhere", shop = shop, number = number, state = word(v, format!("link-{}", it.state)))) }
+        }
         (attention::notices(v, &order))
         (notice)
         div.steps {
@@ -98,7 +102,18 @@ fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Mar
     let has_parcel = has_parcel(order);
     let was_shipped =
         order.lines.iter().any(|line| !line.no_shipping) || order.tracking_no.is_some();
+    let external = order.payment.external.as_ref();
     let steps: &[&str] = match order.status {
+        OrderStatus::PaymentPending if order.external => &["extensions", "cancellations"],
+        OrderStatus::Paid if external.is_some_and(|it| it.state == LinkState::Closed) => {
+            &["cancellations"]
+        }
+        OrderStatus::Canceled
+            if order.paid_at.is_none() && external.is_some_and(|it| it.paid_late) =>
+        {
+            &["reinstatements"]
+        }
+        _ if order.external && order.status != OrderStatus::Expired => &[],
         OrderStatus::PaymentPending if order.address_required => &["extensions", "cancellations"],
         OrderStatus::PaymentPending => &["settlements", "extensions", "cancellations"],
         OrderStatus::Paid if order.attention.contains(&OrderConcern::Withdrawal) => {
@@ -119,8 +134,10 @@ fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Mar
     let may_get_transfer = order.transfer_asked
         || v.shop.details.payment_instructions.is_some()
         || order.paid_at.is_none();
-    let takes_late_money =
-        may_get_transfer && order.status != OrderStatus::PaymentPending && order.total.amount > 0;
+    let takes_late_money = !order.external
+        && may_get_transfer
+        && order.status != OrderStatus::PaymentPending
+        && order.total.amount > 0;
     let button = |step: &str| {
         let restock = (step == "cancellations").then_some("true");
         let values = json!({ "tracking_no": order.tracking_no, "carrier": order.carrier, "restock": restock, "currency": order.total.currency });
@@ -130,9 +147,9 @@ fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Mar
     html! {
         @for step in steps { (button(step)) }
         (return_receipt::button(v, order))
-        (refund::button(v, order))
+        @if !order.external { (refund::button(v, order)) }
         @if takes_late_money { (button("settlements/late")) }
-        @if has_parcel && matches!(order.status, OrderStatus::PaymentPending | OrderStatus::Paid) {
+        @if has_parcel && (order.status == OrderStatus::PaymentPending || (order.status == OrderStatus::Paid && !order.external)) {
             (order_address::button(v, order, address))
         }
     }

@@ -61,7 +61,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         sample["nodes"] = json!(traffic::of(v, cluster).await);
     }
     let steps = steps(v, &sale, product.as_ref()).await;
-    let totals = totals::section(v, &sale).await;
+    let totals = html! { (totals::section(v, &sale).await) (super::checkout_test::button(v, &sale.id).await) };
     let lines = waitlist::section(v, &sale).await;
     let body = html! {
         section data-live {

@@ -165,6 +165,7 @@ fn new_price_page(v: &Visit, quantity: u32, shown: &MoneyBody, subtotal: &MoneyB
                 (access_code::kept(v))
                 button.big data-buy { (text!(v, "buy-for", total = money(v, subtotal))) }
             }
+            @if v.shop.details.plus_tax { p.hint { (text!(v, "elsewhere-plus-tax")) } }
             @if !no_shipping && !v.shop.details.shipping.is_empty() {
                 p.hint { (text!(v, "costs-plus-shipping")) }
             }

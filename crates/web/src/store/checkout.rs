@@ -59,6 +59,9 @@ pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> M
             }
         }
     };
+    if order.external {
+        return html! { div.steps { (button("external", "", &text!(v, "elsewhere-pay"))) } };
+    }
     let buttons = html! {
         @if offers("toss") { (button("toss", "", &word(v, "toss"))) }
         @if offers("stripe") { (button("stripe", "", &word(v, "stripe"))) }
@@ -107,6 +110,9 @@ pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
     if is_payable && v.query_param("changed").is_some() {
         return html! { p.refused role="alert" { (text!(v, "checkout-total-changed")) } };
     }
+    if is_payable && v.query_param("notice").as_deref() == Some("no_link") {
+        return html! { p.refused role="alert" { (text!(v, "elsewhere-no-link")) } };
+    }
     let sent_back = v.query_param("code").filter(|_| is_payable);
     let declined = order.payment.decline_code.as_ref();
     let declined = declined.filter(|_| is_payable || order.status == OrderStatus::PaymentFailed);
@@ -143,6 +149,12 @@ pub(super) async fn choose(v: &Visit, id: &str) -> Result<Page, PageError> {
             return Ok(Page::Redirect(format!("/orders/{id}")));
         }
         Err(error) if has_moved_on(&error) => return Ok(Page::Redirect(url::order(id))),
+        Err(error)
+            if v.form_value("provider") == "external"
+                && error.code() == Some(Code::ProviderUnavailable) =>
+        {
+            return Ok(Page::Redirect(format!("/orders/{id}?notice=no_link")));
+        }
         chosen => chosen?,
     };
     if v.form_value("provider") == "sandbox" {
@@ -169,6 +181,20 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = v.send(op::get_order(id)).await?;
     let payment = v.send(op::get_payment(&order.payment.id)).await?;
     let back = format!("/orders/{id}");
+    if let Some(link) = payment.checkout.as_ref().and_then(|it| it.url.as_ref()) {
+        let shop = payment.external.as_ref().and_then(|it| it.shop.as_deref()).unwrap_or_default();
+        let body = html! {
+            div.narrow {
+                h1 { (money(v, payment.external.as_ref().and_then(|it| it.total.as_ref()).unwrap_or(&order.total))) }
+                p.won { (time_to_pay(v, &order)) }
+                p { a.button.big href=(link) rel="noreferrer" { (text!(v, "elsewhere-link", shop = shop)) } }
+                p.hint { (text!(v, "elsewhere-link-hint")) }
+                (summary::table(v, &order))
+                p { a href=(back) { (text!(v, "checkout-back-to-order")) } }
+            }
+        };
+        return Ok(Page::private(word(v, "payment"), body));
+    }
     let (checkout, script, policy) = match (payment.checkout, &payment.provider) {
         (Some(checkout), Some(PaymentProvider::Toss)) => (checkout, TOSS_SCRIPT, TOSS_POLICY),
         (Some(checkout), Some(PaymentProvider::Stripe)) if checkout.client_secret.is_some() => {

@@ -138,6 +138,7 @@ fn costs(v: &Visit, subtotal: &MoneyBody, country: Option<&str>) -> Markup {
             }
         }
         div.sum { strong { (text!(v, "wishlist-total", total = money(v, &total))) } }
+        @if v.shop.details.plus_tax { p.hint { (text!(v, "elsewhere-plus-tax")) } }
     }
 }
 

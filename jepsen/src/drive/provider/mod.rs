@@ -1,6 +1,7 @@
 //! A mock payment provider with the API of Toss Payments. A fifth of its answers is late, an error
 //! or none at all, until it is healed.
 
+pub mod other_shop;
 mod toss;
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};

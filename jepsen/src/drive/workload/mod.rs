@@ -7,6 +7,7 @@
 mod accounts;
 mod call_off;
 mod clicks;
+mod clock;
 mod conservation;
 mod customers;
 mod deadline;
@@ -15,6 +16,7 @@ mod flash_sale;
 mod in_flight;
 mod order_set;
 mod orders_once;
+mod other_shop;
 mod payments;
 mod register;
 mod sale_workload;
@@ -41,6 +43,7 @@ use self::draws::Draws;
 use self::flash_sale::FlashSale;
 use self::order_set::OrderSet;
 use self::orders_once::OrdersOnce;
+use self::other_shop::OtherShop;
 use self::payments::Payments;
 use self::register::Register;
 use self::sale_workload::SaleDriver;
@@ -98,6 +101,8 @@ pub enum Kind {
     CallOff,
     /// Withdraw from an order while it is paid for or shipped.
     Withdrawal,
+    /// Pay in another shop, which answers late, twice or never.
+    OtherShop,
     /// Buy at a modest rate, after a quiet phase and a burst; for the faults of distant hosts.
     Clicks,
     /// A whole drop through the pages of the storefront.
@@ -123,6 +128,7 @@ impl Kind {
             Self::Draw => "draw",
             Self::CallOff => "call_off",
             Self::Withdrawal => "withdrawal",
+            Self::OtherShop => "other_shop",
             Self::Clicks => "clicks",
             Self::Pages => "pages",
         }
@@ -170,6 +176,7 @@ impl Kind {
             Self::Variants => Box::new(SaleDriver::new(config, Variants::new())),
             Self::Draw => Box::new(SaleDriver::new(config, Draws::default())),
             Self::Withdrawal => Box::new(SaleDriver::new(config, Withdrawals::default())),
+            Self::OtherShop => Box::new(SaleDriver::new(config, OtherShop::default())),
             Self::Clicks => Box::new(Clicks::new(config)),
             Self::Pages => Box::new(Clicks::sale_only(config, PAGES_UNITS)),
             Self::CallOff => {

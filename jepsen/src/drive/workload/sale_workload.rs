@@ -25,6 +25,8 @@ pub(super) trait SaleWorkload: Debug + Send + Sized {
     type Pending: Debug + Clone + Send;
     /// How long an order is held.
     const PAY_WITHIN_SECONDS: u64 = PAY_WITHIN_SECONDS;
+    /// One step of the test clock, if it is moved: a hold then lasts about two seconds.
+    const CLOCK_STEP_SECONDS: u64 = Self::PAY_WITHIN_SECONDS / 4;
     /// Whether sales have a waitlist.
     const WAITLIST: bool = false;
 

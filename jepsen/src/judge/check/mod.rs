@@ -21,6 +21,7 @@ pub mod line;
 pub mod log_scan;
 pub mod once;
 pub mod one_account;
+pub mod other_shop;
 pub mod oversell;
 pub mod pages;
 pub mod payments;
@@ -295,6 +296,11 @@ fn has_withdrawals(test: &RunMetadata) -> bool {
     test.workload == "withdrawal"
 }
 
+/// Runs whose buyers pay in another shop.
+fn has_other_shop(test: &RunMetadata) -> bool {
+    test.workload == "other_shop"
+}
+
 /// Runs with a payment provider.
 fn has_payments(test: &RunMetadata) -> bool {
     has_refunds(test) || has_call_offs(test) || has_withdrawals(test)
@@ -329,6 +335,7 @@ fn measures_service(test: &RunMetadata) -> bool {
 fn trades(test: &RunMetadata) -> bool {
     !has_accounts(test)
         && !has_payments(test)
+        && !has_other_shop(test)
         && !has_waitlists(test)
         && !has_draws(test)
         && !has_pages(test)
@@ -382,7 +389,13 @@ pub const CHECKERS: &[Checker] = &[
     checker("undersell", |test| sells(test) && test.workload != "clicks", undersell::check),
     checker(
         "conservation",
-        |test| sells(test) || has_call_offs(test) || has_withdrawals(test) || has_pages(test),
+        |test| {
+            sells(test)
+                || has_call_offs(test)
+                || has_withdrawals(test)
+                || has_other_shop(test)
+                || has_pages(test)
+        },
         conservation::check,
     ),
     checker("set_full", lists, set_full::check),
@@ -397,6 +410,7 @@ pub const CHECKERS: &[Checker] = &[
     checker("refunds", has_refunds, refunds::check),
     checker("call_off", has_call_offs, call_off::check),
     checker("withdrawal", has_withdrawals, withdrawal::check),
+    checker("other_shop", has_other_shop, other_shop::check),
     checker("limit", has_variants, limit::check),
     checker("line", has_waitlists, line::check),
     checker("draw", has_draws, draw::check),

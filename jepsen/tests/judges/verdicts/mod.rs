@@ -66,7 +66,7 @@ fn a_correct_run_is_true_for_every_checker() {
     let others = [
         &accounts::CHECKERS[..],
         &["payments", "refunds", "call_off", "limit", "line", "draw", "restore", "closed_shop"],
-        &["withdrawal", "availability", "pages", "coverage"],
+        &["withdrawal", "other_shop", "availability", "pages", "coverage"],
     ]
     .concat();
     let applies = |c: &&Checker| !others.contains(&c.name);
@@ -91,6 +91,7 @@ fn a_checker_applies_only_to_runs_it_can_judge() {
         ("payments", &[]),
         ("call_off", &["conservation"]),
         ("withdrawal", &["conservation"]),
+        ("other_shop", &["conservation"]),
         ("waitlist", &[]),
         ("variants", &sells),
         ("draw", &sells),
@@ -107,6 +108,7 @@ fn a_checker_applies_only_to_runs_it_can_judge() {
             "payments" => &["payments", "refunds"],
             "call_off" => &["payments", "call_off"],
             "withdrawal" => &["payments", "withdrawal"],
+            "other_shop" => &["other_shop"],
             "waitlist" => &["line"],
             "variants" => &["once", "limit", "line"],
             "draw" => &["once", "draw"],

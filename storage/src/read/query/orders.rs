@@ -67,7 +67,7 @@ impl OrderFilter {
             && self.status.is_none_or(|status| order.status == status)
             && self.pool.is_none_or(|pool| order.lines.iter().any(|line| line.is_from(pool)))
             && self.product.is_none_or(|id| order.lines.iter().any(|line| line.is_of(id)))
-            && self.has_parcel.is_none_or(|wanted| order.needs_shipping() == wanted)
+            && self.has_parcel.is_none_or(|wanted| order.has_parcel_here() == wanted)
             && self.pre_order.is_none_or(|(wanted, day)| order.is_pre_order_on(day) == wanted)
             && self.concerns.is_none_or(|wanted| order.concerns().any(|it| wanted.contains(&it)))
             && self.ticket_after.is_none_or(|ticket| order.ticket.revision > ticket)

@@ -127,8 +127,8 @@ fn of_offer<V: View>(
     let closes = new.closed && !old.is_over(draft.now());
     // An unpaid order has its own copy of the terms.
     let kind = |detail| match detail {
-        // Entrants are told of a postponement, and units are counted as they move.
-        Detail::Opening | Detail::Units => None,
+        // Entrants are told of a postponement, units are counted as they move, and tax is a setting.
+        Detail::Opening | Detail::Units | Detail::Tax => None,
         Detail::Item | Detail::ShipsFrom => Some(ActKind::Item),
         Detail::Shipping => Some(ActKind::Shipping),
         _ if !is_waited_for || closes => None,
@@ -305,8 +305,18 @@ fn has_worse_settings(base: &impl View, after: &impl View, sale: &Sale) -> bool 
         second_factor_since,
         row,
     };
-    let takes_codes = |row: Option<Arc<SettingsExtra>>| row.is_some_and(|it| it.code_login);
-    rest != old || (takes_codes(base.get(())) && !takes_codes(after.get(())))
+    let [was, is] = [base.get::<SettingsExtra>(()), after.get(())].map(Option::unwrap_or_default);
+    let SettingsExtra {
+        line_mails: _,
+        show_customers: _,
+        code_login,
+        is_checkout_external,
+        adds_external_tax,
+    } = *is;
+    rest != old
+        || (was.code_login && !code_login)
+        || was.is_checkout_external != is_checkout_external
+        || (is_checkout_external && adds_external_tax && !was.adds_external_tax)
 }
 
 /// Orders that staff placed in the sale, and changes to those of winners.

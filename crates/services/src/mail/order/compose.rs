@@ -55,6 +55,10 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
             ask_for_payment(w, order, "mail-order-reinstated-pay-by")?;
             return Some("mail-order-total-changed-subject");
         }
+        Topic::Changed(OrderNotice::PaidLate) => {
+            w.say("elsewhere-paid-late");
+            "elsewhere-paid-late-subject"
+        }
         Topic::Changed(OrderNotice::Reminder) => {
             w.say("mail-order-reminder");
             ask_for_payment(w, order, "mail-order-reinstated-pay-by")?;

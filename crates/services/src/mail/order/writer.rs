@@ -102,7 +102,9 @@ impl<'a> Writer<'a> {
 
     /// Adds how to pay by transfer, if the shop says so.
     pub(super) fn transfer(&mut self) {
-        if let Some(instructions) = &self.shop.payment_instructions {
+        if let Some(instructions) =
+            self.shop.payment_instructions.as_ref().filter(|_| !self.order.is_external())
+        {
             self.say_amount("mail-order-transfer", self.order.total);
             self.body.push(Block::Lines(instructions.clone()));
         }
@@ -130,6 +132,8 @@ impl<'a> Writer<'a> {
             let (amount, rate) = (self.money(share.tax), locale.percent(share.basis_points));
             text!(locale, "mail-order-tax", amount = amount, rate = rate)
         }));
+        let adds_tax = order.payment.extra.external.as_ref().is_some_and(|it| it.adds_tax);
+        total.notes.extend(adds_tax.then(|| text!(locale, "elsewhere-plus-tax")));
         self.body.push(Block::Prices { items, sums, total });
     }
 

@@ -29,6 +29,7 @@ use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::seal::DataKey;
 
 use crate::outbound::breaker::{Attempt as Admitted, Verdict, wait_ms};
+use crate::payment::external::OtherShop;
 use crate::payment::gateway::{
     CallError, Created, Failure, Gateway, NOT_EXECUTED, Progress, ProviderRequest, REFUND_REFUSED,
     RefundResult, Response, TIMED_OUT, has_new_key, is_replayed,
@@ -57,6 +58,7 @@ pub(super) struct ProviderCall<'r> {
     pub(super) keyring: &'r KeyLoader,
     /// As it was when the call was admitted, whatever becomes of the connection.
     pub(super) gateway: Result<Arc<dyn Gateway>, CallError>,
+    pub(super) other_shop: Option<Arc<OtherShop>>,
     pub(super) provider: Provider,
     pub(super) permit: Permit<'r>,
     pub(super) breaker: Option<Admitted<'r>>,
@@ -66,7 +68,8 @@ pub(super) struct ProviderCall<'r> {
 }
 
 /// What is proposed after a call.
-enum Next {
+pub(super) enum Next {
+    Propose(Box<Action>),
     Settle(Settlement),
     Report(ProviderReport),
     /// The same call is made again later.
@@ -89,6 +92,7 @@ impl ProviderCall<'_> {
             Call::Lookup | Call::Poll { .. } => self.check(None).await,
             Call::Check { news, .. } => self.check(Some(news)).await,
             Call::Void => self.void().await,
+            Call::Link { link, call } => self.link(link, call).await,
             Call::Refund { capture } => self.refund(capture).await,
         };
         if let Some(breaker) = self.breaker.take() {
@@ -305,6 +309,7 @@ impl ProviderCall<'_> {
                 Action::PaymentSettle(PaymentSettle { order: self.order.id, settlement })
             }
             Next::Report(report) => self.report(report),
+            Next::Propose(action) => *action,
             Next::Retry(code) => return self.retry(code, None).await,
             Next::RetryTomorrow(code) => {
                 self.report_attempt(Attempt::Failed { code: code.into() }).await;
@@ -362,6 +367,10 @@ impl ProviderCall<'_> {
         let backoff_ms = match self.wanted.call.kind() {
             CallKind::Confirm | CallKind::Create => wait_ms(attempts).min(BUYER_WAIT_MAX_MS),
             CallKind::Lookup => wait_ms(attempts).min(LOOK_WAIT_MAX_MS),
+            // Units wait for a link to be closed.
+            CallKind::Void if self.provider == Provider::External => {
+                wait_ms(attempts).min(LOOK_WAIT_MAX_MS)
+            }
             _ if code == OPEN => wait_ms(attempts.saturating_add(3)),
             CallKind::Refund | CallKind::Void | CallKind::Check => wait_ms(attempts),
         };
@@ -370,7 +379,7 @@ impl ProviderCall<'_> {
     }
 
     /// Makes a call once the log has decided that it begins; `None` if it has not.
-    async fn begun<T>(&self, call: Response<'_, T>) -> Result<Option<T>, CallError> {
+    pub(super) async fn begun<T>(&self, call: Response<'_, T>) -> Result<Option<T>, CallError> {
         if !seeded::asks_without_leave() {
             let begun = self.report_attempt(Attempt::Begun).await;
             let is_begun = matches!(begun, Some(Outcome::Done(Done::Accepted)));
@@ -382,7 +391,7 @@ impl ProviderCall<'_> {
     }
 
     /// Reports on the effect, unless it stands for another call by now.
-    async fn report_attempt(&self, attempt: Attempt) -> Option<Outcome> {
+    pub(super) async fn report_attempt(&self, attempt: Attempt) -> Option<Outcome> {
         let (id, attempts) = (self.effect.id, self.effect.attempts);
         let effect = self.node.read(|rows| rows.get::<Effect>(id)).ok()??;
         let is_same = matches!(effect.work, Work::Payment(now) if now.call == self.wanted.call);

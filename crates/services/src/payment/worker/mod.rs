@@ -4,6 +4,7 @@
 //! but the calls in flight is held here, and a provider that is down or slow holds up no other.
 
 mod call;
+mod link;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,6 +24,7 @@ use futures_util::stream::FuturesUnordered;
 
 pub use self::call::NOT_ATTEMPTED;
 use self::call::ProviderCall;
+use super::external::watch;
 use super::{Providers, incidents};
 use crate::after_restore::runs_effects;
 use crate::outbound::breaker::Attempt;
@@ -58,7 +60,9 @@ impl PaymentWorker {
 
     /// Calls, and records incidents, for as long as the node runs. Never returns.
     pub async fn run(&self) {
-        tokio::join!(self.call(), incidents::record_notes(&self.node, &self.providers));
+        let link = self.providers.link(Provider::External);
+        let watch = watch::run(&self.node, &link.limiter, || link.account()?.other_shop);
+        tokio::join!(self.call(), incidents::record_notes(&self.node, &self.providers), watch);
     }
 
     async fn call(&self) {
@@ -152,6 +156,7 @@ impl PaymentWorker {
                 node: &self.node,
                 keyring: &self.keyring,
                 gateway: link.gateway(),
+                other_shop: link.account().and_then(|it| it.other_shop),
                 provider,
                 permit: link.limiter.permit(kind),
                 breaker: Some(breaker),

@@ -83,9 +83,20 @@ async fn handle(runner: &PaymentWorker, effect: Arc<Effect>) {
     let (permit, order) = (link.limiter.permit(kind), order(runner));
     let breaker = Some(Attempt::begin(link.breaker(kind)).expect("calls are not paused"));
     let gateway = link.gateway();
-    ProviderCall { node, keyring, gateway, provider, permit, breaker, effect, wanted, order }
-        .make()
-        .await;
+    ProviderCall {
+        node,
+        keyring,
+        gateway,
+        other_shop: None,
+        provider,
+        permit,
+        breaker,
+        effect,
+        wanted,
+        order,
+    }
+    .make()
+    .await;
 }
 
 /// A partitioned leader still holds a call that its successor has already made. It cannot log that

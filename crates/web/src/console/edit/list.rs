@@ -7,7 +7,7 @@ use firstcome_api_types::operation::Operation;
 
 use crate::console::admission;
 use crate::console::field::Kind::{
-    Flag, Number, NumberOr, OneOf, Price, Text, Time, VariantOptions,
+    Flag, Number, NumberOr, OneOf, Pick, Price, Text, Time, VariantOptions,
 };
 use crate::console::field::{DISCLOSURE, Field, PRODUCT_DETAILS, ROLES};
 
@@ -29,6 +29,8 @@ pub(super) const PAY_WITHIN: Field = Field("pay_within_seconds", Number);
 const BEFORE_OPENING: &[Field] = &[Field("opens_at", Time), PRICE, PAY_WITHIN];
 const SETTINGS: &[Field] = &[
     Field("pay_within_seconds", Number),
+    Field("checkout", Pick(&["here", "external"])),
+    Field("external_total", Pick(&["exact", "plus_tax"])),
     Field("pay_attempts", Number),
     Field("confirm_grace_seconds", Number),
     Field("max_pending_orders", Number),

@@ -9,6 +9,7 @@ use firstcome_domain::value::ADDRESSES_MAX;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
+use super::elsewhere;
 use super::{has_parcel, is_confirming, is_unshipped, load, page};
 use crate::error::PageError;
 use crate::form::{hidden, problem_alert};
@@ -26,7 +27,11 @@ pub(super) async fn section(
     order: &OrderBody,
     refusal: Option<&Problem>,
 ) -> Result<Markup, PageError> {
-    let is_changeable = has_parcel(order) && is_unshipped(order) && !is_confirming(order);
+    let is_changeable = has_parcel(order)
+        && is_unshipped(order)
+        && !is_confirming(order)
+        && !elsewhere::has_taken_over(order)
+        && !elsewhere::is_closing(order);
     let current = order.address.as_ref().filter(|_| has_parcel(order));
     let forms = if is_changeable {
         let saved = v.send(op::list_addresses().local()).await?;

@@ -1,6 +1,7 @@
 //! The list of a buyer's orders, and the page of one.
 
 pub(super) mod address;
+mod elsewhere;
 pub(super) mod receipt;
 mod refunds;
 mod returns;
@@ -55,7 +56,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
             @for order in &orders.data {
                 li { a href=(url::order(&order.id)) {
                     span { @for line in &order.lines { (line.full_name()) " × " (line.quantity) br; } }
-                    strong { (money(v, &order.total)) }
+                    strong { (money(v, &order.total)) @if order.plus_tax { " " (text!(v, "elsewhere-plus-tax")) } }
                     span.hint {
                         @if let Some(number) = &order.number { (number) br; }
                         (time(v, &order.placed_at))
@@ -101,7 +102,8 @@ fn not_found(v: &Visit, id: &str) -> Page {
 /// `refusal` is why the address form of this request was refused.
 async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result<Page, PageError> {
     let is_confirming = is_confirming(order);
-    let is_held = order.status == OrderStatus::PaymentPending && !is_confirming;
+    let is_closing = elsewhere::is_closing(order);
+    let is_held = order.status == OrderStatus::PaymentPending && !is_confirming && !is_closing;
     let address = address::section(v, order, refusal).await?;
     let payment = if is_held && !order.address_required {
         let MoneyBody { amount, currency } = &order.total;
@@ -133,6 +135,7 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         }
         (withdrawal::section(v, order))
         (status::details(v, order))
+        (elsewhere::section(v, order))
         (name)
         // What the buyer has to do, or to read, comes first.
         @let is_address_first = order.address_required || refusal.is_some();
@@ -149,7 +152,7 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
     };
     let body = html! { div.column data-status=(order.status) { (body) } };
     let status = refusal.map_or(StatusCode::OK, Problem::status_code);
-    let refresh_seconds = is_confirming.then_some(REFRESH_SECONDS);
+    let refresh_seconds = (is_confirming || is_closing).then_some(REFRESH_SECONDS);
     Ok(Page::Html(HtmlPage { status, refresh_seconds, ..HtmlPage::new(title, body) }))
 }
 

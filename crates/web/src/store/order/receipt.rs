@@ -17,6 +17,7 @@ use crate::words::word;
 /// Whether the order was ever paid. Feature level 1 does not always record when.
 pub(super) fn exists(order: &OrderBody) -> bool {
     match order.status {
+        _ if order.external => false,
         OrderStatus::PaymentPending | OrderStatus::Expired | OrderStatus::PaymentFailed => false,
         OrderStatus::Canceled => order.paid_at.is_some() || !order.payment.captures.is_empty(),
         _ => true,

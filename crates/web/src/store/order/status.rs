@@ -23,6 +23,9 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
         OrderStatus::PaymentPending if order.address_required => {
             text!(v, "order-status-address-required")
         }
+        OrderStatus::PaymentPending if super::elsewhere::is_closing(order) => {
+            text!(v, "elsewhere-ending")
+        }
         OrderStatus::PaymentPending => text!(v, "order-status-payment-pending"),
         OrderStatus::Paid if order.total.amount == 0 => text!(v, "order-status-free"),
         OrderStatus::Paid => text!(v, "order-status-paid"),
@@ -51,7 +54,7 @@ pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
         @if order.status == OrderStatus::Paid && !order.attention.contains(&OrderConcern::Withdrawal) {
             div.won {
                 p { strong { (text!(v, "order-thanks")) } }
-                @if has_parcel { p { (text!(v, "order-thanks-parcel")) } }
+                @if has_parcel && !order.external { p { (text!(v, "order-thanks-parcel")) } }
             }
         }
         @if order.status_assumed && matches!(order.status, OrderStatus::Shipping | OrderStatus::Delivered) {
@@ -96,7 +99,8 @@ pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
 
 /// Whether an order has ended unpaid, while a transfer may be on its way.
 fn may_have_transferred(v: &Visit, order: &OrderBody) -> bool {
-    let is_offered = v.shop.details.payment_instructions.is_some() && order.total.amount > 0;
+    let is_offered =
+        v.shop.details.payment_instructions.is_some() && order.total.amount > 0 && !order.external;
     matches!(
         order.status,
         OrderStatus::Expired | OrderStatus::Canceled | OrderStatus::PaymentFailed

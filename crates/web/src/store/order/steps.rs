@@ -9,6 +9,7 @@ use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
 
+use super::elsewhere;
 use super::{has_parcel, is_confirming, is_unshipped, load, returns, withdrawal};
 use crate::error::PageError;
 use crate::form::hidden;
@@ -23,7 +24,8 @@ use crate::words::{SLOT, fill};
 use crate::{form, url};
 
 /// The refusals of a step that the order's current status does not allow.
-const OUT_OF_DATE: [Code; 3] = [Code::NotCancelable, Code::NotReturnable, Code::WrongStatus];
+const OUT_OF_DATE: [Code; 4] =
+    [Code::HandledElsewhere, Code::NotCancelable, Code::NotReturnable, Code::WrongStatus];
 
 /// A step that a buyer takes.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -109,7 +111,10 @@ impl Step {
 
 /// The reason why a paid order's terms forbid its buyer to cancel it, if they do.
 async fn why_bound(v: &Visit, order: &OrderBody) -> Result<Option<Markup>, PageError> {
-    if order.status != OrderStatus::Paid || !v.shop.level.has(Feature::CancellationTerms) {
+    if order.external
+        || order.status != OrderStatus::Paid
+        || !v.shop.level.has(Feature::CancellationTerms)
+    {
         return Ok(None);
     }
     let lines = || order.lines.iter().filter(|line| units_left(line) > 0);
@@ -131,6 +136,8 @@ pub(super) async fn buttons(v: &Visit, order: &OrderBody) -> Result<Markup, Page
     let keeps_window = withdrawal::applies(v, order);
     let is_offered = |step: &Step| {
         step.is_offered(order)
+            && !elsewhere::has_taken_over(order)
+            && !elsewhere::is_closing(order)
             && (*step != Step::Cancel || bound.is_none())
             && (*step != Step::Receive || !keeps_window || order.status_assumed)
     };
@@ -139,7 +146,7 @@ pub(super) async fn buttons(v: &Visit, order: &OrderBody) -> Result<Markup, Page
             @for step in Step::ALL.into_iter().filter(is_offered) {
                 (step.form(order, &html! { button.quiet { (step.label(v, order)) } }))
             }
-            (withdrawal::button(v, order))
+            @if !elsewhere::has_taken_over(order) { (withdrawal::button(v, order)) }
         }
         @if let Some(why) = &bound { p.hint data-code="not_cancelable" { (why) } }
         @if Step::Receive.is_offered(order) && Step::Return.is_offered(order) && !keeps_window {

@@ -49,6 +49,7 @@ pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Markup {
                     }
                     td { (money(v, &order.total)) }
                 }
+                @if order.plus_tax { tr.hint { th scope="row" colspan="2" { (text!(v, "elsewhere-plus-tax")) } } }
                 @for tax in &order.taxes {
                     @let rate = v.locale.percent(tax.basis_points);
                     tr.hint {

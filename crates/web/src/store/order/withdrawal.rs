@@ -54,7 +54,7 @@ pub(in crate::store) async fn list(v: &Visit) -> Result<Page, PageError> {
                 @for order in open {
                     li { a href=(path(order)) {
                         span { (items(order)) }
-                        strong { (money(v, &order.total)) }
+                        strong { (money(v, &order.total)) @if order.plus_tax { " " (text!(v, "elsewhere-plus-tax")) } }
                         span.hint { (order.name()) br; (time(v, &order.placed_at)) }
                         span.state.{ "is-" (order.status) } { (status::title(v, order)) }
                     } }

@@ -31,6 +31,9 @@ fn has_rates(v: &Visit) -> bool {
 /// A shipping rule's tax rate overrides the product's, which overrides the shop's.
 fn tax_text(v: &Visit, product: &ProductBody, rule: Option<&ShippingRuleBody>) -> Option<String> {
     let own = rule.and_then(|rule| rule.tax_basis_points).or(product.tax_basis_points);
+    if v.shop.details.plus_tax {
+        return Some(text!(v, "elsewhere-plus-tax"));
+    }
     let rate = own.or(v.shop.details.tax_basis_points).filter(|it| *it > 0)?;
     Some(text!(v, "costs-includes-tax", rate = v.locale.percent(rate)))
 }
@@ -58,6 +61,7 @@ pub(super) fn section(
                         dt {
                             @if limit == Some(1) { (text!(v, "costs-total")) }
                             @else { (text!(v, "costs-total-for-one")) }
+                            @if shop.plus_tax { span.term { (text!(v, "elsewhere-plus-tax")) } }
                         }
                         dd data-total { (offer.amount_text(v, &shipping::total(price, fee))) }
                     }

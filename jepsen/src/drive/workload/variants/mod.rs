@@ -8,7 +8,8 @@ mod staff;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use self::staff::{Catalogue, Clock};
+use self::staff::Catalogue;
+use super::clock::{CLOCK, Clock};
 use super::customers::OwnedOrder;
 use super::in_flight::RetryPolicy;
 use super::sale_workload::{Buyer, SaleState, SaleWorkload};
@@ -17,8 +18,6 @@ use crate::record::invocation::{self, Customer, Invocation, Reply};
 use crate::record::waitlist;
 use crate::seed::Seed;
 
-/// The index of the client that moves the clock: the one after staff.
-const CLOCK: usize = 1;
 /// A client with this many claims starts no race.
 const CLAIMS_MAX: usize = 8;
 /// A sale gets a successor after about this many orders were refused as sold out.

@@ -1,6 +1,4 @@
-//! What staff do in `variants`: create the product and its sizes, open sales, and move the clock.
-
-use std::time::Duration;
+//! What staff do in `variants`: create the product and its sizes, and open sales.
 
 use serde::Deserialize as _;
 
@@ -8,15 +6,11 @@ use super::Variants;
 use crate::drive::workload::in_flight::{InFlight, RetryPolicy};
 use crate::drive::workload::sale_workload::{SaleState, SaleWorkload as _};
 use crate::drive::workload::{IDLE, Route, Sale, Step};
-use crate::record::invocation::{self, Reply};
-use crate::record::variants::{self, CreatedSale, NewSale, PAY_WITHIN_SECONDS};
+use crate::record::invocation::Reply;
+use crate::record::variants::{self, CreatedSale, NewSale};
 
 /// Variants of the product.
 const SIZES: usize = 3;
-/// Time between two steps of the clock.
-const CLOCK_PAUSE: Duration = Duration::from_millis(500);
-/// One step of the clock, so that a hold lasts about two seconds.
-const STEP_SECONDS: u64 = PAY_WITHIN_SECONDS / 4;
 
 /// The product, and its current sale.
 #[derive(Debug)]
@@ -82,36 +76,5 @@ impl Catalogue {
             }
             (Making::Sale { .. }, _) => {}
         }
-    }
-}
-
-/// The client that moves the test clock, so that holds expire without a fault build.
-#[derive(Debug, Default)]
-pub(super) struct Clock {
-    /// Whether the nodes have said that they have a test clock.
-    pub(super) is_available: bool,
-    due: Duration,
-}
-
-impl Clock {
-    pub(super) fn next(&mut self, state: &mut SaleState<Variants>, now: Duration) -> Step {
-        if state.closing {
-            return Step::Done;
-        }
-        if now < self.due {
-            return Step::Wait(self.due.saturating_sub(now));
-        }
-        self.due = now + CLOCK_PAUSE;
-        let invocation = if self.is_available {
-            variants::advance(&state.config.staff, &state.keys.next(), STEP_SECONDS)
-        } else {
-            invocation::time()
-        };
-        Step::Invoke(invocation, Route::Home)
-    }
-
-    pub(super) fn on_reply(&mut self, reply: &Reply) {
-        self.is_available |=
-            matches!(reply, Reply::Done { value, .. } if value.get("test_clock").is_some());
     }
 }

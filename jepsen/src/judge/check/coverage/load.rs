@@ -155,6 +155,14 @@ const FLOORS: &[Floors] = &[
         sold_out: 0,
         concurrency: 2,
     },
+    // Its late payments are counted by the checker `other_shop`.
+    Floors {
+        workload: "other_shop",
+        decided: 40,
+        kinds: &[("order", 20), ("cancel", 5)],
+        sold_out: 0,
+        concurrency: 2,
+    },
     // Fifteen purchases a second, after a quiet phase.
     Floors {
         workload: "clicks",

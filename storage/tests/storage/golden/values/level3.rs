@@ -43,8 +43,12 @@ pub(super) fn mailing(content: Content) -> Mailing {
 }
 
 pub(crate) fn done() -> Vec<Done> {
-    let extra =
-        Arc::new(SettingsExtra { line_mails: true, code_login: true, show_customers: true });
+    let extra = Arc::new(SettingsExtra {
+        line_mails: true,
+        code_login: true,
+        show_customers: true,
+        ..SettingsExtra::default()
+    });
     vec![
         Done::Message(Arc::new(mailing(Content::Terms))),
         Done::SettingsWithExtra(Box::default(), extra),
@@ -138,7 +142,15 @@ pub(crate) fn all(level: Level) -> Values {
     }
     add_row(all, &Recipient { mailing: MESSAGE, user: USER, since: Revision::new(132) });
     add_row(all, &MailingQuota { queued: [(133, 134)].into() });
-    add_row(all, &SettingsExtra { line_mails: true, code_login: true, show_customers: true });
+    add_row(
+        all,
+        &SettingsExtra {
+            line_mails: true,
+            code_login: true,
+            show_customers: true,
+            ..SettingsExtra::default()
+        },
+    );
     add_row(all, &FormerSeller { until: Millis::new(135), seller: profile().seller });
     add_row(all, &UnitsWait { sale: SALE, until: Millis::new(136) });
     add_row(all, &KeptUse { sale: SALE, holder: [8; 16], uses: 137 });

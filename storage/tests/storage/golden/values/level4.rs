@@ -7,6 +7,9 @@ use firstcome_domain::id::RefundId;
 use firstcome_domain::mailing::row::Detail;
 use firstcome_domain::mailing::{Audience, Content, Mailing};
 use firstcome_domain::order::statement::{Verdict, Withdrawal, WithdrawalEffect};
+use firstcome_domain::payment::facts::Review;
+use firstcome_domain::payment::link::{Counterpart, Ending, External, Link, LinkState, Phase};
+use firstcome_domain::settings::row::SettingsExtra;
 
 use super::*;
 
@@ -15,7 +18,7 @@ pub(crate) fn contents() -> Vec<Content> {
     vec![
         Content::Stopped { to, subject, text },
         Content::RefundRetry,
-        Content::Changed([Detail::Opening, Detail::Offer].into()),
+        Content::Changed([Detail::Opening, Detail::Offer, Detail::Tax].into()),
         Content::CancelUntil,
         Content::Delayed,
         Content::Fees,
@@ -29,6 +32,7 @@ pub(crate) fn refusals() -> Vec<Refusal> {
         Refusal::NothingToWithdraw,
         Refusal::WithdrawalOpen,
         Refusal::MessageSent,
+        Refusal::HandledElsewhere { number: Some("W237".into()) },
     ]
 }
 
@@ -50,6 +54,7 @@ pub(crate) fn order_notices() -> Vec<OrderNotice> {
         OrderNotice::RefundFailed(RefundId::new(225)),
         OrderNotice::Withdrawn(226),
         OrderNotice::WithdrawalRejected(Millis::new(227)),
+        OrderNotice::PaidLate,
     ]
 }
 
@@ -102,6 +107,33 @@ fn add_orders(all: &mut Values) {
     add_outcomes(all, "level4.", Vec::new(), refusals());
 }
 
+fn add_other_shop(all: &mut Values) {
+    let (state, reference) = (LinkState::Closed, "238".into());
+    let (number, shop) = (Some("W239".into()), Some("shop.example".into()));
+    let link = Link {
+        phase: Phase::Closed(Millis::new(240)),
+        seen: Some(Counterpart { state, reference, number, total: Some(241), shop }),
+        url: Some(Sealed(vec![242; 40])),
+        news: Some(Revision::new(243)),
+        is_failed: true,
+    };
+    let mut order = order();
+    order.payment.extra.review = Some(Review::ClosedElsewhere);
+    order.payment.extra.external = Some(Box::new(External {
+        adds_tax: true,
+        links: vec![link, Link { phase: Phase::Moved, ..Link::default() }],
+        asked_at: Some(Millis::new(244)),
+        is_asked: true,
+        ending: Some(Ending::ByStaff { restock: true }),
+        is_final: true,
+        origin: Some(ORDER),
+    }));
+    add(all, "orders.external", &order);
+    let (is_checkout_external, adds_external_tax) = (true, true);
+    let settings = SettingsExtra { is_checkout_external, adds_external_tax, ..Default::default() };
+    add(all, "settings_extra.external", &settings);
+}
+
 /// Every value with its name, encoded.
 pub(crate) fn all() -> Values {
     let mut values = level3::all(Level::FOURTH);
@@ -119,6 +151,7 @@ pub(crate) fn all() -> Values {
         add(all, format!("effects.admins.{position}"), &mail);
     }
     add_orders(all);
+    add_other_shop(all);
     add_row(all, &draw_acts());
     add_actions(all, "level4.", level_4_actions());
     for kind in [Kind::Connection, Kind::Invitation, Kind::Message] {

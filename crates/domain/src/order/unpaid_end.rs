@@ -1,0 +1,59 @@
+//! Ends an unpaid order.
+
+use std::sync::Arc;
+
+use super::lifecycle::{expire, release_units, transition};
+use super::row::{EndReason, Order, Status};
+use crate::draft::Draft;
+use crate::draw::report::places;
+use crate::draw::report::units::Party;
+use crate::payment::link::Ending;
+use crate::payment::{closing, state};
+use crate::stock::movements::{Cause, free_units_of, shift};
+use crate::stock::row::Reason;
+use crate::view::View;
+
+/// Ends it at once, unless its link has to be closed first.
+pub(super) fn begin<V: View>(
+    draft: &mut Draft<'_, V>,
+    mut order: Order,
+    ending: Ending,
+) -> Arc<Order> {
+    if !closing::begin(draft, &mut order, ending) {
+        return end(draft, order, ending);
+    }
+    if matches!(ending, Ending::ByStaff { .. } | Ending::CalledOff) {
+        places::mark_order_blocked(draft, &order);
+    }
+    draft.put(order)
+}
+
+/// Ends it now that nobody can pay it any more.
+pub(crate) fn end<V: View>(
+    draft: &mut Draft<'_, V>,
+    mut order: Order,
+    ending: Ending,
+) -> Arc<Order> {
+    order.reason = Some(match ending {
+        Ending::Unpaid => return expire(draft, order),
+        Ending::ByCustomer { .. } => EndReason::ByCustomer,
+        Ending::ByStaff { .. } | Ending::CalledOff => EndReason::ByStaff,
+    });
+    // If a provider is capturing the money right now, it is refunded like any late payment.
+    release_units(draft, &mut order, Reason::Release);
+    state::cancel(draft, &mut order);
+    let scraps = matches!(
+        ending,
+        Ending::ByStaff { restock: false } | Ending::ByCustomer { restock: false }
+    );
+    for line in order.lines.iter().filter(|_| scraps) {
+        let pool = free_units_of(draft, line.pool);
+        let cause = Cause { party: Party::of(line), ..Cause::default() };
+        shift(draft, pool, Reason::Scrap, line.quantity.into(), cause);
+    }
+    if ending == Ending::CalledOff && !draft.is_quiet() {
+        draft.quietly(|draft| transition(draft, order, Status::Canceled))
+    } else {
+        transition(draft, order, Status::Canceled)
+    }
+}

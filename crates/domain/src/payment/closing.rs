@@ -1,0 +1,55 @@
+//! Close first, free later: an order keeps its units for as long as its link may be paid.
+
+use super::hold::ANSWER_WAIT_MS;
+use super::link::{Ending, Link};
+use crate::draft::Draft;
+use crate::draw::report::places;
+use crate::extension::lazy;
+use crate::order::row::{Order, Status};
+use crate::view::View;
+
+/// Begins to close the link of an unpaid order. Returns whether the order has to wait for that, and may
+/// not end yet.
+pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, ending: Ending) -> bool {
+    let is_unpaid = order.status == Status::PaymentPending;
+    let external = order.payment.extra.external.as_mut();
+    let Some(external) = external.filter(|it| is_unpaid && it.links.iter().any(Link::may_be_paid))
+    else {
+        return false;
+    };
+    let is_new = external.ending.is_none();
+    if is_new || ending == Ending::CalledOff {
+        external.ending = Some(ending);
+    }
+    external.is_asked = false;
+    external.close();
+    if is_new {
+        // The last lookup ends it sooner. This is for a shop that does not answer.
+        let wait_ms = ANSWER_WAIT_MS.max(draft.settings().confirm_grace_ms.saturating_mul(2));
+        *order = lazy::until(order, draft.now().plus(wait_ms), order.extended);
+    }
+    true
+}
+
+/// Keeps an order whose time is over, if it waits for the other shop. Returns whether it did.
+pub(crate) fn extend<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
+    let Some(external) = order.payment.extra.external.as_ref().filter(|it| it.ending.is_none())
+    else {
+        return false;
+    };
+    let mut closing = order.clone();
+    let end = external.asked_at.filter(|_| external.is_asked).map(|at| at.plus(ANSWER_WAIT_MS));
+    match end {
+        // It is not the buyer's fault that they have no link.
+        Some(end) if draft.now() < end => {
+            lazy::store(draft, lazy::until(order, end, order.extended));
+        }
+        _ if begin(draft, &mut closing, Ending::Unpaid) => drop(draft.put(closing)),
+        Some(_) => {
+            places::mark_order_blocked(draft, order);
+            return false;
+        }
+        None => return false,
+    }
+    true
+}

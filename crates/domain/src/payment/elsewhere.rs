@@ -1,0 +1,55 @@
+//! Refuses what only the other shop can do with an order.
+
+use super::facts::Review;
+use crate::command::Action;
+use crate::draft::Draft;
+use crate::kernel::actor::{Actor, Permission};
+use crate::order::row::{Order, Status};
+use crate::outcome::Refusal;
+use crate::permission::{may, user};
+use crate::rule::Touch;
+use crate::view::View;
+
+/// No command of a person moves its money, and once it is paid, none changes it but those named here.
+pub(crate) fn refuse<V: View>(
+    draft: &mut Draft<'_, V>,
+    actor: Actor,
+    action: &Action,
+    touches: &[Touch],
+) -> Result<(), Refusal> {
+    let Some(Touch::Order(id)) = touches.first().filter(|_| actor != Actor::Node) else {
+        return Ok(());
+    };
+    let Some(order) = draft.get::<Order>(*id) else { return Ok(()) };
+    let Some(external) = &order.payment.extra.external else { return Ok(()) };
+    let is_staff = may(actor, Permission::OrdersAct) || may(actor, Permission::OrdersRead);
+    if !is_staff && user(actor) != Ok(order.customer) {
+        return Ok(());
+    }
+    let is_about_money = matches!(
+        action,
+        Action::PaymentBegin(_)
+            | Action::PaymentSettle(_)
+            | Action::TransferRecord(_)
+            | Action::PaymentResolve(_)
+            | Action::OrderRefund(_)
+    );
+    let is_closed =
+        order.status == Status::Paid && order.payment.extra.review == Some(Review::ClosedElsewhere);
+    let is_allowed = matches!(
+        action,
+        Action::PaymentSelect(_)
+            | Action::PaymentLook(_)
+            | Action::PaymentReview(_)
+            | Action::OrderReveal(_)
+            | Action::OrdersAcknowledge(_)
+    ) || (is_closed
+        && may(actor, Permission::OrdersAct)
+        && matches!(action, Action::OrderCancel(_) | Action::OrderCancelWithRestock(_)));
+    if is_about_money || (order.status.is_sold() && !is_allowed) {
+        return Err(Refusal::HandledElsewhere {
+            number: external.main().and_then(|it| it.number.clone()),
+        });
+    }
+    Ok(())
+}

@@ -1,0 +1,207 @@
+//! What follows from the reports of the seller's other shop.
+
+use std::sync::Arc;
+
+use super::command::LinkReport;
+use super::facts::Review;
+use super::link::{Counterpart, Ending, External, Link, LinkCall, LinkState, Phase};
+use super::row::PaymentStatus;
+use super::settle::put_if_changed;
+use super::state::{PROVIDER_REF_CHARS_MAX, publish};
+use crate::draft::Draft;
+use crate::effect::row::OrderNotice;
+use crate::effect::rules::notify_of_change;
+use crate::field;
+use crate::journal::event::PaymentEvent;
+use crate::kernel::actor::Actor;
+use crate::kernel::feature::Feature;
+use crate::kernel::value::{SEALED_BYTES_MAX, Sealed};
+use crate::kernel::version::Level;
+use crate::order::lifecycle::{self, done, load};
+use crate::order::row::{Order, Status};
+use crate::order::unpaid_end;
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::rule::{Rule, Touch};
+use crate::view::View;
+
+impl Rule for LinkReport {
+    const SINCE: Level = Feature::OtherShop.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Node
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.order)]
+    }
+
+    fn sealed(&self) -> Option<&Sealed> {
+        self.url.as_ref()
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let Counterpart { reference, number, shop, .. } = &self.seen;
+        let fits = |text: &String| text.chars().count() <= PROVIDER_REF_CHARS_MAX;
+        let has_room = self.url.as_ref().is_none_or(|it| it.0.len() <= SEALED_BYTES_MAX);
+        field::require(
+            fits(reference) && number.iter().chain(shop).all(fits) && has_room,
+            "/seen",
+            "too_long",
+        )?;
+        let mut order = load(draft, self.order)?;
+        let external = order.payment.extra.external.clone();
+        let mut external = external.ok_or_else(|| field::invalid("/order", "invalid"))?;
+        let effect = follow(draft, &order, &mut external, self)?;
+        external.open_next();
+        let ending = external.ending.filter(|_| !external.links.iter().any(Link::may_be_paid));
+        order.payment.extra.external = Some(external);
+        Ok(done(match (effect, ending) {
+            (Effect::Pay, _) => pay(draft, order),
+            (Effect::Confirm, _) => lifecycle::transition(draft, order, Status::Confirmed),
+            (Effect::Cancel, _) => unpaid_end::end(draft, order, Ending::ByStaff { restock: true }),
+            (Effect::Review(review), _) => {
+                order.payment.extra.review = Some(review);
+                if review == Review::PaidLate {
+                    notify_of_change(draft, &order, OrderNotice::PaidLate);
+                }
+                draft.put(order)
+            }
+            (Effect::Refunded, _) => {
+                order.payment.extra.review.take_if(|it| *it == Review::PaidLate);
+                put_if_changed(draft, order)
+            }
+            (Effect::None, Some(ending)) => unpaid_end::end(draft, order, ending),
+            (Effect::None, None) => put_if_changed(draft, order),
+        }))
+    }
+}
+
+/// What a report does to the order.
+enum Effect {
+    None,
+    Pay,
+    Confirm,
+    Cancel,
+    Review(Review),
+    /// A late payment has gone back.
+    Refunded,
+}
+
+/// Moves the link of a report on.
+fn follow<V: View>(
+    draft: &Draft<'_, V>,
+    order: &Order,
+    external: &mut External,
+    report: &LinkReport,
+) -> Result<Effect, Refusal> {
+    let LinkReport { link: number, call, ref seen, .. } = *report;
+    // Answers can overtake each other. One that is late counts only if it brings a link or money.
+    let is_current = external.next_call() == Some((number, call));
+    let is_right = external.accepts(order.total, seen.total) && report.url.is_some();
+    let link = external.link_mut(number).ok_or_else(|| field::invalid("/link", "invalid"))?;
+    let (was, is_paid) = (
+        link.seen.as_ref().map(|it| it.state),
+        matches!(seen.state, LinkState::Paid | LinkState::Fulfilled),
+    );
+    let is_settled =
+        matches!(link.phase, Phase::Paid | Phase::Flagging | Phase::Flagged | Phase::Moved);
+    if !is_current && (is_settled || !(is_paid || (call == LinkCall::Open && link.url.is_none()))) {
+        return Ok(Effect::None);
+    }
+    link.news.take_if(|news| call == LinkCall::Read(*news));
+    // A deleted order keeps its number, and only a new link names the shop.
+    let known = link.seen.take().unwrap_or_else(|| seen.clone());
+    let shop = known.shop.clone().or_else(|| seen.shop.clone());
+    link.seen = Some(Counterpart {
+        state: seen.state,
+        shop,
+        ..if seen.number.is_some() { seen.clone() } else { known }
+    });
+    let (is_unpaid, is_open) =
+        (order.status == Status::PaymentPending, order.status == Status::Paid);
+    let (phase, effect) = match (link.phase, seen.state) {
+        (Phase::Flagging | Phase::Flagged, LinkState::Closed) => (Phase::Flagged, Effect::Refunded),
+        (Phase::Flagging | Phase::Flagged, _) => (Phase::Flagged, Effect::None),
+        (Phase::Paid, LinkState::Fulfilled) if is_open => (Phase::Paid, Effect::Confirm),
+        (Phase::Paid, LinkState::Closed) if is_open && was != Some(LinkState::Closed) => {
+            (Phase::Paid, Effect::Review(Review::ClosedElsewhere))
+        }
+        (Phase::Paid | Phase::Moved, _) => (link.phase, Effect::None),
+        (phase, _) if is_paid && is_unpaid && phase != Phase::Over => (Phase::Paid, Effect::Pay),
+        (_, LinkState::Paid | LinkState::Fulfilled) => {
+            (Phase::Flagging, Effect::Review(Review::PaidLate))
+        }
+        (Phase::Opening, LinkState::Open) if is_right => (Phase::Offered, Effect::None),
+        (Phase::Offered, LinkState::Open) => (Phase::Offered, Effect::None),
+        (_, LinkState::Open) => (Phase::Closing, Effect::None),
+        (Phase::Offered, LinkState::Closed) => (Phase::Over, Effect::Cancel),
+        (Phase::Closing, LinkState::Closed) if link.url.is_some() => {
+            (Phase::Closed(draft.now()), Effect::None)
+        }
+        (Phase::Closed(at), LinkState::Closed) if call != LinkCall::LastRead => {
+            (Phase::Closed(at), Effect::None)
+        }
+        (_, LinkState::Closed) => (Phase::Over, Effect::None),
+    };
+    let was_opening = std::mem::replace(&mut link.phase, phase) == Phase::Opening;
+    if was_opening && phase == Phase::Offered {
+        link.url.clone_from(&report.url);
+        external.is_asked = false;
+    } else {
+        link.is_failed |= was_opening && phase != Phase::Paid;
+    }
+    Ok(effect)
+}
+
+/// Pays a new order with the late payment of the one that it reinstates.
+pub(crate) fn take_over<V: View>(
+    draft: &mut Draft<'_, V>,
+    mut order: Order,
+    late: &mut Order,
+) -> Arc<Order> {
+    late.payment.extra.review = None;
+    let Some(old) =
+        late.payment.extra.external.as_mut().filter(|_| order.status == Status::PaymentPending)
+    else {
+        return draft.put(order);
+    };
+    // The other shop knows a link by its number, so the new order has as many.
+    let mut links = vec![Link { phase: Phase::Moved, ..Link::default() }; old.links.len()];
+    let mut pairs = old.links.iter_mut().zip(&mut links);
+    if let Some((from, to)) =
+        pairs.rfind(|(it, _)| matches!(it.phase, Phase::Flagging | Phase::Flagged))
+    {
+        *to = Link { phase: Phase::Paid, ..from.clone() };
+        from.phase = Phase::Moved;
+    }
+    let (adds_tax, origin) = (old.adds_tax, Some(late.id));
+    order.payment.extra.external =
+        Some(External { adds_tax, links, origin, ..External::default() }.into());
+    order.payment.method.clone_from(&late.payment.method);
+    order.extra.is_transfer_asked = false;
+    pay(draft, order)
+}
+
+/// Pays an order. No money is captured here.
+fn pay<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+    let mut is_fulfilled = false;
+    if let Some(external) = &mut order.payment.extra.external {
+        (external.ending, external.is_asked) = (None, false);
+        external.close();
+        is_fulfilled = external.main().is_some_and(|it| it.state == LinkState::Fulfilled);
+    }
+    // Its sale was called off while the link was closing.
+    for line in order.lines.iter_mut().filter(|it| it.extra.is_called_off) {
+        (line.extra.is_called_off, line.extra.outlasts_call_off) = (false, true);
+        order.extra.is_listed_by_call_off = true;
+    }
+    order.payment.status = PaymentStatus::Paid;
+    publish(draft, &order, PaymentEvent::Paid, order.total, None);
+    let order = lifecycle::pay(draft, order);
+    if is_fulfilled {
+        lifecycle::transition(draft, Arc::unwrap_or_clone(order), Status::Confirmed)
+    } else {
+        order
+    }
+}

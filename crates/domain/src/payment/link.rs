@@ -1,0 +1,223 @@
+//! The links at which an order is paid in the seller's other shop. From level 4 on.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::id::OrderId;
+use crate::kernel::value::{Millis, Revision, Sealed};
+
+/// The most links of one order.
+const LINKS_MAX: usize = 20;
+
+/// What the other shop says of a link.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum LinkState {
+    /// It can be paid.
+    Open,
+    /// It was paid.
+    Paid,
+    /// Its goods have left.
+    Fulfilled,
+    /// It was canceled, refunded or deleted.
+    Closed,
+}
+
+impl LinkState {
+    /// Every state.
+    pub const ALL: [Self; 4] = [Self::Open, Self::Paid, Self::Fulfilled, Self::Closed];
+
+    /// The name in the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Open => "open",
+            Self::Paid => "paid",
+            Self::Fulfilled => "fulfilled",
+            Self::Closed => "closed",
+        }
+    }
+}
+
+/// How far this shop is with a link.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub enum Phase {
+    /// It is being made.
+    #[default]
+    Opening,
+    /// The buyer can pay there.
+    Offered,
+    /// It is being closed.
+    Closing,
+    /// It was closed at this time. A payment that was under way may still come.
+    Closed(Millis),
+    /// It has ended unpaid.
+    Over,
+    /// It has paid for the order.
+    Paid,
+    /// It was paid too late, and the other shop has to hold it back.
+    Flagging,
+    /// The other shop holds it back.
+    Flagged,
+    /// It pays for the order that reinstated this one.
+    Moved,
+}
+
+/// What the other shop is asked about a link.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum LinkCall {
+    /// Make it, unless it exists.
+    Open,
+    /// Close it, unless it is paid.
+    Close,
+    /// Hold it back.
+    Flag,
+    /// Read it, because this log entry brought news.
+    Read(Revision),
+    /// Read it once more after its closing.
+    LastRead,
+    /// Read it again and again.
+    Poll,
+}
+
+/// An order in the other shop, as that shop has reported it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Counterpart {
+    /// Its state.
+    pub state: LinkState,
+    /// Its id there; empty if that shop finds it by ours.
+    pub reference: String,
+    /// What that shop calls it.
+    pub number: Option<String>,
+    /// Its total in minor units; `None` if it is in another currency.
+    pub total: Option<i64>,
+    /// The host at which it is paid.
+    pub shop: Option<String>,
+}
+
+/// One link.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Link {
+    /// How far it is.
+    pub phase: Phase,
+    /// The last report.
+    pub seen: Option<Counterpart>,
+    /// Where the buyer pays, if it was ever offered to them.
+    pub url: Option<Sealed>,
+    /// The log entry that asked for it to be read.
+    pub news: Option<Revision>,
+    /// The other shop refused it, or made it with another total.
+    pub is_failed: bool,
+}
+
+impl Link {
+    /// Whether the buyer may be paying there.
+    pub const fn may_be_paid(&self) -> bool {
+        self.url.is_some()
+            && matches!(self.phase, Phase::Offered | Phase::Closing | Phase::Closed(_))
+    }
+
+    /// The next call for it, and how urgent that is: 0 is the most.
+    const fn next_call(&self, is_watched: bool) -> Option<(u8, LinkCall)> {
+        Some(match (self.phase, self.news) {
+            (Phase::Flagging, _) => (0, LinkCall::Flag),
+            (Phase::Closing, _) => (1, LinkCall::Close),
+            (Phase::Opening, _) => (2, LinkCall::Open),
+            (Phase::Moved, _) => return None,
+            (_, Some(news)) => (3, LinkCall::Read(news)),
+            (Phase::Closed(_), _) => (4, LinkCall::LastRead),
+            (Phase::Offered | Phase::Paid, _) if is_watched => (5, LinkCall::Poll),
+            (Phase::Offered | Phase::Paid | Phase::Over | Phase::Flagged, _) => return None,
+        })
+    }
+}
+
+/// Who or what ends an unpaid order.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Ending {
+    /// Its time ran out.
+    Unpaid,
+    /// Its buyer.
+    ByCustomer {
+        /// Whether its units go back into stock. Only staff can say no.
+        restock: bool,
+    },
+    /// Staff.
+    ByStaff {
+        /// Whether its units go back into stock.
+        restock: bool,
+    },
+    /// Its sale was called off, which has a mail of its own.
+    CalledOff,
+}
+
+/// The part of a payment that is made in the other shop.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct External {
+    /// The other shop may add tax to the total.
+    pub adds_tax: bool,
+    /// Oldest first. Only the last can be paid. They are numbered from 1.
+    pub links: Vec<Link>,
+    /// When the buyer first asked for a link.
+    pub asked_at: Option<Millis>,
+    /// The buyer waits for a link.
+    pub is_asked: bool,
+    /// The order ends like this once its link is closed, unless it turns out to be paid.
+    pub ending: Option<Ending>,
+    /// The order has reached a final status.
+    pub is_final: bool,
+    /// The order that the other shop knows its links by, if it was reinstated.
+    pub origin: Option<OrderId>,
+}
+
+impl External {
+    /// The link with this number.
+    pub fn link(&self, number: u32) -> Option<&Link> {
+        self.links.get(usize::try_from(number).ok()?.checked_sub(1)?)
+    }
+
+    pub(crate) fn link_mut(&mut self, number: u32) -> Option<&mut Link> {
+        self.links.get_mut(usize::try_from(number).ok()?.checked_sub(1)?)
+    }
+
+    /// Whether the other shop's total fits that of the order.
+    pub fn accepts(&self, ours: i64, theirs: Option<i64>) -> bool {
+        let most = if self.adds_tax { ours.saturating_mul(2) } else { ours };
+        theirs.is_some_and(|it| (ours..=most).contains(&it))
+    }
+
+    /// The link that can be paid now.
+    pub fn offered(&self) -> Option<&Link> {
+        self.links.last().filter(|it| it.phase == Phase::Offered)
+    }
+
+    /// The link that buyer and staff are told of: one that was paid, or else the last that exists.
+    pub fn main(&self) -> Option<&Counterpart> {
+        let is_paid =
+            |it: &Link| matches!(it.phase, Phase::Flagging | Phase::Flagged | Phase::Moved);
+        let seen = self.links.iter().filter(|it| it.seen.is_some());
+        seen.max_by_key(|it| (it.phase == Phase::Paid, is_paid(it)))?.seen.as_ref()
+    }
+
+    /// The next call to the other shop, with the number of its link.
+    pub fn next_call(&self) -> Option<(u32, LinkCall)> {
+        let calls =
+            (1..).zip(&self.links).filter_map(|(at, it)| Some((at, it.next_call(!self.is_final)?)));
+        calls.min_by_key(|(_, (rank, _))| *rank).map(|(at, (_, call))| (at, call))
+    }
+
+    /// Closes the link that is open or being made. The next one needs the earlier ones to be over.
+    pub(crate) fn close(&mut self) {
+        for link in
+            self.links.iter_mut().filter(|it| matches!(it.phase, Phase::Opening | Phase::Offered))
+        {
+            link.phase = Phase::Closing;
+        }
+    }
+
+    /// Begins the link that the buyer waits for, once no other can be paid.
+    pub(crate) fn open_next(&mut self) {
+        let is_free =
+            |it: &Link| matches!(it.phase, Phase::Over | Phase::Flagging | Phase::Flagged);
+        if self.is_asked && self.links.iter().all(is_free) && self.links.len() < LINKS_MAX {
+            self.links.push(Link::default());
+        }
+    }
+}

@@ -1,0 +1,105 @@
+//! One call to the seller's other shop.
+
+use firstcome_domain::command::{Attempt, LinkReport};
+use firstcome_domain::order::Order;
+use firstcome_domain::payment::link::{LinkCall, LinkState, Phase};
+use firstcome_domain::user::User;
+use firstcome_domain::{Action, View as _};
+use firstcome_secrets::account::UnlockedAccount;
+use firstcome_secrets::seal::DataKey;
+
+use super::call::{Next, ProviderCall};
+use crate::outbound::WebUrl;
+use crate::payment::external::driver::{Answer, Buyer, LinkRequest};
+use crate::payment::gateway::CallError;
+use crate::payment::incidents::{REFUSAL, TOTAL};
+
+/// A paid link is read less and less often, and at least this often.
+const POLL_MAX_MS: i64 = 6 * 3_600_000;
+const NUMBER_CHARS_MAX: usize = 64;
+const URL_BYTES_MAX: usize = 2_000;
+const NOT_READY: CallError = CallError::refused("not_ready");
+
+impl ProviderCall<'_> {
+    pub(super) async fn link(&self, number: u32, call: LinkCall) -> Result<Next, CallError> {
+        let shop = self
+            .other_shop
+            .as_deref()
+            .ok_or_else(|| self.gateway.clone().err().unwrap_or(NOT_READY))?;
+        let external = self.order.payment.extra.external.as_ref().ok_or(NOT_READY)?;
+        let link = external.link(number).ok_or(NOT_READY)?;
+        let origin =
+            external.origin.and_then(|id| self.node.read(|rows| rows.get::<Order>(id)).ok()?);
+        let (key, buyer) = if call == LinkCall::Open {
+            self.buyer().ok_or(NOT_READY).map(|(key, buyer)| (Some(key), buyer))?
+        } else {
+            Default::default()
+        };
+        let request = LinkRequest {
+            permit: &self.permit,
+            call,
+            order: origin.as_deref().unwrap_or(&self.order),
+            number,
+            link,
+            buyer,
+        };
+        let answer = if matches!(call, LinkCall::Open | LinkCall::Close | LinkCall::Flag) {
+            self.begun(Box::pin(shop.ask(&request))).await?
+        } else {
+            Some(shop.ask(&request).await?)
+        };
+        let Some(Answer { mut seen, url }) = answer else { return Ok(Next::Nothing) };
+        if call == LinkCall::Poll && link.seen.as_ref().is_some_and(|it| it.state == seen.state) {
+            let doublings =
+                if link.phase == Phase::Paid { self.effect.attempts.min(12) } else { 0 };
+            let wait_ms = (shop.poll_ms() << doublings).min(POLL_MAX_MS);
+            self.report_attempt(Attempt::Retry { wait_ms, code: seen.state.as_str().to_owned() })
+                .await;
+            return Ok(Next::Nothing);
+        }
+        seen.number = seen
+            .number
+            .map(|it| it.chars().filter(|c| !c.is_control()).take(NUMBER_CHARS_MAX).collect());
+        seen.shop = url
+            .as_deref()
+            .filter(|it| it.len() <= URL_BYTES_MAX)
+            .and_then(WebUrl::parse)
+            .map(|it| it.host().chars().take(NUMBER_CHARS_MAX).collect());
+        let url = key
+            .zip(url.filter(|_| seen.shop.is_some()))
+            .map(|(key, url)| key.seal_client_secret(self.order.payment_id(), &url));
+        let url = url.transpose().map_err(|_| NOT_READY)?;
+        if call == LinkCall::Open && seen.state == LinkState::Open {
+            if !external.accepts(self.order.total, seen.total) {
+                let theirs =
+                    seen.total.map_or_else(|| "another_currency".to_owned(), |it| it.to_string());
+                shop.own_notes()
+                    .failed(TOTAL, &format!("{theirs}_instead_of_{}", self.order.total));
+            } else if url.is_none() {
+                shop.own_notes().failed(REFUSAL, "no_url");
+            }
+        }
+        Ok(Next::Propose(
+            Action::LinkReport(LinkReport { order: self.order.id, link: number, call, seen, url })
+                .into(),
+        ))
+    }
+
+    /// What the other shop is told of the buyer, and the key that their link is sealed with.
+    fn buyer(&self) -> Option<(DataKey, Buyer)> {
+        self.keyring.follow().ok()?;
+        let (keys, user) = (
+            self.keyring.keys(),
+            self.node.read(|rows| rows.get::<User>(self.order.customer)).ok()??,
+        );
+        let key = DataKey::of(&keys, Some(&user)).ok()??;
+        let email =
+            UnlockedAccount::of(&keys, &user).ok()?.map(|it| it.email()).transpose().ok()?;
+        let address = match &self.order.address {
+            Some(sealed) => Some(key.open_address(sealed)?),
+            None => None,
+        };
+        let language = user.account.as_ref().map(|it| it.language.tag().to_owned());
+        Some((key, Buyer { email: email.map(|it| it.as_str().to_owned()), address, language }))
+    }
+}

@@ -1,0 +1,36 @@
+//! Tests whether a sale can be paid for in the seller's other shop.
+
+use firstcome_api_types::op;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::titled;
+use crate::error::PageError;
+use crate::form;
+use crate::page::Page;
+use crate::visit::Visit;
+use crate::words::word;
+
+/// Nothing unless another shop is set.
+pub(super) async fn button(v: &Visit, sale: &str) -> Markup {
+    let methods = v.send_public(op::list_payment_methods()).await;
+    html! {
+        @if methods.is_ok_and(|all| all.data.iter().any(|it| it.provider.as_str() == "external")) {
+            form.steps method="post" action={ "/console/sales/" (sale) "/checkout-tests" } {
+                (form::key()) button.quiet { (text!(v, "console-checkout-test")) }
+            }
+        }
+    }
+}
+
+pub(super) async fn show(v: &Visit, sale: &str) -> Result<Page, PageError> {
+    let test = v.send(op::test_checkout(sale)).await?;
+    let body = html! {
+        @if test.passed { p.won { (text!(v, "console-checkout-test-passed")) } }
+        @for it in &test.findings {
+            p.refused data-code=(it.code) { @if let Some(sku) = &it.sku { code { (sku) } " " } (word(v, format!("finding-{}", it.code))) }
+        }
+        p { a href={ "/console/sales/" (sale) } { (text!(v, "console-checkout-test-back")) } }
+    };
+    Ok(titled(&text!(v, "console-checkout-test"), &body))
+}
