@@ -103,6 +103,9 @@ async fn a_name_holds_for_the_variants_below_it_and_errors_name_a_spreadsheets_r
         ),
         sizes
     );
+    let sums = format!("{file}\n,83,165.00,8");
+    let refused = import(&site, "products?column=Size=option1_value", &sums).await;
+    assert!(errors(&refused)[0].1.contains("row of sums"));
     let file = "Variant ID,Title,SKU,Option Name 1,Option Value 1,Price,Sale Price,Stock,Visible\n\
                 v1,Boot,B-41,Size,41,80.00,0.00,5,Yes\nv2,,B-42,,42,85.00,0.00,3,";
     assert_eq!(offers(&imported(&site, "products", file).await), sizes);

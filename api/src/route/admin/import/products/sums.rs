@@ -6,6 +6,7 @@
 use super::super::report::Note;
 use super::cells::Reader;
 use super::entry::Entry;
+use crate::request::sheet::Line;
 
 const LABELS: &str = "total totals subtotal grandtotal sum 합계 총계 소계 총합 총합계 계 summe gesamt gesamtsumme zwischensumme totale totaal suma 合計 合计";
 
@@ -37,28 +38,31 @@ impl Sum {
 }
 
 /// Removes the total rows from a file's entries, which are in line order.
-pub(super) fn remove<T>(entries: &mut Vec<(T, Entry)>, reader: &mut Reader<'_>) {
+pub(super) fn remove(entries: &mut Vec<(&Line, Entry)>, reader: &mut Reader<'_>) {
     let last = entries.last().map(|(_, entry)| entry.line);
     let name = |entry: &Entry| entry.name.clone().unwrap_or_default();
     let goods = entries.iter().map(|(_, entry)| entry).filter(|entry| !is_label(&name(entry)));
     let all = goods.fold(Sum::default(), Sum::plus);
     let (mut above, mut section) = (Sum::default(), Sum::default());
-    entries.retain(|(_, entry)| {
+    entries.retain(|(line, entry)| {
         let (name, is_last) = (name(entry), Some(entry.line) == last);
         let matches = |lines| above.matches(entry, lines).max(section.matches(entry, lines));
-        let (is_certain, is_likely) =
-            if entry.id.is_some() || entry.sku.is_some() || !entry.options.is_empty() {
-                (false, false)
-            } else if is_label(&name) {
-                (
-                    matches(1) == 2 || matches(2) > 0 || all.matches(entry, 2) > 0,
-                    is_last && above.lines > 1,
-                )
-            } else if name.split(' ').any(is_label) {
-                (matches(2) == 2, matches(2) > 0)
-            } else {
-                (false, is_last && matches(3) == 2)
-            };
+        let (is_certain, is_likely) = if entry.id.is_some() || entry.sku.is_some() {
+            (false, false)
+        } else if !entry.options.is_empty() {
+            // Sizes can be summed too, and then the row takes the name above it.
+            let has_name = ["name", "parent_id"].iter().any(|it| line.filled(it).is_some());
+            (false, !has_name && matches(2) == 2)
+        } else if is_label(&name) {
+            (
+                matches(1) == 2 || matches(2) > 0 || all.matches(entry, 2) > 0,
+                is_last && above.lines > 1,
+            )
+        } else if name.split(' ').any(is_label) {
+            (matches(2) == 2, matches(2) > 0)
+        } else {
+            (false, is_last && matches(3) == 2)
+        };
         if is_certain {
             reader.report.skip(entry.line, Note::RowOfSums);
             section = Sum::default();
