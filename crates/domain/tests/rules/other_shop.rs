@@ -185,14 +185,14 @@ fn what_is_paid_there_and_not_flagged_is_sold_here_and_no_order_has_two_payable_
         pair.calm_down();
         let mut shipped = 0;
         for id in 1..=pair.orders {
-            let paid = pair.count(id, |it| it.state == LinkState::Paid && !it.is_flagged);
+            let settled = pair.count(id, |it| it.state == LinkState::Paid && !it.is_flagged);
             let status = pair.shop.row(id).status;
-            prop_assert_eq!(paid, usize::from(status == Status::Paid), "order {}", id);
+            prop_assert_eq!(settled, usize::from(status == Status::Paid), "order {}", id);
             let payable = pair.count(id, |it| it.state == LinkState::Open);
             prop_assert!(payable == 0 || status == Status::PaymentPending, "order {id}");
-            shipped += paid as u64;
+            shipped += settled as u64;
             let flagged = pair.count(id, |it| it.is_flagged);
-            for (name, count) in [("paid", paid), ("flagged", flagged)] {
+            for (name, count) in [("paid", settled), ("flagged", flagged)] {
                 *met.borrow_mut().entry(name).or_default() += u32::try_from(count).unwrap();
             }
         }
