@@ -44,7 +44,7 @@ async function doubleClickSecondTabAndBackMakeOneOrder({ cluster, sessions }) {
   assert(await page.isDisabled(".buy button"), "the button waits for the opening");
   await page.evaluate(() => (window.isSamePage = true));
   await cluster.openIn(sale, 1000);
-  await sees(page, "On sale");
+  await sees(page, "Available now");
   const tab = await page.context().newPage();
   await tab.goto(page.url());
   await page.dblclick(".buy button");
@@ -61,6 +61,7 @@ async function doubleClickSecondTabAndBackMakeOneOrder({ cluster, sessions }) {
   const orders = await cluster.orders(sale);
   assert.equal(orders.length, 1);
   await page.goto(`/orders/${orders[0].id}`);
+  await submit(page, "/cancellations");
   await submit(page, "/cancellations");
   await sees(page, "Canceled");
   await page.close();

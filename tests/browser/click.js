@@ -60,6 +60,7 @@ async function aRefusedPurchaseComesBackAsTheFormAfterTheLogin({ cluster }) {
   await submit(page, "/orders");
   await sees(page, "You got it");
   await submit(page, "/cancellations");
+  await submit(page, "/cancellations");
   await page.close();
 }
 

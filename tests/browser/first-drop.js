@@ -114,7 +114,7 @@ async function buyerGetsReady(world) {
   await standIn(page);
   await page.goto("/");
   await page.click(`a[href="${sale}"]`);
-  for (const text of [/10:00.AM CES?T/, TOTAL, "1 per customer"]) await sees(page, text);
+  for (const text of [/10:00 CES?T/, TOTAL, "1 per customer"]) await sees(page, text);
   await page.waitForFunction(() => document.querySelector(".slides img").naturalWidth > 0);
   await page.getByRole("radio", { name: /^42/ }).check();
   assert(await page.isDisabled("[data-buy]"));

@@ -1,5 +1,4 @@
-//! The shop and the console in chromium, on three nodes of the fault build. The steps are in `main.js`,
-//! `preorder.js`, `draw.js`, `outcome.js`, `plans.js`, `withdrawal.js`, `other-shop.js` and `storefront.js`.
+//! The shop and the console in chromium, on three nodes of the fault build. Each test runs the script that it names.
 
 #[path = "../support/mod.rs"]
 mod support;
@@ -51,6 +50,11 @@ fn a_phone_pays_by_transfer_and_withdraws() {
 #[test]
 fn a_phone_pays_in_the_other_shop() {
     run("other-shop");
+}
+
+#[test]
+fn a_brands_shop_speaks_german_from_the_entry_to_the_withdrawal() {
+    run("brand");
 }
 
 fn run(name: &str) {

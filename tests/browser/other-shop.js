@@ -76,6 +76,7 @@ run(async () => {
   const second = await toTheLink();
   await follow(buyer, "Back to the order");
   await submit(buyer, "/cancellations");
+  await submit(buyer, "/cancellations");
   await sees(buyer, "This order is ending");
   await record(buyer, "other-shop-closing");
   await until("it has ended", async () => {

@@ -95,7 +95,7 @@ async function waitingRoomsWitnessTheList(world) {
   for (const shown of ["[data-step=witness][data-result=passed]", "[data-saved=before]", "[data-step=included][data-result=passed]", "[data-fate]:not([hidden])"]) {
     assert(await page.isVisible(shown), shown);
   }
-  await sees(page, "2 units: 2 went to the first 2 places. 2 people have yet to pay.");
+  await sees(page, "2 items: 2 went to the first 2 places. 2 people have yet to pay.");
   await sees(page, "The shop reports no intervention.");
   assert.equal(await page.locator("a[href*='drand.sh']").count(), 0, "this chain is not quicknet");
   await record(page, "outcome-witness");
@@ -271,7 +271,7 @@ async function aMissingOutcomeIsExplained(world) {
   await sees(page, "does not disclose the outcome");
   await record(page, "outcome-hidden");
   await page.goto(`/sales/${closed.id}/draw`, { waitUntil: "networkidle" });
-  await sees(page, "closed this sale before its draw");
+  await sees(page, "closed this drop before its draw");
   assert.equal(await page.locator("[data-verdict]:not([hidden])").count(), 0);
   await record(page, "outcome-closed");
 }

@@ -23,7 +23,7 @@ async function buyerPaysAtThePriceShown({ cluster, buyer, staff }) {
   await submit(buyer, "/sign-up", { email: BUYER });
   const code = await until("a mail with a code", () => cluster.mailedCode(BUYER));
   await submit(buyer, "/sign-up", { code, name: "Kim Minji", phone: PHONE, password: PASSWORD });
-  await sees(buyer, `Pre-order: ships from ${new Date(shipsFrom).toLocaleDateString("en-US", { dateStyle: "medium", timeZone: "UTC" })}`);
+  await sees(buyer, `Pre-order: ships from ${new Date(shipsFrom).toLocaleDateString("en-GB", { dateStyle: "medium", timeZone: "UTC" })}`);
   await record(buyer, "preorder-product");
 
   const { version } = await cluster.api(`GET ${product.slice(1)}`);

@@ -39,6 +39,8 @@ async function submit(page, action, fields = {}) {
   if (!(await form.isVisible())) await form.locator("xpath=../summary").click();
   for (const [name, value] of Object.entries(fields)) {
     const field = form.locator(`[name="${name}"]`);
+    const folded = field.locator("xpath=ancestor::details[not(@open)]/summary");
+    if (await folded.count()) await folded.click();
     if (value === true) await field.check();
     else if (await field.locator("option").count()) await field.selectOption(value);
     else await field.fill(value);

@@ -22,11 +22,12 @@ pub struct Endpoints {
     /// Has every route.
     pub router: Router,
     pub(crate) direct: Vec<DirectRoute>,
+    pub(crate) specs: Vec<&'static Spec>,
 }
 
 impl From<Router> for Endpoints {
     fn from(router: Router) -> Self {
-        Self { router, direct: Vec::new() }
+        Self { router, direct: Vec::new(), specs: Vec::new() }
     }
 }
 

@@ -27,7 +27,9 @@ use tokio_rustls::TlsConnector;
 use super::direct::Endpoints;
 use super::{bearer, identity, loser, polling, priority};
 use crate::app::App;
+use crate::caller::Caller;
 use crate::request::body;
+use firstcome_domain::Role;
 
 /// An upper bound on the size of a node's metrics.
 const METRICS_BYTES_MAX: usize = 4 << 20;
@@ -45,6 +47,13 @@ pub(crate) struct NodeHost {
     pub(crate) api: Endpoints,
 }
 
+impl NodeHost {
+    async fn caller(&self, token: &str) -> Option<Caller> {
+        let bearer = bearer::verify(&self.app.keys, &self.app.options.issuers, token).ok()?;
+        identity::caller(&self.app, bearer, || None).await.ok()
+    }
+}
+
 impl Host for NodeHost {
     fn call(&self, request: Request<Body>) -> BoxFuture<'_, Response> {
         Box::pin(self.api.respond(request))
@@ -52,15 +61,21 @@ impl Host for NodeHost {
 
     fn default_address<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<DefaultAddress>> {
         Box::pin(async move {
-            let app = &self.app;
-            let bearer = bearer::verify(&app.keys, &app.options.issuers, token).ok()?;
-            let caller = identity::caller(app, bearer, || None).await.ok()?;
+            let (app, caller) = (&self.app, self.caller(token).await?);
             Some(match app.node.read(|rows| rows.default_address(caller.id)).ok()? {
                 // At feature level 1, the country is encrypted with the rest.
                 Some(address) => DefaultAddress::Saved(address.id, address.country?),
                 None => DefaultAddress::Missing,
             })
         })
+    }
+
+    fn role<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<Role>> {
+        Box::pin(async move { Some(self.caller(token).await?.role) })
+    }
+
+    fn allows(&self, role: Role, operation: &str) -> bool {
+        self.api.specs.iter().any(|it| it.operation.name == operation && it.permission.allows(role))
     }
 
     fn is_sold_out<'a>(&'a self, click: Click<'a>) -> BoxFuture<'a, bool> {

@@ -557,7 +557,7 @@ fn failure(app: &App, sent: &RequestHead, problem: &Problem, request_id: HeaderV
     let headers = response.headers_mut();
     headers.reserve(HEADERS_USUAL);
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
-    headers.insert(header::CONTENT_LANGUAGE, HeaderValue::from_static(sent.locale.tag()));
+    headers.insert(header::CONTENT_LANGUAGE, HeaderValue::from_static(sent.locale.base().tag()));
     if problem.status() == StatusCode::UNAUTHORIZED {
         let challenge = match problem.code() {
             Code::TokenMissing => "Bearer realm=\"firstcome\"",

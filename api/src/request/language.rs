@@ -5,6 +5,9 @@ use http::{HeaderMap, header};
 
 /// The language of the catalogue that the client prefers, or else English.
 pub(crate) fn negotiate(headers: &HeaderMap) -> Locale {
-    let sent = headers.get(header::ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
-    sent.and_then(Locale::negotiate).unwrap_or(Locale::ENGLISH)
+    Locale::negotiate(sent(headers)).unwrap_or(Locale::ENGLISH)
+}
+
+pub(crate) fn sent(headers: &HeaderMap) -> &str {
+    headers.get(header::ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }

@@ -12,11 +12,16 @@ use firstcome_secrets::email::EmailAddress;
 
 use super::fields::Fields;
 use crate::problem::Problem;
+use firstcome_api_types::shop::{COLOR_SCHEMES, CORNERS, LinkBody, TYPEFACES};
+use firstcome_domain::shop::row::NAME_CHARS_MAX;
+use firstcome_i18n::Locale;
+use std::collections::HashSet;
 
 /// The order in which a response lists invalid fields.
 const ORDER: &str = "name url time_zone currency country logo accent_color tax_basis_points seller \
     legal_name address phone registration email pages terms privacy returns shipping countries fee \
-    free_from amount intro payment_instructions";
+    free_from amount intro payment_instructions languages color_scheme background_color typeface \
+    corners cover header_links footer_links label";
 
 /// Makes a change to a profile, unless a field is invalid.
 pub(crate) fn apply(change: ShopChange, profile: &mut Profile) -> Result<(), Problem> {
@@ -28,13 +33,49 @@ pub(crate) fn apply(change: ShopChange, profile: &mut Profile) -> Result<(), Pro
     merge(&mut profile.currency, change.currency, |code| fields.currency("", &code));
     merge(&mut profile.country, change.country, |code| country("/country", &code, fields));
     merge(&mut profile.logo, change.logo, |id| fields.image("/logo", &id));
-    merge(&mut profile.accent_color, change.accent_color, |text| color(&text, fields));
+    merge(&mut profile.accent_color, change.accent_color, |it| color("/accent_color", &it, fields));
     merge(&mut profile.tax_basis_points, change.tax_basis_points, Some);
     merge(&mut profile.intro, change.intro, |it| fields.tidy_if_any("/intro", Some(it), true));
     merge(&mut profile.payment_instructions, change.payment_instructions, |it| {
         fields.tidy_if_any("/payment_instructions", Some(it), true)
     });
     profile.withdrawal = change.withdrawal.unwrap_or(profile.withdrawal);
+    let look = &mut profile.look;
+    merge(&mut look.background_color, change.background_color, |it| {
+        color("/background_color", &it, fields)
+    });
+    merge(&mut look.cover, change.cover, |id| fields.image("/cover", &id));
+    for (pointer, kept, sent, words) in [
+        ("/color_scheme", &mut look.color_scheme, change.color_scheme, COLOR_SCHEMES),
+        ("/typeface", &mut look.typeface, change.typeface, TYPEFACES),
+        ("/corners", &mut look.corners, change.corners, CORNERS),
+    ] {
+        merge(kept, sent, |word| {
+            fields.check(
+                words.contains(&&*word),
+                pointer,
+                "invalid",
+                &format!("must be one of {}", words.join(", ")),
+            );
+            Some(word)
+        });
+    }
+    for (name, kept, sent) in [
+        ("/header_links", &mut look.header_links, change.header_links),
+        ("/footer_links", &mut look.footer_links, change.footer_links),
+    ] {
+        if let Some(sent) = sent {
+            *kept = sent
+                .into_iter()
+                .flatten()
+                .enumerate()
+                .map(|(at, it)| link(&format!("{name}/{at}"), it, fields))
+                .collect();
+        }
+    }
+    if let Some(tags) = change.languages {
+        profile.languages = languages(&tags.unwrap_or_default(), fields);
+    }
     match change.seller {
         Some(Some(change)) => seller(change, &mut profile.seller, fields),
         Some(None) => profile.seller = Seller::default(),
@@ -63,6 +104,31 @@ fn merge<S, T>(kept: &mut Option<T>, sent: Option<Option<S>>, read: impl FnOnce(
     if let Some(sent) = sent {
         *kept = sent.and_then(read);
     }
+}
+
+fn link(pointer: &str, LinkBody { label, url }: LinkBody, fields: &mut Fields) -> (String, String) {
+    let label = fields.text(format!("{pointer}/label"), &label, NAME_CHARS_MAX, false);
+    let is_path = url.starts_with('/') && !url.starts_with("//") && !url.contains(['\\', ' ']);
+    let pointer = format!("{pointer}/url");
+    let url =
+        if is_path { Some(url) } else { fields.optional_url(&pointer, Some(url), URL_CHARS_MAX) };
+    fields.check(
+        url.is_some() || fields.is_wrong(&pointer),
+        &pointer,
+        "required",
+        "must not be empty",
+    );
+    (label, url.unwrap_or_default())
+}
+
+/// The tags as the catalogue writes them.
+fn languages(tags: &[String], fields: &mut Fields) -> Vec<String> {
+    let known: Vec<_> = tags.iter().filter_map(|tag| Locale::from_tag(blank::trim(tag))).collect();
+    let count = known.iter().map(|it| it.base()).collect::<HashSet<_>>().len();
+    let all: Vec<_> = Locale::all().map(Locale::tag).collect();
+    let detail = format!("must be different languages among {}", all.join(", "));
+    fields.check(count == tags.len(), "/languages", "invalid", &detail);
+    known.into_iter().map(|it| it.tag().to_owned()).collect()
 }
 
 fn seller(change: SellerChange, seller: &mut Seller, fields: &mut Fields) {
@@ -126,10 +192,10 @@ fn time_zone(name: &str, fields: &mut Fields) -> Option<String> {
     name
 }
 
-fn color(text: &str, fields: &mut Fields) -> Option<[u8; 3]> {
+fn color(pointer: &str, text: &str, fields: &mut Fields) -> Option<[u8; 3]> {
     let rgb =
         blank::trim(text).strip_prefix('#').and_then(|it| hex::decode(it).ok()?.try_into().ok());
-    fields.check(rgb.is_some(), "/accent_color", "invalid", "must be a colour such as #d9412b");
+    fields.check(rgb.is_some(), pointer, "invalid", "must be a colour such as #d9412b");
     rgb
 }
 

@@ -23,6 +23,7 @@ pub(crate) fn user_body(keys: &Keys, user: &User) -> Result<UserBody, Problem> {
         email: email.map(|email| email.as_str().to_owned()),
         name,
         phone,
+        language: user.account.as_ref().map(|it| it.language.tag().to_owned()),
         has_password: user.has_password(),
         external_subject,
         issuer,

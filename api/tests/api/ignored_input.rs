@@ -60,9 +60,13 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
     };
     patch("/v1/admin/settings", "/v1/admin/settings", &admin, timers).await.1.is(200);
     let logo = site.post("/v1/admin/images").token(&admin).raw("image/png", png(1, 100));
+    let (logo, links) = (logo.send().await.is(201), json!([{ "label": "Us", "url": "/" }]));
+    let defaults = site.get("/v1/shop").send().await.is(200);
     let profile = json!({
         "url": "https://shop.example", "name": "Lamps", "time_zone": "UTC", "currency": "KRW",
-        "country": "KR", "accent_color": "#000000", "logo": logo.send().await.is(201)["id"],
+        "country": "KR", "accent_color": "#000000", "logo": logo["id"], "cover": logo["id"],
+        "languages": ["de"], "color_scheme": "dark", "typeface": "mono", "corners": "round",
+        "background_color": "#101010", "header_links": links, "footer_links": links,
         "seller": { "phone": "1" }, "pages": { "terms": "T" }, "tax_basis_points": 1000,
         "intro": "Hello", "payment_instructions": "IBAN",
         "shipping": [{ "countries": ["*"], "fee": { "amount": 1, "currency": "KRW" } }],
@@ -93,7 +97,9 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
                     !is_empty(&before.is(200)[field]),
                     "{route}: {field} has no value to remove"
                 );
-                assert!(is_empty(&reply.is(200)[field]), "{route}: {field} was not removed");
+                let after = &reply.is(200)[field];
+                let is_default = route == "/v1/admin/shop" && *after == defaults[field];
+                assert!(is_empty(after) || is_default, "{route}: {field} was not removed");
                 removed += 1;
             } else {
                 assert_eq!(reply.status, 422, "{route}: {field}");

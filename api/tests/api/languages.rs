@@ -28,13 +28,16 @@ async fn accounts_and_mails_get_each_language_that_the_feature_level_can_store()
     for level in [Level::FIRST, Level::SECOND] {
         for locale in Locale::all() {
             let tag = locale.tag();
-            let expected = if level == Level::FIRST && tag != "ko" { "en" } else { tag };
+            // The shop offers English and Korean.
+            let is_offered = ["en", "ko"].contains(&locale.base().tag());
+            let expected =
+                if is_offered && (level > Level::FIRST || tag == "ko") { tag } else { "en" };
             let site = Site::start_at(level, ApiOptions::default()).await;
 
             let missing = site.get("/nothing").header("accept-language", tag).send().await;
             let title = locale.format("problem-not_found-title", None);
             assert_eq!(missing.is_problem(404, "not_found")["title"], title);
-            assert_eq!(missing.header("content-language"), Some(tag));
+            assert_eq!(missing.header("content-language"), Some(locale.base().tag()));
 
             let post = |path| site.post(path).header("accept-language", tag);
             let body = json!({ "email": "ann@example.com" });

@@ -41,8 +41,10 @@ impl Mail {
         let (body, _) = rest.split_once("\r\n--").unwrap();
         let text = if head.contains("base64") {
             String::from_utf8(STANDARD.decode(body.replace("\r\n", "")).unwrap()).unwrap()
-        } else {
+        } else if head.contains("quoted-printable") {
             unquote(body)
+        } else {
+            body.to_owned()
         };
         Self(format!("{subject}\n{}", text.replace("\r\n", "\n")))
     }
@@ -279,7 +281,7 @@ async fn the_next_in_line_gets_price_deadline_and_link_and_is_asked_for_an_addre
     let orders = site.get("/v1/orders").token(&site.customer(shop.buyer.get())).send().await;
     let order = &orders.is(200)["data"][0];
     let deadline = format!("pay by {}", minute(&order["pay_by"]));
-    let said = ["your turn", "1 x Lamp: ₩15,000", &deadline, "need your delivery address"];
+    let said = ["you got one", "1 x Lamp: ₩15,000", &deadline, "need your delivery address"];
     shop.mail(order).await.says(&said);
 }
 

@@ -30,7 +30,7 @@ pub(crate) struct Args {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Change your name or phone number.
+    /// Change your name, phone number or language.
     #[command(group(ArgGroup::new("change").required(true).multiple(true)))]
     Set {
         /// 1 to 50 characters.
@@ -39,6 +39,9 @@ enum Verb {
         /// As people write it.
         #[arg(long, group = "change")]
         phone: Option<String>,
+        /// Of your mails: one of the shop's languages, such as en.
+        #[arg(long, group = "change")]
+        language: Option<String>,
     },
     /// Have a code mailed to a new e-mail address. Asks for your password.
     ChangeEmail {
@@ -87,8 +90,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             };
             print(&response, format, |_: &Value| next)
         }
-        Verb::Set { name, phone } => {
-            show(&client, op::update_me(&ProfileChange { name, phone }), format, object).await
+        Verb::Set { name, phone, language } => {
+            show(&client, op::update_me(&ProfileChange { name, phone, language }), format, object)
+                .await
         }
         Verb::Export => {
             show(&client, op::export_me(), format, |data: &Value| format!("{data:#}\n")).await

@@ -76,6 +76,7 @@ pub mod setup;
 pub mod shop;
 pub mod stock;
 pub mod time;
+pub mod tracking;
 pub mod upgrade;
 pub mod user;
 pub mod variant;

@@ -23,6 +23,9 @@ patch! {
         /// 8 to 20 digits, `+` and `-`.
         #[schema(min_length = 8)]
         pub phone: String,
+        /// The language of their mails: one of the shop's `languages`.
+        #[schema(max_length = 16, example = "en")]
+        pub language: String,
     }
 }
 

@@ -77,6 +77,8 @@ operations! {
     #[since(ShopProfile)]
     #[since(ProfileTexts: intro, payment_instructions)]
     #[since(Withdrawals: withdrawal)]
+    #[since(Storefront: languages, color_scheme, background_color, typeface, corners, cover)]
+    #[since(Storefront: header_links, footer_links)]
     update_shop(): Patch "/v1/admin/shop", shop::ShopChange => shop::ShopBody;
     join_sale_waitlist(id): Post "/v1/sales/{id}/waitlist-entries", waitlist::NewWaitlistEntry
         => waitlist::WaitlistEntryBody;
@@ -127,6 +129,7 @@ operations! {
         => user::UserBody;
     export_me(): Get "/v1/me/export" => me::ExportBody;
     get_me(): Get "/v1/me" => user::UserBody;
+    #[since(Storefront: language)]
     update_me(): Patch "/v1/me", me::ProfileChange => user::UserBody;
     erase_me(): Delete "/v1/me";
     change_password(): Post "/v1/me/password", me::PasswordRequest;

@@ -65,6 +65,31 @@ pub struct ShopBody {
     #[serde(default)]
     #[schema(required = true)]
     pub withdrawal: bool,
+    /// The languages of pages and mails, its own first.
+    #[serde(default)]
+    #[schema(required = true, example = json!(["de", "en"]))]
+    pub languages: Vec<String>,
+    /// `auto`, `light` or `dark`.
+    #[schema(example = "dark")]
+    pub color_scheme: Option<String>,
+    /// `#rrggbb`
+    #[schema(example = "#f6f1e7")]
+    pub background_color: Option<String>,
+    /// `sans`, `serif`, `rounded` or `mono`.
+    #[schema(example = "serif")]
+    pub typeface: Option<String>,
+    /// `soft`, `square` or `round`.
+    #[schema(example = "square")]
+    pub corners: Option<String>,
+    /// An uploaded picture for the start page: `img_...`
+    #[schema(example = "img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    pub cover: Option<String>,
+    #[serde(default)]
+    #[schema(required = true)]
+    pub header_links: Vec<LinkBody>,
+    #[serde(default)]
+    #[schema(required = true)]
+    pub footer_links: Vec<LinkBody>,
     /// The setting of that name: whether customers can sign in with a code.
     #[serde(default)]
     #[schema(required = true)]
@@ -80,6 +105,34 @@ pub struct ShopBody {
     pub version: u64,
     /// The log entry that last wrote the profile.
     pub revision: u64,
+}
+
+/// The words of `color_scheme`, the default first.
+pub const COLOR_SCHEMES: &[&str] = &["auto", "light", "dark"];
+/// Those of `typeface`.
+pub const TYPEFACES: &[&str] = &["sans", "serif", "rounded", "mono"];
+/// Those of `corners`.
+pub const CORNERS: &[&str] = &["soft", "square", "round"];
+
+/// A link in the header or the footer.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = ShopLink)]
+pub struct LinkBody {
+    #[schema(min_length = 1, max_length = 100, example = "About us")]
+    pub label: String,
+    /// A web address, or a path of this shop.
+    #[schema(max_length = 200, example = "https://nordkick.example/about")]
+    pub url: String,
+}
+
+impl LinkBody {
+    /// Reads a label and then its URL, as people type them.
+    pub fn read(text: &str) -> Self {
+        let (label, url) =
+            text.trim().rsplit_once(char::is_whitespace).unwrap_or_else(|| ("", text.trim()));
+        Self { label: label.trim().to_owned(), url: url.to_owned() }
+    }
 }
 
 /// The business behind the shop.
@@ -161,6 +214,13 @@ impl ShopBody {
         };
 
         let Pages { terms, privacy, returns } = profile.pages.clone();
+        let look = profile.look.clone();
+        let links =
+            |all: Vec<_>| all.into_iter().map(|(label, url)| LinkBody { label, url }).collect();
+        let color = |rgb| format!("#{}", hex::encode(rgb));
+        let word = |own: Option<String>, all: &[&str]| {
+            own.or_else(|| all.first().map(|it| (*it).to_owned()))
+        };
         Self {
             object: "shop".into(),
             name: profile.name.clone(),
@@ -169,7 +229,7 @@ impl ShopBody {
             currency: profile.currency.as_ref().map(Currency::as_str).map(str::to_owned),
             country: profile.country.map(|country| country.as_str().to_owned()),
             logo: profile.logo.map(|id| id.to_string()),
-            accent_color: profile.accent_color.map(|rgb| format!("#{}", hex::encode(rgb))),
+            accent_color: profile.accent_color.map(color),
             logo_url: profile.logo.map(image::path),
             seller: SellerBody::of(&profile.seller),
             pages: PagesBody { terms, privacy, returns },
@@ -178,6 +238,18 @@ impl ShopBody {
             intro: profile.intro.clone(),
             payment_instructions: profile.payment_instructions.clone(),
             withdrawal: profile.withdrawal,
+            languages: if profile.languages.is_empty() {
+                vec!["en".into(), "ko".into()]
+            } else {
+                profile.languages.clone()
+            },
+            color_scheme: word(look.color_scheme, COLOR_SCHEMES),
+            background_color: look.background_color.map(color),
+            typeface: word(look.typeface, TYPEFACES),
+            corners: word(look.corners, CORNERS),
+            cover: look.cover.map(|id| id.to_string()),
+            header_links: links(look.header_links),
+            footer_links: links(look.footer_links),
             code_login: settings.code_login,
             show_customers: settings.show_customers,
             plus_tax: settings.is_checkout_external && settings.adds_external_tax,
@@ -276,6 +348,28 @@ patch! {
         pub payment_instructions: Option<String>,
         /// Whether buyers have a function to withdraw from the contract. Orders that had it keep it.
         pub withdrawal: bool,
+        /// The languages of pages and mails, its own first: `en`, `ko` or `de`.
+        #[schema(max_items = 8, example = json!(["de", "en"]))]
+        pub languages: Option<Vec<String>>,
+        /// `auto`, `light` or `dark`.
+        #[schema(max_length = 10, example = "dark")]
+        pub color_scheme: Option<String>,
+        /// `#rrggbb`. Pages lighten or darken it until text is readable.
+        #[schema(max_length = 7, example = "#f6f1e7")]
+        pub background_color: Option<String>,
+        /// `sans`, `serif`, `rounded` or `mono`.
+        #[schema(max_length = 10, example = "serif")]
+        pub typeface: Option<String>,
+        /// `soft`, `square` or `round`.
+        #[schema(max_length = 10, example = "square")]
+        pub corners: Option<String>,
+        /// An uploaded picture for the start page: `img_...`
+        #[schema(max_length = 30, example = "img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+        pub cover: Option<String>,
+        #[schema(max_items = 8)]
+        pub header_links: Option<Vec<LinkBody>>,
+        #[schema(max_items = 8)]
+        pub footer_links: Option<Vec<LinkBody>>,
         /// 1900 is 19 %. Orders that exist keep their rate.
         #[schema(maximum = 10_000)]
         pub tax_basis_points: Option<u16>,

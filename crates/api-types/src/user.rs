@@ -22,6 +22,9 @@ pub struct UserBody {
     pub email: Option<String>,
     pub name: Option<String>,
     pub phone: Option<String>,
+    /// The language that they chose, or had when they signed up.
+    #[schema(example = "en")]
+    pub language: Option<String>,
     /// What the shop calls its own user.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub external_subject: Option<String>,

@@ -84,7 +84,7 @@ pub use crate::test_clock::command::ClockAdvance;
 pub use crate::throttle::command::LoginFail;
 pub use crate::user::command::{
     AdminBootstrap, EmailChangeConfirm, EmailChangeRequest, NewCustomer, PasswordChange,
-    PasswordReset, UserErase, UserManage, UserSignUp, UserUpdate,
+    PasswordReset, UserErase, UserManage, UserSignUp, UserUpdate, UserUpdateExtra,
 };
 use crate::view::View;
 pub use crate::waitlist::command::{WaitlistJoin, WaitlistLeave, WaitlistLower, WaitlistRemove};
@@ -276,7 +276,7 @@ macro_rules! list_commands {
     51 EmailCodeConfirm,
     52 UserSignUp,
     53 AdminBootstrap,
-    54 UserUpdate,
+    54 UserUpdate + UserUpdateExtra,
     55 PasswordChange,
     56 PasswordReset,
     57 UserManage,

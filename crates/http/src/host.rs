@@ -17,6 +17,7 @@ use futures_util::future::BoxFuture;
 use http::{HeaderMap, Request, StatusCode};
 
 use crate::{BrowserTokens, PeerAddress, Priority};
+use firstcome_domain::Role;
 
 /// What pages ask of the node that serves them.
 pub trait Host: Send + Sync {
@@ -25,6 +26,10 @@ pub trait Host: Send + Sync {
     /// The default address of the buyer with this access token, from this node's rows. `None` if
     /// the page has to ask the API, for the address or for the error.
     fn default_address<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<DefaultAddress>>;
+    /// The current role of a token's user, if the token is valid.
+    fn role<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<Role>>;
+    /// Whether a role has the permission for the operation of this name.
+    fn allows(&self, role: Role, operation: &str) -> bool;
     /// Refuses a click as sold out, if the API would. On `false`, the page has to call the API.
     fn is_sold_out<'a>(&'a self, click: Click<'a>) -> BoxFuture<'a, bool>;
     /// Queues a purchase or an entry.

@@ -26,7 +26,13 @@ fn bundle(tag: &str, files: &[&str]) -> FluentBundle<FluentResource> {
     bundle
 }
 
-/// A language that the catalogue has.
+/// Regions that write dates as another one does, whose folder they take.
+const ALIKE: [(&str, &str); 2] = [
+    ("en-AU", "en-HK en-IN en-NZ en-SG"),
+    ("en-GB", "en-150 en-AT en-BE en-CH en-DE en-DK en-FI en-IE en-KE en-NG en-NL en-SE en-ZA"),
+];
+
+/// A language that the catalogue has, or a region of one.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Locale(usize);
 
@@ -41,8 +47,16 @@ impl Locale {
 
     /// The language with this tag, or else with its longest prefix (RFC 4647): `ko-KR` finds `ko`.
     pub fn from_tag(tag: &str) -> Option<Self> {
+        let is_alike = |it: &&(&str, &str)| it.1.split(' ').any(|it| it.eq_ignore_ascii_case(tag));
+        let tag = ALIKE.iter().find(is_alike).map_or(tag, |it| it.0);
         let mut prefixes = iter::successors(Some(tag), |tag| Some(tag.rsplit_once('-')?.0));
         prefixes.find_map(|tag| Self::all().find(|locale| locale.tag().eq_ignore_ascii_case(tag)))
+    }
+
+    /// The language without its region.
+    #[must_use]
+    pub fn base(self) -> Self {
+        self.tag().split_once('-').and_then(|(base, _)| Self::from_tag(base)).unwrap_or(self)
     }
 
     /// Its position in [`Locale::all`], for tables with one entry per language.
@@ -62,7 +76,8 @@ impl Locale {
 
     /// Formats a message whose id is computed, such as the name of a status.
     pub fn lookup(self, id: &str, args: Option<&Args<'_>>) -> Option<String> {
-        [self, Self::ENGLISH].into_iter().find_map(|locale| {
+        let fallbacks = iter::once_with(|| self.base()).chain([Self::ENGLISH]);
+        iter::once(self).chain(fallbacks).find_map(|locale| {
             let bundle = &BUNDLES[locale.0];
             let pattern = bundle.get_message(id)?.value()?;
             let mut errors = Vec::new();

@@ -6,9 +6,35 @@ impl Locale {
     /// The language that an `Accept-Language` value prefers, by weight and then by order, if the
     /// catalogue has any that it names.
     pub fn negotiate(accept_language: &str) -> Option<Self> {
+        Self::best(accept_language, Some)
+    }
+
+    /// The languages of a shop that names these tags. Without any, they are English and Korean.
+    pub fn offered(tags: &[String]) -> Vec<Self> {
+        let named: Vec<_> = tags.iter().filter_map(|tag| Self::from_tag(tag)).collect();
+        if named.is_empty() {
+            ["en", "ko"].into_iter().filter_map(Self::from_tag).collect()
+        } else {
+            named
+        }
+    }
+
+    /// The offered language that an `Accept-Language` value or a tag prefers, or else the first. The
+    /// reader's region comes before that of the offer.
+    pub fn among(offered: &[Self], accept_language: &str) -> Self {
+        let within = |wanted: Self| {
+            let own = offered.iter().find(|it| it.base() == wanted.base())?;
+            Some(if wanted == wanted.base() { *own } else { wanted })
+        };
+        Self::best(accept_language, within)
+            .or_else(|| offered.first().copied())
+            .unwrap_or(Self::ENGLISH)
+    }
+
+    fn best(accept_language: &str, within: impl Fn(Self) -> Option<Self>) -> Option<Self> {
         let ranges = accept_language.split(',').filter_map(|range| {
             let mut parts = range.split(';').map(str::trim);
-            let locale = Self::from_tag(parts.next()?)?;
+            let locale = within(Self::from_tag(parts.next()?)?)?;
             let weight = parts.find_map(|part| part.strip_prefix(['q', 'Q'])?.strip_prefix('='));
             let weight: f32 = weight.map_or(Some(1.0), |weight| weight.parse().ok())?;
             // A weight of 0 means "not acceptable".
@@ -21,6 +47,23 @@ impl Locale {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_shop_answers_in_one_of_its_languages_and_in_the_readers_region() {
+        for (tags, sent, expected) in [
+            ("", "de", "en"),
+            ("", "de, ko;q=0.1", "ko"),
+            ("", "en-GB", "en-GB"),
+            ("", "en-nz", "en-AU"),
+            ("de", "en-GB, en", "de"),
+            ("de en", "", "de"),
+            ("de en", "de-AT;q=0.1, en-IE", "en-GB"),
+            ("de en-GB", "en", "en-GB"),
+        ] {
+            let offered = Locale::offered(&tags.split(' ').map(str::to_owned).collect::<Vec<_>>());
+            assert_eq!(Locale::among(&offered, sent).tag(), expected, "{tags}: {sent}");
+        }
+    }
 
     #[test]
     fn language_follows_weight_then_order() {

@@ -42,20 +42,43 @@ fn messages(locale: Locale) -> BTreeMap<String, BTreeSet<String>> {
     messages
 }
 
-/// The source of every crate that shows texts.
-fn code() -> String {
-    let crates = ["../web/src", "../../api/src", "../services/src"];
-    let files = crates.iter().flat_map(|folder| files(Path::new(folder), "rs"));
+fn source(folders: &[&str], is_meant: impl Fn(&str) -> bool) -> String {
+    let files = folders.iter().flat_map(|folder| files(Path::new(folder), "rs"));
+    let files = files.filter(|it| is_meant(&it.to_string_lossy()));
     files.map(|file| fs::read_to_string(file).expect("the file is UTF-8")).collect()
 }
 
+/// The source of every crate that shows texts.
+fn code() -> String {
+    source(&["../web/src", "../../api/src", "../services/src"], |_| true)
+}
+
+/// Whether a buyer can be shown a text, by the source of the storefront and of mails. Refusals are left
+/// out, because those of the console are in the same files.
+fn for_buyers() -> impl Fn(&str) -> bool {
+    let is_for_staff = |path: &str| {
+        ["/console/", "/setup.rs", "/provider_limit.rs"].iter().any(|it| path.contains(it))
+    };
+    let code = source(&["../web/src", "../services/src/mail"], |path| !is_for_staff(path));
+    move |id| {
+        let has = |prefixes: &[&str]| prefixes.iter().any(|it| id.starts_with(it));
+        has(&["country-name-", "format-", "word-decline-", "word-fate-", "word-act-"])
+            || (code.contains(&format!("\"{id}\""))
+                && !has(&["console-", "checklist-", "layout-console", "field-", "refusal-"]))
+    }
+}
+
 #[test]
-fn every_language_has_every_text() {
+fn every_language_has_every_text_for_buyers_and_korean_all_others_too() {
+    let is_for_buyers = for_buyers();
     let english = messages(Locale::ENGLISH);
     assert_eq!(Locale::ENGLISH.tag(), "en");
     for locale in Locale::all() {
         let translated = messages(locale);
-        let missing: Vec<_> = english.keys().filter(|id| !translated.contains_key(*id)).collect();
+        let is_needed =
+            |id: &&String| locale.tag() == "ko" || (locale == locale.base() && is_for_buyers(id));
+        let missing: Vec<_> =
+            english.keys().filter(is_needed).filter(|id| !translated.contains_key(*id)).collect();
         assert!(missing.is_empty(), "{locale:?} lacks {missing:?}");
         for (id, variables) in &translated {
             let mut given =

@@ -17,6 +17,8 @@ export function prepareProduct(before) {
   const wanted = before ?? chosenSize() ?? remembered();
   const size = sizes().find((size) => size.value === wanted);
   if (size) size.checked = true;
+  const colour = size?.closest(".sizes")?.previousElementSibling?.querySelector("[name=among]");
+  if (colour instanceof HTMLInputElement) colour.checked = true;
   if (size || location.pathname.endsWith("/ready")) keepSize();
   all("[data-local]").forEach(showLocalTime);
   all(COUNTRY).forEach(requireByCountry);
@@ -28,9 +30,24 @@ export function prepareProduct(before) {
 function keepSize() {
   const id = chosenSize();
   if (id) remembered(id);
+  const query = new URLSearchParams([...new URLSearchParams(location.search)].filter(([name]) => name === "lang"));
+  if (id) query.set("variant", id);
   // A reload must find the cached page, not the personal one.
-  history.replaceState(history.state, "", location.pathname.replace(/\/ready$/, "") + (id ? `?variant=${id}` : ""));
+  history.replaceState(history.state, "", location.pathname.replace(/\/ready$/, "") + (query.size ? `?${query}` : ""));
   showSize();
+}
+
+/**
+ * Takes the chosen size along to another colour, if that has it.
+ * @param {Element} colour
+ */
+function changeColour(colour) {
+  const old = sizes().find((size) => size.checked);
+  const sizesOfColour = colour.closest("label")?.nextElementSibling;
+  const same = sizes().find((size) => sizesOfColour?.contains(size) && size.nextElementSibling?.textContent === old?.nextElementSibling?.textContent);
+  if (old) old.checked = false;
+  if (same) same.checked = true;
+  keepSize();
 }
 
 // An access code leaves the page's address, so that reloads find the cached page. This tab remembers it.
@@ -127,6 +144,7 @@ function requireByCountry(select) {
 addEventListener("change", ({ target }) => {
   if (!(target instanceof Element)) return;
   if (target.matches(".size input")) keepSize();
+  if (target.matches("[name=among]")) changeColour(target);
   if (target.matches(COUNTRY)) requireByCountry(target);
   if (target instanceof HTMLSelectElement && target.matches(".buy [name=quantity]")) all("[action='/wishlist'] [name=quantity]")[0]?.setAttribute("value", target.value);
 });

@@ -5,7 +5,7 @@
 import { witness } from "./draw-witness.js";
 import { nextInterval, rest } from "./polling.js";
 
-/** @typedef {{ available?: number, held?: number, level?: string, state?: string, revision: number }} Stock */
+/** @typedef {{ available?: number, held?: number, sold?: number, level?: string, state?: string, revision: number }} Stock */
 /** @typedef {{ sale_id: string, draw: string | null, entries: number, cursor: number, waiting: number, stock: Stock }} Line */
 
 const TIMEOUT_MS = 10_000;
@@ -67,6 +67,10 @@ function show(entry, state, line) {
   toggle("collecting", line.draw === "collecting");
   toggle("closed-list", line.draw !== "collecting");
   toggle("frozen", "undrawn" in entry ? line.draw !== "collecting" : line.draw === "frozen");
+  const hasLost = !("undrawn" in entry) && line.stock.available === 0 && line.stock.held === 0 && Boolean(line.stock.sold);
+  write("h1", () => (hasLost ? entry.lost : entry.hoping));
+  toggle("lost", hasLost);
+  toggle("hoping", !hasLost);
   toggle("short", units !== undefined && people > units);
   toggle("close", people === units);
   toggle("good", units !== undefined && people < units);

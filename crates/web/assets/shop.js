@@ -1,6 +1,7 @@
 // Countdowns, live stock and retries. Without this script, the pages are links and forms that work all
 // the same.
 
+import { showCount } from "./header.js";
 import { nextInterval, rest } from "./polling.js";
 import { chosenSize, prepareProduct, showOwnCopy, showSize } from "./product.js";
 import { openSale, showSale } from "./sale.js";
@@ -9,7 +10,7 @@ import { expect, fetchExpecting } from "./silence.js";
 const all = (selector, from = document) => [...from.querySelectorAll(selector)];
 const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 const parse = async (answer) => new DOMParser().parseFromString(await answer.text(), "text/html");
-const setOffline = (isOffline) => (document.querySelector("#offline").hidden = !isOffline);
+const setOffline = (isOffline) => document.querySelector("#offline")?.toggleAttribute("hidden", !isOffline);
 
 // A form is on its way: the page must not load anything that would cut it off.
 let isSending = false;
@@ -306,6 +307,7 @@ function start() {
   loadLater();
   for (const picture of all("img[src^='/v1/images/']")) keepLoading(picture);
   prepareProduct();
+  if (document.querySelector(".count")) showCount();
   watch();
   follow();
 }
@@ -334,6 +336,14 @@ addEventListener("submit", (event) => {
   setTimeout(() => all("button", form).forEach((button) => (button.disabled = true)));
 });
 addEventListener("click", ({ target }) => target.closest("[data-print]") && print());
+addEventListener("click", async ({ target }) => {
+  if (!target.dataset?.copy) return;
+  const link = new URL(target.dataset.copy, location.href).href;
+  // Only a secure page has a clipboard.
+  if (!navigator.clipboard) return prompt(target.textContent, link);
+  await navigator.clipboard.writeText(link);
+  target.textContent = target.dataset.done;
+});
 // The waiting room has replaced its content.
 addEventListener("replaced", () => {
   show();

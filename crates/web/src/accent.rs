@@ -53,6 +53,24 @@ impl Color {
         )
     }
 
+    /// Tints the page. It gets so light, or so dark, that every text colour keeps its contrast.
+    pub(crate) fn background(self) -> String {
+        let toward = |limit, fits: fn(f64) -> bool| {
+            (0..100)
+                .map(|percent| self.mixed(limit, percent))
+                .find(|it| fits(it.luminance()))
+                .unwrap_or(limit)
+        };
+        let (light, dark) = (toward(WHITE, |it| it >= 0.87), toward(BLACK, |it| it <= 0.011));
+        let rule = |name, light, dark| format!("--{name}: light-dark(#{light}, #{dark});");
+        let rules = [
+            rule("ground", light, dark),
+            rule("raised", light.mixed(WHITE, 60), dark.mixed(WHITE, 4)),
+            rule("line", light.mixed(BLACK, 13), dark.mixed(WHITE, 16)),
+        ];
+        format!(":root {{ {} }}\n", rules.join(" "))
+    }
+
     /// Blends towards `limit` until the colour is readable on `ground`.
     fn readable_on(self, ground: Self, limit: Self) -> Self {
         let mut steps = (0..100).map(|percent| self.mixed(limit, percent));

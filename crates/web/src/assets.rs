@@ -14,10 +14,11 @@ use crate::favicon;
 
 const STYLE: &str = "text/css; charset=utf-8";
 const SCRIPT: &str = "text/javascript; charset=utf-8";
-const FILES: [(&str, &str, &str); 16] = [
+const FILES: [(&str, &str, &str); 17] = [
     ("shop.css", STYLE, include_str!("../assets/shop.css")),
     ("shop.js", SCRIPT, include_str!("../assets/shop.js")),
     ("product.js", SCRIPT, include_str!("../assets/product.js")),
+    ("header.js", SCRIPT, include_str!("../assets/header.js")),
     ("sale.js", SCRIPT, include_str!("../assets/sale.js")),
     ("silence.js", SCRIPT, include_str!("../assets/silence.js")),
     ("polling.js", SCRIPT, include_str!("../assets/polling.js")),
@@ -34,7 +35,8 @@ const FILES: [(&str, &str, &str); 16] = [
 ];
 
 /// The script of every page comes last, and is served with the modules before it.
-const SHOP_MODULES: [&str; 5] = ["polling.js", "silence.js", "product.js", "sale.js", "shop.js"];
+const SHOP_MODULES: [&str; 6] =
+    ["header.js", "polling.js", "silence.js", "product.js", "sale.js", "shop.js"];
 
 static HASH: LazyLock<u64> =
     LazyLock::new(|| xxh3_64(FILES.map(|(_, _, text)| text).concat().as_bytes()));
@@ -73,6 +75,7 @@ fn file(address: &str) -> Option<(&'static str, Content)> {
     }
     match name.split_once('.')? {
         (color, "css") => Some((STYLE, Color::parse(color)?.stylesheet().into())),
+        (color, "page.css") => Some((STYLE, Color::parse(color)?.background().into())),
         (color, "ico") => Some((favicon::MEDIA, favicon::generated(Color::parse(color)?).into())),
         _ => None,
     }

@@ -1,5 +1,5 @@
 //! Cookies: the tokens of a login, a click that waits for a login, and how far a buyer has seen their
-//! entries. All are hidden from scripts.
+//! entries; their language, and what pages know of their cart. Scripts can read only its count.
 
 use std::net::IpAddr;
 
@@ -18,7 +18,13 @@ const INTENT: &str = "fc_in";
 /// The revision at which the browser was last shown an entry or an order. No node shows an older one.
 const SEEN: &str = "fc_sn";
 const SEEN_SECONDS: u64 = 24 * 60 * 60;
-const NAMES: [&str; 5] = [ACCESS, REFRESH, DEVICE, INTENT, SEEN];
+/// The language that the buyer chose.
+const LANGUAGE: &str = "fc_lg";
+/// How many things are in the cart. A cached page shows it by script.
+const COUNT: &str = "fc_ct";
+/// The order that the cart became, until it is paid.
+const CHECKOUT: &str = "fc_co";
+const NAMES: [&str; 8] = [ACCESS, REFRESH, DEVICE, INTENT, SEEN, LANGUAGE, COUNT, CHECKOUT];
 /// No other site can set a cookie with this prefix, not even one below the same domain.
 const PREFIX: &str = "__Host-";
 /// The longest that a session can last without a visit.
@@ -34,6 +40,9 @@ pub(super) struct Cookies {
     pub(super) refresh: Option<String>,
     pub(super) device: Option<String>,
     pub(super) intent: Option<String>,
+    pub(super) language: Option<String>,
+    pub(super) checkout: Option<String>,
+    pub(super) count: u32,
     /// The revision that the browser sent.
     pub(super) seen: u64,
     /// The one that this request has reached.
@@ -56,7 +65,8 @@ impl Cookies {
             || uses_tls(headers)
             || (may_hide_tls && !starts_with(headers, "origin", "http://"));
         let mut cookies = Self { is_secure, ..Self::default() };
-        let [access, refresh, device, intent, seen] = NAMES.map(|name| cookies.name(name));
+        let [access, refresh, device, intent, seen, language, count, checkout] =
+            NAMES.map(|name| cookies.name(name));
         for (name, value) in pairs(headers) {
             let kept = Some(value.trim().to_owned()).filter(|value| !value.is_empty());
             match name.trim() {
@@ -64,6 +74,9 @@ impl Cookies {
                 name if name == refresh => cookies.refresh = kept,
                 name if name == device => cookies.device = kept,
                 name if name == intent => cookies.intent = kept,
+                name if name == language => cookies.language = kept,
+                name if name == checkout => cookies.checkout = kept,
+                name if name == count => cookies.count = value.trim().parse().unwrap_or(0),
                 name if name == seen => cookies.seen = value.trim().parse().unwrap_or(0),
                 _ => {}
             }
@@ -100,18 +113,35 @@ impl Cookies {
         }
     }
 
+    pub(super) fn keep_language(&mut self, tag: &str) {
+        self.set(LANGUAGE, tag, REFRESH_SECONDS);
+    }
+
+    pub(super) fn keep_count(&mut self, count: u32) {
+        if std::mem::replace(&mut self.count, count) != count {
+            self.set(COUNT, &count.to_string(), REFRESH_SECONDS);
+        }
+    }
+
+    pub(super) fn keep_checkout(&mut self, order: Option<&str>) {
+        self.set(CHECKOUT, order.unwrap_or_default(), order.map_or(0, |_| REFRESH_SECONDS));
+        self.checkout = order.map(str::to_owned);
+    }
+
     /// Forgets the session.
     pub(super) fn clear(&mut self) {
         self.set(ACCESS, "", 0);
         self.set(REFRESH, "", 0);
         (self.access, self.refresh) = (None, None);
+        self.keep_count(0);
     }
 
     fn set(&mut self, name: &str, value: &str, seconds: u64) {
+        let hidden = if name == COUNT { "" } else { " HttpOnly;" };
         let name = self.name(name);
         let secure = if self.is_secure { "; Secure" } else { "" };
         let text =
-            format!("{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite=Lax{secure}");
+            format!("{name}={value}; Path=/; Max-Age={seconds};{hidden} SameSite=Lax{secure}");
         self.set.extend(HeaderValue::try_from(text).ok());
     }
 

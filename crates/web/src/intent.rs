@@ -15,6 +15,7 @@ use crate::page::Page;
 use crate::sealed_form::{self, Form};
 use crate::url;
 use crate::visit::{ACCESS_CODE, Visit, price_field_of};
+use firstcome_api_types::rfc3339;
 
 const LIFE_SECONDS: u32 = 30 * 60;
 /// The purpose that a click is sealed for. It is not a request path, so the cookie cannot be opened
@@ -27,6 +28,8 @@ const FIELDS: [&str; 9] =
     ["target", "quantity", "add", "price", "currency", "no_shipping", "room", "next", ACCESS_CODE];
 /// The field of a login form that holds the key of the click that the form promised to carry out.
 const MARKER: &str = "clicked";
+/// When the click was made, in Unix milliseconds.
+const AT: &str = "clicked_at";
 
 /// A click that waits for a login.
 pub(super) struct Intent {
@@ -54,6 +57,7 @@ pub(super) fn record(v: &Visit, name: String, quantity: u32) -> Page {
     let added = [
         ("action", v.path().to_owned()),
         ("key", form::new_key()),
+        (AT, now_millis().to_string()),
         ("name", name),
         ("page", page.clone()),
         ("quantity", quantity.to_string()),
@@ -85,6 +89,16 @@ pub(super) fn take(v: &Visit) -> Option<Intent> {
     v.cookies.lock().clear_intent();
     intent.form.retain(|field, _| !["action", "name", "page"].contains(&field.as_str()));
     Some(intent)
+}
+
+/// Whether this request carries out a click that was made before that time.
+pub(super) fn was_before(v: &Visit, time: &str) -> bool {
+    let times = v.form_value(AT).parse().ok().zip(rfc3339::parse(time));
+    times.is_some_and(|(clicked, time): (i64, _)| clicked <= time.get())
+}
+
+fn now_millis() -> i128 {
+    time::OffsetDateTime::now_utc().unix_timestamp_nanos() / 1_000_000
 }
 
 /// Drops the click, at the buyer's wish.

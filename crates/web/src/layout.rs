@@ -6,15 +6,17 @@ use maud::{DOCTYPE, Markup, html};
 
 use crate::page::{HtmlPage, Preview};
 use crate::visit::Visit;
-use crate::{assets, console, picture, store};
+use crate::{assets, console, picture, store, url};
 
 /// The whole page as text.
 pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
-    let is_console = v.path().starts_with("/console");
+    let (is_console, is_embedded) = (v.home() == "/console", url::is_embedded(v.path()));
     let logo = v.shop.details.logo_url.as_deref().map(picture::small);
+    let look = (!is_console).then_some(&v.shop.details);
     let page = html! {
         (DOCTYPE)
-        html lang=(v.locale.tag()) {
+        html lang=(v.locale.tag()) data-scheme=[look.and_then(|it| it.color_scheme.as_ref())]
+            data-typeface=[look.and_then(|it| it.typeface.as_ref())] data-corners=[look.and_then(|it| it.corners.as_ref())] {
             head {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
@@ -24,6 +26,7 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
                 @if let Some(preview) = &shown.preview { (link_preview(v, &shown.title, preview)) }
                 link rel="stylesheet" href=(assets::path("shop.css"));
                 @if let Some(accent) = v.shop.accent { link rel="stylesheet" href=(assets::accent_path(accent)); }
+                @if let Some(color) = look.and(v.shop.background) { link rel="stylesheet" href=(assets::path(&format!("{color}.page.css"))); }
                 script type="module" src=(assets::path("shop.js")) {}
                 @if is_console {
                     link rel="stylesheet" href=(assets::path("console.css"));
@@ -33,15 +36,17 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
                     noscript { meta http-equiv="refresh" content={ (seconds) @if let Some(to) = &shown.refresh_to { "; url=" (to) } }; }
                 }
             }
-            body data-days=(text!(v, "countdown-days", days = "{days}", clock = "{clock}")) {
-                a.skip href="#main" { (text!(v, "layout-skip-to-content")) }
-                header.top {
-                    a.brand href=(v.home()) { (brand(v, logo)) }
-                    @if is_console { (console::navigation(v)) } @else { (shop_navigation(v)) }
-                    p #offline role="status" hidden { (text!(v, "layout-offline")) }
+            body.embedded[is_embedded] data-days=(text!(v, "countdown-days", days = "{days}", clock = "{clock}")) {
+                @if !is_embedded {
+                    a.skip href="#main" { (text!(v, "layout-skip-to-content")) }
+                    header.top {
+                        a.brand href=(v.home()) { (brand(v, logo)) }
+                        @if is_console { (console::navigation(v)) } @else { (shop_navigation(v, shown)) }
+                        p #offline role="status" hidden { (text!(v, "layout-offline")) }
+                    }
                 }
                 main #main tabindex="-1" { (shown.body) }
-                @if !is_console { (store::legal::footer(v)) }
+                @if !is_console && !is_embedded { (store::legal::footer(v)) }
             }
         }
     };
@@ -82,17 +87,27 @@ fn link_preview(v: &Visit, title: &str, preview: &Preview) -> Markup {
     }
 }
 
-fn shop_navigation(v: &Visit) -> Markup {
+fn shop_navigation(v: &Visit, shown: &HtmlPage) -> Markup {
     let links = [
         ("/wishlist", text!(v, "common-wishlist")),
         ("/orders", text!(v, "common-my-orders")),
         ("/account", text!(v, "common-account")),
     ];
+    // Other visitors may get the same page, or the same refusal.
+    let count = if shown.is_public || v.path() == "/orders" && !shown.status.is_success() {
+        0
+    } else {
+        v.cookies.lock().count
+    };
+    let own = &v.shop.details.header_links;
     html! {
         nav aria-label=(text!(v, "common-shop")) {
             @for (path, label) in links {
-                a href=(path) aria-current=[(path == v.path()).then_some("page")] { (label) }
+                a href=(path) aria-current=[(path == v.path()).then_some("page")] {
+                    (label) @if path == "/wishlist" { " " span.count hidden[count == 0] { @if count > 0 { (count) } } }
+                }
             }
         }
+        @if !own.is_empty() { nav.own aria-label=(v.shop.name) { @for link in own { a href=(link.url) { (link.label) } } } }
     }
 }

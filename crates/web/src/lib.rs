@@ -21,6 +21,7 @@ mod field_error;
 mod form;
 mod format;
 mod intent;
+mod language;
 mod layout;
 mod markdown;
 mod multipart;
@@ -72,6 +73,7 @@ const STORE: &[&str] = &[
     "account",
     "sign-up",
     "withdrawal",
+    "language",
 ];
 const CONSOLE: &[&str] = &["console"];
 

@@ -72,6 +72,20 @@ impl Problem {
         whole.chain(each).collect()
     }
 
+    /// A refusal of the page itself.
+    pub(super) fn conflict(code: Code, title: String, detail: String) -> Self {
+        Self {
+            body: ProblemBody {
+                status: 409,
+                code,
+                title,
+                detail: Some(detail),
+                ..ProblemBody::default()
+            },
+            retry_after: None,
+        }
+    }
+
     /// A validation error for a field that the page itself could not parse.
     pub(super) fn field(title: &str, name: &str, detail: String) -> Self {
         let body = ProblemBody {

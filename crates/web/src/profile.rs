@@ -10,7 +10,7 @@ use firstcome_api_types::operation::Operation;
 use firstcome_api_types::shop::ShopBody;
 use firstcome_domain::kernel::version::Level;
 use firstcome_http::{Host, ShopDefaults, ShopState};
-use firstcome_i18n::Zone;
+use firstcome_i18n::{Locale, Zone};
 use parking_lot::RwLock;
 
 use crate::accent::Color;
@@ -23,6 +23,9 @@ pub(crate) struct Profile {
     /// The country of an address that names none.
     pub(crate) country: Country,
     pub(crate) accent: Option<Color>,
+    pub(crate) background: Option<Color>,
+    /// Its own first.
+    pub(crate) languages: Vec<Locale>,
     pub(crate) details: ShopBody,
     /// The cluster's feature level.
     pub(crate) level: Level,
@@ -111,6 +114,8 @@ fn with_defaults(
         zone: Zone::named(details.time_zone.as_deref()),
         country: country.unwrap_or(defaults.country),
         accent: details.accent_color.as_deref().and_then(Color::parse),
+        background: details.background_color.as_deref().and_then(Color::parse),
+        languages: Locale::offered(&details.languages),
         details,
         level,
         pay_within_seconds,

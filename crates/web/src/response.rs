@@ -7,6 +7,7 @@ use axum::response::Response;
 use firstcome_http::{Accept, Content, HTML_POLICY};
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 
+use crate::url;
 use crate::visit::Visit;
 
 /// The response with a page.
@@ -21,7 +22,7 @@ pub(super) fn html(
     *response.status_mut() = status;
     let headers = response.headers_mut();
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));
-    let control = if is_public { "public, max-age=1" } else { "no-store" };
+    let control = if is_public && !v.has_own_language() { "public, max-age=1" } else { "no-store" };
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static(control));
     headers.insert(header::VARY, HeaderValue::from_static("accept-language"));
     add_security_headers(v, headers);
@@ -62,7 +63,12 @@ pub(super) fn download(v: &Visit, name: &str, body: Body) -> Response {
 }
 
 fn add_security_headers(v: &Visit, headers: &mut HeaderMap) {
-    headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(HTML_POLICY));
+    let policy = if url::is_embedded(v.path()) {
+        HTML_POLICY.trim_end_matches("; frame-ancestors 'none'")
+    } else {
+        HTML_POLICY
+    };
+    headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(policy));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     // With `no-referrer`, browsers would not send a form's origin. `strict-origin` keeps an access
     // code, even one in the `next` of a login, out of the logs of later requests.

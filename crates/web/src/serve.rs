@@ -14,7 +14,8 @@ use crate::page::Page;
 use crate::store::loser;
 use crate::visit::Visit;
 use crate::{
-    Pages, assets, auth, console, intent, layout, response, retry_form, sealed_form, setup, store,
+    Pages, assets, auth, console, intent, language, layout, response, retry_form, sealed_form,
+    setup, store,
 };
 
 /// The longest that a page waits for the API.
@@ -48,6 +49,9 @@ async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     let is_for_all = || store::is_shared(v.path()) && pages.cache.may_fill_under_load();
     v.priority =
         v.host.admit_page(&tokens).await.or_else(|| is_for_all().then_some(Priority::Watcher));
+    if v.home() == "/console" {
+        v.learn_role().await;
+    }
     let page = in_time(&v).await;
     if let Some(key) = key.filter(|_| store::is_shared(v.path())) {
         match &page {
@@ -94,6 +98,7 @@ async fn write(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
 /// Handles a form. After a login, carries out the click that was waiting for it.
 async fn submit(v: &mut Visit) -> Result<Page, PageError> {
     if v.path().starts_with("/console/") {
+        v.learn_role().await;
         // Outside the page's timeout, because files may take longer to arrive.
         Box::pin(console::pictures::receive(v)).await?;
     }
@@ -101,7 +106,12 @@ async fn submit(v: &mut Visit) -> Result<Page, PageError> {
     if !v.has_logged_in() {
         return Ok(page);
     }
-    let Some(click) = intent::take(v) else { return Ok(intent::expired(v).unwrap_or(page)) };
+    let Some(click) = intent::take(v) else {
+        if !v.next().starts_with("/console") {
+            store::cart::count(v).await;
+        }
+        return Ok(intent::expired(v).unwrap_or(page));
+    };
     v.resume(click.action, click.form);
     v.priority = Some(v.host.admit_purchase(&v.tokens()).await);
     in_time(v).await
@@ -152,6 +162,7 @@ async fn route(v: &Visit) -> Result<Page, PageError> {
         (true, ["login", "code-session"]) => auth::code::log_in(v).await,
         (true, ["login", "renewal"]) => auth::renew(v).await,
         (true, ["login", "withdrawal"]) => Ok(intent::withdraw(v)),
+        (true, ["language"]) => language::choose(v).await,
         (true, ["logout"]) => auth::log_out(v).await,
         (false, ["setup"]) => setup::show(v).await,
         (true, ["setup"]) => setup::submit(v).await,

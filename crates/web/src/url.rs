@@ -18,8 +18,17 @@ pub(super) fn with_variant(page: &str, variant: Option<&str>) -> String {
 
 /// The same page with an access code filled in.
 pub(super) fn with_code(page: String, code: Option<&str>) -> String {
-    let Some(code) = code else { return page };
-    format!("{page}{}code={}", if page.contains('?') { '&' } else { '?' }, encode(code))
+    code.map(|code| with(&page, "code", code)).unwrap_or(page)
+}
+
+/// The same page with one more parameter.
+pub(super) fn with(page: &str, name: &str, value: &str) -> String {
+    format!("{page}{}{name}={}", if page.contains('?') { '&' } else { '?' }, encode(value))
+}
+
+/// Whether other sites may show the page at this path in a frame.
+pub(super) fn is_embedded(path: &str) -> bool {
+    path.strip_prefix("/sales/").and_then(|it| it.split_once('/')).is_some_and(|it| it.1 == "embed")
 }
 
 /// The login page, which then redirects to `next`.

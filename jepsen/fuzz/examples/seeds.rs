@@ -26,9 +26,9 @@ use firstcome_domain::command::{
     SecondFactorRemove, SecondFactorRenew, SecondFactorReset, SecondFactorRestore, SessionClose,
     SessionIssue, SessionOpen, SessionOpenWithCode, SessionRotate, SettingsUpdate, Settlement,
     ShipTo, ShopUpdate, Tick, UserErase, UserManage, UserReveal, UserSignUp, UserUpdate,
-    UsersRekey, VariantCreate, WaitlistJoin, WaitlistLeave, WebhookCreate, WebhookRemove,
-    WebhookReplay, WebhookReport, WebhookRotate, WebhookTest, WebhookUpdate, WishlistClear,
-    WishlistOrder, WishlistRemove, WishlistSet,
+    UserUpdateExtra, UsersRekey, VariantCreate, WaitlistJoin, WaitlistLeave, WebhookCreate,
+    WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate, WebhookTest, WebhookUpdate,
+    WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
 };
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::event::EventPosition;
@@ -644,7 +644,7 @@ fn about_people() -> Vec<(&'static str, Actor, Action)> {
         mailbox: None,
     };
     let admin = AdminBootstrap { id: user, data_key: sealed(), account, mailbox: None };
-    let update = UserUpdate { if_version: 1, profile: sealed() };
+    let update = UserUpdate { if_version: 1, profile: sealed(), extra: UserUpdateExtra::default() };
     let change = PasswordChange { password_version: 1, password: sealed(), session: Some(session) };
     let reset = PasswordReset { user, secret: [1; 32], password: sealed() };
     let block = UserManage { id: user, if_version: 0, role: None, blocked: Some(true) };

@@ -12,8 +12,8 @@ use firstcome_domain::command::{
     Permission, ProductCreate, ProductSetStatus, ReconciliationReport, ReconciliationRequest,
     RequestedLine, SaleClose, SaleCreate, SaleUpdate, Scopes, SessionClose, SessionIssue,
     SessionOpen, SessionRotate, Settlement, ShipTo, StockAdjust, Tick, UserManage, UserSignUp,
-    UserUpdate, WaitlistJoin, WaitlistLeave, WishlistClear, WishlistOrder, WishlistRemove,
-    WishlistSet,
+    UserUpdate, UserUpdateExtra, WaitlistJoin, WaitlistLeave, WishlistClear, WishlistOrder,
+    WishlistRemove, WishlistSet,
 };
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::id::{
@@ -480,7 +480,11 @@ impl Stream {
                         let ask = PasswordChange { password_version, password, session };
                         by_user(Action::PasswordChange(ask))
                     }
-                    _ => by_user(Action::UserUpdate(UserUpdate { if_version: 1, profile })),
+                    _ => by_user(Action::UserUpdate(UserUpdate {
+                        if_version: 1,
+                        profile,
+                        extra: UserUpdateExtra::default(),
+                    })),
                 }
             }
             11 => {

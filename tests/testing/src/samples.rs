@@ -331,7 +331,11 @@ fn people() -> Vec<Action> {
             account: account(),
             mailbox: None,
         }),
-        Action::UserUpdate(UserUpdate { if_version: 300, profile: Sealed(vec![23; 30]) }),
+        Action::UserUpdate(UserUpdate {
+            if_version: 300,
+            profile: Sealed(vec![23; 30]),
+            extra: UserUpdateExtra::default(),
+        }),
         Action::PasswordChange(PasswordChange {
             password_version: 2,
             password: Sealed(vec![24; 100]),
@@ -963,6 +967,11 @@ fn withdrawal_actions() -> Vec<Action> {
             late: false,
         }),
         Action::SaleRefundRetry(SaleRefundRetry { id: SALE, reason: Some(Sealed(vec![204; 40])) }),
+        Action::UserUpdate(UserUpdate {
+            if_version: 215,
+            profile: Sealed(vec![216; 30]),
+            extra: UserUpdateExtra { language: Some(Language::Korean) },
+        }),
         Action::LinkReport(LinkReport {
             order: id,
             link: 2,

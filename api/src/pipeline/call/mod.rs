@@ -35,6 +35,7 @@ use crate::request::json::Json;
 use crate::request::query::Query;
 use crate::request::{body, language};
 use crate::response::stream;
+use firstcome_i18n::Locale;
 
 /// A request that passed all checks of the pipeline.
 pub(crate) struct Call {
@@ -149,13 +150,23 @@ impl Call {
         accept.is_some_and(|text| text.contains(stream::MEDIA))
     }
 
+    /// The languages that the shop offers.
+    pub(crate) fn languages(&self) -> Vec<Locale> {
+        self.app
+            .node
+            .read(|rows| Locale::offered(&rows.shop().profile.languages))
+            .unwrap_or_default()
+    }
+
     /// The language to store for the client's mails: the one it prefers, or English if the cluster's
     /// feature level cannot store that yet.
     pub(crate) fn language(&self) -> Language {
         let can_store = |language: &Language| {
             self.app.node.read(|rows| rows.level() >= language.since()).unwrap_or(false)
         };
-        let preferred = Language::from_tag(language::negotiate(&self.headers).tag());
+        let preferred = Language::from_tag(
+            Locale::among(&self.languages(), language::sent(&self.headers)).tag(),
+        );
         preferred.filter(can_store).unwrap_or(Language::English)
     }
 

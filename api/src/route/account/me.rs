@@ -6,7 +6,9 @@ use firstcome_api_types::me::{PasswordRequest, ProfileChange};
 use firstcome_api_types::op;
 use firstcome_api_types::password::Password;
 use firstcome_api_types::session::SessionBody;
-use firstcome_domain::command::{PasswordChange, SessionClose, UserErase, UserUpdate};
+use firstcome_domain::command::{
+    PasswordChange, SessionClose, UserErase, UserUpdate, UserUpdateExtra,
+};
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::User;
 use firstcome_domain::{Action, SessionId, UserId, View as _};
@@ -24,6 +26,8 @@ use crate::response::user::user_body;
 use crate::route::account::TAG;
 use crate::route::account::credentials::{new_password_hash, seal_password, verify_password};
 use crate::route::table::routes;
+use firstcome_domain::value::Language;
+use firstcome_i18n::Locale;
 
 routes! {
     with { tag: TAG, key: KeyRule::Unused }
@@ -107,9 +111,24 @@ async fn changed(
     let name = change.name.map_or(old.name, |sent| fields.text("/name", &sent, 50, false));
     let phone = change.phone.filter(|sent| *sent != old.phone);
     let phone = phone.map_or(old.phone, |sent| fields.phone("/phone", &sent));
+    let language = change.language.and_then(|tag| {
+        let locale = Locale::from_tag(&tag)
+            .filter(|it| call.languages().iter().any(|own| own.base() == it.base()));
+        fields.check(
+            locale.is_some(),
+            "/language",
+            "invalid",
+            "must be one of the shop's languages",
+        );
+        Language::from_tag(locale?.tag())
+    });
     fields.finish()?;
     let profile = seal_profile(&opened.key, &Profile { name, phone })?;
-    Ok(Action::UserUpdate(UserUpdate { if_version: current, profile }))
+    Ok(Action::UserUpdate(UserUpdate {
+        if_version: current,
+        profile,
+        extra: UserUpdateExtra { language },
+    }))
 }
 
 async fn erase(call: Call) -> Result<ApiResponse, Problem> {

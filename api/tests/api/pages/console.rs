@@ -234,3 +234,42 @@ fn the_audit_log_says_in_words_what_each_command_of_staff_did() {
         assert!(text.is_some() || !is_audited, "audit.ftl lacks {}", action.name());
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_link_of_the_console_leads_a_role_to_a_refusal() {
+    let site = shop().await;
+    let sale = site.sale_of(&site.product("Lamp", 5).await, json!({ "waitlist": true })).await;
+    site.order(7, "k", &sale, 1).send().await.is(201);
+    for role in [Role::Support, Role::Operator] {
+        let (mut browser, mut paths, mut next) =
+            (staff(&site, role), vec!["/console".to_owned()], 0);
+        while let Some(path) = paths.get(next).cloned() {
+            browser.open(&path).await;
+            assert_ne!(browser.status, 403, "{role:?} is offered {path}");
+            let links = browser.page.split("href=\"").filter_map(|it| it.split(['"', '#']).next());
+            for link in
+                links.filter(|it| it.starts_with("/console")).map(|it| it.replace("&amp;", "&"))
+            {
+                if !paths.contains(&link) {
+                    paths.push(link);
+                }
+            }
+            next += 1;
+        }
+        assert!(paths.len() > 10, "{paths:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn settings_take_and_show_times_with_units() {
+    let site = shop().await;
+    let mut browser = staff(&site, Role::Admin);
+    browser.open("/console/settings").await;
+    browser.shows("value=\"15 minutes\"");
+    browser.submit("/console/settings", &[("pay_within_seconds", "soon")]).await;
+    browser.shows("Enter a time such as");
+    browser.submit("/console/settings", &[("pay_within_seconds", "1h 30m")]).await;
+    browser.shows("<ins>90 minutes</ins>");
+    browser.submit("/console/settings", &[]).await;
+    assert_eq!(read(&site, "/v1/admin/settings").await["pay_within_seconds"], 5_400);
+}

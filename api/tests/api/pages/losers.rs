@@ -83,7 +83,9 @@ async fn a_unit_that_comes_back_is_sold_at_once() {
     let (mut ann, mut bob) = (signed_in(&site, "ann").await, signed_in(&site, "bob").await);
     ann.click(&sale, "won").await;
     bob.lose(&sale).await;
-    ann.submit(&format!("{}/cancellations", ann.path), &[]).await;
+    let cancel = format!("{}/cancellations", ann.path);
+    ann.submit(&cancel, &[]).await;
+    ann.submit(&cancel, &[]).await;
     bob.click(&sale, "late").await;
     assert!(bob.path.starts_with("/orders/ord_"), "{}", bob.page);
 }

@@ -105,6 +105,7 @@ async fn the_click_wins_the_unit_and_the_address_follows() {
     first.submit(&address, &[&ADDRESS[..], &[("save", "true")]].concat()).await;
     first.shows("<h1>Waiting for payment</h1>");
     first.submit(&format!("{order}/cancellations"), &[]).await;
+    first.submit(&format!("{order}/cancellations"), &[]).await;
     first.shows("<h1>Canceled</h1>");
     first.open("/account").await;
     first.shows("Sejong-daero 110");
@@ -183,7 +184,10 @@ async fn cancelling_asks_first_even_from_a_page_that_was_unpaid() {
     let mut browser = Browser::of_customer(&site, 1);
     let order = browser.buy(&site.product("Ticket", 2).await, "2").await;
     let cancel = format!("{order}/cancellations");
+    browser.submit(&cancel, &[]).await;
+    assert_eq!(orders(&site).await[0]["status"], "payment_pending");
     let stale = browser.form(&cancel, &[]);
+    browser.open(&order).await;
     browser.pay().await;
     browser.path.clone_from(&cancel);
     browser.request(Some(stale)).await;

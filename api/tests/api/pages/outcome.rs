@@ -96,7 +96,7 @@ impl<'s> Draw<'s> {
 
     /// Waits for the turn of a place, and returns the console's page of its order.
     async fn order_of(&mut self, place: usize) -> String {
-        let mut buyer = self.room(place, "It is your turn").await;
+        let mut buyer = self.room(place, "You won!").await;
         buyer.open(&buyer.after("class=\"button big\" href=\"")).await;
         format!("/console{}", buyer.path)
     }
@@ -149,8 +149,8 @@ async fn an_honest_draw_has_no_intervention_and_no_warning() {
     assert_eq!(draw.staff.status, 200);
     let page = draw
         .says(
-            "2 units: 2 went to the first 4 places. 1 person has yet to pay. 1 person did not pay. \
-             1 person left. 1 of the units was added after the opening.",
+            "2 items: 2 went to the first 4 places. 1 person has yet to pay. 1 person did not pay. \
+             1 person left. 1 of the items was added after the opening.",
         )
         .await;
     page.shows(NONE);
@@ -183,7 +183,7 @@ async fn blocking_the_leaders_for_their_turn_is_named() {
     }
     let page = draw.says("It removed 3 entrants").await;
     page.shows(
-        "1 unit: 1 went to the first 4 places. 1 person has yet to pay. The shop removed 3.",
+        "1 item: 1 went to the first 4 places. 1 person has yet to pay. The shop removed 3.",
     );
     page.lacks(NONE);
     let mut first = draw.room(0, "The shop had blocked your account").await;
@@ -227,8 +227,8 @@ async fn taking_the_units_out_is_named() {
         draw.staff.request(Some(again.clone())).await;
         assert_eq!(draw.staff.status, 200, "{}", draw.staff.page);
     }
-    let page = draw.says("It withheld 1 unit from entrants who were waiting.").await;
-    page.shows("The shop took out 1 unit.");
+    let page = draw.says("It withheld 1 item from entrants who were waiting.").await;
+    page.shows("The shop took out 1 item.");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -238,9 +238,9 @@ async fn closing_the_sale_and_making_it_again_is_named_in_both() {
     let mut first = Draw::entered(&site, &product, json!({ "units": 1 })).await.open().await;
     first.press("closures", &[]).await;
     first.go_ahead(WITHHOLDS).await;
-    first.says("It withheld 1 unit").await.shows("1 unit is unsold. The sale is closed.");
+    first.says("It withheld 1 item").await.shows("1 item is unsold. The drop is closed.");
     let mut second = Draw::entered(&site, &product, json!({ "units": 1 })).await.open().await;
-    let page = second.says("It withheld units in an earlier draw of this product").await;
+    let page = second.says("It withheld items in an earlier draw of this product").await;
     page.shows(&format!("href=\"{}\"", first.page()));
 }
 
@@ -284,7 +284,7 @@ async fn calling_the_sale_off_is_named() {
     draw.staff.open(&page).await;
     draw.staff.submit(&page, &[("reason", "The workshop burned down.")]).await;
     draw.go_ahead(REMOVES).await;
-    draw.says("It removed 1 entrant,").await.shows("The sale was called off.");
+    draw.says("It removed 1 entrant,").await.shows("The drop was called off.");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -392,7 +392,7 @@ async fn a_draw_without_an_outcome_says_why() {
     let product = site.product("Lamp", 5).await;
     let mut closed = Draw::entered(&site, &product, json!({ "units": 1 })).await;
     act(&site, &path(&closed.sale, "/sales", "/closures"), json!({})).await;
-    closed.says("The shop closed this sale before its draw.").await.lacks(NONE);
+    closed.says("The shop closed this drop before its draw.").await.lacks(NONE);
 
     let more = json!({ "units": 1, "disclosure": "hidden" });
     let mut hidden = Draw::entered(&site, &product, more).await.open().await;
@@ -401,7 +401,7 @@ async fn a_draw_without_an_outcome_says_why() {
     anybody.lacks(NONE);
     hidden.press("closures", &[]).await;
     hidden.go_ahead(WITHHOLDS).await;
-    hidden.says("It withheld 1 unit").await;
+    hidden.says("It withheld 1 item").await;
 
     let options = ApiOptions { test_clock: true, ..ApiOptions::default() };
     let old = Site::start_at(Level::SECOND, options).await;
@@ -435,5 +435,5 @@ async fn the_page_of_a_hundred_sizes_stays_within_the_rate_limit() {
     advance(&site, 61).await;
     let mut anybody = Browser::new(&site);
     anybody.open_until(&path(&sale, "/sales", "/draw"), NONE).await;
-    assert_eq!(anybody.page.matches("no place has had its turn").count(), 100);
+    assert_eq!(anybody.page.matches("no place has been reached").count(), 100);
 }

@@ -132,7 +132,7 @@ async fn an_entrant_sees_the_entry_and_later_the_turn() {
 
     let advance = site.post("/v1/admin/test-clock/advances").token(&site.admin());
     advance.json(&json!({ "seconds": 3600 })).send().await.is(201);
-    ann.open_until(&room, "It is your turn").await;
+    ann.open_until(&room, "You won!").await;
     ann.page_is_always_served().await;
     for path in [format!("{page}/place"), format!("{room}/check"), format!("/v1{page}/line")] {
         ann.is_always_served(&path).await;

@@ -19,11 +19,9 @@ async fn an_entrant_hears_of_entering_of_a_lower_limit_and_of_the_turn() {
     let sale = shop.draw(&lamp, 2).await;
     let entry = ann.join(&sale, 2).await;
     let receipt = entry["draw"]["salt"].as_str().unwrap();
-    ann.mail().await.says(&[
-        "You have entered the draw for 2 x Drop",
-        "Limit per person: 2",
-        receipt,
-    ]);
+    ann.mail().await.says(&["You have entered the draw for 2 x Drop", "Limit per person: 2"]);
+    let mails = shop.site.mails().concat().replace("=\r\n", "");
+    assert!(mails.split_once("filename=\"receipt.json\"").unwrap().1.contains(receipt));
 
     shop.patch(SALES, &sale, json!({ "per_customer_limit": 1 })).await.is(200);
     ann.mail().await.says(&["Limit per person: 1", "will be offered 1 at most"]);

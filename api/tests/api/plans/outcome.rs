@@ -193,7 +193,7 @@ async fn what_gets_worse_is_mailed_first_and_shown_as_an_act_whatever_staff_hide
         .is(200);
     ann.mail().await.says(&["The item has changed. It is now: ", "36", "You keep your place"]);
     shop.act(SALES, &size, "/allotments", json!({ "delta": -1 })).await.is(201);
-    ann.mail().await.says(&["The draw has fewer units: 1."]);
+    ann.mail().await.says(&["The draw has fewer items: 1."]);
     shop.set_profile(ships(50_000)).await;
     ann.mail().await.says(&["now costs more to some countries", "Germany"]);
     let mut elsewhere = ships(500);

@@ -136,9 +136,9 @@ async fn a_new_shipping_fee_or_time_to_pay_reaches_the_line() {
     shop.set_profile(json!({ "shipping": [rule("DE", 9_000)] })).await;
     ann.mail().await.says(&["We no longer ship to your address"]);
     shop.set(json!({ "pay_within_seconds": 120 })).await.is(200);
-    ann.mail().await.says(&["Time to pay at your turn: 2 minutes"]);
+    ann.mail().await.says(&["Time to pay: 2 minutes"]);
     shop.patch(SALES, &sale, json!({ "pay_within_seconds": 180 })).await.is(200);
-    ann.mail().await.says(&["Time to pay at your turn: 3 minutes"]);
+    ann.mail().await.says(&["Time to pay: 3 minutes"]);
 }
 
 #[tokio::test]

@@ -12,6 +12,7 @@ use serde_json::{Map, Value, json};
 use crate::command::argument::each_once;
 use crate::command::image::upload;
 use crate::command::price::{Price, TaxRate};
+use firstcome_api_types::shop::LinkBody;
 
 /// More than the 50,000 characters that a page may have take in any encoding.
 const PAGE_BYTES_MAX: usize = 256 << 10;
@@ -25,6 +26,9 @@ pub(super) struct Changes {
     /// Logo to upload: JPEG, PNG or WebP, at most 2 MiB.
     #[arg(long, value_name = "FILE")]
     logo: Option<PathBuf>,
+    /// Picture for the start page to upload.
+    #[arg(long, value_name = "FILE")]
+    cover: Option<PathBuf>,
     /// Terms of sale in Markdown; a changed text is a new version.
     #[arg(long, value_name = "FILE")]
     terms: Option<PathBuf>,
@@ -75,8 +79,10 @@ impl Changes {
             }
         }
         all.extend(self.tax.map(|rate| ("tax_basis_points".to_owned(), json!(rate.0))));
-        if let Some(file) = &self.logo {
-            all.push(("logo".to_owned(), upload(client, file).await?.id.into()));
+        for (name, file) in [("logo", &self.logo), ("cover", &self.cover)] {
+            if let Some(file) = file {
+                all.push((name.to_owned(), upload(client, file).await?.id.into()));
+            }
         }
         Ok(nested(each_once(all)?)?.into())
     }
@@ -122,6 +128,14 @@ fn parse_change(text: &str) -> Result<(String, Value), &'static str> {
         ("withdrawal", flag) => {
             firstcome_input::flag::read(flag).map_err(|_| "use true or false")?.into()
         }
+        ("languages", tags) => tags.split([',', ' ']).filter(|it| !it.is_empty()).collect(),
+        ("header_links" | "footer_links", links) => json!(
+            links
+                .split(';')
+                .filter(|it| !it.trim().is_empty())
+                .map(LinkBody::read)
+                .collect::<Vec<_>>()
+        ),
         ("shipping", _) => return Err("use --shipping, for example --shipping DE=4.90"),
         (_, text) => text.into(),
     };

@@ -144,7 +144,8 @@ pub fn is_in_use(view: &impl View, id: ImageId) -> bool {
 }
 
 fn is_shown(view: &impl View, id: ImageId) -> bool {
-    view.shop().profile.logo == Some(id) || shown_by(view, id).is_some()
+    let profile = &view.shop().profile;
+    [profile.logo, profile.look.cover].contains(&Some(id)) || shown_by(view, id).is_some()
 }
 
 fn shown_by(view: &impl View, id: ImageId) -> Option<ProductId> {

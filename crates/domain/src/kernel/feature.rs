@@ -127,6 +127,8 @@ features! {
     Acts,
     /// Orders can be paid in the seller's other shop.
     OtherShop,
+    /// The profile has languages and a look, and an account can change its language.
+    Storefront,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

@@ -19,6 +19,8 @@ pub const SELLER_CHARS_MAX: usize = 500;
 pub const TEXT_CHARS_MAX: usize = 1_000;
 /// The most characters in each legal page.
 pub const PAGE_CHARS_MAX: usize = 50_000;
+/// The most links in the header or the footer, and the most languages.
+pub const LINKS_MAX: usize = 8;
 /// The most shipping rules.
 pub const SHIPPING_RULES_MAX: usize = 50;
 /// The most countries in one shipping rule.
@@ -73,6 +75,32 @@ optional_fields! {
         /// Whether buyers have the function to withdraw from the contract.
         #[since(Withdrawals)]
         pub withdrawal: bool,
+        /// The tags of its languages, its own first. No rule reads this, or what follows.
+        #[since(Storefront)]
+        pub languages: Vec<String>,
+        /// How its pages look.
+        #[since(Storefront)]
+        pub look: Box<Look>,
+    }
+}
+
+optional_fields! {
+    /// A shop's choices for its pages. The words are those of the API.
+    pub struct Look {
+        /// Light or dark; without one, the reader's system decides.
+        pub color_scheme: Option<String>,
+        /// Red, green and blue.
+        pub background_color: Option<[u8; 3]>,
+        /// The kind of typeface.
+        pub typeface: Option<String>,
+        /// The shape of buttons, fields and pictures.
+        pub corners: Option<String>,
+        /// A picture for the start page.
+        pub cover: Option<ImageId>,
+        /// Each with its label and its URL.
+        pub header_links: Vec<(String, String)>,
+        /// The same for the footer.
+        pub footer_links: Vec<(String, String)>,
     }
 }
 

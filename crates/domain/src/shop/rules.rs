@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::command::ShopUpdate;
 use super::row::{
-    FormerSeller, NAME_CHARS_MAX, PAGE_CHARS_MAX, Profile, RULE_COUNTRIES_MAX, SELLER_CHARS_MAX,
-    SHIPPING_RULES_MAX, Shop, TEXT_CHARS_MAX, URL_CHARS_MAX,
+    FormerSeller, LINKS_MAX, NAME_CHARS_MAX, PAGE_CHARS_MAX, Profile, RULE_COUNTRIES_MAX,
+    SELLER_CHARS_MAX, SHIPPING_RULES_MAX, Shop, TEXT_CHARS_MAX, URL_CHARS_MAX,
 };
 use super::terms::Terms;
 use crate::draft::Draft;
@@ -48,8 +48,13 @@ impl Rule for ShopUpdate {
         errors.refuse_except(&["/shipping", "/tax_basis_points"])?;
         require_shipping(&self.profile, &errors)?;
         errors.refuse()?;
-        let has_logo = self.profile.logo.is_none_or(|id| draft.get::<Image>(id).is_some());
-        field::require(has_logo, "/logo", "not_found")?;
+        for (pointer, id) in [("/logo", self.profile.logo), ("/cover", self.profile.look.cover)] {
+            field::require(
+                id.is_none_or(|id| draft.get::<Image>(id).is_some()),
+                pointer,
+                "not_found",
+            )?;
+        }
         let was_served = |it: &Product| {
             !it.no_shipping && profile.shipping.iter().all(|rule| rule.fee_for(it.price).is_some())
         };
@@ -77,7 +82,7 @@ impl Rule for ShopUpdate {
 impl Profile {
     /// Its invalid fields.
     pub fn check(&self) -> Errors {
-        let Self { seller, pages, .. } = self;
+        let Self { seller, pages, look, .. } = self;
         let mut errors = field::check()
             .line("/url", self.url.as_deref(), URL_CHARS_MAX)
             .line("/name", self.name.as_deref(), NAME_CHARS_MAX)
@@ -108,6 +113,25 @@ impl Profile {
                 *rate,
                 0..=TAX_BASIS_POINTS_MAX,
             );
+        }
+        let words = [&look.color_scheme, &look.typeface, &look.corners].into_iter().flatten();
+        for word in words.chain(&self.languages) {
+            errors = errors.line("/languages", Some(word.as_str()), NAME_CHARS_MAX);
+        }
+        errors = errors.list("/languages", &self.languages, LINKS_MAX);
+        for (name, links) in
+            [("/header_links", &look.header_links), ("/footer_links", &look.footer_links)]
+        {
+            errors = errors.list(name, links, LINKS_MAX);
+            for (at, (label, url)) in links.iter().enumerate() {
+                errors = errors.line(
+                    &format!("{name}/{at}/label"),
+                    Some(label.as_str()),
+                    NAME_CHARS_MAX,
+                );
+                errors =
+                    errors.line(&format!("{name}/{at}/url"), Some(url.as_str()), URL_CHARS_MAX);
+            }
         }
         errors.tax_rate(self.tax_basis_points)
     }

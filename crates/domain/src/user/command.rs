@@ -6,8 +6,10 @@ use serde::{Deserialize, Serialize};
 use super::row::Account;
 use crate::address::command::AddressAdd;
 use crate::kernel::actor::Role;
+use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{EffectId, SessionId, UserId};
 use crate::kernel::identity::Digest;
+use crate::kernel::value::Language;
 use crate::kernel::value::{EmailIndex, Sealed};
 use crate::kernel::version::Versioned;
 
@@ -62,6 +64,18 @@ pub struct UserUpdate {
     pub if_version: u64,
     /// Name and phone number as a whole.
     pub profile: Sealed,
+    /// Its optional fields.
+    #[serde(skip)]
+    pub extra: UserUpdateExtra,
+}
+
+optional_fields! {
+    /// The optional fields of a [`UserUpdate`].
+    pub struct UserUpdateExtra {
+        /// Another language for mails.
+        #[since(Storefront)]
+        pub language: Option<Language>,
+    }
 }
 
 /// `POST /v1/me/password`: the node has checked the current password.

@@ -219,7 +219,8 @@ fn update<V: View>(
     require_sealed(&command.profile)?;
     let (user, account) = with_account(draft, id)?;
     field::version(user.row, Some(command.if_version))?;
-    let account = Some(Account { profile: command.profile.clone(), ..account });
+    let language = command.extra.language.unwrap_or(account.language);
+    let account = Some(Account { profile: command.profile.clone(), language, ..account });
     draft.put(User { account, ..(*user).clone() });
     draft.publish(Event::User { user: id, what: UserEvent::Updated });
     Ok(Done::User(id))

@@ -294,6 +294,7 @@ fn commands_of_a_later_release_are_not_decoded() {
         "AddressAdd",
         "AddressUpdate",
         "UserSignUp",
+        "UserUpdate",
         "AdminBootstrap",
         "SaleUpdate",
         "OrderCreate",

@@ -141,7 +141,14 @@ pub(crate) fn asked(memory: &Memory, operation: Personal, fresh: u128) -> (Actor
         }
         What::Update => {
             let profile = Sealed(vec![5; 50]);
-            (in_session, Action::UserUpdate(UserUpdate { if_version, profile }))
+            (
+                in_session,
+                Action::UserUpdate(UserUpdate {
+                    if_version,
+                    profile,
+                    extra: UserUpdateExtra::default(),
+                }),
+            )
         }
         What::ChangePassword => {
             let session = Some(session);

@@ -972,7 +972,11 @@ fn a_mail_that_cannot_be_sent_fails_at_once() {
 fn a_profile_is_changed_as_a_whole_and_nothing_is_lost() {
     let mut shop = with_user();
     let update = |if_version, bytes| {
-        Action::UserUpdate(UserUpdate { if_version, profile: Sealed(vec![6; bytes]) })
+        Action::UserUpdate(UserUpdate {
+            if_version,
+            profile: Sealed(vec![6; bytes]),
+            extra: UserUpdateExtra::default(),
+        })
     };
     let refusal = shop.refused(in_session(1, 1), update(1, SEALED_BYTES_MAX + 1));
     assert!(matches!(refusal, Refusal::InvalidField { .. }), "{refusal:?}");

@@ -6,28 +6,28 @@ draw-in = Draw in { $countdown }
 draw-at = Draw on { $time }
 draw-entries-open-at = You can enter from { $time }.
 draw-enter = Enter the draw
-draw-enter-hint = Entering is free. You pay only if your turn comes.
+draw-enter-hint = Entering is free. You pay only if you win.
 draw-join-back = Join the back of the line
-draw-join-back-hint = Those who are already in line come first. If your turn comes, you get a mail.
+draw-join-back-hint = Those who are already in line come first. If one is left for you, you get a mail.
 draw-entries-closed = The draw takes no more entries.
 draw-own-place = Already entered? See your place
 draw-no-entry = You have no place in this line
 draw-no-entry-hint = If you entered with another account, log in with that one.
-draw-to-sale = To the sale
+draw-to-sale = To the drop
 draw-units-free = There is no need to wait
-draw-units-free-hint = Units are free, so you can buy now. Nothing has been ordered yet.
+draw-units-free-hint = It is in stock, so you can buy now. Nothing has been ordered yet.
 draw-check-postponed = The shop put this draw off after people had entered. Their entries and receipts stay valid. It was first set for:
 
 access-code-label = Access code
-access-code-hint = This sale is for people with a code.
+access-code-hint = This drop is for people with a code.
 access-code-refused = This code does not work
-access-code-refused-hint = Check it for typing errors. It may also be for another sale, or used up.
-access-code-missing = This sale needs an access code
+access-code-refused-hint = Check it for typing errors. It may also be for another drop, or used up.
+access-code-missing = This drop needs an access code
 
 ## The waiting room
 
 room-entered = You are in the draw
-room-leave-page = You can leave this page. If your turn comes, you get a mail.
+room-leave-page = You can leave this page. If you get one, we will mail you.
 room-frozen = The list is closed
 room-frozen-beacon = The draw is waiting for its random number from a public beacon. That usually takes a few seconds. If it is late, everybody waits.
 room-frozen-local = The places are being drawn.
@@ -35,38 +35,38 @@ room-in-line = You are in line
 room-place = Your place in the draw
 room-place-of = of { $count }
 room-late = You joined after the opening, so those in the draw come first.
-room-passed = You asked for more units than were free. You keep your place until there are enough.
+room-passed = You asked for more than was available. You keep your place until there is enough.
 room-entries = Entries
 room-ahead = People ahead of you
 room-at-most = At most { $count }
-room-units = Units left
+room-units = Left in stock
 room-units-hidden = Not disclosed
 room-held = Held, but not paid for yet
 room-speed = The line moves
 room-speed-paced = Up to { $count } a second
-room-speed-unpaced = As units become free
+room-speed-unpaced = As items become available
 room-speed-measured = About { $count } a minute
 room-speed-still = Not at the moment
-room-outlook-short = There are more people ahead of you than units left. You get one only if enough of them leave the line or do not pay.
-room-outlook-close = There is no unit for you right now. Units that are not paid for in time go to the next in line.
-room-outlook-good = There are more units left than people ahead of you.
-room-paused = The sale is paused. You keep your place.
-room-turn = It is your turn
+room-outlook-short = There are more people ahead of you than items left. You get one only if enough of them leave the line or do not pay.
+room-outlook-close = There is none for you right now. What is not paid for in time goes to the next in line.
+room-outlook-good = There are more items left than people ahead of you.
+room-paused = The drop is paused. You keep your place.
+room-turn = You got one!
 room-pay = Go to payment
-room-served = You had your turn
+room-served = You got one
 room-left = You gave up your place
 room-left-early = Until the opening you can enter again, with the same chance as before.
-room-bought = You have bought from this sale
-room-closed = Your turn did not come before the sale ended. You have not been charged.
-room-ended = Your turn came, but no order could be made
-room-ended-holding = You had another unpaid order in this sale.
+room-bought = You have bought from this drop
+room-closed = The drop ended before there was one for you. You have not been charged.
+room-ended = You were next, but no order could be made
+room-ended-holding = You had another unpaid order in this drop.
 room-ended-pending = You had too many unpaid orders.
 room-ended-other = Please contact the shop. You have not been charged.
 room-removed-title = You lost your place
 room-removed = The shop removed your entry.
 room-removed-reason = Its reason:
-room-blocked = The shop had blocked your account when your turn came, so you were passed over.
-room-not-orderable = Your turn came, but the shop did not accept an order for your entry. You have not been charged.
+room-blocked = The shop had blocked your account when you were next, so you were passed over.
+room-not-orderable = You were next, but the shop did not accept an order for your entry. You have not been charged.
 room-leave-draw = Leave the draw
 room-leave-line = Leave the line
 room-leave-final = You cannot get this place back.
@@ -74,7 +74,7 @@ room-leave-confirm = Yes, give up my place
 room-change = Change size or version
 room-change-save = Change my entry
 room-change-with-code = To choose another size or version, leave the draw and enter again with your code.
-room-change-too-late = Your entry was not changed: the draw is about to begin, or the sale is paused.
+room-change-too-late = Your entry was not changed: the draw is about to begin, or the drop is paused.
 room-change-refused = Your entry was not changed.
 room-check = Check this draw
 room-receipt = Download your receipt (JSON)
@@ -104,7 +104,7 @@ check-list = The published list is the one that was signed
 check-list-how = All entries together give the same fingerprint. Adding, removing or moving one would change it.
 check-list-run = Check all { $count } entries ({ $megabytes } MB)
 check-commitment = The random number is the one that the shop committed to
-check-commitment-how = It matches the fingerprint that was published with the sale.
+check-commitment-how = It matches the fingerprint that was published with the drop.
 check-round = The beacon's round came after the opening
 check-round-how = Round { $round } is the first one at least 6 seconds after the opening.
 check-randomness = The random number follows from the beacon's signature
@@ -142,8 +142,8 @@ check-file-leaves = All entries (text)
 check-file-outcome = The outcome (JSON)
 check-no-outcome = No check failed, but there is no outcome to check: it kept changing, or did not load. Reload the page to try again.
 check-outcome = The shop signed the outcome, and its numbers add up
-check-outcome-how = So it cannot deny what it says about the units.
-check-places = The outcome accounts for every place that had its turn
+check-outcome-how = So it cannot deny what it says about the items.
+check-places = The outcome accounts for every place that was reached
 check-places-how = The list of those places gives the fingerprint and the counts that were signed.
 check-witness = The draw is the one that this browser saved
 check-witness-before = Your waiting room saved the signed list before the beacon's round, by this device's clock. With an honest beacon, nobody could know the order then.
@@ -154,15 +154,15 @@ check-limit-outcome = That the outcome is true. It is the shop's signed statemen
 
 ## The outcome of a draw
 
-outcome-closed-before-draw = The shop closed this sale before its draw. Nobody was drawn, and nobody will be.
-outcome-undisclosed = The shop does not disclose the outcome until the sale closes. Until then, nobody can see whether it intervened.
+outcome-closed-before-draw = The shop closed this drop before its draw. Nobody was drawn, and nobody will be.
+outcome-undisclosed = The shop does not disclose the outcome until the drop closes. Until then, nobody can see whether it intervened.
 outcome-missing = This draw has no outcome: it was made before the shop published them. The order can be checked, but not who was served.
 outcome-unit-count = { $count ->
-    [one] 1 unit
-   *[other] { $number } units
+    [one] 1 item
+   *[other] { $number } items
 }
 outcome-units = { $count ->
-    [0] { $units }: no place has had its turn.
+    [0] { $units }: no place has been reached.
     [one] { $units }: { $served } went to the first place.
    *[other] { $units }: { $served } went to the first { $number } places.
 }
@@ -188,24 +188,24 @@ outcome-waiting = { $count ->
 } could not be served yet and kept their place.
 outcome-removed = The shop removed { $number }.
 outcome-added = { $count ->
-    [one] 1 of the units was
-   *[other] { $number } of the units were
+    [one] 1 of the items was
+   *[other] { $number } of the items were
 } added after the opening.
 outcome-withdrawn = The shop took out { $count ->
-    [one] 1 unit
-   *[other] { $number } units
+    [one] 1 item
+   *[other] { $number } items
 }.
 outcome-to-others = { $count ->
-    [one] 1 unit
-   *[other] { $number } units
+    [one] 1 item
+   *[other] { $number } items
 } went to buyers outside the draw.
 outcome-free = { $count ->
-    [one] 1 unit is
-   *[other] { $number } units are
+    [one] 1 item is
+   *[other] { $number } items are
 } unsold.
-outcome-serving = The sale is still going on.
-outcome-closed = The sale is closed.
-outcome-called-off = The sale was called off.
+outcome-serving = The drop is still going on.
+outcome-closed = The drop is closed.
+outcome-called-off = The drop was called off.
 
 intervention-heading = The shop intervened in this draw
 intervention-mark = Intervention
@@ -213,16 +213,16 @@ intervention-none = The shop reports no intervention.
 intervention-removed = It removed { $count ->
     [one] 1 entrant
    *[other] { $number } entrants
-}, or took back their units.
+}, or took back their items.
 intervention-passed = It withheld { $count ->
-    [one] 1 unit
-   *[other] { $number } units
+    [one] 1 item
+   *[other] { $number } items
 } from entrants who were waiting.
 intervention-price = It changed the price: { $values }.
 intervention-limit = It changed the limit per customer: { $values }.
 intervention-time = It changed the time to pay: { $values }.
 intervention-shipping = It changed the shipping rules.
-intervention-earlier = It withheld units in { $count ->
+intervention-earlier = It withheld items in { $count ->
     [one] an earlier draw
    *[other] { $number } earlier draws
 } of this product:
@@ -235,16 +235,20 @@ word-fate-unpaid = Your place, number #, was served, but its order was not paid.
 word-fate-left = The shop says that you gave up your place, number #.
 word-fate-over_limit = Your place, number #, was passed over: you had reached the limit per customer.
 word-fate-waiting = Your place, number #, was passed over: you wanted more than was free, or had another unpaid order.
-word-fate-removed_by_shop = The shop removed your place, number #, or took back its units.
-word-fate-unreached = Your place, number #, has not had its turn.
+word-fate-removed_by_shop = The shop removed your place, number #, or took back its items.
+word-fate-unreached = Your place, number #, has not been reached.
 word-act-pause = It kept entrants waiting by a pause, or by withdrawing the product.
-word-act-closing = It closed the sale while units could still come back, or set an earlier end.
-word-act-units_withdrawn = Units that it took out of the draw: { $number }.
-word-act-units_held_back = Units that it held back, and put in later: { $number }.
-word-act-units_taken_back = Units that it took back from winners who had not asked for that: { $number }.
+word-act-closing = It closed the drop while items could still come back, or set an earlier end.
+word-act-units_withdrawn = Items that it took out of the draw: { $number }.
+word-act-units_held_back = Items that it held back, and put in later: { $number }.
+word-act-units_taken_back = Items that it took back from winners who had not asked for that: { $number }.
 word-act-terms = It changed the price, the limit, the time to pay or the admission.
 word-act-item = It changed the item or its terms.
 word-act-shipping = It raised a shipping fee, or stopped shipping to a country.
 word-act-settings = It changed a setting that buyers depend on.
 word-act-order = It placed an order for somebody, or changed a winner’s.
 word-act-account = It changed an entrant’s account.
+room-won = You won!
+room-reserved = Pay in time, and it is yours.
+room-lost = Sold out: not this time
+room-lost-hint = Everything went to people ahead of you, and you have not been charged. If one comes back, you keep your place and we will mail you.

@@ -1,5 +1,6 @@
 ### How this language writes amounts, times and durations. Symbols and patterns follow Unicode CLDR.
 
+language-name = English
 format-decimal-separator = .
 format-group-separator = ,
 format-percent = { $number }%

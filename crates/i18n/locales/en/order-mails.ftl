@@ -34,8 +34,8 @@ mail-order-link-pay = Pay for your order
 
 ## An order waits for payment
 
-mail-order-promoted-subject = It is your turn at { $shop }: order { $order }
-mail-order-promoted = You were in line at { $shop }, and it is your turn. We are holding this for you as order { $order }:
+mail-order-promoted-subject = You got one at { $shop }: order { $order }
+mail-order-promoted = You were in line at { $shop }, and you got one. We are holding this for you as order { $order }:
 mail-order-won-subject = You won the draw at { $shop }: order { $order }
 mail-order-won = You won the draw at { $shop }! We are holding this for you as order { $order }:
 mail-order-promoted-pay-by = Please pay by { $time }. After that, the next customer in line gets it.

@@ -73,14 +73,14 @@ problem-request_timeout-detail = The request body did not arrive within 10 secon
 problem-sold_out-title = Sold out
 problem-sold_out-detail = Not enough units are left.
 
-problem-sale_not_open-title = Sale not open yet
+problem-sale_not_open-title = Not open yet
 problem-sale_not_open-detail = The sale opens at opens_at, in log time.
 
-problem-sale_closed-title = Sale closed
-problem-sale_closed-detail = The sale has ended.
+problem-sale_closed-title = Closed
+problem-sale_closed-detail = It has ended.
 
-problem-sale_paused-title = Sale paused
-problem-sale_paused-detail = Staff have paused the sale.
+problem-sale_paused-title = Paused
+problem-sale_paused-detail = Staff have paused it.
 
 problem-shop_closed-title = Shop closed
 problem-shop_closed-detail = The shop is not taking orders at the moment. Please try again later.
@@ -94,7 +94,7 @@ problem-country_not_served-detail = The shop does not deliver to this country.
 problem-sku_taken-title = SKU taken
 problem-sku_taken-detail = Another product has this SKU.
 
-problem-sale_only-title = Sold only in a sale
+problem-sale_only-title = Not sold directly
 problem-sale_only-detail = This product can be bought only in a sale.
 
 problem-part_of_sale-title = Part of a sale
@@ -118,7 +118,7 @@ problem-sale_open-detail = This field cannot be changed once the sale is open.
 problem-product_discontinued-title = Product discontinued
 problem-product_discontinued-detail = The product no longer accepts orders.
 
-problem-already_holding-title = Already holding units
+problem-already_holding-title = Already reserved
 problem-already_holding-detail = You have an unpaid order for this sale: order_id. Pay or cancel it first.
 
 problem-limit_reached-title = Purchase limit reached

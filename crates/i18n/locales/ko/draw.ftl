@@ -208,3 +208,7 @@ word-act-shipping = 배송비를 올리거나 일부 국가로의 배송을 중�
 word-act-settings = 구매자에게 영향을 주는 설정을 바꿨습니다.
 word-act-order = 대신 주문하거나 당첨자의 주문을 변경했습니다.
 word-act-account = 응모자의 계정을 변경했습니다.
+room-won = 당첨되었습니다!
+room-reserved = 기한 안에 결제하시면 구매가 완료됩니다.
+room-lost = 품절: 이번에는 아쉽게 되었습니다
+room-lost-hint = 앞 순서의 고객에게 모두 판매되었으며, 청구된 금액은 없습니다. 순서는 유지되며, 재고가 다시 생겨 차례가 오면 메일로 알려 드립니다.

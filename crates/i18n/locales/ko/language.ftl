@@ -1,3 +1,4 @@
+language-name = 한국어
 format-decimal-separator = .
 format-group-separator = ,
 format-percent = { $number }%

@@ -11,6 +11,10 @@ const RULE: &str = "border-top:1px solid #ddd;";
 pub(super) enum Block {
     /// Paragraphs, separated by empty lines.
     Text(String),
+    /// Good news, large and in the shop's colour. It stands above the greeting.
+    Banner(String),
+    /// A file with its name and its JSON. It is not part of the text.
+    Attachment(&'static str, String),
     /// A text whose line breaks matter.
     Lines(String),
     /// A code or token for the reader to copy. It has a line of the plain part to itself.
@@ -40,9 +44,12 @@ pub(super) struct PriceRow {
 impl Block {
     pub(super) fn plain(&self) -> String {
         match self {
-            Self::Text(text) | Self::Lines(text) | Self::Code(text) | Self::Link(text) => {
-                text.clone()
-            }
+            Self::Attachment(..) => String::new(),
+            Self::Banner(text)
+            | Self::Text(text)
+            | Self::Lines(text)
+            | Self::Code(text)
+            | Self::Link(text) => text.clone(),
             Self::Button { label, url } => format!("{label}:\n\n{url}"),
             Self::List { heading, lines } => format!("{heading}\n{}", lines.join("\n")),
             Self::Items { heading, items } => {
@@ -56,8 +63,16 @@ impl Block {
         }
     }
 
-    pub(super) fn html(&self, accent: Accent) -> String {
+    pub(super) fn html(&self, accent: Accent, radius: u8) -> String {
         match self {
+            Self::Attachment(..) => String::new(),
+            Self::Banner(text) => {
+                let (text, (fill, color)) = (escape(text), accent.button());
+                format!(
+                    "<p style=\"margin:0 0 24px;padding:40px 24px;border-radius:{radius}px;background:{fill};\
+                     color:{color};font-size:32px;line-height:1.2;font-weight:bold\">{text}</p>"
+                )
+            }
             Self::Text(text) => format!("<p>{}</p>", escape(text).replace("\n\n", "</p>\n<p>")),
             Self::Lines(text) => format!(
                 "<p style=\"overflow-wrap:anywhere\">{}</p>",
@@ -76,7 +91,7 @@ impl Block {
                 let (label, url, (fill, color)) = (escape(label), escape(url), accent.button());
                 format!(
                     "<p style=\"margin:24px 0 0\"><a href=\"{url}\" style=\"display:inline-block;\
-                     padding:10px 20px;border:1px solid rgba(0,0,0,.2);border-radius:6px;\
+                     padding:12px 24px;border:1px solid rgba(0,0,0,.2);border-radius:{radius}px;\
                      background:{fill};color:{color};font-weight:bold;text-decoration:none\">\
                      {label}</a></p>"
                 )

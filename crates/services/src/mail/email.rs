@@ -17,6 +17,8 @@ pub struct Email {
     pub(super) subject: String,
     pub(super) text: String,
     pub(super) html: String,
+    /// The name and the JSON of a file.
+    pub(super) attachment: Option<(&'static str, String)>,
     /// Whether it is one of a mailing to many people.
     pub(super) is_bulk: bool,
 }
@@ -30,7 +32,13 @@ impl Email {
         subject: String,
         mut body: Vec<Block>,
     ) -> Self {
-        body.insert(0, Block::Text(text!(locale, "mail-greeting")));
+        let files = body.extract_if(.., |it| matches!(it, Block::Attachment(..)));
+        let attachment = files.last().and_then(|it| {
+            if let Block::Attachment(name, json) = it { Some((name, json)) } else { None }
+        });
+        let below_banner = usize::from(matches!(body.first(), Some(Block::Banner(_))));
+        body.insert(below_banner, Block::Text(text!(locale, "mail-greeting")));
+        let (font, radius) = shop.look;
         let footer = Footer { lines: shop.imprint(locale), links: shop.legal_links(locale) };
         let plain: Vec<_> = body.iter().map(Block::plain).chain(footer.plain()).collect();
         let html = format!(
@@ -38,8 +46,11 @@ impl Email {
             language = locale.tag(),
             subject = escape(&subject),
             accent = shop.accent,
+            font = font,
+            radius = radius,
             brand = brand(shop),
-            body = body.iter().map(|it| it.html(shop.accent)).collect::<Vec<_>>().join("\n"),
+            body =
+                body.iter().map(|it| it.html(shop.accent, radius)).collect::<Vec<_>>().join("\n"),
             footer = footer.html(),
         );
         Self {
@@ -49,6 +60,7 @@ impl Email {
             subject,
             text: plain.join("\n\n") + "\n",
             html,
+            attachment,
             is_bulk: false,
         }
     }

@@ -330,7 +330,7 @@ impl Writer<'_> {
             EntryDrawBody::of(lot, leaf, &self.keys.sign(&Statement::Entry { sale, index, leaf }));
         let receipt =
             json!({ "id": entry.id.to_string(), "sale_id": sale.to_string(), "draw": draw });
-        Some(Block::Lines(format!("{receipt:#}")))
+        Some(Block::Attachment("receipt.json", format!("{receipt:#}\n")))
     }
 
     /// Why a sale is cancelled, and what becomes of this person's orders and money.

@@ -45,8 +45,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_domain::value::Language;
-use firstcome_i18n::Locale;
 use parking_lot::{Mutex, RwLock};
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
@@ -258,11 +256,6 @@ impl Mailer {
         let allowed = ConstGauge::new(u32::try_from(allowed).unwrap_or(u32::MAX));
         registry.register("mail_connections", "Mails that may be sent at once now", allowed);
     }
-}
-
-/// The texts of a language, or the English ones if this node has none for it.
-fn locale_of(language: Language) -> Locale {
-    Locale::from_tag(language.tag()).unwrap_or(Locale::ENGLISH)
 }
 
 #[cfg(test)]

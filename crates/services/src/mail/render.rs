@@ -8,13 +8,12 @@ use firstcome_i18n::{Args, Locale};
 use super::block::Block;
 use super::email::Email;
 use super::letter::{Letter, Template};
-use super::locale_of;
 use super::storefront::{Page, Storefront};
 
 impl Letter {
     /// Renders it in its language, or in English if this node has no texts for that.
     pub fn render(&self, shop: &Storefront) -> Email {
-        let locale = locale_of(self.language);
+        let locale = shop.locale(self.language);
         let (subject, body) = content(&self.template, locale, shop);
         Email::new(self.recipient.clone(), locale, shop, subject, body)
     }
@@ -143,7 +142,8 @@ mod tests {
     }
 
     fn render(letter: &Letter, options: &MailOptions) -> Email {
-        letter.render(&Storefront::new(options, &Profile::default()))
+        let languages = ["en", "ko", "de"].map(str::to_owned).into();
+        letter.render(&Storefront::new(options, &Profile { languages, ..Profile::default() }))
     }
 
     fn options() -> MailOptions {

@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use idna::domain_to_ascii;
 use lettre::message::header::{ContentTransferEncoding, HeaderName, HeaderValue};
-use lettre::message::{Body, Mailbox, MultiPart};
+use lettre::message::{Attachment, Body, Mailbox, MultiPart};
 use lettre::{Address, Message};
 
 use super::email::Email;
@@ -46,6 +46,17 @@ impl Route {
         if let Some(seller) = seller {
             builder = builder.reply_to(Mailbox::new(None, seller));
         }
+        let mut parts = MultiPart::alternative_plain_html(
+            searchable(&email.text),
+            Body::new(email.html.clone()),
+        );
+        if let Some(((name, json), media)) =
+            email.attachment.clone().zip("application/json".parse().ok())
+        {
+            parts = MultiPart::mixed()
+                .multipart(parts)
+                .singlepart(Attachment::new(name.into()).body(json, media));
+        }
         let mut message = builder
             .to(Mailbox::new(None, recipient))
             .subject(&email.subject)
@@ -54,10 +65,7 @@ impl Route {
                 HeaderName::new_from_ascii_str("Auto-Submitted"),
                 "auto-generated".to_owned(),
             ))
-            .multipart(MultiPart::alternative_plain_html(
-                searchable(&email.text),
-                Body::new(email.html.clone()),
-            ))
+            .multipart(parts)
             .map_err(|_| MailError::refused("recipient_invalid"))?;
         let headers = message.headers_mut();
         let mut set = |name: &str, text: String| {

@@ -11,6 +11,7 @@ use firstcome_i18n::{Locale, Zone, text};
 use super::accent::Accent;
 use super::block::Block;
 use super::options::{MailOptions, ResetUrl, TOKEN};
+use firstcome_domain::value::Language;
 
 /// The path of the page that resets a password, up to the token.
 const RESET_PATH: &str = "/password/";
@@ -28,6 +29,9 @@ pub struct Storefront {
     /// How to pay by transfer.
     pub(super) payment_instructions: Option<String>,
     logo: Option<ImageId>,
+    languages: Vec<Locale>,
+    /// The font family, and the radius of corners in pixels.
+    pub(super) look: (&'static str, u8),
     /// The legal pages that have a text: the message id of each title, and the path.
     legal_pages: Vec<(&'static str, &'static str)>,
     /// Without a slash at the end.
@@ -67,10 +71,24 @@ impl Storefront {
             has_shipping_rules: !profile.shipping.is_empty(),
             payment_instructions: profile.payment_instructions.clone(),
             logo: profile.logo,
+            languages: Locale::offered(&profile.languages),
+            look: (
+                match profile.look.typeface.as_deref() {
+                    Some("serif") => "Georgia,serif",
+                    Some("mono") => "ui-monospace,Menlo,Consolas,monospace",
+                    _ => "system-ui,sans-serif",
+                },
+                if profile.look.corners.as_deref() == Some("square") { 0 } else { 12 },
+            ),
             legal_pages: legal_pages.into_iter().flatten().collect(),
             url: profile.url.clone().or_else(|| origin_of_our_page(&options.reset_url)),
             reset_url: options.reset_url.clone(),
         }
+    }
+
+    /// The reader's language if the shop offers it, or else the shop's own.
+    pub(super) fn locale(&self, language: Language) -> Locale {
+        Locale::among(&self.languages, language.tag())
     }
 
     /// A button that leads to a page; `None` if the shop's address is unknown.

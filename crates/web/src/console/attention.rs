@@ -77,7 +77,7 @@ pub(super) fn seen_button(v: &Visit, orders: &[OrderBody], next: &str) -> Markup
         .map(|it| it.id.as_str())
         .collect();
     html! {
-        @if !ids.is_empty() {
+        @if !ids.is_empty() && v.may(op::acknowledge_orders::OPERATION) {
             form method="post" action="/console/order-acknowledgements" {
                 (form::key()) (form::hidden("next", next)) (form::hidden("order_ids", &ids.join(" ")))
                 button.quiet { (text!(v, "console-attention-seen", count = ids.len())) }

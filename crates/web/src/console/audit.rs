@@ -27,7 +27,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
             if entry.actor == AuditEntry::CLUSTER {
                 cell(word(v, "cluster"))
             } else {
-                link(&entry.actor.to_string())
+                link(v, &entry.actor.to_string())
             },
             action(v, &entry.action),
             targets(v, &entry.target),
@@ -58,11 +58,11 @@ fn action(v: &Visit, name: &str) -> Markup {
 /// What an entry is about. A reveal names all orders of its page.
 fn targets(v: &Visit, target: &str) -> Markup {
     if !target.starts_with("ord_") || !target.contains(' ') {
-        return link(target);
+        return link(v, target);
     }
     html! { details {
         summary { (word(v, "orders")) " (" (target.split(' ').count()) ")" }
-        @for id in target.split(' ') { (link(id)) " " }
+        @for id in target.split(' ') { (link(v, id)) " " }
     } }
 }
 

@@ -15,7 +15,7 @@ use crate::visit::Visit;
 
 /// Whether the visitor can call this sale off.
 pub(super) async fn is_offered(v: &Visit, sale: &SaleBody) -> bool {
-    v.shop.offers(op::call_off_sale::OPERATION)
+    v.offers(op::call_off_sale::OPERATION)
         && sale.called_off_at.is_none()
         && require_admin(v).await.is_ok()
 }

@@ -11,6 +11,7 @@ use super::{action, cell, more, new_sale, product, require_staff, stock, table, 
 use crate::error::{PageError, or_nothing};
 use crate::format::{money, time};
 use crate::page::Page;
+use crate::picture;
 use crate::visit::Visit;
 use crate::words::{badge, word};
 
@@ -29,10 +30,10 @@ pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
 /// A table of sales. A sale whose product is a draft in `products` is marked.
 pub(super) fn sale_rows(v: &Visit, sales: &[SaleBody], products: &[ProductBody]) -> Markup {
     let rows = sales.iter().map(|sale| {
-        let is_draft = products.iter().any(|it| it.draft && it.id == sale.product_id);
+        let product = products.iter().find(|it| it.id == sale.product_id); let is_draft = product.is_some_and(|it| it.draft);
         let numbers = sale.stock.numbers.unwrap_or_default();
         [
-            html! { a href={ "/console/sales/" (sale.id) } { (sale.title) } },
+            html! { a.pictured href={ "/console/sales/" (sale.id) } { (thumbnail(product)) (sale.title) } },
             html! { (super::sale::state(v, sale)) @if is_draft { " " (badge(v, "draft")) } },
             time(v, &sale.opens_at),
             cell(numbers.available),
@@ -44,6 +45,9 @@ pub(super) fn sale_rows(v: &Visit, sales: &[SaleBody], products: &[ProductBody])
 
 /// The buttons that make a drop, or a sale of one of these products.
 pub(super) async fn sale_buttons(v: &Visit, products: &[ProductBody]) -> Result<Markup, PageError> {
+    if !v.may(op::create_sale::OPERATION) {
+        return Ok(html! {});
+    }
     let new_sale = if products.is_empty() {
         let label = text!(v, "console-catalogue-start-with-product");
         html! { a.button.quiet href="/console/products" { (label) } }
@@ -61,7 +65,7 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
     let rows = products.data.iter().map(|it| {
         [
             html! {
-                a href={ "/console/products/" (it.id) } { (it.name) }
+                a.pictured href={ "/console/products/" (it.id) } { (thumbnail(Some(it))) (it.name) }
                 @if !it.variants.is_empty() { " " small { (text!(v, "console-product-variants", count = it.variants.len())) } }
             },
             product::status(v, it),
@@ -74,7 +78,7 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
         div.steps {
             (new_drop(v))
             (action::button_filled(v, "products", v.path(), &defaults))
-            @if v.shop.offers(op::list_images::OPERATION) { a.button.quiet href="/console/pictures" { (text!(v, "pictures-title")) } }
+            @if v.offers(op::list_images::OPERATION) { a.button.quiet href="/console/pictures" { (text!(v, "pictures-title")) } }
         }
         (super::search(v, ("q", &word(v, "name")), ("status", &["available", "out_of_stock", "discontinued"])))
         (table(v, ["name", "status", "price", "available"], rows))
@@ -83,6 +87,11 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "products"), &body))
 }
 
+fn thumbnail(product: Option<&ProductBody>) -> Markup {
+    let url = product.and_then(|it| it.image_url.as_deref()).map(picture::small);
+    html! { span.picture { @if let Some(url) = url { img src=(url) alt="" loading="lazy"; } } }
+}
+
 fn new_drop(v: &Visit) -> Markup {
-    html! { @if v.shop.offers_field(op::create_sale::OPERATION, "opening") { a.button href="/console/drops/new" { (text!(v, "console-drop-new")) } } }
+    html! { @if v.may(op::create_sale::OPERATION) && v.shop.offers_field(op::create_sale::OPERATION, "opening") { a.button href="/console/drops/new" { (text!(v, "console-drop-new")) } } }
 }

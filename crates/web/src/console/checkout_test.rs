@@ -15,7 +15,7 @@ use crate::words::word;
 pub(super) async fn button(v: &Visit, sale: &str) -> Markup {
     let methods = v.send_public(op::list_payment_methods()).await;
     html! {
-        @if methods.is_ok_and(|all| all.data.iter().any(|it| it.provider.as_str() == "external")) {
+        @if v.may(op::test_checkout::OPERATION) && methods.is_ok_and(|all| all.data.iter().any(|it| it.provider.as_str() == "external")) {
             form.steps method="post" action={ "/console/sales/" (sale) "/checkout-tests" } {
                 (form::key()) button.quiet { (text!(v, "console-checkout-test")) }
             }

@@ -96,7 +96,9 @@ mod tests {
         for (code, exponent) in currencies() {
             for amount in amounts().chain([0]) {
                 let body = MoneyBody { amount, currency: code.to_owned() };
-                let pages = Locale::all().map(|locale| locale.money(amount, exponent, code));
+                let pages = Locale::offered(&[])
+                    .into_iter()
+                    .map(|locale| locale.money(amount, exponent, code));
                 for shown in pages.chain([price_text(&body)]) {
                     let read = price::read(&shown, Currency::new(code));
                     let read = read.map(|it| MoneyBody::of(it.amount, it.currency));
@@ -109,7 +111,7 @@ mod tests {
     #[test]
     fn a_rate_that_a_page_or_a_form_shows_is_read_back() {
         for points in [0_u16, 5, 770, 1000, 1299, 10_000] {
-            let pages = Locale::all().map(|locale| locale.percent(points));
+            let pages = Locale::offered(&[]).into_iter().map(|locale| locale.percent(points));
             for shown in pages.chain([percent_text(points.into())]) {
                 assert_eq!(number::percent(&shown), Ok(points), "{shown}");
             }

@@ -30,28 +30,34 @@ pub(super) async fn list(v: &Visit, id: &str) -> Result<Page, PageError> {
         let variant = sale.variants.iter().find(|variant| variant.sale_id == it.sale_id);
         let removal = format!("waitlist-entries/{}/removals", it.id);
         [
-            link(&it.customer_id),
+            link(v, &it.customer_id),
             html! { @if let Some(variant) = variant { (options_text(&variant.options)) " × " } (it.quantity) },
             or_dash(it.place.map(|place| number(v, place.saturating_add(1)))),
             cell(time(v, &it.created_at)),
             html! {
                 @if let Some(reason) = &it.reason { (word(v, format!("entry.{reason}"))) } @else { (badge(v, &it.status)) }
-                @if let Some(order) = &it.order_id { " " (link(order)) }
+                @if let Some(order) = &it.order_id { " " (link(v, order)) }
                 @if let Some(reason) = &it.removal_reason { ": " q { (reason) } }
             },
-            html! { @if it.status == WaitlistEntryStatus::Waiting && v.shop.offers(op::remove_waitlist_entry::OPERATION) {
+            html! { @if it.status == WaitlistEntryStatus::Waiting && v.offers(op::remove_waitlist_entry::OPERATION) {
                 (action::button_with(v, &removal, &v.uri().to_string(), &html! {}))
             } @else { "–" } },
         ]
     });
-    let label = text!(v, "console-entries-search");
+    let label = if v.may(op::list_users::OPERATION) {
+        text!(v, "console-entries-search")
+    } else {
+        text!(v, "console-entries-search-id")
+    };
     let body = html! {
         p.hint { a href={ "/console/sales/" (id) } { (sale.title) } }
         form.search role="search" {
             input type="search" name="q" value=[v.query_param("q")] aria-label=(label) placeholder=(label);
             button.quiet { (text!(v, "common-search")) }
         }
-        (export::export_form("line", &form::hidden("sale_id", id), &text!(v, "console-entries-export")))
+        @if v.may(op::export_waitlist_entries::OPERATION) {
+            (export::export_form("line", &form::hidden("sale_id", id), &text!(v, "console-entries-export")))
+        }
         (table(v, ["customer", "quantity", "entry.place", "created", "status", "action"], rows))
         (more(v, &entries, &v.query_string(&["q"])))
     };

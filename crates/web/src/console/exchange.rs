@@ -20,7 +20,7 @@ pub(super) fn link(v: &Visit, order: &OrderBody, line: &LineBody) -> Markup {
     let is_possible = matches!(order.status, OrderStatus::PaymentPending | OrderStatus::Paid)
         && !line.options.is_empty()
         && line.refunded_quantity < line.quantity
-        && v.shop.offers(op::exchange_units::OPERATION);
+        && v.offers(op::exchange_units::OPERATION);
     html! { @if is_possible {
         " · " a.inline href={ (path_of(order)) "/exchanges?from=" (id_of(line)) } { (text!(v, "console-exchange")) "…" }
     } }

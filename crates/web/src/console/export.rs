@@ -29,20 +29,24 @@ pub(super) fn forms(v: &Visit) -> Markup {
     html! {
         h2 { (text!(v, "console-export-title")) }
         div.steps {
-            (unfolding(&word(v, "orders"), &orders_form(v)))
-            (unfolding(&text!(v, "console-export-labels"), &addresses_form(v, "labels")))
+            @if v.may(op::export_orders::OPERATION) {
+                (unfolding(&word(v, "orders"), &orders_form(v)))
+                (unfolding(&text!(v, "console-export-labels"), &addresses_form(v, "labels")))
+            }
             (parcels_button(v))
-            @if v.shop.offers(op::export_transactions::OPERATION) {
+            @if v.offers(op::export_transactions::OPERATION) {
                 (unfolding(&word(v, "transactions"), &transactions_form(v)))
             }
-            @for what in ["products", "ledger"] { (export_form(what, &html! {}, &word(v, what))) }
+            @for (what, operation) in [("products", op::export_products::OPERATION), ("ledger", op::export_ledger::OPERATION)] {
+                @if v.may(operation) { (export_form(what, &html! {}, &word(v, what))) }
+            }
         }
     }
 }
 
 /// The courier's file.
 pub(super) fn parcels_button(v: &Visit) -> Markup {
-    html! { @if v.shop.level.has(Feature::OrderListReveals) { (unfolding(&text!(v, "console-export-parcels"), &addresses_form(v, "parcels"))) } }
+    html! { @if v.may(op::export_parcels::OPERATION) && v.shop.level.has(Feature::OrderListReveals) { (unfolding(&text!(v, "console-export-parcels"), &addresses_form(v, "parcels"))) } }
 }
 
 /// The form uses POST, because an export of addresses is written to the audit log.
@@ -85,7 +89,7 @@ fn transactions_form(v: &Visit) -> Markup {
 pub(super) fn door_list_button(v: &Visit, sale_id: &str) -> Markup {
     let label = text!(v, "console-export-door-list");
     let given = html! { (form::hidden("sale_id", sale_id)) (form::hidden("reason", &label)) };
-    html! { @if v.shop.offers(op::export_door_list::OPERATION) { (export_form("door-list", &given, &label)) } }
+    html! { @if v.offers(op::export_door_list::OPERATION) { (export_form("door-list", &given, &label)) } }
 }
 
 fn addresses_form(v: &Visit, what: &str) -> Markup {

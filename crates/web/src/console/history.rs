@@ -68,7 +68,7 @@ fn items(v: &Visit, events: &[EventBody]) -> Markup {
                 (details(v, event))
                 div.hint {
                     (exact_time(v, &event.at))
-                    @if event.actor != "node" { " · " (link(&event.actor)) }
+                    @if event.actor != "node" { " · " (link(v, &event.actor)) }
                     @else if matches!(&*event.r#type, "order.shipping" | "order.delivered") {
                         " · " (text!(v, "console-order-assumed"))
                     }
@@ -87,7 +87,7 @@ fn details(v: &Visit, event: &EventBody) -> Markup {
         @match &*event.r#type {
             "order.created" => { @if data["source"] == "waitlist" { " · " (word(v, "waitlist.promoted")) } },
             "order.shipping" | "order.tracking_changed" => { (code("carrier")) (code("tracking_no")) },
-            "order.reinstated" => { @if let Some(id) = data["new_order_id"].as_str() { " " (link(id)) } },
+            "order.reinstated" => { @if let Some(id) = data["new_order_id"].as_str() { " " (link(v, id)) } },
             "order.units_refunded" => {
                 @let lines = data["lines"].as_array().into_iter().flatten();
                 " × " (lines.filter_map(|line| line["quantity"].as_u64()).sum::<u64>())

@@ -40,7 +40,7 @@ pub(super) async fn show(v: &Visit, pool: &str) -> Result<Page, PageError> {
             html! { (*sum) @if change != 0 { " " small { (format!("({change:+})")) } } }
         });
         let reason = html! { (word(v, &it.reason)) @if let Some(note) = &it.note { ": " (note) } };
-        let target = or_dash(it.order_id.as_deref().or(it.peer.as_deref()).map(link));
+        let target = or_dash(it.order_id.as_deref().or(it.peer.as_deref()).map(|id| link(v, id)));
         [exact_time(v, &it.decided_at), reason, target, available, held, sold, scrapped]
     });
     let rows =
@@ -48,6 +48,6 @@ pub(super) async fn show(v: &Visit, pool: &str) -> Result<Page, PageError> {
     let forward = balances.map(|(name, sum)| format!("&{name}={sum}")).concat();
     Ok(titled(
         &word(v, "ledger"),
-        &html! { p { (name) " " (link(pool)) } (rows) (more(v, &movements, &forward)) },
+        &html! { p { (name) " " (link(v, pool)) } (rows) (more(v, &movements, &forward)) },
     ))
 }

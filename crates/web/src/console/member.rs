@@ -34,12 +34,12 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         .filter(|it| it.role == MemberRole::Learner && member.role == MemberRole::Voter);
     let body = html! {
         (cluster::member_table(v, &cluster, std::slice::from_ref(member)))
-        div.steps {
+        @if v.may(op::remove_member::OPERATION) { div.steps {
             @for change in changes { a.button.quiet href={ (v.path()) "/" (change) } { (word(v, change)) "…" } }
             @for spare in spares {
                 a.button.quiet href={ (v.path()) "/replace?with=" (spare.id) } { (word(v, "replace")) " → " (spare.name) "…" }
             }
-        }
+        } }
     };
     Ok(titled(&member.name, &body))
 }

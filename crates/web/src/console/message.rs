@@ -24,7 +24,7 @@ use crate::words::word;
 /// The link to the form, on the page of a sale or a product.
 pub(super) fn button(v: &Visit) -> Markup {
     html! {
-        @if v.shop.offers(op::send_sale_message::OPERATION) {
+        @if v.offers(op::send_sale_message::OPERATION) {
             a.button.quiet href={ (v.path()) "/messages" } { (text!(v, "console-message-write")) }
         }
     }
@@ -148,7 +148,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let messages = v.send(v.page(op::list_messages(), 30, &[])).await?;
     let rows = messages.data.iter().map(|it| {
         let subject = html! { a href={ "/console/messages/" (it.id) } { (it.subject.as_deref().unwrap_or_default()) } };
-        [subject, link(&it.target_id), cell(state(v, it)), time(v, &it.created_at)]
+        [subject, link(v, &it.target_id), cell(state(v, it)), time(v, &it.created_at)]
     });
     let body =
         html! { (table(v, ["subject", "to", "status", "time"], rows)) (more(v, &messages, "")) };

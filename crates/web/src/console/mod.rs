@@ -240,19 +240,20 @@ fn or_dash(value: Option<impl maud::Render>) -> Markup {
     value.map_or_else(|| cell("–"), cell)
 }
 
-/// An id, shortened, as a link to its page. Anything else is shown as it is.
-fn link(id: &str) -> Markup {
+/// An id, shortened, as a link to its page if the role may open that. Anything else is shown as it is.
+fn link(v: &Visit, id: &str) -> Markup {
     let (prefix, rest) = id.split_once('_').unwrap_or_default();
-    let folder = match prefix {
-        "ord" => "orders",
-        "prd" => "products",
-        "sal" => "sales",
-        "whk" => "webhooks",
-        "usr" => "users",
+    let (folder, may_open) = match prefix {
+        "ord" => ("orders", true),
+        "prd" => ("products", true),
+        "sal" => ("sales", true),
+        "whk" => ("webhooks", v.may(op::get_webhook::OPERATION)),
+        "usr" => ("users", v.may(op::get_user::OPERATION)),
         _ => return html! { code { (id) } },
     };
     let end = rest.get(rest.len().saturating_sub(6)..).unwrap_or(rest);
-    html! { a href={ "/console/" (folder) "/" (id) } title=(id) { code { (prefix) "_…" (end) } } }
+    let short = html! { code { (prefix) "_…" (end) } };
+    html! { @if may_open { a href={ "/console/" (folder) "/" (id) } title=(id) { (short) } } @else { span title=(id) { (short) } } }
 }
 
 /// The link to the next page of a list. `kept` are further parameters, each after an `&`.

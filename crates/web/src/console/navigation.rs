@@ -22,13 +22,26 @@ pub(crate) fn navigation(v: &Visit) -> Markup {
         Some("pictures") => "products",
         Some(section) => section,
     };
-    let is_offered = |name: &str| match name {
-        "second-factor" => v.shop.offers(op::get_second_factor::OPERATION),
-        "messages" => v.shop.offers(op::list_messages::OPERATION),
-        _ => true,
+    let is_offered = |name: &str| {
+        let needed = match name {
+            "second-factor" => op::get_second_factor::OPERATION,
+            "messages" => op::list_messages::OPERATION,
+            "payments" => op::list_payments::OPERATION,
+            "shop" | "settings" => op::update_settings::OPERATION,
+            "users" => op::list_users::OPERATION,
+            "checklist" => op::get_checklist::OPERATION,
+            "cluster" => op::get_cluster::OPERATION,
+            "connections" => op::list_connections::OPERATION,
+            "api-keys" => op::list_api_keys::OPERATION,
+            "webhooks" => op::list_webhooks::OPERATION,
+            "outbox" => op::list_effects::OPERATION,
+            "audit" => op::list_audit_log::OPERATION,
+            _ => return true,
+        };
+        v.may(needed) && (v.offers(needed) || !["second-factor", "messages"].contains(&name))
     };
     html! {
-        nav aria-label=(text!(v, "layout-console")) { @for (heading, names) in SECTIONS {
+        nav aria-label=(text!(v, "layout-console")) { @for (heading, names) in SECTIONS.into_iter().filter(|it| it.1.iter().any(|name| is_offered(name))) {
             div role="group" aria-labelledby=[heading.map(|it| format!("nav-{it}"))] {
                 @if let Some(heading) = heading { small id={ "nav-" (heading) } { (word(v, heading)) } }
                 @for name in names.iter().filter(|it| is_offered(it)) {

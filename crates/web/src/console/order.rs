@@ -21,6 +21,7 @@ use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
 use crate::words::{badge, word};
+use firstcome_api_types::op;
 
 /// One order, its history, and the actions that are available for it.
 pub(super) async fn show(
@@ -147,9 +148,9 @@ fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Mar
     html! {
         @for step in steps { (button(step)) }
         (return_receipt::button(v, order))
-        @if !order.external { (refund::button(v, order)) }
+        @if !order.external && v.may(op::refund_order::OPERATION) { (refund::button(v, order)) }
         @if takes_late_money { (button("settlements/late")) }
-        @if has_parcel && (order.status == OrderStatus::PaymentPending || (order.status == OrderStatus::Paid && !order.external)) {
+        @if has_parcel && v.may(op::set_any_order_address::OPERATION) && (order.status == OrderStatus::PaymentPending || (order.status == OrderStatus::Paid && !order.external)) {
             (order_address::button(v, order, address))
         }
     }
@@ -176,8 +177,8 @@ fn facts(v: &Visit, order: &OrderBody) -> Markup {
         ("tracking_no", order.tracking_no.as_ref().map(|number| html! { code { (number) } })),
         ("returnable_until", order.returnable_until.as_deref().map(|at| exact_time(v, at))),
         ("return_rejection", order.return_rejection.as_ref().map(cell)),
-        ("reinstates", order.reinstates.as_deref().map(link)),
-        ("reinstated_as", order.reinstated_as.as_deref().map(link)),
+        ("reinstates", order.reinstates.as_deref().map(|id| link(v, id))),
+        ("reinstated_as", order.reinstated_as.as_deref().map(|id| link(v, id))),
     ];
     html! {
         dl.pairs { @for (name, value) in facts {

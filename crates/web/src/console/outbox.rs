@@ -19,7 +19,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let rows = effects.data.iter().map(|it| {
         [
             html! { (word(v, &it.kind)) ": " (word(v, &it.subject)) },
-            or_dash(it.order_id.as_deref().or(it.user_id.as_deref()).map(link)),
+            or_dash(it.order_id.as_deref().or(it.user_id.as_deref()).map(|id| link(v, id))),
             badge(v, &it.state),
             cell(it.attempts),
             or_dash(it.last_code.as_ref()),

@@ -50,7 +50,7 @@ pub(super) fn rows<'p>(v: &Visit, all: impl IntoIterator<Item = &'p PaymentDetai
                 Some(number) => {
                     html! { a href={ "/console/orders/" (payment.order_id) } { code { (number) } } }
                 }
-                None => link(&payment.order_id),
+                None => link(v, &payment.order_id),
             },
             html! { (badge(v, &details.order_status)) (test_mark(v, details.test)) },
             or_dash(payment.provider.as_ref().map(PaymentProvider::as_str)),

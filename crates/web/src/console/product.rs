@@ -67,7 +67,7 @@ pub(super) fn status(v: &Visit, product: &ProductBody) -> Markup {
 /// A notice that buyers do not see a draft, with the button that publishes it.
 pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Markup {
     html! {
-        @if product.draft && product.parent_id.is_none() {
+        @if product.draft && product.parent_id.is_none() && v.may(op::update_product::OPERATION) {
             form.waiting.steps method="post" action={ "/console/products/" (product.id) "/edit" } {
                 (form::key()) (form::hidden("next", v.path())) (form::hidden("draft", "false"))
                 (form::hidden("version", &format!("\"{}\"", product.version)))

@@ -18,7 +18,7 @@ use crate::visit::Visit;
 pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     let announced: u32 = order.lines.iter().map(|line| line.returning_quantity).sum();
     html! {
-        @if announced > 1 && v.shop.offers_field(op::receive_return::OPERATION, "lines") {
+        @if announced > 1 && v.may(op::receive_return::OPERATION) && v.shop.offers_field(op::receive_return::OPERATION, "lines") {
             (unfolding(&text!(v, "console-receive-part"), &receipt_form(v, order)))
         }
     }

@@ -19,7 +19,7 @@ use super::cluster::{self};
 use super::consequence::has_opened;
 use super::{
     access_codes, action, audience, call_off, cell, consequence, edit, export, if_allowed, message,
-    orders, product, stock, table, titled, totals, traffic, waitlist,
+    orders, product, stock, table, titled, totals, traffic, unfolding, waitlist,
 };
 use crate::error::PageError;
 use crate::format::{countdown, money, time};
@@ -134,10 +134,12 @@ async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Mar
     ];
     // The script pairs live parts by their position, so this one is always present.
     let closing = html! { div.consequences data-live { @for text in closing.iter().flatten().filter(|_| !is_over) { p { (text) } } } };
+    let link = v.shop.absolute(&url::page_of(&sale.id)).unwrap_or_else(|| url::page_of(&sale.id));
     let offered = (is_over, sale.paused, can_call_off, sale.variants.len(), add_variant.is_some());
     html! {
         div.steps data-live={ (format!("{offered:?}")) (sale.access) } {
             @if is_over { (closing) } @else {
+                button type="button" data-scripted hidden data-copy=(link) data-done=(text!(v, "console-copied")) { (text!(v, "console-copy-link")) }
                 (button(if sale.paused { "resumptions" } else { "pauses" }))
                 (edit::button(v))
                 @if sale.access == SaleAccess::Code {
@@ -150,10 +152,19 @@ async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Mar
                 (button_with("closures", &closing))
             }
             (message::button(v))
+            @if !is_over { (unfolding(&text!(v, "console-embed"), &embedding(v, sale))) }
             @if product.is_some_and(|it| it.no_shipping) { (export::door_list_button(v, &sale.id)) }
             @if can_call_off { a.button.quiet href={ (v.path()) "/cancellations" } { (text!(v, "console-call-off")) "…" } }
         }
     }
+}
+
+/// The tag that shows the sale on another site.
+fn embedding(v: &Visit, sale: &SaleBody) -> Markup {
+    let tag = v.shop.absolute(&url::page_of(&sale.id)).map(|page| {
+        html! { iframe src={ (page) "/embed" } title=(sale.title) width="360" height="540" style="border:0;max-width:100%" {} }
+    });
+    html! { @if let Some(tag) = tag { pre.command { (tag.0) } } @else { p.hint { (text!(v, "console-embed-needs-url")) } } }
 }
 
 /// The button, if the product has a variant that the sale lacks and can still take.
@@ -208,7 +219,8 @@ fn nodes(v: &Visit, cluster: &ClusterBody) -> Markup {
 
 /// A row for each variant.
 fn variants(v: &Visit, sale: &SaleBody) -> Markup {
-    let can_reprice = v.shop.level.has(Feature::SaleCorrections)
+    let can_reprice = v.may(op::update_sale::OPERATION)
+        && v.shop.level.has(Feature::SaleCorrections)
         && sale.state != SaleState::Closed
         && (sale.paused || !has_opened(sale));
     let rows = sale.variants.iter().map(|variant| {

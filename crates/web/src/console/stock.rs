@@ -9,6 +9,7 @@ use maud::{Markup, html};
 use crate::url;
 use crate::visit::Visit;
 use crate::words::word;
+use firstcome_api_types::op;
 
 /// The general stock of a product and its variants.
 pub(super) fn total(product: &ProductBody) -> Numbers {
@@ -53,7 +54,7 @@ pub(super) fn bar(v: &Visit, numbers: Numbers) -> Markup {
 pub(super) fn links(v: &Visit, id: &str, has_ledger: bool) -> Markup {
     html! {
         a href={ "/console/orders?q=" (id) } { (word(v, "orders")) }
-        @if has_ledger { a href={ "/console" (url::page_of(id)) "/ledger" } { (word(v, "ledger")) } }
+        @if has_ledger && v.may(op::list_ledger::OPERATION) { a href={ "/console" (url::page_of(id)) "/ledger" } { (word(v, "ledger")) } }
     }
 }
 

@@ -66,7 +66,7 @@ pub(super) async fn api_keys(v: &Visit) -> Result<Page, PageError> {
         [
             cell(&key.name),
             html! { code { (key.scopes.join(" ")) } },
-            link(&key.owner_id),
+            link(v, &key.owner_id),
             time(v, &key.expires_at),
             action::button(v, &format!("api-keys/{}/removal", key.id)),
         ]

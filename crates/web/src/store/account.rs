@@ -16,10 +16,12 @@ use super::{address_form, buy, load, room, shipping, terms, waitlist};
 use crate::error::PageError;
 use crate::form::problem_alert;
 use crate::format::address_lines;
+use crate::language;
 use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::{form, url};
+use firstcome_i18n::Locale;
 
 /// Shows the account page.
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
@@ -79,6 +81,12 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
             details open[lacks_address || problem.is_some()] {
                 summary { (text!(v, "account-add-address")) }
                 (new_address_form(v, &user))
+            }
+        }
+        @if let Some(tag) = user.language.as_ref().filter(|_| v.shop.languages.len() > 1) {
+            section {
+                h2 { (text!(v, "account-language")) }
+                (language::buttons(v, Locale::among(&v.shop.languages, tag), "steps"))
             }
         }
         section {

@@ -51,6 +51,7 @@ pub(super) async fn fill_account(v: &Visit, address: &DeliveryAddress) {
     let change = ProfileChange {
         name: user.name.is_none().then(|| address.recipient.clone()),
         phone: user.phone.is_none().then(|| address.phone.clone()),
+        language: None,
     };
     let is_new = user.email.is_some() && (change.name.is_some() || change.phone.is_some());
     if is_new && v.send(op::update_me(&change)).await.is_err() {

@@ -22,8 +22,12 @@ use crate::error::PageError;
 use crate::form::hidden;
 use crate::format::money;
 use crate::page::{HtmlPage, Page};
+use crate::problem::Problem;
 use crate::visit::{Object, Visit, price_field_of};
 use crate::{form, url};
+
+/// The field with the variants of the chosen colour. Without script, a size of another may still be checked.
+pub(super) const AMONG: &str = "among";
 
 /// The price that a page shows, for [`shown_subtotal`] and [`order`].
 pub(super) fn price_fields(price: &MoneyBody, no_shipping: bool) -> Markup {
@@ -53,7 +57,7 @@ pub(super) fn quantity(v: &Visit) -> Result<u32, PageError> {
 /// The sale or product that a form names. A size picker names none until one is chosen.
 pub(super) fn target(v: &Visit) -> Result<&str, PageError> {
     Some(v.form_value("target"))
-        .filter(|id| !id.is_empty())
+        .filter(|id| !id.is_empty() && v.form().get(AMONG).is_none_or(|all| all.contains(id)))
         .ok_or_else(|| form::invalid(v, "", text!(v, "error-variant-required")))
 }
 
@@ -146,6 +150,14 @@ pub(super) async fn order(
     let (key, second) = (format!("{key}-fee"), |id, later| request(id, later, Some(total.clone())));
     let order = post_with_address(v, &key, address, second).await?;
     Ok(Ordered::Placed(order.id.clone()))
+}
+
+/// The refusal of a click whose page showed another price.
+pub(super) fn price_changed(v: &Visit, old: &MoneyBody, new: &MoneyBody) -> PageError {
+    let detail = text!(v, "buy-new-price", old = money(v, old), new = money(v, new));
+    PageError::Refused(
+        Problem::conflict(Code::PriceChanged, text!(v, "buy-price-changed"), detail).into(),
+    )
 }
 
 /// Shows the new price, and asks again.

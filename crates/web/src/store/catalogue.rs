@@ -10,12 +10,14 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use super::product::{Offer, current_sales, is_sale_of, stock_text};
+use super::{load, polling};
 use crate::error::{PageError, or_nothing};
 use crate::format::deadline;
 use crate::page::{HtmlPage, Page, Preview};
 use crate::visit::Visit;
 use crate::words::SLOT;
 use crate::{picture, url};
+use firstcome_api_types::image;
 
 const SALES_MAX: usize = 48;
 /// Maximum number of unlisted products to read for the pictures of their sales.
@@ -37,13 +39,13 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
     let has_products = featured.is_empty() || !listed.is_empty() || products.next_cursor.is_some();
     let body = html! {
         h1.hidden { (v.shop.name) }
-        @if let Some(intro) = v.shop.details.intro.as_ref().filter(|_| is_first) { p.intro { (intro) } }
         @if !featured.is_empty() {
             section {
-                h2 { (text!(v, "catalogue-limited-sales")) }
-                ul.cards.featured { @for sale in featured { li { (sale_card(v, sale, product_of(sale))) } } }
+                h2.hidden { (text!(v, "catalogue-limited-sales")) }
+                ul.cards.featured { @for sale in featured { li { (sale_card(v, sale, product_of(sale), None)) } } }
             }
         }
+        @if is_first { (introduction(v)) }
         @if has_products {
             section {
                 div.heading {
@@ -76,6 +78,33 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::Html(HtmlPage { is_public: true, preview, ..HtmlPage::new(title, body) }))
 }
 
+fn introduction(v: &Visit) -> Markup {
+    let (intro, cover) = (&v.shop.details.intro, v.shop.details.cover.as_ref());
+    let cover = cover.and_then(|id| id.parse().ok()).map(image::path);
+    html! { @if intro.is_some() || cover.is_some() {
+        div.cover {
+            @if let Some(url) = cover { (picture::photo(v, &url, "", "70rem", true)) }
+            @if let Some(intro) = intro { p.intro { (intro) } }
+        }
+    } }
+}
+
+/// A sale's card for a frame on another site. It follows its own cached copy.
+pub(super) async fn embedded(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let sale = load::whole_sale(v, id).await?;
+    let product = load::product(v, &sale.product_id).await?;
+    let seconds = polling::page_seconds(v, Some(&sale.opens_at));
+    let body = html! {
+        h1.hidden { (v.shop.name) }
+        div.featured data-live data-every=(seconds) { (sale_card(v, &sale, Some(&product), Some("_top"))) }
+    };
+    Ok(Page::Html(HtmlPage {
+        is_public: true,
+        refresh_seconds: Some(seconds),
+        ..HtmlPage::new(&sale.title, body)
+    }))
+}
+
 /// Errors are ignored, because a card works without its picture.
 async fn unlisted_products(
     v: &Visit,
@@ -92,9 +121,14 @@ async fn unlisted_products(
     found
 }
 
-fn sale_card(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Markup {
+fn sale_card(
+    v: &Visit,
+    sale: &SaleBody,
+    product: Option<&ProductBody>,
+    target: Option<&str>,
+) -> Markup {
     html! {
-        a.card href=(url::page_of(&sale.id)) {
+        a.card href=(url::page_of(&sale.id)) target=[target] {
             (tile(v, product, &sale.title, "35rem"))
             span.caption {
                 span.name { (sale.title) }
@@ -106,6 +140,7 @@ fn sale_card(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Marku
                             &text!(v, "catalogue-opens-at", time = SLOT)))
                     },
                     SaleState::Paused => span.stock { (text!(v, "catalogue-paused-for-moment")) },
+                    SaleState::Closed | SaleState::Discontinued => span.stock { (text!(v, "catalogue-this-sale-is-over")) },
                     _ => span.stock { (stock_text(v, &sale.stock)) },
                 }
                 span.button { (text!(v, "catalogue-see-sale")) }

@@ -17,10 +17,10 @@ use super::legal;
 use super::order::summary;
 use crate::error::PageError;
 use crate::form::hidden;
-use crate::format::{deadline, money};
+use crate::format::money;
 use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
-use crate::words::{SLOT, lookup, word};
+use crate::words::{lookup, word};
 use crate::{assets, form, url};
 
 const TOSS_SCRIPT: &str = "https://js.tosspayments.com/v2/standard";
@@ -95,13 +95,6 @@ fn transfer(v: &Visit, order: &OrderBody, instructions: &str) -> Markup {
         }
         p.hint { (text!(v, "checkout-transfer-hint")) }
     }
-}
-
-/// How long an unpaid order holds its units.
-pub(super) fn time_to_pay(v: &Visit, order: &OrderBody) -> Markup {
-    let Some(pay_by) = &order.pay_by else { return html! {} };
-    let counting = text!(v, "order-held-for", countdown = SLOT);
-    deadline(v, pay_by, &counting, &text!(v, "order-held-until", time = SLOT))
 }
 
 /// Why the last attempt failed: the error that the provider redirected back with, or its decline code.
@@ -180,13 +173,14 @@ async fn has_refused(v: &Visit, id: &str) -> Result<bool, PageError> {
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = v.send(op::get_order(id)).await?;
     let payment = v.send(op::get_payment(&order.payment.id)).await?;
+    let progress = super::order::progress::section(v, &order).await;
     let back = format!("/orders/{id}");
     if let Some(link) = payment.checkout.as_ref().and_then(|it| it.url.as_ref()) {
         let shop = payment.external.as_ref().and_then(|it| it.shop.as_deref()).unwrap_or_default();
         let body = html! {
             div.narrow {
                 h1 { (money(v, payment.external.as_ref().and_then(|it| it.total.as_ref()).unwrap_or(&order.total))) }
-                p.won { (time_to_pay(v, &order)) }
+                (progress)
                 p { a.button.big href=(link) rel="noreferrer" { (text!(v, "elsewhere-link", shop = shop)) } }
                 p.hint { (text!(v, "elsewhere-link-hint")) }
                 (summary::table(v, &order))
@@ -206,7 +200,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let body = html! {
         div.narrow {
             h1 { (money(v, &order.total)) }
-            p.hint { (time_to_pay(v, &order)) }
+            (progress)
             (summary::table(v, &order))
             div #checkout data-provider=[&payment.provider] data-client-key=(checkout.client_key)
                 data-client-secret=[checkout.client_secret] data-order-id=[checkout.provider_order_id]

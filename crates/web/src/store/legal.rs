@@ -5,6 +5,7 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use crate::error::PageError;
+use crate::language;
 use crate::markdown;
 use crate::page::Page;
 use crate::visit::Visit;
@@ -56,14 +57,22 @@ pub(crate) fn footer(v: &Visit) -> Markup {
         .details
         .withdrawal
         .then(|| html! { a href="/withdrawal" { strong { (text!(v, "withdrawal-link")) } } });
-    let links: Vec<_> =
-        PAGES.into_iter().filter_map(|name| link(v, name)).chain(withdrawal).collect();
+    let links: Vec<_> = v
+        .shop
+        .details
+        .footer_links
+        .iter()
+        .map(|it| html! { a href=(it.url) { (it.label) } })
+        .chain(PAGES.into_iter().filter_map(|name| link(v, name)))
+        .chain(withdrawal)
+        .collect();
     html! {
         footer.bottom {
             span { (v.shop.details.seller.legal_name.as_ref().unwrap_or(&v.shop.name)) }
             @if !links.is_empty() {
                 nav aria-label=(text!(v, "legal-label")) { @for link in links { (link) } }
             }
+            (language::buttons(v, v.locale, "languages"))
         }
     }
 }

@@ -4,6 +4,7 @@ pub(crate) mod access_code;
 mod account;
 pub(crate) mod address_form;
 mod buy;
+pub(crate) mod cart;
 mod catalogue;
 mod checkout;
 mod click;
@@ -22,7 +23,6 @@ mod room;
 mod shipping;
 mod terms;
 mod waitlist;
-mod wishlist;
 
 pub(crate) use waitlist::waitlist_form;
 
@@ -40,7 +40,7 @@ pub(super) fn is_purchase(path: &str) -> bool {
 /// Whether the page at this path is the same for everyone, and made from calls of the API.
 pub(super) fn is_shared(path: &str) -> bool {
     let parts: Vec<&str> = path.trim_matches('/').split('/').collect();
-    matches!(parts[..], [""] | ["sales" | "products", _] | ["sales", _, "draw"])
+    matches!(parts[..], [""] | ["sales" | "products", _] | ["sales", _, "draw" | "embed"])
 }
 
 /// Routes a request to a page or form of the storefront.
@@ -48,6 +48,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
     match (is_form, parts) {
         (false, [""]) => catalogue::home(v).await,
         (false, ["sales", id]) => product::sale(v, id).await,
+        (false, ["sales", id, "embed"]) => catalogue::embedded(v, id).await,
         (false, ["sales", id, "ready"]) => product::ready(v, id).await,
         (false, ["sales", id, "calendar.ics"]) => product::calendar::file(v, id).await,
         (false, ["sales", id, "place"]) => room::find(v, id, "").await,
@@ -78,9 +79,9 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (true, ["places", id, "quantity"]) => waitlist::lower(v, id).await,
         (true, ["places", id, "removal"]) => room::leave(v, id).await,
         (false, ["cart"]) => Ok(Page::Redirect("/wishlist".to_owned())),
-        (false, ["wishlist"]) => wishlist::show(v).await,
-        (true, ["wishlist"]) => click::follow(v, wishlist::set_quantity(v).await).await,
-        (true, ["wishlist", "orders"]) => wishlist::buy_all(v).await,
+        (false, ["wishlist"]) => cart::show(v).await,
+        (true, ["wishlist"]) => click::follow(v, cart::change::submit(v).await).await,
+        (true, ["wishlist", "orders"]) => cart::checkout::submit(v).await,
 
         (false, ["account"]) => account::show(v).await,
         (true, ["account", "addresses"]) => account::add_address(v).await,

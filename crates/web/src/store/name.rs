@@ -42,6 +42,7 @@ pub(super) async fn change(v: &Visit) -> Result<Page, PageError> {
     let change = ProfileChange {
         name: Some(v.form_value("name").to_owned()),
         phone: v.optional_form_value("phone"),
+        language: None,
     };
     match v.send(op::update_me(&change)).await {
         Ok(_) => Ok(Page::Redirect(back)),

@@ -13,6 +13,8 @@ use maud::{Markup, html};
 
 use super::access_code;
 use super::buy::{ask_for_address, default_address, key, post_with_address, quantity, target};
+use super::buy::{price_changed, shown_subtotal};
+use super::load;
 use crate::error::PageError;
 use crate::form::hidden;
 use crate::page::{HtmlPage, Page};
@@ -30,6 +32,15 @@ pub(super) fn has_room(sale: &SaleBody) -> bool {
 /// Joins a waitlist.
 pub(super) async fn join(v: &Visit) -> Result<Page, PageError> {
     let (target, room) = (target(v)?, v.form_value(ROOM_FIELD));
+    if v.is_resumed
+        && url::is_sale(target)
+        && let Some(shown) = shown_subtotal(v, 1)?
+    {
+        let price = &load::sale(v, target).await?.price;
+        if *price != shown {
+            return Err(price_changed(v, &shown, price));
+        }
+    }
     // A draw takes one entry per buyer anyway, so use a new key: with a cached page's key, entering
     // again after leaving would replay the first response. A click resumed after a login has its
     // own key.

@@ -1,6 +1,7 @@
 //! The request context: URL, form, cookies and language. Also the CSRF check.
 
 mod client;
+pub(crate) mod language;
 mod refusal;
 
 use std::sync::atomic::AtomicBool;
@@ -9,7 +10,8 @@ use std::sync::{Arc, OnceLock};
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use firstcome_api_types::list::List;
-use firstcome_api_types::operation;
+use firstcome_api_types::operation::{self, Operation};
+use firstcome_domain::Role;
 use firstcome_http::{BareProxy, Host};
 use firstcome_http::{PeerAddress, Priority};
 use firstcome_i18n::{Locale, text};
@@ -47,6 +49,8 @@ pub(super) struct Visit {
     /// Whether this node is known to have all that the browser has seen.
     is_caught_up: AtomicBool,
     pub(super) shop: Arc<Profile>,
+    /// In the console, if it is known.
+    role: Option<Role>,
     peer: Option<PeerAddress>,
     method: Method,
     uri: Uri,
@@ -72,8 +76,16 @@ impl Visit {
         if !is_form && parts.method != Method::GET && parts.method != Method::HEAD {
             return Err(StatusCode::METHOD_NOT_ALLOWED.into_response());
         }
-        let accepted = parts.headers.get(header::ACCEPT_LANGUAGE).and_then(|it| it.to_str().ok());
-        let locale = accepted.and_then(Locale::negotiate).unwrap_or(Locale::ENGLISH);
+        let shop = pages.profile.current();
+        let peer: Option<PeerAddress> = parts.extensions.get().copied();
+        let may_hide_tls = is_form && peer.is_some_and(|peer| peer.bare_proxy == BareProxy::Yes);
+        // On another site's page, nobody is known, so no session is renewed.
+        let cookies = if url::is_embedded(parts.uri.path()) {
+            Cookies::default()
+        } else {
+            Cookies::sent(&parts.headers, may_hide_tls)
+        };
+        let locale = language::of(&shop, &parts.uri, &parts.headers, cookies.language.as_deref());
         if is_form && !is_same_origin(&parts.headers) {
             return Err((StatusCode::FORBIDDEN, text!(locale, "error-other-site")).into_response());
         }
@@ -93,19 +105,18 @@ impl Visit {
             }
             status => status.into_response(),
         })?;
-        let form: Form = form_urlencoded::parse(&sent).into_owned().collect();
+        let form = read_form(&sent);
         let open = |field: &String| {
             sealed_form::open(&*pages.host, parts.uri.path(), field, sealed_form::now())
         };
         let form = form.get(sealed_form::FIELD).and_then(open).unwrap_or(form);
-        let peer: Option<PeerAddress> = parts.extensions.get().copied();
-        let may_hide_tls = is_form && peer.is_some_and(|peer| peer.bare_proxy == BareProxy::Yes);
         Ok(Self {
             host: Arc::clone(&pages.host),
             priority: None,
             is_resumed: false,
             is_caught_up: AtomicBool::new(false),
-            shop: pages.profile.current(),
+            shop,
+            role: None,
             peer,
             method: parts.method,
             uri: parts.uri,
@@ -113,9 +124,37 @@ impl Visit {
             errors: OnceLock::new(),
             upload: Mutex::new(upload),
             locale,
-            cookies: Mutex::new(Cookies::sent(&parts.headers, may_hide_tls)),
+            cookies: Mutex::new(cookies),
             headers: parts.headers,
         })
+    }
+
+    /// Whether the feature level has an operation, and the visitor's role may use it.
+    pub(super) fn offers(&self, operation: &Operation) -> bool {
+        self.shop.offers(operation) && self.may(operation)
+    }
+
+    /// Whether the visitor's role may use an operation, as far as it is known.
+    pub(super) fn may(&self, operation: &Operation) -> bool {
+        self.role.is_none_or(|role| self.host.allows(role, operation.name))
+    }
+
+    /// Finds out the role, and renews the session if that is needed for it.
+    pub(super) async fn learn_role(&mut self) {
+        let tokens = self.tokens();
+        self.role = self.host.role(&tokens.access.unwrap_or_default()).await;
+        if self.role.is_none()
+            && tokens.refresh.is_some()
+            && let Ok(token) = self.refresh_session().await
+        {
+            self.role = self.host.role(&token).await;
+        }
+    }
+
+    /// Whether the language differs from the one that a shared cache would give this browser.
+    pub(super) fn has_own_language(&self) -> bool {
+        self.cookies.lock().language.is_some()
+            && self.locale != language::of(&self.shop, &self.uri, &self.headers, None)
     }
 
     /// Continues as if the browser had sent this form.
@@ -262,6 +301,23 @@ impl From<&Visit> for Locale {
     fn from(visit: &Visit) -> Self {
         visit.locale
     }
+}
+
+/// A `quantity` after an `item` is that of this item, as [`quantity_field_of`] names it.
+fn read_form(sent: &[u8]) -> Form {
+    let mut item = None;
+    let pairs = form_urlencoded::parse(sent).into_owned().map(|(name, value)| {
+        if name == "item" {
+            item = Some(quantity_field_of(&value));
+        }
+        (item.take_if(|_| name == "quantity").unwrap_or(name), value)
+    });
+    pairs.collect()
+}
+
+/// The field with the quantity of one item in the cart.
+pub(super) fn quantity_field_of(item: &str) -> String {
+    format!("quantity-{item}")
 }
 
 /// The field in which a size picker sends the price of one variant.

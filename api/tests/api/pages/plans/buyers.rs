@@ -63,7 +63,7 @@ async fn a_withdrawn_product_keeps_its_places_and_their_pages() {
             buyer.open_until(page, "This is not on offer at present. You keep your place.").await;
             assert_eq!(buyer.status, 200);
             buyer.shows("Drop");
-            buyer.lacks("The sale is paused");
+            buyer.lacks("The drop is paused");
         }
         assert_eq!(buyer.page.contains("/check"), user == 1, "{}", buyer.page);
         buyer.open("/account").await;

@@ -99,7 +99,7 @@ async fn an_admin_calls_a_sale_off_and_every_page_says_so() {
         [(3, &*room), (3, "/account"), (4, &path(&sale, "/sales", "")), (1, &of_order)]
     {
         Browser::of_customer(&site, user)
-            .open_until(page, "The shop has called this sale off")
+            .open_until(page, "The shop has called this drop off")
             .await;
     }
     let mut buyer = Browser::of_customer(&site, 1);

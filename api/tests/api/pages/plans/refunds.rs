@@ -151,7 +151,7 @@ async fn a_buyer_returns_some_units_and_staff_see_which() {
     step(&site, &order, "shipments", json!({})).await;
     let ask = path(&order, "/orders", "/returns");
     buyer.open(&ask).await;
-    for (lamps, error) in [("0", "at least one unit"), ("4", "from 0 to 3"), ("", "from 0 to 3")] {
+    for (lamps, error) in [("0", "at least one item"), ("4", "from 0 to 3"), ("", "from 0 to 3")] {
         buyer.submit(&ask, &[("units0", lamps), ("units1", "0")]).await;
         assert_eq!(buyer.status, 422);
         buyer.shows(error);

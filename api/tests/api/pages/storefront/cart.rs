@@ -4,6 +4,7 @@ use firstcome_services::payment::PaymentOptions;
 use serde_json::json;
 
 use super::{eur, id, nordkick, runner, runner_in_sizes, save_address, set_profile};
+use crate::accounts::PASSWORD;
 use crate::images::png;
 use crate::pages::{Browser, shop_with};
 use crate::site::path;
@@ -89,4 +90,54 @@ async fn without_a_provider_an_order_says_how_to_transfer_or_whom_to_ask() {
     ann.shows(&format!("Order {reference} "));
     ann.open("/").await;
     ann.shows("<p class=\"intro\">&lt;i&gt;Hi</p>");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_cart_orders_what_its_page_shows_and_comes_back() {
+    let site = nordkick().await;
+    let (shoe, lamp) = (runner(&site, 3, json!({})).await, runner(&site, 3, json!({})).await);
+    let (mut browser, mut other_tab) =
+        (Browser::of_customer(&site, 7), Browser::of_customer(&site, 7));
+    for (tab, product) in [(&mut browser, &shoe), (&mut other_tab, &lamp)] {
+        tab.open(&format!("/products/{}", id(product))).await;
+        tab.submit("/wishlist", &[]).await;
+    }
+    browser.submit("/wishlist/orders", &[]).await;
+    browser.shows("Your cart has changed");
+    let typed =
+        |shoes| [("item", id(&shoe)), ("quantity", shoes), ("item", id(&lamp)), ("quantity", "0")];
+    for (shoes, says) in [("x", "Enter a whole number"), ("4", "Only 3 left"), ("2", "2 × €100.00")]
+    {
+        browser.submit("/wishlist/orders", &typed(shoes)).await;
+        browser.shows(says);
+    }
+    browser.lacks("1 × €100.00");
+    let cancel = format!("{}/cancellations", browser.path);
+    browser.submit(&cancel, &[]).await;
+    browser.submit(&cancel, &[]).await;
+    browser.open("/cart").await;
+    browser.shows("<span class=\"count\">2</span>");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_click_that_waited_counts_once_and_names_a_new_price() {
+    let site = nordkick().await;
+    let (shoe, mut browser) = (runner(&site, 3, json!({})).await, Browser::new(&site));
+    browser.sign_up("kim@example.com").await;
+    browser.cookies.clear();
+    browser.open(&format!("/products/{}", id(&shoe))).await;
+    browser.submit("/wishlist", &[]).await;
+    super::edit(
+        &site,
+        &format!("/v1/admin/products/{}", id(&shoe)),
+        json!({ "price": eur(11_000) }),
+    )
+    .await;
+    let (cookies, page) = (browser.cookies.clone(), browser.page.clone());
+    for _ in 0..2 {
+        (browser.cookies, browser.page) = (cookies.clone(), page.clone());
+        browser.submit("/login", &[("email", "kim@example.com"), ("password", PASSWORD)]).await;
+        browser.shows("now €110.00, not €100.00");
+        browser.shows("Total: €114.90");
+    }
 }

@@ -46,7 +46,7 @@ async fn entrants_get_their_places_and_one_who_is_late_the_back_of_the_line() {
     for user in 1..=3 {
         let mut browser = Browser::of_customer(&site, user);
         let room = browser.enter(&page, &[]).await;
-        browser.shows("You can leave this page. If your turn comes, you get a mail.");
+        browser.shows("You can leave this page. If you get one, we will mail you.");
         browser.shows("Drop &lt;1&gt;");
         assert_eq!(browser.after("<dd data-entries>"), user.to_string());
         entrants.push((browser, room));
@@ -66,7 +66,7 @@ async fn entrants_get_their_places_and_one_who_is_late_the_back_of_the_line() {
     late.shows(&format!("{page}</pre>"));
     for (browser, room) in &mut entrants {
         let place = browser.receipt(room).await["draw"]["place"].as_u64().unwrap();
-        let expected = ["It is your turn", "data-when=\"close\"><", "data-when=\"short\"><"];
+        let expected = ["You won!", "data-when=\"close\"><", "data-when=\"short\"><"];
         browser.open_until(room, expected[usize::try_from(place).unwrap()]).await;
         if place == 0 {
             browser.shows("It is held for you until");
@@ -89,7 +89,7 @@ async fn entrants_get_their_places_and_one_who_is_late_the_back_of_the_line() {
     let room = late.path.clone();
     let closed = site.post(&path(&sale, "/v1/admin/sales", "/closures")).token(&site.admin());
     assert!(closed.send().await.status < 300);
-    late.open_until(&room, "Your turn did not come").await;
+    late.open_until(&room, "before there was one for you").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

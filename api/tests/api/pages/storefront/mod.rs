@@ -4,6 +4,7 @@ mod cart;
 mod click;
 mod code;
 mod draw;
+mod look;
 mod profile;
 mod shipping;
 mod sizes;

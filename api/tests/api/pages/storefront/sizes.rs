@@ -75,14 +75,14 @@ async fn general_stock_has_sizes_too_unless_it_is_only_for_sales() {
     let mut browser = Browser::of_customer(&site, 1);
     browser.open(&path(&sizes[2], "/products", "")).await;
     assert_eq!(browser.path, format!("/products/{}?variant={}", id(&parent), id(&sizes[2])));
-    browser.shows("In the sale");
+    browser.shows("In the drop");
     assert_eq!(browser.after("<dd data-total>"), "€124.90");
     browser.submit("/orders", &[("target", id(&sizes[2])), ("quantity", "2")]).await;
     browser.shows("2 × €120.00");
 
     let reserved = runner(&site, 5, json!({ "sale_only": true })).await;
     browser.open(&path(&reserved, "/products", "")).await;
-    browser.shows("sold only in limited sales");
+    browser.shows("sold only in drops");
     browser.lacks("action=\"/orders\"");
 }
 

@@ -104,6 +104,7 @@ fn promoted(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     } else {
         ("mail-order-promoted-subject", "mail-order-promoted")
     };
+    w.banner(if is_won(order) { "room-won" } else { "room-turn" });
     w.say(intro);
     ask_for_payment(w, order, "mail-order-promoted-pay-by")?;
     Some(subject)

@@ -164,11 +164,9 @@ fn every_mail_has_the_number_and_a_link_in_every_language_and_shows_typed_text_a
             assert!(text.contains("C00001") && !text.contains("mail-"), "{text}");
             assert!(text.ends_with(&format!(":\n\n{url}\n")), "{text}");
             assert!(html.contains(&format!("<a href=\"{url}\"")), "{html}");
-            assert_eq!(
-                text.replace('\u{20ac}', "").is_ascii(),
-                locale == Locale::ENGLISH,
-                "{text}"
-            );
+            let is_english = locale.base() == Locale::ENGLISH;
+            assert_eq!(text.contains("Hello,"), is_english, "{text}");
+            assert!(!is_english || text.replace('\u{20ac}', "").is_ascii(), "{text}");
             let typed = text.matches("<i>{ $shop }").count();
             assert!(typed > 0 || topic == Topic::Entered(Status::Delivered), "{text}");
             assert_eq!(html.matches("&lt;i&gt;{ $shop }").count(), typed, "{html}");
@@ -274,12 +272,12 @@ fn every_mail_names_the_product_and_shows_its_picture() {
 #[test]
 fn only_a_place_in_a_draw_has_won() {
     let mut facts = facts(Status::PaymentPending);
-    facts.says(Topic::Promoted, &["It is your turn"], &["won"]);
+    facts.says(Topic::Promoted, &["You got one!"], &["won"]);
     facts.order.lines[0].extra.draw_place = Some(0);
     facts.says(
         Topic::Promoted,
         &["You won the draw at Lux: order", "Please pay by"],
-        &["your turn"],
+        &["you got one"],
     );
     (facts.order.status, facts.order.total) = (Status::Paid, 0);
     facts.says(Topic::Entered(Status::Paid), &["You won the draw", "nothing to pay"], &[]);

@@ -15,6 +15,7 @@ use super::name_of;
 use crate::mail::block::{Block, PriceRow};
 use crate::mail::storefront::Page;
 use crate::mail::{Email, Storefront};
+use firstcome_api_types::tracking;
 
 /// A mail that is being written. Every message can use `$shop` and `$order`.
 pub(super) struct Writer<'a> {
@@ -152,6 +153,11 @@ impl<'a> Writer<'a> {
         }
     }
 
+    /// Puts good news on top.
+    pub(super) fn banner(&mut self, id: &str) {
+        self.body.insert(0, Block::Banner(self.message(id, None)));
+    }
+
     /// Adds the carrier and the tracking number, as far as they are known.
     pub(super) fn tracking(&mut self) {
         let order = self.order;
@@ -160,6 +166,11 @@ impl<'a> Writer<'a> {
         }
         if let Some(number) = &order.tracking_no {
             self.say_with("mail-order-tracking-number", "number", number);
+            let label = self.message("order-track", None);
+            self.body.extend(
+                tracking::url(order.extra.carrier.as_deref(), number)
+                    .map(|url| Block::Button { label, url }),
+            );
         }
     }
 

@@ -12,6 +12,7 @@ use rcgen::{CertifiedKey, generate_simple_self_signed};
 
 use self::server::{AfterData, Greeting, Script, Server, pem};
 use super::*;
+use firstcome_domain::value::Language;
 
 const EFFECT: &str = "eff_0651DA7N9WHKH8KRPKGSAMDZ35";
 const CODE: &str = "012345";

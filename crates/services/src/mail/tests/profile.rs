@@ -3,6 +3,7 @@
 use firstcome_domain::shop::Seller;
 
 use super::*;
+use firstcome_i18n::Locale;
 
 async fn send_test(mailer: &Mailer, profile: &Profile) -> (Option<&'static str>, Option<String>) {
     let report = mailer.send_test("ann@example.org", Locale::ENGLISH, profile).await;

@@ -12,7 +12,7 @@ use firstcome_storage::query::ReadView;
 use super::MailWorker;
 use crate::mail::mailing;
 use crate::mail::order::{OrderFacts, Topic};
-use crate::mail::{Email, Letter, Storefront, Template, locale_of};
+use crate::mail::{Email, Letter, Storefront, Template};
 
 /// Why a mail could not be made.
 pub(super) enum ComposeError {
@@ -56,7 +56,7 @@ impl MailWorker {
         let of_order = |id, topic| self.order_mail(id, topic, &opened, &recipient, shop);
         let of_mailing = |topic| {
             let ring = self.keys.ring().ok_or(ComposeError::KeyMissing)?;
-            let (locale, keys) = (locale_of(opened.account.language), &ring.own.fairness);
+            let (locale, keys) = (shop.locale(opened.account.language), &ring.own.fairness);
             let written = self
                 .read(|rows| mailing::Writer { rows, keys, locale, shop, user: id }.write(topic))?;
             let (subject, body) = written.ok_or(ComposeError::Obsolete)?;
@@ -104,7 +104,7 @@ impl MailWorker {
             let statement = facts.order.extra.withdrawals.get(usize::from(position));
             facts.signature = statement.and_then(|it| owner.key.open_signature(&it.name));
         }
-        let locale = locale_of(owner.account.language);
+        let locale = shop.locale(owner.account.language);
         facts.render(topic, recipient.to_owned(), locale, shop).ok_or(ComposeError::Obsolete)
     }
 

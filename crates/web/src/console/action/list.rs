@@ -5,7 +5,8 @@ use firstcome_api_types::operation::Operation;
 use firstcome_i18n::{Locale, text};
 
 use crate::console::field::Kind::{
-    Amount, Fixed, Flag, Given, Number, Password, Price, Scopes, Text, Time, VariantOptions, Words,
+    Amount, Codes, Fixed, Flag, Given, Number, Password, Price, Scopes, Text, Time, VariantOptions,
+    Words,
 };
 use crate::console::field::{Field, PRODUCT_DETAILS};
 
@@ -68,7 +69,7 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
         },
         ["sales", _, "access-code-revocations"] => Action {
             note: Some(text!(locale, "console-codes-revoke-note")),
-            required: &[Field("codes", Words)],
+            required: &[Field("codes", Codes)],
             ..labelled(op::revoke_access_codes::OPERATION, text!(locale, "console-codes-revoke"))
         },
         ["sales", _, "variants"] => Action {

@@ -70,7 +70,7 @@ pub(super) fn unfolded(
 impl Action {
     fn is_offered(&self, v: &Visit) -> bool {
         let has = |field: &Field| v.shop.offers_field(self.operation, field.0);
-        v.shop.offers(self.operation) && self.required.iter().all(has)
+        v.offers(self.operation) && self.required.iter().all(has)
     }
 
     fn optional_offered(&self, v: &Visit) -> impl Iterator<Item = &Field> {

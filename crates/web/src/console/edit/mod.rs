@@ -19,6 +19,7 @@ use maud::{Markup, html};
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};
 
+use self::list::GROUPS;
 pub(super) use self::list::fields;
 use self::list::{PAY_WITHIN, PRICE, PRODUCT, SALE, VARIANT};
 use self::reach::Subject;
@@ -54,7 +55,8 @@ struct Edit {
 
 /// The link to the form, on the page of an object.
 pub(super) fn button(v: &Visit) -> Markup {
-    html! { a.button.quiet href={ (v.path()) "/edit" } { (word(v, "edit")) } }
+    let object: Vec<_> = v.path().split('/').skip(2).take(2).collect();
+    html! { @if fields(&object).is_some_and(|it| v.may(it.0)) { a.button.quiet href={ (v.path()) "/edit" } { (word(v, "edit")) } } }
 }
 
 pub(super) async fn page(v: &Visit, object: &[&str], is_form: bool) -> Result<Page, PageError> {
@@ -191,6 +193,9 @@ impl Edit {
             let text = field.typed_or(v, &self.current);
             field.input_in(v, &text, self.is_required(*field), self.currency())
         };
+        let heading = |field: &Field| {
+            GROUPS.iter().find(|it| self.path == "settings" && it.0 == field.0).map(|it| it.1)
+        };
         let encoding = self.path.starts_with("products/").then_some(pictures::ENCODING);
         html! {
             @if let Some(note) = &self.note { p.hint { (note) } }
@@ -200,7 +205,10 @@ impl Edit {
                     @let shown = v.optional_form_value(SHOWN_PRICE);
                     (form::hidden(SHOWN_PRICE, &shown.unwrap_or_else(|| PRICE.text(PRICE.of(&self.current)))))
                 }
-                div.fields { @for field in &self.offered { (input(field)) } }
+                @for group in self.offered.chunk_by(|_, next| heading(next).is_none()) {
+                    @if let Some(name) = group.first().and_then(heading) { h2 { (word(v, format!("group.{name}"))) } }
+                    div.fields { @for field in group { (input(field)) } }
+                }
                 button { (text!(v, "console-edit-preview-changes")) }
             }
         }

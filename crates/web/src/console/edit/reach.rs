@@ -87,7 +87,7 @@ async fn of_product(
         line = line.max(stock::total(product).waiting.into());
     }
     let is_for_all = was_offered != is_offered || PRODUCT_TERMS.into_iter().any(has);
-    if is_for_all && v.shop.offers(op::get_product_audience::OPERATION) {
+    if is_for_all && v.offers(op::get_product_audience::OPERATION) {
         let people = if_allowed(v, op::get_product_audience(&product.id)).await?;
         let people = people.unwrap_or_default();
         line = people.line;

@@ -36,7 +36,9 @@ impl Field {
             Kind::Percent => Some("decimal"),
             Kind::Price | Kind::Amount if currency.is_some() => Some("decimal"),
             // The keypad of a phone has no minus sign.
-            Kind::Number | Kind::NumberOr(_) if name != "delta" => Some("numeric"),
+            Kind::Number | Kind::NumberOr(_) if name != "delta" && !self.is_duration() => {
+                Some("numeric")
+            }
             _ => None,
         };
         let input = |kind: &str, text: &str, example: Option<&str>| {
@@ -60,6 +62,9 @@ impl Field {
         let words =
             |words: &[&str]| words.iter().map(|it| ((*it).to_owned(), word(v, it))).collect();
         let control = match self.1 {
+            Kind::Number if self.is_duration() => {
+                input("text", text, Some(&v.locale.span(30 * 60)))
+            }
             Kind::Text
             | Kind::Number
             | Kind::Words
@@ -78,7 +83,7 @@ impl Field {
             Kind::NumberOr(empty) => input("text", text, Some(&word(v, empty))),
             Kind::Date => input("date", text, None),
             Kind::Time => input("datetime-local", &local_time::input_text(v, text), None),
-            Kind::Paragraphs => {
+            Kind::Paragraphs | Kind::Codes | Kind::Links => {
                 html! { textarea name=(name) rows="3" aria-describedby=[hint_id.as_deref()] aria-invalid=[invalid] required[is_required] { (text) } }
             }
             Kind::Flag => select(words(&["false", "true"])),

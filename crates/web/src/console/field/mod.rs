@@ -21,6 +21,8 @@ use crate::form::Errors;
 use crate::visit::Visit;
 use crate::words::word;
 use crate::{form, format};
+use firstcome_api_types::shop::LinkBody;
+use firstcome_input::duration;
 
 /// A member of a body, by its name in the API. A dot names a nested member: `seller.email`.
 #[derive(Clone, Copy)]
@@ -53,6 +55,10 @@ pub(super) enum Kind {
     Choice(fn(&Visit) -> Vec<(String, String)>),
     /// Separated by blanks, commas or semicolons, and sent in lower case.
     Words,
+    /// One on each line, or separated by commas. Blanks within one are for the API to judge.
+    Codes,
+    /// A label and a URL on each line.
+    Links,
     /// Of a variant: `Colour: Red, Size: 42`.
     VariantOptions,
     Pictures(pictures::Kind),
@@ -108,6 +114,11 @@ impl Field {
         if matches!(self.1, Kind::Percent) { "tax_percent" } else { self.0 }
     }
 
+    /// A number of seconds is typed and shown with a unit. A bare number is still seconds.
+    fn is_duration(self) -> bool {
+        matches!(self.1, Kind::Number | Kind::NumberOr(_)) && self.0.ends_with("_seconds")
+    }
+
     /// Whether the form of this request has it.
     pub(super) fn is_sent(self, v: &Visit) -> bool {
         v.form().contains_key(self.name())
@@ -122,6 +133,8 @@ impl Field {
     pub(super) fn typed_or(self, v: &Visit, object: &Value) -> String {
         if self.is_sent(v) {
             v.form_value(self.name()).to_owned()
+        } else if let Some(seconds) = self.of(object).as_i64().filter(|_| self.is_duration()) {
+            v.locale.span(seconds)
         } else {
             self.text(self.of(object))
         }
@@ -150,6 +163,15 @@ impl Field {
             (Kind::VariantOptions, _) => {
                 options_text(&Options::deserialize(value).unwrap_or_default())
             }
+            (Kind::Words, _) => Vec::<String>::deserialize(value).unwrap_or_default().join(", "),
+            (Kind::Links, _) => {
+                let links = Vec::<LinkBody>::deserialize(value).unwrap_or_default();
+                links
+                    .iter()
+                    .map(|it| format!("{} {}", it.label, it.url))
+                    .collect::<Vec<_>>()
+                    .join("\n")
+            }
             (_, Value::String(text)) => text.clone(),
             _ => value.to_string(),
         }
@@ -161,6 +183,7 @@ impl Field {
         match (self.1, MoneyBody::deserialize(value)) {
             (Kind::NumberOr(empty), _) if value.is_null() => cell(word(v, empty)),
             _ if text.is_empty() => cell("–"),
+            _ if self.is_duration() => cell(v.locale.span(value.as_i64().unwrap_or_default())),
             (Kind::Price, Ok(price)) => cell(format::money(v, &price)),
             (Kind::Percent, _) => html! { (text) "%" },
             (Kind::Flag | Kind::OneOf(_), _) => cell(word(v, &text)),
@@ -190,6 +213,16 @@ impl Field {
             | Kind::Choice(_)
             | Kind::Given => text.into(),
             Kind::Paragraphs => text.replace("\r\n", "\n").into(),
+            Kind::Number | Kind::NumberOr(_)
+                if self.is_duration() && number::signed(text).is_err() =>
+            {
+                let span = duration::read(text).ok().filter(|it| it.subsec_nanos() == 0);
+                span.ok_or_else(|| text!(v, "console-field-duration"))?.as_secs().into()
+            }
+            Kind::Codes => text.split(['\n', ',', ';']).filter_map(blank::filled).collect(),
+            Kind::Links => json!(
+                text.lines().filter_map(blank::filled).map(LinkBody::read).collect::<Vec<_>>()
+            ),
             Kind::Number | Kind::NumberOr(_) => {
                 number::signed(text).map_err(|_| text!(v, "field-number"))?.into()
             }

@@ -37,7 +37,9 @@ static UPLOADS: Semaphore = Semaphore::const_new(4);
 pub(super) fn forms(v: &Visit) -> Markup {
     html! {
         h2 { (text!(v, "console-import-title")) }
-        div.steps { @for what in ["products", "shipments"] { (unfolding(&word(v, what), &upload_form(v, what, SAME_NAME[0]))) } }
+        div.steps { @for (what, operation) in [("products", op::import_products::OPERATION), ("shipments", op::import_shipments::OPERATION)] {
+            @if v.may(operation) { (unfolding(&word(v, what), &upload_form(v, what, SAME_NAME[0]))) }
+        } }
     }
 }
 
@@ -219,7 +221,7 @@ fn lines(v: &Visit, done: &ImportBody) -> Markup {
         [
             cell(line.line),
             cell(word(v, format!("import_{}", line.action))),
-            html! { (line.name) @if exists { " " (link(&line.id)) } },
+            html! { (line.name) @if exists { " " (link(v, &line.id)) } },
             or_dash(line.price.as_ref().map(|price| format::money(v, price))),
             or_dash(line.stock.map(|units| format::number(v, units))),
             or_dash(line.visibility.as_ref().map(|it| word(v, format!("import_{it}")))),

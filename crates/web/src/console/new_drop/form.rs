@@ -12,6 +12,7 @@ use crate::console::{admission, consequence, pictures};
 use crate::form::{count_input, error, hidden, is_invalid, new_key};
 use crate::visit::Visit;
 use crate::words::word;
+use http::Method;
 
 /// The style sheet shows an empty row only once the row before it is in use.
 const ROWS: usize = 40;
@@ -83,18 +84,21 @@ fn form(v: &Visit, key: &str, value: &dyn Fn(&str) -> String) -> Markup {
                 h2 { (text!(v, "console-drop-sale")) }
                 div.fields {
                     (input(Field("opens_at", Time), false))
-                    (input(Field("closes_at", Time), false))
                     (input(Field("per_customer_limit", Number), true))
                 }
-                (checkbox("waitlist", word(v, "waitlist"), text!(v, "console-drop-waitlist-hint")))
-                (checkbox("sale_only", word(v, "sale_only"), word(v, "hint.sale_only")))
-                (checkbox("draft", word(v, "draft"), word(v, "hint.draft")))
             }
             section #admission {
                 h2 { (text!(v, "console-admission-title")) }
-                div.fields { (admission::inputs(v)) }
-                div.fields { (input(PAY_WITHIN, false)) (input(PAY_UNIT, false)) }
-                p.hint { (text!(v, "console-pay-within-default", time = v.locale.span(v.shop.pay_within_seconds), draw = v.locale.span(draw_seconds(v)))) }
+                div.fields { (admission::inputs_of(v, true)) }
+                details open[v.method() == Method::POST] {
+                    summary { (text!(v, "console-drop-more")) }
+                    div.fields { (admission::inputs_of(v, false)) (input(Field("closes_at", Time), false)) }
+                    div.fields { (input(PAY_WITHIN, false)) (input(PAY_UNIT, false)) }
+                    p.hint { (text!(v, "console-pay-within-default", time = v.locale.span(v.shop.pay_within_seconds), draw = v.locale.span(draw_seconds(v)))) }
+                    (checkbox("waitlist", word(v, "waitlist"), text!(v, "console-drop-waitlist-hint")))
+                    (checkbox("sale_only", word(v, "sale_only"), word(v, "hint.sale_only")))
+                    (checkbox("draft", word(v, "draft"), word(v, "hint.draft")))
+                }
                 @if let Some(note) = consequence::transfer_time(v, None) { p.waiting { (note) } }
             }
             button { (text!(v, "console-drop-create")) }

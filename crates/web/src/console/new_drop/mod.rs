@@ -63,7 +63,7 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
             }
             let body = || {
                 html! {
-                    @if let Some(id) = &product_id { p.waiting { (text!(v, "console-drop-product-exists")) " " (link(id)) } }
+                    @if let Some(id) = &product_id { p.waiting { (text!(v, "console-drop-product-exists")) " " (link(v, id)) } }
                     (form::as_sent(v, &new_key()))
                 }
             };

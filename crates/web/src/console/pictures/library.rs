@@ -43,7 +43,7 @@ async fn list(v: &Visit) -> Result<Page, PageError> {
                 @if *has_location { strong { (text!(v, "pictures-has-location")) } }
                 @if *in_use {
                     span { (text!(v, "pictures-in-use")) }
-                } @else {
+                } @else if v.may(op::remove_image::OPERATION) {
                     form method="post" action={ "/console/pictures/" (image.id) "/removals" } {
                         button.quiet { (text!(v, "pictures-delete")) }
                     }

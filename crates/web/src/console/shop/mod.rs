@@ -13,6 +13,7 @@ use maud::{Markup, html};
 use serde_json::{Map, Value, json};
 
 use super::field::Kind::{Choice, Flag, Paragraphs, Pictures, Text, TextOr};
+use super::field::Kind::{Links, Pick, Words};
 use super::field::{Field, TAX_RATE};
 use super::{audience, choices, consequence, pictures, redisplay, require_staff, titled};
 use crate::error::PageError;
@@ -22,6 +23,7 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
 use crate::{assets, form};
+use firstcome_api_types::shop::{COLOR_SCHEMES, CORNERS, TYPEFACES};
 
 const BRAND: &[Field] = &[
     Field("name", TextOr(|v| v.shop.name.as_str())),
@@ -29,8 +31,16 @@ const BRAND: &[Field] = &[
     Field("accent_color", Text),
     Field("logo", Pictures(pictures::Kind::Single)),
     Field("intro", Paragraphs),
+    Field("cover", Pictures(pictures::Kind::Single)),
+    Field("color_scheme", Pick(COLOR_SCHEMES)),
+    Field("background_color", Text),
+    Field("typeface", Pick(TYPEFACES)),
+    Field("corners", Pick(CORNERS)),
+    Field("header_links", Links),
+    Field("footer_links", Links),
 ];
 const REGION: &[Field] = &[
+    Field("languages", Words),
     Field("time_zone", Choice(choices::zones)),
     Field("country", Choice(choices::countries)),
     Field("currency", Choice(choices::currencies)),

@@ -2,6 +2,7 @@
 
 pub(super) mod address;
 mod elsewhere;
+pub(super) mod progress;
 pub(super) mod receipt;
 mod refunds;
 mod returns;
@@ -17,7 +18,7 @@ use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::{OrderStatus, PaymentStatus};
 use firstcome_i18n::text;
 use http::StatusCode;
-use maud::{Markup, html};
+use maud::html;
 
 use super::{checkout, name, terms};
 use crate::error::PageError;
@@ -102,6 +103,7 @@ fn not_found(v: &Visit, id: &str) -> Page {
 /// `refusal` is why the address form of this request was refused.
 async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result<Page, PageError> {
     let is_confirming = is_confirming(order);
+    let is_back_in_cart = super::cart::checkout::follow(v, order).await;
     let is_closing = elsewhere::is_closing(order);
     let is_held = order.status == OrderStatus::PaymentPending && !is_confirming && !is_closing;
     let address = address::section(v, order, refusal).await?;
@@ -129,13 +131,14 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
             p.refused role="alert" { (text!(v, "order-unchanged")) }
         }
         @if !is_confirming { (checkout::failure(v, order)) }
-        @if is_held { (hold(v, order)) }
+        @if is_held { (progress::section(v, order).await) }
         @if is_confirming {
             p.won data-again=(REFRESH_SECONDS) { (text!(v, "order-confirming-hint")) }
         }
         (withdrawal::section(v, order))
         (status::details(v, order))
         (elsewhere::section(v, order))
+        @if is_back_in_cart { p.waiting { a href="/wishlist" { (text!(v, "wishlist-is-back")) } } }
         (name)
         // What the buyer has to do, or to read, comes first.
         @let is_address_first = order.address_required || refusal.is_some();
@@ -154,19 +157,4 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
     let status = refusal.map_or(StatusCode::OK, Problem::status_code);
     let refresh_seconds = (is_confirming || is_closing).then_some(REFRESH_SECONDS);
     Ok(Page::Html(HtmlPage { status, refresh_seconds, ..HtmlPage::new(title, body) }))
-}
-
-/// How long the units are held, and what the order still needs.
-fn hold(v: &Visit, order: &OrderBody) -> Markup {
-    let is_free = order.total.amount == 0 && v.shop.details.shipping.is_empty();
-    html! {
-        div.won {
-            p { strong { (text!(v, "order-won")) } }
-            p { (checkout::time_to_pay(v, order)) }
-            @if order.address_required {
-                @if is_free { p { (text!(v, "order-address-completes")) } }
-                @else { p { (text!(v, "order-address-then-pay")) } }
-            }
-        }
-    }
 }

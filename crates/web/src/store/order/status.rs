@@ -11,6 +11,7 @@ use crate::store::legal;
 use crate::url;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
+use firstcome_api_types::tracking;
 
 /// The status in a few words.
 pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
@@ -89,7 +90,11 @@ pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
         }
         @if let Some(carrier) = &order.carrier { p { (text!(v, "order-carrier", carrier = carrier)) } }
         @if let Some(number) = &order.tracking_no {
-            p { (text!(v, "order-tracking-number", number = number)) }
+            @let link = html! { @match tracking::url(order.carrier.as_deref(), number) {
+                Some(url) => a href=(url) rel="noreferrer" { (number) },
+                None => (number),
+            } };
+            p { (fill(&text!(v, "order-tracking-number", number = SLOT), &link)) }
         }
         @if let Some(until) = &order.returnable_until {
             p { (fill(&text!(v, "order-returnable-until", time = SLOT), &time(v, until))) }

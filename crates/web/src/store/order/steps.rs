@@ -1,4 +1,4 @@
-//! What a buyer can do with an order. Steps that give up paid goods ask for confirmation first.
+//! What a buyer can do with an order. Steps that give up goods ask for confirmation first.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
@@ -84,8 +84,7 @@ impl Step {
 
     fn needs_confirmation(self, order: &OrderBody) -> bool {
         match self {
-            Self::Cancel => order.status == OrderStatus::Paid,
-            Self::Return => self.is_offered(order),
+            Self::Cancel | Self::Return => self.is_offered(order),
             Self::Receive | Self::WithdrawReturn => false,
         }
     }
@@ -144,7 +143,7 @@ pub(super) async fn buttons(v: &Visit, order: &OrderBody) -> Result<Markup, Page
     Ok(html! {
         div.steps {
             @for step in Step::ALL.into_iter().filter(is_offered) {
-                (step.form(order, &html! { button.quiet { (step.label(v, order)) } }))
+                (step.form(order, &html! { (hidden("ask", "true")) button.quiet { (step.label(v, order)) } }))
             }
             @if !elsewhere::has_taken_over(order) { (withdrawal::button(v, order)) }
         }
@@ -157,8 +156,12 @@ pub(super) async fn buttons(v: &Visit, order: &OrderBody) -> Result<Markup, Page
 
 /// Takes a step, or asks first. The order is read again, because it may have been paid in another tab.
 pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Page, PageError> {
-    if v.form_value("confirmed").is_empty() && step.needs_confirmation(&load(v, id).await?) {
-        return Ok(Page::Redirect(step.path(id)));
+    if v.form_value("confirmed").is_empty() {
+        let order = load(v, id).await?;
+        let is_asked = v.form().contains_key("ask") || order.status != OrderStatus::PaymentPending;
+        if is_asked && step.needs_confirmation(&order) {
+            return Ok(Page::Redirect(step.path(id)));
+        }
     }
     let request = match step {
         Step::Cancel => op::cancel_order(id),
@@ -214,7 +217,8 @@ fn question(v: &Visit, order: &OrderBody, step: Step, problem: Option<&Problem>)
         (text!(v, "confirm-cancel-title", id = order.name()), text!(v, "confirm-cancel-yes"))
     };
     let content = html! {
-        (hidden("confirmed", "true"))
+        // A yes about an unpaid order does not hold once that is paid.
+        @if order.status != OrderStatus::PaymentPending { (hidden("confirmed", "true")) }
         @if has_choice { (returns::inputs(v, order, &returns::returnable(order))) }
         @else { ul { @for line in given_up { li { (line.full_name()) " × " (units_left(line)) } } } }
         @for line in kept { p { (text!(v, "confirm-return-kept", name = line.full_name())) } }

@@ -5,13 +5,13 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::costs;
-use super::offer::{Offer, Variant, stock_text};
+use super::offer::Offer;
+use super::picker::picker;
 use crate::form::hidden;
-use crate::format::{money, time};
+use crate::format::time;
 use crate::store::waitlist::{ROOM_FIELD, has_room, waitlist_form};
 use crate::store::{access_code, buy};
-use crate::visit::{Visit, price_field_of};
+use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 use crate::{form, url};
 
@@ -29,7 +29,7 @@ pub(super) fn all(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: 
             }
             form method="post" action="/wishlist" {
                 (hidden("target", offer.id)) (hidden("quantity", "1")) (hidden("add", "true"))
-                (hidden("next", &url::page_of(offer.id)))
+                (hidden("next", &url::page_of(offer.id))) (buy::price_fields(offer.price(), false))
                 button.big.quiet { (text!(v, "catalogue-add-to-wishlist")) }
             }
         } @else if offer.sale.is_some_and(has_room) {
@@ -111,45 +111,5 @@ fn with_picker(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &st
                 (text!(v, "catalogue-add-to-wishlist"))
             }
         }
-    }
-}
-
-fn picker(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
-    html! {
-        fieldset #sizes.sizes {
-            legend { (offer.option_names()) }
-            @for variant in &offer.variants { (size(v, product, offer, variant, country)) }
-        }
-    }
-}
-
-fn size(
-    v: &Visit,
-    product: &ProductBody,
-    offer: &Offer<'_>,
-    variant: &Variant<'_>,
-    country: &str,
-) -> Markup {
-    let is_chosen = offer.chosen().is_some_and(|it| it.id == variant.id);
-    let has_own_price = !offer.has_one_price();
-    let costs = has_own_price.then(|| costs::for_script(v, product, variant.price, country));
-    html! {
-        label.size {
-            input type="radio" name="target" value=(variant.id) required checked[is_chosen]
-                data-gone[variant.is_gone] data-queued[offer.is_queued(variant.id)] data-costs=[costs]
-                data-position=(variant.position);
-            span { (variant.label()) } " "
-            @if has_own_price { small { (money(v, variant.price)) } " " }
-            small data-stock=(variant.id) data-live[offer.sale.is_none_or(|sale| sale.opening.is_draw())] {
-                @if !variant.is_gone { (stock_text(v, variant.stock)) }
-                @else if variant.is_in_sale { (text!(v, "catalogue-in-the-sale")) }
-                @else { (text!(v, "catalogue-sold-out")) }
-            }
-            // Without script the page reloads until the opening, so the choice must be in its URL.
-            @if offer.is_early() {
-                noscript { a href=(offer.url(v, Some(variant.id))) aria-label=(variant.label()) {} }
-            }
-        }
-        (hidden(&price_field_of(variant.id), &variant.price.amount.to_string()))
     }
 }

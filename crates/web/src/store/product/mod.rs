@@ -11,6 +11,7 @@ mod forms;
 pub(super) mod gallery;
 mod live;
 mod offer;
+mod picker;
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
@@ -133,6 +134,7 @@ async fn sale_page(
             }
             (live::forms(v, (sale, product), &offer, (buyer, country)))
             @if is_draw || (!is_early && waitlist::has_room(sale)) { (draw::links(v, sale)) }
+            (about(product))
             (costs::section(v, product, &offer, country))
             @if is_early && !is_draw { (checklist::section(v, product, &offer, buyer)) }
             @if let Some(closes_at) = sale.closes_at.as_ref().filter(|_| !is_over) {
@@ -200,25 +202,22 @@ fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
             @if is_offered {
                 (forms::all(v, product, &offer, country))
                 (conditions::section(v, product, &offer, None))
+                (about(product))
                 (costs::section(v, product, &offer, country))
-            } @else { p { (terms::of_product(v, product)) } }
+            } @else { (about(product)) p { (terms::of_product(v, product)) } }
         }
     };
     let is_public = v.access_code().is_none();
     Page::Html(HtmlPage { is_public, ..page(v, &product.name, &product.id, product, &panel) })
 }
 
+fn about(product: &ProductBody) -> Markup {
+    html! { @if let Some(text) = &product.description { div.about { (markdown::render(text)) } } }
+}
+
 fn page(v: &Visit, title: &str, id: &str, product: &ProductBody, panel: &Markup) -> HtmlPage {
     let description = product.description.as_deref();
-    let body = html! {
-        article.product {
-            (gallery::of(v, product))
-            div {
-                (panel)
-                @if let Some(text) = description { div.about { (markdown::render(text)) } }
-            }
-        }
-    };
+    let body = html! { article.product { (gallery::of(v, product)) (panel) } };
     let preview = Preview {
         path: url::page_of(id),
         description: description.map(markdown::summary),

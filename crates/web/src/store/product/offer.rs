@@ -43,7 +43,7 @@ pub(super) struct Variant<'a> {
     /// Among all variants, those that are no longer offered included.
     pub(super) position: usize,
     product_id: &'a str,
-    options: &'a Options,
+    pub(super) options: &'a Options,
     pub(super) price: &'a MoneyBody,
     pub(super) stock: &'a StockBody,
     pub(super) is_gone: bool,

@@ -8,14 +8,14 @@ use maud::{Markup, html};
 
 use super::entry::Entry;
 use crate::error::PageError;
-use crate::store::checkout::time_to_pay;
+use crate::store::order::progress::time_to_pay;
 use crate::url;
 use crate::visit::Visit;
 
 /// The title, and the content with its heading.
 pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), PageError> {
     let (title, content) = match &entry.body.order_id {
-        Some(order) => turn(v, order).await?,
+        Some(order) => turn(v, entry, order).await?,
         None => without_order(v, entry),
     };
     let is_undone = entry.body.order_id.is_some() && entry.sale.called_off_at.is_some();
@@ -40,7 +40,7 @@ pub(in crate::store) fn removal(v: &Visit, entry: &WaitlistEntryBody) -> Option<
     } })
 }
 
-async fn turn(v: &Visit, id: &str) -> Result<(String, Markup), PageError> {
+async fn turn(v: &Visit, entry: &Entry, id: &str) -> Result<(String, Markup), PageError> {
     let order = v.read_own(op::get_order(id)).await?;
     if order.status != OrderStatus::PaymentPending {
         let link = html! {
@@ -52,10 +52,13 @@ async fn turn(v: &Visit, id: &str) -> Result<(String, Markup), PageError> {
         return Ok((text!(v, "room-served"), link));
     }
     let content = html! {
-        div.won { p { strong { (text!(v, "order-won")) } } p { (time_to_pay(v, &order)) } }
+        div.won.win { p { (text!(v, "room-reserved")) } p { (time_to_pay(v, &order)) } }
         p { a.button.big href=(url::order(id)) { (text!(v, "room-pay")) } }
     };
-    Ok((text!(v, "room-turn"), content))
+    Ok((
+        if entry.body.draw.is_some() { text!(v, "room-won") } else { text!(v, "room-turn") },
+        content,
+    ))
 }
 
 fn without_order(v: &Visit, entry: &Entry) -> (String, Markup) {

@@ -33,12 +33,20 @@ pub(super) async fn view(
     let title = if is_undrawn { text!(v, "room-entered") } else { text!(v, "room-in-line") };
     let has_beacon = entry.sale.opening.randomness == Some(DrawRandomness::Beacon);
     let is_frozen = if is_undrawn { !is_collecting } else { line.draw == Some(DrawState::Frozen) };
+    let lost = text!(v, "room-lost");
+    let has_lost = !is_undrawn
+        && line.stock.numbers.is_some_and(|it| it.available + it.held == 0 && it.sold > 0);
     let content = html! {
         div data-follow=(path) data-line=(entry.line) data-opens-at=(entry.sale.opens_at)
             data-receipt=[receipt_of(&entry.body).filter(|_| is_undrawn)]
             data-undrawn[is_undrawn] data-poll=(polling::seconds(v, &entry.sale, lines.waiting()))
-            data-version=(polling::version(v, &entry.sale, product)) data-place=[place] {
-            h1 { (title) }
+            data-version=(polling::version(v, &entry.sale, product)) data-place=[place]
+            data-hoping=(title) data-lost=(lost) {
+            h1 { @if has_lost { (lost) } @else { (title) } }
+            div data-when="lost" hidden[!has_lost] {
+                p { (text!(v, "room-lost-hint")) }
+                p { a.button.big href="/" { (text!(v, "wishlist-keep-shopping")) } }
+            }
             @if entry.body.on_offer {
                 p.waiting data-when="paused" hidden[lines.state != SaleState::Paused] { (text!(v, "room-paused")) }
             }
@@ -59,15 +67,17 @@ pub(super) async fn view(
                     (text!(v, "room-place-of", count = number(v, line.entries)))
                 }
             }
-            @if is_undrawn { (standing::before_draw(v, line)) }
-            @else { (standing::in_line(v, entry, line, lines.admit_per_second)) }
-            p.won { (text!(v, "room-leave-page")) }
+            div data-when="hoping" hidden[has_lost] {
+                @if is_undrawn { (standing::before_draw(v, line)) }
+                @else { (standing::in_line(v, entry, line, lines.admit_per_second)) }
+                p.won { (text!(v, "room-leave-page")) }
+            }
             (waitlist::lower_form(v, &entry.body, &url::place(&entry.body.id)))
             @if is_collecting { div data-when="collecting" { (early_steps(v, entry)) } }
             details data-when="closed-list" hidden[is_collecting] { (leave_for_good(v, &entry.body.id)) }
         }
     };
-    Ok((title, content))
+    Ok((if has_lost { lost } else { title }, content))
 }
 
 /// Before the opening, a buyer can change their mind at no cost.

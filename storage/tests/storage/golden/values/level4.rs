@@ -93,7 +93,20 @@ fn add_orders(all: &mut Values) {
     add(all, "orders.withdrawn", &order);
     let mut profile = profile();
     profile.withdrawal = true;
-    add(all, "shop.withdrawal", &firstcome_domain::shop::Shop { profile, ..Default::default() });
+    add(
+        all,
+        "shop.withdrawal",
+        &firstcome_domain::shop::Shop { profile: profile.clone(), ..Default::default() },
+    );
+    let look = &mut profile.look;
+    [look.color_scheme, look.typeface, look.corners] =
+        ["dark", "serif", "square"].map(|it| Some(it.into()));
+    (look.background_color, look.cover) =
+        (Some([245; 3]), Some(firstcome_domain::ImageId::new(246)));
+    look.header_links.push(("About".into(), "/a".into()));
+    look.footer_links.push(("Blog".into(), "/b".into()));
+    profile.languages.push("de".into());
+    add(all, "shop.look", &firstcome_domain::shop::Shop { profile, ..Default::default() });
     for (position, change) in order_notices().into_iter().enumerate() {
         let notice = Notice::OrderChanged { order: ORDER, change };
         add(

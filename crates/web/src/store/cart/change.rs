@@ -1,0 +1,56 @@
+//! Puts something in the cart, changes quantities, or takes something out.
+
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
+use firstcome_api_types::wishlist::NewQuantity;
+use firstcome_domain::value::LINE_QUANTITY_MAX;
+use firstcome_i18n::text;
+
+use super::lines::{SHOWN, lines, save, set, typed};
+use super::{load, page};
+use crate::error::PageError;
+use crate::format::money;
+use crate::intent;
+use crate::page::Page;
+use crate::problem::Problem;
+use crate::store::buy;
+use crate::url;
+use crate::visit::Visit;
+
+pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
+    match change(v).await {
+        Err(PageError::Refused(problem))
+            if problem.inputs().iter().any(|it| it.0.starts_with("quantity"))
+                || problem.code == Code::PriceChanged =>
+        {
+            page(v, Some(&problem)).await
+        }
+        changed => changed.map(|()| Page::Redirect("/wishlist".to_owned())),
+    }
+}
+
+async fn change(v: &Visit) -> Result<(), PageError> {
+    if v.form().contains_key(SHOWN) {
+        return save(v, &lines(v)?).await;
+    }
+    let (target, quantity) = (buy::target(v)?, typed(v, "quantity", 1)?);
+    if quantity == 0 || !v.form().contains_key("add") {
+        return set(v, target, quantity).await;
+    }
+    // A sale has a limit, which a second click should not exceed.
+    let items = if url::is_sale(target) { Vec::new() } else { load(v).await? };
+    let before = items.iter().find(|it| it.target_id == target);
+    let price = match before {
+        // The login was sent twice, and its click has counted.
+        Some(item) if intent::was_before(v, &item.updated_at) => item.unit_price.clone(),
+        _ => {
+            let quantity = LINE_QUANTITY_MAX.min(quantity + before.map_or(0, |it| it.quantity));
+            v.send(op::set_wishlist_item(target, &NewQuantity { quantity })).await?.unit_price
+        }
+    };
+    let Some(old) = buy::shown_subtotal(v, 1)?.filter(|it| *it != price) else { return Ok(()) };
+    let detail = text!(v, "wishlist-new-price", old = money(v, &old), new = money(v, &price));
+    Err(PageError::Refused(
+        Problem::conflict(Code::PriceChanged, text!(v, "buy-price-changed"), detail).into(),
+    ))
+}

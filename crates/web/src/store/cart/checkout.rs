@@ -1,0 +1,104 @@
+//! Orders what the cart's page shows, and brings it back if that order ends unpaid.
+
+use firstcome_api_types::code::Code;
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::op;
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::wishlist::{NewWishlistOrder, WishBody};
+use firstcome_api_types::words::OrderStatus;
+use firstcome_i18n::text;
+
+use super::lines::{Line, lines, save, set};
+use super::{load, page, total};
+use crate::error::PageError;
+use crate::page::Page;
+use crate::problem::Problem;
+use crate::store::buy::{self, Ordered};
+use crate::url;
+use crate::visit::Visit;
+
+/// Orders everything in the cart. A refusal is shown in the cart, at its item.
+pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
+    match order(v).await {
+        Ok(id) => {
+            let mut cookies = v.cookies.lock();
+            cookies.keep_count(0);
+            cookies.keep_checkout(Some(&id));
+            Ok(Page::Redirect(url::order(&id)))
+        }
+        Err(PageError::Refused(it))
+            if it.is_about_input() && !it.wants_address() && !it.wants_access_code() =>
+        {
+            page(v, Some(&it)).await
+        }
+        Err(error) => buy::ask_for_address(v, error),
+    }
+}
+
+async fn order(v: &Visit) -> Result<String, PageError> {
+    let (lines, mut shown, mut key) =
+        (lines(v)?, buy::shown_subtotal(v, 1)?, v.form_value("key").to_owned());
+    if let Some(subtotal) = shown.as_mut().filter(|_| lines.iter().any(|it| it.typed != it.shown)) {
+        let prices = lines.iter().map(|it| it.price.saturating_mul(it.typed.into()));
+        subtotal.amount = prices.fold(0, i64::saturating_add);
+        key = format!("{key}-{}", subtotal.amount);
+    }
+    let items = if lines.is_empty() { Vec::new() } else { load(v).await? };
+    // An empty cart may be the work of this very form, whose key then finds the order.
+    if !items.is_empty() {
+        let is_shown = |item: &WishBody| {
+            lines.iter().any(|it| {
+                it.target == item.target_id && [it.shown, it.typed].contains(&item.quantity)
+            })
+        };
+        let is_there =
+            |line: &Line<'_>| line.typed == 0 || items.iter().any(|it| it.target_id == line.target);
+        if !items.iter().all(is_shown) || !lines.iter().all(is_there) {
+            let problem = Problem::conflict(
+                Code::VersionMismatch,
+                text!(v, "wishlist-changed"),
+                text!(v, "wishlist-changed-hint"),
+            );
+            return Err(PageError::Refused(problem.into()));
+        }
+        save(v, &lines).await?;
+    }
+    let body = |address_id, address_later, expected_total| NewWishlistOrder {
+        address_id,
+        address: None,
+        address_later,
+        expected_total,
+        access_code: v.access_code(),
+    };
+    let current = async { Ok(total(&load(v).await?)) };
+    let request = |id, later, total| op::order_wishlist(&body(id, later, total));
+    match buy::order(v, &key, shown.as_ref(), request, current).await? {
+        Ordered::Placed(id) => Ok(id),
+        Ordered::PriceChanged(new) => {
+            let old: MoneyBody = shown.unwrap_or_default();
+            Err(buy::price_changed(v, &old, new.as_ref().unwrap_or(&old)))
+        }
+    }
+}
+
+/// Refills the cart if it became this order, and that has ended unpaid. Returns whether it did.
+pub(in crate::store) async fn follow(v: &Visit, order: &OrderBody) -> bool {
+    if order.status == OrderStatus::PaymentPending
+        || v.cookies.lock().checkout.as_ref() != Some(&order.id)
+    {
+        return false;
+    }
+    let mut is_back = false;
+    if order.paid_at.is_none() && order.reinstated_as.is_none() {
+        let Ok(items) = load(v).await else { return false };
+        for line in &order.lines {
+            let target = line.sale_id.as_ref().unwrap_or(&line.product_id);
+            // What is no longer on offer is refused, and stays out.
+            is_back |= items.iter().any(|it| it.target_id == *target)
+                || set(v, target, line.quantity).await.is_ok();
+        }
+        is_back &= load(v).await.is_ok();
+    }
+    v.cookies.lock().keep_checkout(None);
+    is_back
+}

@@ -1,0 +1,66 @@
+//! The quantities that the cart's form shows and sends.
+
+use firstcome_api_types::op;
+use firstcome_api_types::wishlist::{NewQuantity, WishBody};
+use firstcome_domain::value::LINE_QUANTITY_MAX;
+use firstcome_i18n::text;
+
+use crate::error::PageError;
+use crate::form;
+use crate::problem::Problem;
+use crate::visit::{Visit, quantity_field_of};
+
+/// The field with what the page showed.
+pub(super) const SHOWN: &str = "shown";
+
+/// An item as the page showed it, and with the quantity that was typed.
+pub(super) struct Line<'v> {
+    pub(super) target: &'v str,
+    pub(super) price: i64,
+    pub(super) shown: u32,
+    pub(super) typed: u32,
+}
+
+pub(super) fn shown(items: &[WishBody]) -> String {
+    let line = |it: &WishBody| format!("{}:{}:{}", it.target_id, it.unit_price.amount, it.quantity);
+    items.iter().map(line).collect::<Vec<_>>().join(" ")
+}
+
+pub(super) fn lines(v: &Visit) -> Result<Vec<Line<'_>>, PageError> {
+    let shown = v.form_value(SHOWN).split(' ').filter_map(|text| {
+        let (target, (price, quantity)) =
+            text.split_once(':').and_then(|it| Some((it.0, it.1.split_once(':')?)))?;
+        Some((target, price.parse().ok()?, quantity.parse().ok()?))
+    });
+    shown
+        .map(|(target, price, shown)| {
+            Ok(Line { target, price, shown, typed: typed(v, &quantity_field_of(target), shown)? })
+        })
+        .collect()
+}
+
+/// Stores the quantities that were changed.
+pub(super) async fn save(v: &Visit, lines: &[Line<'_>]) -> Result<(), PageError> {
+    for line in lines.iter().filter(|it| it.typed != it.shown) {
+        set(v, line.target, line.typed).await?;
+    }
+    Ok(())
+}
+
+/// The quantity in a field, if the form has that. One that was emptied means nothing.
+pub(super) fn typed(v: &Visit, field: &str, otherwise: u32) -> Result<u32, PageError> {
+    let Some(text) = v.form().get(field) else { return Ok(otherwise) };
+    form::count(v, text, 0..=LINE_QUANTITY_MAX).map_err(|why| {
+        let problem = Problem::field(&text!(v, "error-invalid-form"), field, why);
+        v.mark(&problem);
+        PageError::Refused(problem.into())
+    })
+}
+
+pub(super) async fn set(v: &Visit, target: &str, quantity: u32) -> Result<(), PageError> {
+    if quantity == 0 {
+        v.send(op::remove_wishlist_item(target)).await
+    } else {
+        v.send(op::set_wishlist_item(target, &NewQuantity { quantity })).await.map(drop)
+    }
+}
