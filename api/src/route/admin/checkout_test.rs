@@ -21,7 +21,8 @@ routes! {
 
     /// Asks the other shop for the goods of a sale, and changes nothing.
     test_checkout {
-        key: KeyRule::Unused, status: 200, time_max: Duration::from_mins(3), codes: &[ProviderUnavailable],
+        key: KeyRule::Unused, status: 200, time_max: Duration::from_mins(3),
+        codes: &[PaymentMethodMissing, ProviderUnavailable],
     } => test;
 }
 
@@ -38,8 +39,13 @@ async fn test(call: Call) -> Result<ApiResponse, Problem> {
     });
     let (currency, goods) = read.await?.value.ok_or_else(|| Problem::new(Code::NotFound))?;
     let tested = call.app.options.payments.test_checkout(currency, &goods).await;
-    let findings =
-        tested.map_err(|it| Problem::new(Code::ProviderUnavailable).detail(it.detail))?;
+    let findings = tested.map_err(|failure| {
+        let code = match failure.code {
+            "not_configured" => Code::PaymentMethodMissing,
+            _ => Code::ProviderUnavailable,
+        };
+        Problem::new(code).detail(failure.detail)
+    })?;
     let body = CheckoutTestBody {
         object: "checkout_test".into(),
         sale_id: id.to_string(),

@@ -321,6 +321,15 @@ async fn winners_who_are_canceled_there_show_in_the_outcome_and_a_call_off_lists
 }
 
 #[tokio::test]
+async fn a_checkout_test_without_another_shop_says_how_to_connect_one() {
+    let shop = Shop::start().await;
+    let sale = shop.draw(&shop.lamp(json!({})).await, 2).await;
+    let reply = shop.act(SALES, &sale, "/checkout-tests", json!({})).await;
+    let problem = reply.is_problem(409, "payment_method_missing");
+    assert!(problem["detail"].as_str().unwrap().contains("connection set external"), "{problem}");
+}
+
+#[tokio::test]
 async fn a_test_names_what_would_keep_buyers_from_paying() {
     let pair = Pair::start().await;
     let sale = pair.shop.site.sale_of(&pair.lamp, json!({ "units": 5 })).await;
