@@ -34,7 +34,7 @@ pub(crate) fn buttons(v: &Visit, current: Locale, class: &str) -> Markup {
     } }
 }
 
-/// Remembers a language in the browser, and for the mails of whoever is logged in.
+/// Saves the language in a cookie. If the buyer is logged in, their mail switches to it too.
 pub(crate) async fn choose(v: &Visit) -> Result<Page, PageError> {
     let chosen = offered(&v.shop, v.form_value("language")).ok_or(PageError::NotFound)?;
     v.cookies.lock().keep_language(chosen.tag());
