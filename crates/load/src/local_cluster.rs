@@ -31,6 +31,8 @@ const POLL_PAUSE: Duration = Duration::from_millis(25);
 /// Below the kernel's range for outgoing connections, so that none of them can take a node's port
 /// while the node is down.
 const PORTS: std::ops::Range<u16> = 15_000..32_000;
+/// How often a start tries other ports.
+const START_RETRIES: u8 = 2;
 
 /// As in the example `cluster.toml`.
 const FIRST_API_PORT: u16 = 8081;
@@ -91,16 +93,24 @@ impl LocalCluster {
         extra: &[&str],
         has_tls: bool,
     ) -> anyhow::Result<Self> {
-        let directory = tempfile::Builder::new().prefix("firstcome-").tempdir()?;
         // A throwaway cluster never calls a public relay.
         let extra = [&["--set=beacon.relays="], extra].concat();
-        let mut cluster = Self::prepare(directory.path(), &free_ports(count * 2)?, &extra)?;
-        if has_tls {
-            cluster.certify(directory.path())?;
+        let mut retries = 0..START_RETRIES;
+        loop {
+            let directory = tempfile::Builder::new().prefix("firstcome-").tempdir()?;
+            let mut cluster = Self::prepare(directory.path(), &free_ports(count * 2)?, &extra)?;
+            if has_tls {
+                cluster.certify(directory.path())?;
+            }
+            cluster.directory = Some(directory);
+            let Err(error) = cluster.begin().await else { return Ok(cluster) };
+            // Another program can take a free port before the node binds it.
+            let has_lost_port =
+                |it: &(_, ExitStatus)| it.1.code().map(Exit::of_code) == Some(Exit::Temporary);
+            if !cluster.ended()?.iter().any(has_lost_port) || retries.next().is_none() {
+                return Err(error);
+            }
         }
-        cluster.directory = Some(directory);
-        cluster.begin().await?;
-        Ok(cluster)
     }
 
     /// Starts `count` nodes whose files stay in `root`, or goes on with those that are there. The ports
