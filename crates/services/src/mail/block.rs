@@ -6,6 +6,7 @@
 use super::accent::Accent;
 
 const RULE: &str = "border-top:1px solid #ddd;";
+const AMOUNT_CHARS_MAX: usize = 14;
 
 /// A piece of a mail's body.
 pub(super) enum Block {
@@ -142,11 +143,13 @@ impl PriceRow {
                  <td style=\"padding:0;vertical-align:top\">{label}</td></tr></table>"
             );
         }
+        // Words in place of an amount wrap, or they would leave the labels no room on a phone.
+        let wrap = if self.amount.chars().count() > AMOUNT_CHARS_MAX { "normal" } else { "nowrap" };
         format!(
             "<tr><{cell} style=\"padding:8px 0;{style}vertical-align:top;text-align:left\">\
              {label}</{cell}>\n\
              <{cell} style=\"padding:8px 0 8px 16px;{style}vertical-align:top;text-align:right;\
-             white-space:nowrap\">{amount}</{cell}></tr>"
+             width:1%;overflow-wrap:normal;white-space:{wrap}\">{amount}</{cell}></tr>"
         )
     }
 }

@@ -77,9 +77,15 @@ impl fmt::Debug for Email {
 fn brand(shop: &Storefront) -> String {
     let name = escape(&shop.name);
     let Some(url) = shop.logo_url() else { return name };
+    // A mail is white, and so may be the logo. Not every mail program draws the outline.
+    let ground = if shop.is_dark {
+        "box-sizing:border-box;padding:6px 12px;border-radius:6px;background:#16181d;color:#fff"
+    } else {
+        "filter:drop-shadow(0 0 1px #222) drop-shadow(0 0 0 #222)"
+    };
     format!(
         "<img src=\"{}\" alt=\"{name}\" height=\"48\" \
-         style=\"display:block;max-width:100%;object-fit:contain\">",
+         style=\"display:block;max-width:100%;object-fit:contain;{ground}\">",
         escape(&url)
     )
 }
@@ -190,6 +196,12 @@ mod tests {
         );
         let logo = format!("src=\"https://lux.example/v1/images/{}\" alt=\"Lux\"", ImageId::new(1));
         assert!(linked.html.contains(&logo), "{}", linked.html);
+
+        let has_plate =
+            |it: &Profile| mail(it, String::new(), Vec::new()).html.contains("background:#16181d");
+        assert!(!has_plate(&profile));
+        profile.look.color_scheme = Some("dark".into());
+        assert!(has_plate(&profile));
 
         assert_eq!(mail(&Profile::default(), String::new(), Vec::new()).text, "Hello,\n");
     }

@@ -32,6 +32,8 @@ pub struct Storefront {
     languages: Vec<Locale>,
     /// The font family, and the radius of corners in pixels.
     pub(super) look: (&'static str, u8),
+    /// Whether its pages are always dark, so that its logo is made for a dark ground.
+    pub(super) is_dark: bool,
     /// The legal pages that have a text: the message id of each title, and the path.
     legal_pages: Vec<(&'static str, &'static str)>,
     /// Without a slash at the end.
@@ -80,6 +82,7 @@ impl Storefront {
                 },
                 if profile.look.corners.as_deref() == Some("square") { 0 } else { 12 },
             ),
+            is_dark: profile.look.color_scheme.as_deref() == Some("dark"),
             legal_pages: legal_pages.into_iter().flatten().collect(),
             url: profile.url.clone().or_else(|| origin_of_our_page(&options.reset_url)),
             reset_url: options.reset_url.clone(),
