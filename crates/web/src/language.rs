@@ -20,7 +20,7 @@ pub(crate) fn buttons(v: &Visit, current: Locale, class: &str) -> Markup {
     } else if v.path().starts_with("/legal/") {
         v.path().to_owned()
     } else {
-        let kept: &[&str] = if crate::store::is_shared(v.path()) { &[] } else { &["next"] };
+        let kept: &[&str] = if url::is_shared(v.path()) { &[] } else { &["next"] };
         let query = v.query_string(&["q", "cursor", "variant"]) + &v.query_string(kept);
         format!("{}{}", v.path(), query.replacen('&', "?", 1))
     };

@@ -15,7 +15,7 @@ use crate::store::loser;
 use crate::visit::Visit;
 use crate::{
     Pages, assets, auth, console, intent, language, layout, response, retry_form, sealed_form,
-    setup, store,
+    setup, store, url,
 };
 
 /// The longest that a page waits for the API.
@@ -46,14 +46,14 @@ async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
         v.host.admit_cached_page(&tokens).await;
         return response::html(&v, accept, StatusCode::OK, page, true);
     }
-    let is_for_all = || store::is_shared(v.path()) && pages.cache.may_fill_under_load();
+    let is_for_all = || url::is_shared(v.path()) && pages.cache.may_fill_under_load();
     v.priority =
         v.host.admit_page(&tokens).await.or_else(|| is_for_all().then_some(Priority::Watcher));
     if v.home() == "/console" {
         v.learn_role().await;
     }
     let page = in_time(&v).await;
-    if let Some(key) = key.filter(|_| store::is_shared(v.path())) {
+    if let Some(key) = key.filter(|_| url::is_shared(v.path())) {
         match &page {
             Ok(Page::Html(_)) => {}
             Err(error) if error.wait().is_some() => {

@@ -50,3 +50,9 @@ pub(super) fn order(id: &str) -> String {
 pub(super) fn is_sale(target: &str) -> bool {
     target.starts_with("sal_")
 }
+
+/// Whether the page at this path is the same for everyone, and made from calls of the API.
+pub(super) fn is_shared(path: &str) -> bool {
+    let parts: Vec<&str> = path.trim_matches('/').split('/').collect();
+    matches!(parts[..], [""] | ["sales" | "products", _] | ["sales", _, "draw" | "embed"])
+}

@@ -37,12 +37,6 @@ pub(super) fn is_purchase(path: &str) -> bool {
     matches!(path.trim_matches('/'), "orders" | "places" | "wishlist/orders")
 }
 
-/// Whether the page at this path is the same for everyone, and made from calls of the API.
-pub(super) fn is_shared(path: &str) -> bool {
-    let parts: Vec<&str> = path.trim_matches('/').split('/').collect();
-    matches!(parts[..], [""] | ["sales" | "products", _] | ["sales", _, "draw" | "embed"])
-}
-
 /// Routes a request to a page or form of the storefront.
 pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Page, PageError> {
     match (is_form, parts) {
