@@ -18,7 +18,7 @@ const { complaints, pathOf, submit, visitor } = require("./visitor");
 const SETTINGS = 'raft.election_min = "1500ms"\nraft.election_max = "2500ms"\n';
 const [PHONE_SIZE, DESK_SIZE] = [{ width: 390, height: 844 }, { width: 1280, height: 800 }];
 const NAME = "Fjell Runner Jubiläumssondereditionswanderschuh";
-const WHITE_LOGO = '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 440 100"><text x="4" y="76" font-size="72" font-weight="900" fill="#fff">NORDKICK</text></svg>';
+const WHITE_LOGO = '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 440 100"><text x="4" y="76" textLength="432" font-size="72" font-weight="900" fill="#fff">NORDKICK</text></svg>';
 const ENGLISH = /\b(the|your|you|order|and|not|with|for|draw|shipping|cart|\d\s[AP]M)\b/i;
 const address = { recipient: "Lena Vogel", phone: PHONE, line1: "Beispielweg 7", postcode: "10115", city: "Berlin" };
 const euros = (amount) => ({ amount, currency: "EUR" });

@@ -34,6 +34,7 @@ async function setClock() {
   ahead = recallClock() ?? (await measureClock());
   isClockSet = true;
   document.documentElement.dataset.ahead = ahead;
+  show();
 }
 
 async function measureClock() {

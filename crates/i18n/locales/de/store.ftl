@@ -403,6 +403,7 @@ wishlist-is-back = Die Artikel liegen wieder in Ihrem Warenkorb.
 wishlist-keep-shopping = Weiter einkaufen
 wishlist-new-price = Der Artikel liegt im Warenkorb, kostet aber jetzt { $new }, nicht { $old } wie auf der Seite angezeigt.
 wishlist-not-one-order = Eine Bestellung fasst bis zu { $count } Artikel in einer Währung. Entfernen Sie einige oder kaufen Sie sie einzeln.
+wishlist-short = Nicht alles ist verfügbar
 wishlist-only-left = Nur noch { $count } verfügbar
 wishlist-order-everything = Zahlungspflichtig bestellen
 wishlist-over-limit = Höchstens { $count } pro Person

@@ -379,6 +379,7 @@ progress-reserved = Reserved
 progress-address = Address
 progress-payment = Payment
 wishlist-is-back = The items are back in your cart.
+wishlist-short = Not everything is available
 wishlist-only-left = Only { $count } left
 wishlist-over-limit = At most { $count } per customer
 wishlist-new-price = It is in your cart, but its price is now { $new }, not { $old } as the page showed.

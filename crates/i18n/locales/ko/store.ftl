@@ -376,6 +376,7 @@ progress-reserved = 예약
 progress-address = 배송지
 progress-payment = 결제
 wishlist-is-back = 상품을 장바구니에 다시 담았습니다.
+wishlist-short = 일부 상품의 재고가 부족합니다
 wishlist-only-left = { $count }개만 남았습니다
 wishlist-over-limit = 1인당 최대 { $count }개
 wishlist-new-price = 장바구니에 담았지만 가격이 페이지에 표시된 { $old }에서 { $new }(으)로 변경되었습니다.

@@ -35,6 +35,7 @@ fn title(v: &Visit, code: Code) -> Option<String> {
     Some(match code {
         Code::ValidationFailed => text!(v, "error-invalid-form"),
         Code::VersionMismatch => text!(v, "refusal-changed-title"),
+        Code::SoldOut if v.path() == "/wishlist/orders" => text!(v, "wishlist-short"),
         Code::NoQuorum | Code::StaleNode | Code::NodeDraining | Code::RevisionNotReached => {
             text!(v, "refusal-busy-title")
         }

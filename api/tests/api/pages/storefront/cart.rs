@@ -110,6 +110,7 @@ async fn the_cart_orders_what_its_page_shows_and_comes_back() {
     {
         browser.submit("/wishlist/orders", &typed(shoes)).await;
         browser.shows(says);
+        browser.lacks("Sold out");
     }
     browser.lacks("1 × €100.00");
     let cancel = format!("{}/cancellations", browser.path);
