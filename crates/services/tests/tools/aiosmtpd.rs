@@ -4,7 +4,7 @@ use std::io::{BufRead as _, BufReader};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -121,9 +121,17 @@ async fn aiosmtpd_takes_mail_over_starttls_and_its_refusals_are_understood() {
         ("unknown", ("smtp_refused", true, Cause::Mail), false),
         ("large", ("smtp_refused", true, Cause::Mail), false),
     ] {
-        let sending = mailer(&options);
-        assert_eq!(facts(&sending.send(EFFECT, &to(user)).await.unwrap_err()), expected, "{user}");
-        assert_eq!(sending.breaker().state == BreakerState::Open, is_held, "{user}");
+        let (sending, began) = (mailer(&options), Instant::now());
+        // A refusal that may concern only this mail holds the others once it has lasted a moment.
+        loop {
+            let error = sending.send(EFFECT, &to(user)).await.unwrap_err();
+            assert_eq!(facts(&error), expected, "{user}");
+            if (sending.breaker().state == BreakerState::Open) == is_held {
+                break;
+            }
+            assert!(is_held && began.elapsed() < LONG, "{user}");
+            tokio::time::sleep(Duration::from_millis(250)).await;
+        }
     }
     // The reply to the content takes 3 s.
     options.smtp.timeout = Duration::from_secs(2);
