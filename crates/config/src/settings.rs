@@ -95,7 +95,6 @@ pub struct Settings {
     faces: Faces,
     payments: PaymentOptions,
     mail: MailOptions,
-
     beacon: BeaconOptions,
     limits: RateLimits,
     log_level: String,
@@ -324,7 +323,6 @@ impl Default for Settings {
             backups: BackupOptions::default(),
             archive: node.archive,
             mail: MailOptions::default(),
-
             beacon: BeaconOptions::default(),
             limits: RateLimits::default(),
             log_level: "info".to_owned(),

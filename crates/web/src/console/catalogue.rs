@@ -30,7 +30,8 @@ pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
 /// A table of sales. A sale whose product is a draft in `products` is marked.
 pub(super) fn sale_rows(v: &Visit, sales: &[SaleBody], products: &[ProductBody]) -> Markup {
     let rows = sales.iter().map(|sale| {
-        let product = products.iter().find(|it| it.id == sale.product_id); let is_draft = product.is_some_and(|it| it.draft);
+        let product = products.iter().find(|it| it.id == sale.product_id);
+        let is_draft = product.is_some_and(|it| it.draft);
         let numbers = sale.stock.numbers.unwrap_or_default();
         [
             html! { a.pictured href={ "/console/sales/" (sale.id) } { (thumbnail(product)) (sale.title) } },
