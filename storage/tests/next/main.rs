@@ -338,13 +338,13 @@ fn a_command_gains_a_field_without_changing_its_old_bytes() {
     let [old, new] = [&plain, &noted].map(|it| codec::encode_command(it, NOTES));
     // Tag and version, then the fields; the last two bytes are the id and `restock`.
     assert_eq!((&old[..3], &old[old.len() - 2..]), (&[17, 0, 1][..], &[7, 1][..]));
-    assert_eq!(new[2], 2, "a release without the field knows no such version");
+    assert_eq!(new[2], 3, "a release without the field knows no such version");
     assert!(new[3..].starts_with(&old[3..]));
     assert_eq!(
         [&old, &new].map(|it| codec::decode_command(it).unwrap()),
         [plain.clone(), noted.clone()]
     );
-    assert!(!codec::is_known_command(&[17, 0, 3]));
+    assert!(!codec::is_known_command(&[17, 0, 4]));
 
     assert_eq!(unavailable(&plain.action, Level::FIRST), None);
     let refusal = Refusal::FeatureUnavailable { level: NOTES.0 };
