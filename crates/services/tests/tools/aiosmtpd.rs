@@ -122,14 +122,15 @@ async fn aiosmtpd_takes_mail_over_starttls_and_its_refusals_are_understood() {
         ("large", ("smtp_refused", true, Cause::Mail), false),
     ] {
         let (sending, began) = (mailer(&options), Instant::now());
-        // A refusal that may concern only this mail holds the others once it has lasted a moment.
+        // These could concern a single mail, so all mail is held only if they persist.
+        let may_wait = matches!(user, "unverified" | "denied");
         loop {
             let error = sending.send(EFFECT, &to(user)).await.unwrap_err();
             assert_eq!(facts(&error), expected, "{user}");
             if (sending.breaker().state == BreakerState::Open) == is_held {
                 break;
             }
-            assert!(is_held && began.elapsed() < LONG, "{user}");
+            assert!(may_wait && began.elapsed() < LONG, "{user}");
             tokio::time::sleep(Duration::from_millis(250)).await;
         }
     }
