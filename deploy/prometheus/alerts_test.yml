@@ -17,7 +17,7 @@ tests:
             exp_annotations:
               summary: Nobody can buy, because the cluster has no leader.
               description: Start the nodes that are down, and restore the links between them. Orders that were confirmed are safe, and unpaid ones get the lost time back.
-              runbook_url: https://github.com/firstcome/firstcome/blob/v0.4.0/docs/operate/failures.md#troubleshooting
+              runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/operate/failures.md#troubleshooting
 
   - name: held mail pages once, however many nodes see it
     interval: 5s
@@ -33,7 +33,7 @@ tests:
             exp_annotations:
               summary: "Sign-up codes do not arrive in time: mail_held."
               description: firstcome doctor names the cause. Codes expire after 10 minutes; notices wait.
-              runbook_url: https://github.com/firstcome/firstcome/blob/v0.4.0/docs/runbook/mail-held.md
+              runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/runbook/mail-held.md
 
   - name: failures count, refusals do not
     interval: 5s
@@ -53,7 +53,7 @@ tests:
             exp_annotations:
               summary: 50% of the purchases fail.
               description: firstcome_http_problems_total says with which codes, and docs/reference/errors.md what each of them means. A refusal, such as sold_out, is no failure and not counted here.
-              runbook_url: https://github.com/firstcome/firstcome/blob/v0.4.0/docs/reference/errors.md
+              runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/reference/errors.md
 
   - name: a disk that fills up pages before it is low
     interval: 1m
@@ -69,4 +69,4 @@ tests:
             exp_annotations:
               summary: The disk of n1 is almost full, or will be within an hour.
               description: Make room, or use a larger disk. Once a majority of the nodes is low on space, new orders get 503.
-              runbook_url: https://github.com/firstcome/firstcome/blob/v0.4.0/docs/operate/failures.md#full-disks
+              runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/operate/failures.md#full-disks

@@ -1,7 +1,7 @@
 //! What the tests of both builds share: recorded directories and snapshots, and one history that
 //! both go on with.
 //!
-//! The recorded files are in `tests/golden`: `v1` to `v3` are what this release writes at each level
+//! The recorded files are in `tests/golden`: `v1` to `v5` are what this release writes at each level
 //! (`../storage/golden.rs`), `next` what the build with the feature `next` does. To write those anew:
 //! `UPDATE_GOLDENFILES=1 cargo test -p firstcome-storage --features next --test next is_recorded`.
 
@@ -33,9 +33,9 @@ pub(crate) fn updating() -> bool {
     std::env::var_os("UPDATE_GOLDENFILES").is_some()
 }
 
-/// What a recorded text file holds, or held before it was rewritten just now. Levels 1 to 3 are released.
+/// What a recorded text file holds, or held before it was rewritten just now. Levels 1 to 4 are released.
 pub(crate) fn recorded(name: &str, now: &str) -> String {
-    if updating() && !["v1/", "v2/", "v3/"].iter().any(|released| name.starts_with(released)) {
+    if updating() && !["v1/", "v2/", "v3/", "v4/"].iter().any(|released| name.starts_with(released)) {
         std::fs::create_dir_all(golden(name).parent().unwrap()).unwrap();
         std::fs::write(golden(name), now).unwrap();
     }
