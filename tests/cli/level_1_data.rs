@@ -57,9 +57,13 @@ impl Shop {
     }
 
     pub(crate) fn start(&mut self) -> Running {
+        self.start_with(&[])
+    }
+
+    pub(crate) fn start_with(&mut self, flags: &[&str]) -> Running {
         let mut serve = firstcome(self.here.path(), SERVE);
         serve.args(["--test-clock", &format!("--clock-offset-ms={}", self.clock_offset_ms)]);
-        serve.arg("--set=beacon.relays=");
+        serve.arg("--set=beacon.relays=").args(flags);
         serve.env("FIRSTCOME_MASTER_KEY_FILE", "master.key");
         let (node, address, _log) = serving(serve);
         until("it is ready", || {
@@ -164,8 +168,8 @@ impl Shop {
         let point = format!("--archive=logs --to-revision={}", self.facts["revision"]);
         let checked = self.run(&format!("backup verify empty.backup {point}"));
         assert!(checked.contains("no problems found"), "{checked}");
-        let restored =
-            self.run(&format!("backup restore empty.backup {point} --data-dir=new --json"));
+        let restore = "backup restore empty.backup --connections=keep";
+        let restored = self.run(&format!("{restore} {point} --data-dir=new --json"));
         let restored: Value = serde_json::from_str(&restored).expect("JSON");
         assert_eq!(restored["hash"], self.facts["hash"]);
         let files = |dir: &str| {
@@ -193,7 +197,7 @@ pub(crate) fn text(value: &Value) -> &str {
 }
 
 #[track_caller]
-fn contains(new: &Value, old: &Value, place: &str) {
+pub(crate) fn contains(new: &Value, old: &Value, place: &str) {
     match (new, old) {
         (Value::Object(_), Value::Object(members)) => {
             for (name, old) in members.iter().filter(|(name, _)| *name != "next_cursor") {

@@ -26,6 +26,7 @@ mod keys;
 mod level_1_data;
 mod level_2_data;
 mod level_3_data;
+mod level_4_data;
 mod maintenance;
 mod monitoring;
 mod node;
