@@ -1,41 +1,252 @@
-//! Every page of `docs/runbook`, rehearsed on a cluster of its own.
+//! Every page of `docs/runbook`, run on hosts of its own. `tests/runbook/rehearsal.sh` explains how.
 
-use crate::support::transcript::{RUNBOOK, rehearse};
+use std::fs;
+use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
+use std::net::{Ipv4Addr, TcpListener, TcpStream};
+use std::path::Path;
+use std::time::{Duration, Instant};
 
-/// Rehearsed in `tests/tools/runbook.rs`.
-const NEEDS_TOOLS: &str = "mail_held.md";
+use crate::support::transcript::{STAGING, Shell, Step, fits, own_network, steps};
+
+const RUNBOOK: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/runbook");
+/// In the script of a page, the lines below this run before the command that it names.
+const BEFORE: &str = "\n# before: ";
+/// The lines below this run after the last command.
+const AFTERWARDS: &str = "\n# afterwards\n";
+/// Commands that change nothing. Like an operator, the test repeats them until they show the result.
+const REPEATED: [&str; 10] = [
+    "firstcome doctor",
+    "firstcome alarm list",
+    "firstcome health",
+    "firstcome cluster members",
+    "firstcome cluster status",
+    "firstcome certs status",
+    "firstcome mail list",
+    "firstcome verify hash",
+    "firstcome login",
+    "journalctl",
+];
+const PATIENCE: Duration = Duration::from_mins(1);
 
 macro_rules! pages {
     ($($name:ident,)*) => {
         $(#[test]
         fn $name() {
-            rehearse(stringify!($name));
+            rehearse(&stringify!($name).replace('_', "-"));
         })*
 
         #[test]
         fn no_page_is_left_out() {
-            for file in std::fs::read_dir(RUNBOOK).expect("the runbook") {
-                let name = file.expect("a file").file_name().to_string_lossy().replace('-', "_");
-                let known = ["README.md", "rehearsal.sh", NEEDS_TOOLS, $(concat!(stringify!($name), ".md")),*];
-                assert!(known.contains(&name.as_str()), "{name} is not rehearsed");
+            for (name, page) in pages() {
+                let is_rehearsed = [$(stringify!($name)),*].contains(&name.replace('-', "_").as_str());
+                assert!(is_rehearsed || steps(&page).is_empty(), "{name}.md is not rehearsed");
             }
         }
     };
 }
 
 pages! {
-    node_down,
-    disk_lost,
-    no_leader,
-    majority_lost,
-    disk_low,
-    leader_changes,
-    network,
-    damaged_data,
-    clock_skew,
-    draw_late,
-    restart_loop,
-    wrong_data,
-    maintenance,
+    backups_fail,
     certificates,
+    clock_skew,
+    cloned_host,
+    damaged_data,
+    disk_lost,
+    disk_low,
+    draw_late,
+    https,
+    leader_changes,
+    mail_held,
+    maintenance,
+    majority_lost,
+    network,
+    no_leader,
+    node_behind,
+    node_down,
+    reopen,
+    restart_loop,
+    shop_lost,
+    wrong_data,
+}
+
+/// Story: the pages staged their own faults, so an operator who followed one destroyed a node's data.
+#[test]
+fn no_page_has_a_destructive_or_staging_command() {
+    for (name, page) in pages() {
+        assert_eq!(forbidden(&page), None, "in {name}.md");
+    }
+    for command in [
+        "stop n3; truncate --size 8192 data/n3/state.redb",
+        "sudo rm -r /var/lib/firstcome/n3",
+        "sudo cp /dev/null /var/lib/firstcome/n3/state.redb",
+        "sudo systemctl kill firstcome@n3",
+        "sudo firstcome doctor && start n3",
+        "await firstcome doctor",
+        "firstcome sale close $SALE",
+        "firstcome order create --sale sal_...",
+        "firstcome serve --clock-offset-ms=3600000",
+    ] {
+        assert!(forbidden(&format!("```console\n$ {command}\n```")).is_some(), "{command}");
+    }
+    for page in ["Run `rm -r data`.", "<!-- crash n3 -->", "```sh\nfirstcome doctor\n```"] {
+        assert!(forbidden(page).is_some(), "{page}");
+    }
+}
+
+/// The name and the text of each page.
+fn pages() -> Vec<(String, String)> {
+    let files = fs::read_dir(RUNBOOK).expect("the runbook").map(|it| it.expect("a file").path());
+    let name = |file: &Path| file.file_stem().expect("a name").to_string_lossy().into_owned();
+    files.map(|file| (name(&file), fs::read_to_string(file).expect("a page"))).collect()
+}
+
+/// The first thing on a page that an operator must not type, or that the test would not run.
+fn forbidden(page: &str) -> Option<String> {
+    const PROGRAMS: [&str; 11] = [
+        "firstcome",
+        "systemctl",
+        "journalctl",
+        "cat",
+        "cp",
+        "df",
+        "du",
+        "install",
+        "ls",
+        "mkdir",
+        "mv",
+    ];
+    const WORDS: [&str; 10] =
+        ["rm", "rmdir", "truncate", "dd", "shred", "kill", "pkill", "crash", "await", "certify"];
+    const PARTS: [&str; 9] = [
+        "$",
+        ";",
+        "&",
+        "/dev/",
+        "-delete",
+        "order create",
+        "clock advance",
+        "--clock-offset",
+        "--test-clock",
+    ];
+    let commands: Vec<String> = steps(page).into_iter().map(|it| it.command).collect();
+    let is_foreign = |command: &&str| {
+        let program = without_sudo(command).split(' ').next().unwrap_or_default();
+        !PROGRAMS.contains(&program) || PARTS.iter().any(|part| command.contains(part))
+    };
+    let prose = page.split("```").step_by(2);
+    let spans = prose.flat_map(|text| text.split('`').skip(1).step_by(2));
+    let mut code = commands.iter().map(String::as_str).chain(spans);
+    let mut blocks = page.split("```").skip(1).step_by(2);
+    let found = (commands.iter().map(String::as_str).find(is_foreign))
+        .or_else(|| code.find(|it| it.split_whitespace().any(|word| WORDS.contains(&word))))
+        .or_else(|| blocks.find(|it| !it.starts_with("console\n$ ") && !it.starts_with("toml\n")))
+        .or_else(|| page.matches("<!--").next());
+    found.map(str::to_owned)
+}
+
+fn without_sudo(command: &str) -> &str {
+    command.trim_start_matches("sudo ").trim_start_matches("-u firstcome ")
+}
+
+/// Runs the commands of a page, and between them the parts of its script.
+fn rehearse(name: &str) {
+    let (here, network) = (tempfile::tempdir().expect("a directory"), own_network());
+    let file = format!("{RUNBOOK}/{name}.md");
+    let page = fs::read_to_string(&file).expect("the page");
+    let script = fs::read_to_string(format!("{STAGING}/{name}.sh")).expect("the page's script");
+    let (script, last) = script.split_once(AFTERWARDS).unwrap_or((&script, ""));
+    let mut parts = script.split(BEFORE);
+    let first = parts.next().unwrap_or_default();
+    let mut hooks = parts.map(|it| it.split_once('\n').unwrap_or((it, ""))).peekable();
+
+    let mocks = u32::from(network.parse::<Ipv4Addr>().expect("an address")) + 7;
+    let folder = here.path().to_owned();
+    listen((mocks.into(), 2525), move |stream| relay(stream, &folder));
+    listen((mocks.into(), 9000), bucket_and_provider);
+
+    let mut shell = Shell::open(here.path());
+    shell.check(&format!("NETWORK={network} PAGE='{file}'; source '{STAGING}/rehearsal.sh'"), "");
+    stage(&mut shell, first);
+    for step in steps(&page) {
+        if let Some((_, lines)) = hooks.next_if(|(start, _)| step.command.starts_with(start)) {
+            stage(&mut shell, lines);
+        }
+        type_in(&mut shell, &step);
+    }
+    assert_eq!(hooks.next(), None, "the page does not have this command, or not in this order");
+    stage(&mut shell, last);
+    shell.run("finish");
+}
+
+/// Runs lines of a script. If one fails, the shell ends, and the test with it.
+fn stage(shell: &mut Shell, lines: &str) {
+    shell.run(&format!("set -e\n{lines}\nset +e"));
+}
+
+fn type_in(shell: &mut Shell, Step { command, printed, .. }: &Step) {
+    let line = format!("typed '{}'", command.replace('\'', r"'\''"));
+    let is_repeated = REPEATED.iter().any(|it| without_sudo(command).starts_with(it));
+    let deadline = Instant::now() + PATIENCE;
+    loop {
+        let seen = shell.run(&line);
+        if fits(seen.trim_end(), printed.trim_end()) {
+            return;
+        }
+        let may_repeat = is_repeated && Instant::now() < deadline;
+        assert!(may_repeat, "$ {command}\n{seen}\n-- the page says:\n{printed}");
+        std::thread::sleep(Duration::from_millis(200));
+    }
+}
+
+fn listen(
+    address: (Ipv4Addr, u16),
+    serve: impl Fn(&TcpStream) -> io::Result<()> + Clone + Send + 'static,
+) {
+    let listener = TcpListener::bind(address).expect("the port");
+    std::thread::spawn(move || {
+        for stream in listener.incoming().flatten() {
+            let serve = serve.clone();
+            std::thread::spawn(move || serve(&stream));
+        }
+    });
+}
+
+/// A mail relay. It refuses each command that is a line of the file `refused`, but for its ending.
+fn relay(mut stream: &TcpStream, folder: &Path) -> io::Result<()> {
+    stream.write_all(b"220 relay\r\n")?;
+    let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
+    while let Some(line) = lines.next() {
+        let refused = fs::read_to_string(folder.join("refused")).unwrap_or_default();
+        if refused.lines().any(|start| line.starts_with(start)) {
+            stream.write_all(b"550 refused\r\n")?;
+            continue;
+        }
+        if line == "DATA" {
+            stream.write_all(b"354 go on\r\n")?;
+            lines.find(|it| it == ".");
+        }
+        stream.write_all(b"250 ok\r\n")?;
+    }
+    Ok(())
+}
+
+/// An S3 bucket that accepts every upload and keeps none, and a Stripe account without payments.
+fn bucket_and_provider(mut stream: &TcpStream) -> io::Result<()> {
+    let mut reader = BufReader::new(stream);
+    let lines = reader.by_ref().lines().map_while(Result::ok);
+    let head: Vec<_> = lines.take_while(|it| !it.is_empty()).map(|it| it.to_lowercase()).collect();
+    let length = head.iter().find_map(|it| it.strip_prefix("content-length: ")?.parse().ok());
+    io::copy(&mut reader.take(length.unwrap_or(0)), &mut io::sink())?;
+    let body = match head.first().map_or("", String::as_str) {
+        it if it.contains(" /v1/") => r#"{"object": "list", "data": [], "has_more": false}"#,
+        it if it.starts_with("get ") => {
+            "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>"
+        }
+        it if it.contains("?uploads") => {
+            "<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>"
+        }
+        _ => "<CompleteMultipartUploadResult><ETag>1</ETag></CompleteMultipartUploadResult>",
+    };
+    let head = "HTTP/1.1 200 OK\r\nconnection: close\r\netag: \"1\"";
+    write!(stream, "{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len())
 }

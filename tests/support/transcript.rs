@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicU8, Ordering};
 
 use crate::support::process::{OWN, Running, program};
 
-/// The folder of the runbook.
-pub(crate) const RUNBOOK: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/runbook");
+/// The folder of the scripts that stage the faults of the runbook.
+pub(crate) const STAGING: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/runbook");
 /// Comes after the output of each command.
 const END: &str = "-- end of output --";
 
@@ -43,10 +43,13 @@ pub(crate) fn steps(page: &str) -> Vec<Step> {
 }
 
 /// Whether a text is as the page says, where `...` stands for anything.
-fn fits(printed: &str, page: &str) -> bool {
+pub(crate) fn fits(printed: &str, page: &str) -> bool {
     let Some((start, rest)) = page.split_once("...") else { return printed == page };
-    let ends_in = |after: &str| after.char_indices().any(|(at, _)| fits(&after[at..], rest));
-    printed.strip_prefix(start).is_some_and(|after| rest.is_empty() || ends_in(after))
+    let (middle, end) = rest.rsplit_once("...").unwrap_or(("", rest));
+    let between = printed.strip_prefix(start).and_then(|it| it.strip_suffix(end));
+    let skip =
+        |text| middle.split("...").try_fold(text, |text: &str, it| Some(text.split_once(it)?.1));
+    between.and_then(skip).is_some()
 }
 
 /// A terminal.
@@ -105,17 +108,10 @@ pub(crate) fn own_host() -> String {
     format!("127.{}.{low}.{}", high | 1, NEXT.fetch_add(1, Ordering::Relaxed))
 }
 
-/// Rehearses the page of the runbook that a test is named after, on a cluster of its own.
-pub(crate) fn rehearse(test: &str) {
-    let (here, host) = (tempfile::tempdir().expect("a directory"), own_host());
-    let page = Path::new(RUNBOOK).join(test.replace('_', "-")).with_extension("md");
-    let page = std::fs::read_to_string(page).expect("the page").replace("127.0.0.1", &host);
-    let mut shell = Shell::open(here.path());
-    shell.check(&format!("LOOPBACK={host}; source '{RUNBOOK}/rehearsal.sh'"), "");
-    let steps = steps(&page);
-    assert!(!steps.is_empty(), "the page has no commands");
-    for step in steps {
-        shell.check(&step.command, &step.printed);
-    }
-    shell.run("finish");
+/// A loopback address whose next seven no other test uses. Those of [`own_host`] have an odd second part.
+pub(crate) fn own_network() -> String {
+    static NEXT: AtomicU8 = AtomicU8::new(0);
+    let [.., high, low] = std::process::id().to_be_bytes();
+    let first = NEXT.fetch_add(1, Ordering::Relaxed).checked_mul(8).expect("at most 32 networks");
+    format!("127.{}.{low}.{first}", high << 2 | 2)
 }

@@ -1,9 +1,9 @@
-//! The rehearsals of `docs/runbook` that need python3, curl or a mount namespace.
+//! Full and read-only disks, which need a mount namespace.
 
 use crate::install::require;
 use crate::support::process::{code, stderr, stdout};
 use crate::support::serve::development_node;
-use crate::support::transcript::{RUNBOOK, own_host, rehearse, terminal};
+use crate::support::transcript::{STAGING, own_network, terminal};
 
 /// Arguments of `unshare` for a mount namespace, which need no root.
 const NAMESPACE: [&str; 2] = ["--mount", "--map-root-user"];
@@ -14,19 +14,13 @@ fn require_namespaces() {
 }
 
 #[test]
-fn mail_held() {
-    require("python3 --version", "python3");
-    require("curl --version", "curl");
-    rehearse("mail_held");
-}
-
-#[test]
 fn nothing_is_lost_when_one_two_and_three_disks_are_full_to_the_last_byte() {
     let here = tempfile::tempdir().expect("a directory");
     require_namespaces();
     let mut script = terminal("unshare", here.path());
     script.args(NAMESPACE).args(["bash", "-c", include_str!("full_disks.sh")]);
-    let output = script.env("LOOPBACK", own_host()).env("RUNBOOK", RUNBOOK).output().expect("bash");
+    script.env("NETWORK", own_network()).env("STAGING", STAGING);
+    let output = script.output().expect("bash");
     assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));
 }
 

@@ -1,0 +1,19 @@
+# shellcheck shell=bash
+three_hosts --set backup.every=2s
+# A file takes the place of each directory.
+block() { rm -rf "h$1/backups" && touch "h$1/backups"; }
+for host in 1 2 3; do await block "$host"; done
+at 2
+
+# before: sudo firstcome doctor
+
+# before: sudo firstcome doctor
+for host in 1 2 3; do rm "h$host/backups" && mkdir -p "h$host/backups"; done
+
+# before: sudo firstcome connection set
+means https://s3.eu-west-1.amazonaws.com "http://$(address 7):9000"
+means AKIA... AKIAEXAMPLE
+(umask 077 && echo secret >s3.secret)
+
+# afterwards
+with_key connection test backup

@@ -1,0 +1,18 @@
+# shellcheck shell=bash
+three_hosts
+crash 3
+rm -r h3/data/n3
+
+# before: sudo firstcome join
+at 3
+
+# before: sudo firstcome cluster invite
+has_order "$ORDER" 3
+crash 2
+at 1
+
+# before: sudo firstcome join
+at 4
+
+# afterwards
+has_order "$ORDER" 4

@@ -1,0 +1,23 @@
+# shellcheck shell=bash
+three_hosts
+
+# before: firstcome health
+await prints 'leader n[23]' staff cluster status
+prints 'would leave no majority' staff node drain n2 --yes
+buy bob
+
+# before: sudo firstcome doctor
+
+# before: sudo firstcome doctor
+await staff node drain n1 --yes
+
+# before: firstcome cluster demote
+await prints '^no alarms' staff doctor
+
+# before: sudo systemctl disable
+at 3
+
+# afterwards
+for change in 'drain member 1' 'undrain member 1' 'demote member 3' 'remove member 3'; do
+  await prints " $change" staff audit list
+done

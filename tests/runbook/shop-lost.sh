@@ -1,0 +1,25 @@
+# shellcheck shell=bash
+three_hosts --set backup.every=2s
+# One of the scheduled backups stands for that from the bucket.
+download() {
+  local file
+  file=$(find h2/backups -name '*.backup' | sort | tail -n 1) && cp "$file" shop.backup
+}
+await download
+cp h1/master.key .
+crash 1 2 3
+rm -r h1 h2 h3
+at 4
+
+# before: sudo firstcome join
+at 5
+
+# before: sudo firstcome join
+at 6
+
+# before: sudo firstcome init
+log_in
+has_order "$ORDER" 6
+reopen
+# The real shop is running meanwhile.
+at 3
