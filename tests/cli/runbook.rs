@@ -26,6 +26,9 @@ const REPEATED: [&str; 10] = [
     "firstcome login",
     "journalctl",
 ];
+/// A command may exit with an error only if the page shows a line that begins with one of these.
+const FAILURES: [&str; 5] = ["alarm ", "error: ", "refused: ", "not accepted: ", "problem: "];
+const FAILED: &str = "-- the command has failed --";
 const PATIENCE: Duration = Duration::from_mins(1);
 
 macro_rules! pages {
@@ -102,19 +105,8 @@ fn pages() -> Vec<(String, String)> {
 
 /// The first thing on a page that an operator must not type, or that the test would not run.
 fn forbidden(page: &str) -> Option<String> {
-    const PROGRAMS: [&str; 11] = [
-        "firstcome",
-        "systemctl",
-        "journalctl",
-        "cat",
-        "cp",
-        "df",
-        "du",
-        "install",
-        "ls",
-        "mkdir",
-        "mv",
-    ];
+    const PROGRAMS: [&str; 10] =
+        ["firstcome", "systemctl", "journalctl", "cat", "cp", "du", "install", "ls", "mkdir", "mv"];
     const WORDS: [&str; 10] =
         ["rm", "rmdir", "truncate", "dd", "shred", "kill", "pkill", "crash", "await", "certify"];
     const PARTS: [&str; 9] = [
@@ -184,12 +176,14 @@ fn stage(shell: &mut Shell, lines: &str) {
 }
 
 fn type_in(shell: &mut Shell, Step { command, printed, .. }: &Step) {
-    let line = format!("typed '{}'", command.replace('\'', r"'\''"));
+    let line = format!("typed '{}' || echo '{FAILED}'", command.replace('\'', r"'\''"));
     let is_repeated = REPEATED.iter().any(|it| without_sudo(command).starts_with(it));
+    let may_fail = printed.lines().any(|line| FAILURES.iter().any(|it| line.starts_with(it)));
     let deadline = Instant::now() + PATIENCE;
     loop {
         let seen = shell.run(&line);
-        if fits(seen.trim_end(), printed.trim_end()) {
+        let output = seen.trim_end().trim_end_matches(FAILED).trim_end();
+        if fits(output, printed.trim_end()) && (may_fail || !seen.contains(FAILED)) {
             return;
         }
         let may_repeat = is_repeated && Instant::now() < deadline;
@@ -211,7 +205,7 @@ fn listen(
     });
 }
 
-/// A mail relay. It refuses each command that is a line of the file `refused`, but for its ending.
+/// A mail relay. It refuses the commands that begin with a line of the file `refused`.
 fn relay(mut stream: &TcpStream, folder: &Path) -> io::Result<()> {
     stream.write_all(b"220 relay\r\n")?;
     let mut lines = BufReader::new(stream).lines().map_while(Result::ok);

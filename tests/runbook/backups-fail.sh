@@ -6,6 +6,7 @@ for host in 1 2 3; do await block "$host"; done
 at 2
 
 # before: sudo firstcome doctor
+# The first one shows the alarm.
 
 # before: sudo firstcome doctor
 for host in 1 2 3; do rm "h$host/backups" && mkdir -p "h$host/backups"; done

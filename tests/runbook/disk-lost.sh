@@ -14,5 +14,8 @@ at 1
 # before: sudo firstcome join
 at 4
 
+# before: firstcome cluster remove
+await staff cluster remove n2 --dry-run
+
 # afterwards
 has_order "$ORDER" 4

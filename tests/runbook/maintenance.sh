@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 three_hosts
+await staff node drain n1 --dry-run
 
 # before: firstcome health
 await prints 'leader n[23]' staff cluster status
@@ -7,12 +8,16 @@ prints 'would leave no majority' staff node drain n2 --yes
 buy bob
 
 # before: sudo firstcome doctor
+# The restart has ended the drain.
 
 # before: sudo firstcome doctor
 await staff node drain n1 --yes
 
 # before: firstcome cluster demote
 await prints '^no alarms' staff doctor
+
+# before: firstcome cluster remove
+await staff cluster remove n3 --dry-run
 
 # before: sudo systemctl disable
 at 3

@@ -3,7 +3,8 @@
 #
 # tests/cli/runbook.rs sources this file in an empty directory, and passes each command of a page to
 # `typed`. PAGE.sh beside this file stages the fault: its first part runs before the page, and the part
-# below `# before: COMMAND` runs before the next command that begins with those words.
+# below `# before: COMMAND` runs before the next command that begins with those words. The part
+# below `# afterwards` checks the result.
 #
 # Host 1 is the folder h1 and the loopback address `address 1`; the pages call it 203.0.113.1. It is
 # made by the real `init --address` or `join`, but serves no browsers and orders no certificate.
@@ -164,18 +165,19 @@ reopen() {
 
 # typed COMMAND: runs a line of a page on the current host, and prints its output in the page's terms.
 typed() {
-  local line=$1 text word number own=$ROOT/h$HOST
+  local line=$1 text word number status=0 own=$ROOT/h$HOST
   local -A paths=([/var/lib/firstcome]=$own/data [/var/backups/firstcome]=$own/backups)
   line=${line//\/etc\/firstcome/$own}
   for word in "${!paths[@]}"; do line=${line//$word/${paths[$word]}}; done
   for word in "${!MEANS[@]}"; do line=${line//"$word"/${MEANS[$word]}}; done
   for number in 1 2 3 4 5 6; do line=${line//203.0.113.$number/$(address $number)}; done
-  eval "$line" >"$ROOT/output" 2>&1
+  eval "$line" >"$ROOT/output" 2>&1 || status=$?
   text=$(<"$ROOT/output")
   for word in "${!paths[@]}"; do text=${text//"${paths[$word]}"/$word}; done
   text=${text//"$own"//etc/firstcome}
   for number in 1 2 3 4 5 6; do text=${text//"$(address $number)"/203.0.113.$number}; done
   echo "$text"
+  return $status
 }
 
 # Without sudo, the program has the operator's login on this host, and cannot read the master key.
@@ -192,8 +194,8 @@ sudo() {
   firstcome) as_root "${@:2}" ;;
   # The test has no user firstcome.
   install) [[ $2 == --owner=firstcome ]] && install "${@:3}" ;;
-  systemctl | journalctl | cp | df | du | ls | mkdir | mv) "$@" ;;
-  *) echo "sudo $1 has no stand-in" ;;
+  systemctl | journalctl | cp | du | ls | mkdir | mv) "$@" ;;
+  *) echo "sudo $1 has no stand-in" && false ;;
   esac
 }
 
@@ -252,8 +254,8 @@ systemctl() {
   stop | "disable --now") stop "$HOST" ;;
   start) { kill -0 "${PIDS[$HOST]-}" 2>/dev/null || start "$HOST"; } && ready "$HOST" ;;
   restart) restart "$HOST" ;;
-  "restart --no-block" | "start --no-block") stop "$HOST" && start "$HOST" ;;
-  *) echo "systemctl $* has no stand-in" ;;
+  "start --no-block") start "$HOST" ;;
+  *) echo "systemctl $* has no stand-in" && false ;;
   esac
 }
 
