@@ -38,7 +38,9 @@ mod recovery;
 mod store;
 mod write;
 
-pub use self::core::options::{self, ArchiveOptions, JoinOptions, Options, Peer, StartupProgress};
+pub use self::core::options::{
+    self, ArchiveOptions, BackupAttachment, JoinOptions, Options, Peer, StartupProgress,
+};
 pub use firstcome_storage::cipher::{Cipher, Place};
 #[cfg(simulation)]
 pub use injection::simulation;
@@ -51,6 +53,7 @@ pub use interface::status::{
     Member, MemberRole, NodeHash, NodeReport, OrderArchiveStatus, TlsReport,
 };
 pub use interface::vitals::{LeaderChange, Link, LinkState, Vitals};
+pub use membership::clone_check::cluster_at;
 pub use network::certificate::NodeCertificate;
 #[doc(hidden)]
 pub use network::fuzz;

@@ -2,6 +2,7 @@
 
 mod accounts;
 mod admission;
+mod alarm_mail;
 mod archive;
 mod backup;
 mod backup_schedule;
@@ -27,6 +28,7 @@ mod level_1_data;
 mod level_2_data;
 mod level_3_data;
 mod level_4_data;
+mod lost_shop;
 mod maintenance;
 mod monitoring;
 mod node;

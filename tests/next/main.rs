@@ -142,7 +142,7 @@ fn a_new_cluster_of_the_later_release_starts_at_its_level() {
 #[test]
 fn both_releases_agree_until_the_level_is_raised() {
     let plain = plain();
-    // The later release forms the cluster and leads it first, and must leave it at level 4.
+    // The later release forms the cluster and leads it first, and must leave it at level 5.
     let mut shop = Shop::new(Cluster::start_programs([OWN, &plain, &plain], &[]));
     let all = [PLAIN[0], PLAIN[1], NEXT];
 
@@ -220,12 +220,12 @@ fn an_upgrade_can_be_rolled_back_until_it_is_finalized() {
     let finalize = Request::post("/v1/cluster/upgrade/finalizations", "{}").by(&shop.cluster.admin);
     assert_eq!(shop.ask(0, finalize).text("code"), "cluster_change_rejected");
     roll(&mut shop, &[2], OWN);
-    says(&shop, "upgrade finalize --dry-run", 0, "feature level 4\nready");
+    says(&shop, "upgrade finalize --dry-run", 0, "feature level 5\nready");
 
     roll(&mut shop, &[0, 1, 2], &plain);
     roll(&mut shop, &[0, 1, 2], OWN);
     for _twice in 0..2 {
-        says(&shop, "upgrade finalize", 0, "feature level 5\nnothing left");
+        says(&shop, "upgrade finalize", 0, "feature level 6\nnothing left");
     }
     assert_eq!(shop.note(1, &shop.buy_through(&[0, 1])[0]).status, 201);
     shop.agree();

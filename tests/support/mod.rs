@@ -12,5 +12,6 @@ pub(crate) mod markers;
 pub(crate) mod metrics;
 pub(crate) mod new_shop;
 pub(crate) mod process;
+pub(crate) mod relay;
 pub(crate) mod serve;
 pub(crate) mod transcript;

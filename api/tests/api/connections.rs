@@ -244,5 +244,29 @@ async fn no_login_changes_a_connection_or_invites_and_the_master_key_does_in_pro
 async fn below_level_4_connections_are_listed_and_not_stored() {
     let site = Site::start_at(Level::THIRD, ApiOptions::default()).await;
     set(&site, "smtp", &json!({})).await.is_problem(409, "feature_unavailable");
-    assert_eq!(listed(&site).await.len(), 4);
+    assert_eq!(listed(&site).await.len(), 5);
+}
+
+#[tokio::test]
+async fn a_bucket_needs_level_5_and_complete_settings_that_pass_their_test() {
+    let old = Site::start_at(Level::FOURTH, ApiOptions::default()).await;
+    set(&old, "backup", &json!({})).await.is_problem(409, "feature_unavailable");
+
+    let site = Site::start().await;
+    let bucket = |url: &str| json!({ "bucket_url": url, "key_id": "id", "secret_key": "hunter22" });
+    for (name, body, pointer) in [
+        ("backup", json!({ "key_id": "id" }), "/bucket_url"),
+        ("backup", bucket("http://127.0.0.1:1"), "/bucket_url"),
+        ("backup", json!({ "client_key": "pk_test_1" }), "/client_key"),
+        ("smtp", json!({ "region": "eu-west-1" }), "/region"),
+    ] {
+        let refused = set(&site, name, &body).await;
+        assert_eq!(
+            (refused.status, &refused.json()["errors"][0]["pointer"]),
+            (422, &json!(pointer))
+        );
+    }
+    let refused = set(&site, "backup", &bucket("http://127.0.0.1:1/shop")).await;
+    assert_eq!(refused.json()["cause"], "bucket_failed");
+    assert!(!refused.json().to_string().contains("hunter22"));
 }

@@ -218,6 +218,7 @@ impl Site {
             &keys,
             Arc::clone(&options.payments),
             Arc::clone(&mailer),
+            Arc::clone(&options.backups),
         );
         let outside = Arc::new(outside);
         let connections = Arc::clone(&outside);

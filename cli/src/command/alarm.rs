@@ -42,7 +42,9 @@ enum Verb {
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
-    let client = args.remote.client(Role::Admin)?;
+    let is_read = matches!(args.verb, Verb::List);
+    let client =
+        if is_read { args.remote.operator_client()? } else { args.remote.client(Role::Admin)? };
     match args.verb {
         Verb::Clear { name, consent, .. } if name == "test_clock" => {
             clear_test_clock(&client, &consent, format).await

@@ -1,4 +1,4 @@
-//! `firstcome connection ...`: the payment providers and the mail relay of all nodes.
+//! `firstcome connection ...`: the payment providers, the mail relay and the bucket for backups.
 
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
@@ -21,7 +21,7 @@ use crate::password;
 
 /// A node may wait 90 s for the service.
 const RESPONSE_TIME: Duration = Duration::from_secs(95);
-const NAMES: [&str; 4] = ["stripe", "toss", "smtp", "external"];
+const NAMES: [&str; 5] = ["stripe", "toss", "smtp", "external", "backup"];
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -29,6 +29,8 @@ Examples:
   sudo firstcome connection set stripe           asks for the keys
   sudo firstcome connection set stripe --client-key pk_live_51Hq --secret-file stripe.key
   sudo firstcome connection set smtp --host smtp.example.com --user shop --from shop@shop.example
+  sudo firstcome connection set backup --bucket-url https://s3.eu-west-1.amazonaws.com/BUCKET/shop \\
+    --region eu-west-1 --key-id AKIA... --secret-file s3.secret
   firstcome connection test smtp
   firstcome connection list
 
@@ -60,7 +62,7 @@ enum Verb {
 
 #[derive(clap::Args)]
 struct Which {
-    /// The provider, smtp for the mail relay, or external for your other shop.
+    /// The provider, smtp for the mail relay, external for your other shop, or backup for a bucket.
     #[arg(value_parser = NAMES)]
     name: String,
 }
@@ -70,7 +72,7 @@ struct Options {
     /// Its public key for the browser.
     #[arg(long, value_name = "KEY", help_heading = "Provider")]
     client_key: Option<String>,
-    /// File with its secret key; - is standard input.
+    /// File with its secret key, or with the secret of a bucket's access key; - is standard input.
     #[arg(long, value_name = "FILE", help_heading = "Provider")]
     secret_file: Option<PathBuf>,
     /// File with the signing secret of Stripe's webhook. The previous one lasts three days.
@@ -118,6 +120,15 @@ struct Options {
     /// A further header of those mails, as "Name: value". Repeat it for more; "" for none.
     #[arg(long, value_name = "HEADER", help_heading = "Relay")]
     bulk_header: Option<Vec<String>>,
+    /// An S3-compatible bucket, as `https://HOST/BUCKET` or `https://HOST/BUCKET/FOLDER`.
+    #[arg(long, value_name = "URL", help_heading = "Bucket")]
+    bucket_url: Option<String>,
+    /// Its region [default: us-east-1].
+    #[arg(long, help_heading = "Bucket")]
+    region: Option<String>,
+    /// The ID of the access key. Its secret goes into --secret-file.
+    #[arg(long, value_name = "ID", help_heading = "Bucket")]
+    key_id: Option<String>,
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
@@ -217,6 +228,9 @@ impl Options {
             notices_per_day: self.notices_per_day,
             bulk_from: self.bulk_from,
             bulk_headers: self.bulk_header,
+            bucket_url: self.bucket_url,
+            region: self.region,
+            key_id: self.key_id,
         })
     }
 }
@@ -260,6 +274,20 @@ fn ask(
             secret(&mut change.password, "That user's password")?;
         }
         return text(&mut change.from, "Sender of mails, such as shop@shop.example");
+    }
+    if name == "backup" {
+        text(
+            &mut change.bucket_url,
+            "Bucket, such as https://s3.eu-west-1.amazonaws.com/BUCKET/FOLDER",
+        )?;
+        if is_bare {
+            text(&mut change.region, "Its region, if not us-east-1")?;
+        }
+        text(&mut change.key_id, "ID of the access key")?;
+        if is_new || is_bare || change.key_id.is_some() {
+            secret(&mut change.secret_key, "Secret of the access key")?;
+        }
+        return Ok(());
     }
     if name == "external" {
         text(&mut change.kind, "woocommerce or bridge")?;

@@ -12,6 +12,7 @@ use super::member::quorum;
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
+  sudo firstcome doctor                           on a host of the shop, without a login
   firstcome doctor --url http://127.0.0.1:8081
 
 It also shows the round trip and the state of each link between members, and the latest changes

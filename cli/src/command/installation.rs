@@ -1,5 +1,6 @@
-//! What `init --address` and `join` both do: write the files of a host, and start its node.
+//! What `init --address`, `init --from` and `join` all do: write the files of a host, and start its node.
 
+use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};
 
 use firstcome_api_types::host::InstallationBody;
@@ -14,6 +15,7 @@ use firstcome_terminal::output;
 
 use crate::host::place::Place;
 use crate::host::settings::SettingsFile;
+use crate::host::token::Token;
 use crate::host::unit;
 use crate::node;
 
@@ -27,6 +29,9 @@ const RESTART_TIME: Duration = Duration::from_secs(4);
 const RESPONSE_TIME: Duration = Duration::from_secs(15);
 /// Longer than either command waits.
 const TOKEN_SECONDS: u64 = 3600;
+
+/// With this many hosts, any one may fail.
+const HOSTS: usize = 3;
 
 /// Reads new settings as their node will, before any file is in place, and returns them.
 pub(super) fn check(text: &str, settings: &SettingsFile) -> anyhow::Result<Config> {
@@ -43,11 +48,51 @@ pub(super) fn check(text: &str, settings: &SettingsFile) -> anyhow::Result<Confi
     Ok(config)
 }
 
+/// Fails if a host that is set up already has another address.
+pub(super) fn require_address(
+    place: &Place,
+    config: &Config,
+    address: IpAddr,
+) -> Result<(), ExitError> {
+    let peer = config.settings.own_entry().and_then(|it| it.peer.parse::<SocketAddr>().ok());
+    if peer.is_some_and(|it| it.ip() == address) {
+        return Ok(());
+    }
+    Err(set_up_otherwise(place, "--address", "cluster.nodes"))
+}
+
+/// The refusal of a flag that contradicts the settings of a host.
+pub(super) fn set_up_otherwise(place: &Place, flag: &str, keys: &str) -> ExitError {
+    let message = format!(
+        "this host is set up with another {flag}: to change it, edit {keys} in {}, restart the node, and \
+         run this again",
+        place.settings_file().display()
+    );
+    ExitError::new(Exit::Refused, message)
+}
+
 /// The node of this host, once it answers.
 pub(super) struct Started {
     pub(super) client: Client,
     pub(super) master: MasterKey,
     pub(super) installation: InstallationBody,
+}
+
+impl Started {
+    /// Invites as many hosts as the shop lacks, prints their tokens, and returns them.
+    pub(super) async fn invite_hosts(&self) -> anyhow::Result<Vec<String>> {
+        let mut tokens = Vec::new();
+        for _ in self.installation.members.len()..HOSTS {
+            tokens.push(Token::invite(&self.client, &self.master).await?.0.to_string());
+        }
+        if !tokens.is_empty() {
+            say(&format!(
+                "To add hosts, run `sudo firstcome join` on each within an hour, with a token of its own:\n\n  {}\n",
+                tokens.join("\n\n  ")
+            ));
+        }
+        Ok(tokens)
+    }
 }
 
 /// Starts the node, or says how to, and waits until `is_done`. `None` if nobody has started it.

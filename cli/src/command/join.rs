@@ -13,7 +13,6 @@ use firstcome_config::Config;
 use firstcome_input::secret;
 use firstcome_raft::ask_as_guest;
 use firstcome_secrets::keys::{MasterKey, random_key};
-use firstcome_storage::DataDir;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format};
 use serde_json::json;
@@ -74,7 +73,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
     let place = Place::new(args.dir.as_deref())?;
     let config = match place.installed()? {
-        Some(config) if is_in_use(&config)? => resume(config)?,
+        Some(config) if permit::is_in_use(&config.settings.data_dir())? => {
+            resume(&place, &args, config)?
+        }
         lost => install(&place, &args, lost.as_ref()).await?,
     };
     let name = config.settings.node_name();
@@ -104,35 +105,38 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// Whether the node of these settings has data, or is about to get some.
-fn is_in_use(config: &Config) -> anyhow::Result<bool> {
-    let data = config.settings.data_dir();
-    Ok(permit::is_any(&data) || !DataDir::is_vacant(&data)?)
+fn resume(place: &Place, args: &Args, config: Config) -> Result<Config, ExitError> {
+    let settings = &config.settings;
+    if settings.nodes.len() <= 1 {
+        let why = format!(
+            "this host has founded a shop, and joins no other: run `join` on a new host. To give that shop \
+             up, stop its node, and move its settings and {} away",
+            settings.data_dir().display()
+        );
+        return Err(ExitError::new(Exit::Refused, why));
+    }
+    if let Some(address) = args.address {
+        installation::require_address(place, &config, address)?;
+    }
+    let chosen = |port, usual| Some(port).filter(|port| *port != usual);
+    let ports = (chosen(args.port, API_PORT), chosen(args.peer_port, PEER_PORT));
+    place.require_unchanged(&config, &own_settings(args)?, ports)?;
+    let name = settings.node_name();
+    output::note(&format!("This host is set up as {name} already, so no token is needed."));
+    Ok(config)
 }
 
-fn resume(config: Config) -> Result<Config, ExitError> {
-    let settings = &config.settings;
-    if settings.nodes.len() > 1 {
-        output::note(&format!(
-            "This host is set up as {} already, so no token is needed.",
-            settings.node_name()
-        ));
-        return Ok(config);
-    }
-    let why = format!(
-        "this host has founded a shop, and joins no other: run `join` on a new host. To give that shop \
-         up, stop its node, and move its settings and {} away",
-        settings.data_dir().display()
-    );
-    Err(ExitError::new(Exit::Refused, why))
+/// The settings of `--set`.
+fn own_settings(args: &Args) -> Result<SettingsFile, ExitError> {
+    let mut own = Config::default();
+    args.set.iter().try_for_each(|assignment| own.set(assignment))?;
+    SettingsFile::of(&own, |_| None)
 }
 
 /// `lost` has the settings of a node here that has lost its data.
 async fn install(place: &Place, args: &Args, lost: Option<&Config>) -> anyhow::Result<Config> {
     place.require_no_data()?;
-    let mut own = Config::default();
-    args.set.iter().try_for_each(|assignment| own.set(assignment))?;
-    let (own, token) = (SettingsFile::of(&own, |_| None)?, read_token()?);
+    let (own, token) = (own_settings(args)?, read_token()?);
     if let Some(lost) = lost.filter(|_| place.has_systemd()) {
         unit::stop(lost.settings.node_name())?;
     }
@@ -158,14 +162,15 @@ async fn install(place: &Place, args: &Args, lost: Option<&Config>) -> anyhow::R
         peer_port: args.peer_port,
         browsers: ports,
     };
-    let (settings, master) = (own.over(settings), MasterKey::parse(&master_key)?);
+    let settings = own.over(settings).with_backups(&place.backup_dir());
+    let master = MasterKey::parse(&master_key)?;
     let text = settings.text(&node, &members, &place.data);
     let config = installation::check(&text, &settings)?;
     place.install(
         (&text, &config),
         &settings,
         &master,
-        &permit::to_join(&config.settings.data_dir()),
+        Some(&permit::to_join(&config.settings.data_dir())),
     )?;
     std::fs::remove_file(&secret_file)?;
     for warning in warnings {

@@ -94,7 +94,14 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             let client = args.remote.client(Role::Admin)?;
             let request = op::activate_key_version(&number.to_string());
             let human = |_: &Value| format!("version {number} is active\n");
-            show(&client, request, format, human).await
+            let exit = show(&client, request, format, human).await?;
+            if exit == Exit::Done {
+                output::note(&format!(
+                    "warning: new backups need version {number} of the master key. Save the key file again, \
+                     in a safe place away from the hosts: a copy without that version cannot restore them."
+                ));
+            }
+            Ok(exit)
         }
         Verb::Retire { number } => {
             let client = args.remote.client(Role::Admin)?;
@@ -166,8 +173,8 @@ fn add(file: &Path, format: Format) -> anyhow::Result<Exit> {
         );
     } else {
         output::line(&format!(
-            "added version {version} to {}: copy the file to every node, restart them one by one, \
-             then run: firstcome keys activate {version}",
+            "added version {version} to {}: save the key file again in a safe place, copy it to every \
+             node, restart them one by one, then run: firstcome keys activate {version}",
             file.display()
         ));
     }

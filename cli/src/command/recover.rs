@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use firstcome_domain::command::RestoreSource;
+use firstcome_domain::restore::RestorePurpose;
 use firstcome_raft::{Peer, Survivor};
 use firstcome_services::after_restore::AfterRestore;
 use firstcome_storage::dir::IdentityState;
@@ -110,7 +111,7 @@ fn apply(dir: &Path, own: &Peer, planned: &Survivor, json: bool) -> anyhow::Resu
     if examine(dir)? != *planned {
         return Err(refused("the data directory has changed meanwhile: plan again"));
     }
-    let mut after = AfterRestore::new(RestoreSource::Survivor, true);
+    let mut after = AfterRestore::new(RestoreSource::Survivor, RestorePurpose::RealShop);
     firstcome_raft::recover(DataDir::open(dir)?, own, |rows| after.next(rows))
         .context("the recovery is not finished: fix the cause, and run it again")?;
     if json {

@@ -5,7 +5,7 @@
 
 use std::fs::{self, DirBuilder, File, Permissions};
 use std::io::Write as _;
-use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _, chown};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -14,14 +14,12 @@ use firstcome_secrets::keys::MasterKey;
 use firstcome_terminal::credentials::{self, HOST_DIR};
 use firstcome_terminal::exit::{Exit, ExitError};
 
-use super::settings::{KEY_FILE, SettingsFile};
+use super::settings::{BACKUP_DIR, KEY_FILE, SYSTEM_BACKUPS, SettingsFile};
 use super::template::{absolute, program, quoted};
 use super::unit;
 
 const USER: &str = "firstcome";
 const SYSTEM_DATA: &str = "/var/lib/firstcome";
-/// The unit may write there, for a `backup.dir` that is set later.
-const SYSTEM_BACKUPS: &str = "/var/backups/firstcome";
 /// The package brings this file, and it holds nobody's choices.
 const PACKAGED: &str = include_str!("../../../deploy/debian/cluster.toml");
 
@@ -57,6 +55,15 @@ impl Place {
         self.dir.join(KEY_FILE)
     }
 
+    /// Where backups go unless the settings say otherwise.
+    pub(crate) fn backup_dir(&self) -> String {
+        if self.is_system {
+            SYSTEM_BACKUPS.to_owned()
+        } else {
+            format!("{}/{BACKUP_DIR}", self.dir.display())
+        }
+    }
+
     pub(crate) fn has_systemd(&self) -> bool {
         self.is_system && unit::is_systemd_running()
     }
@@ -80,6 +87,40 @@ impl Place {
         Ok(Some(config))
     }
 
+    /// Fails if a command that is run again asks for something that the host does not have. It changes
+    /// no existing settings, so the request would have no effect.
+    pub(crate) fn require_unchanged(
+        &self,
+        config: &Config,
+        wanted: &SettingsFile,
+        (api_port, peer_port): (Option<u16>, Option<u16>),
+    ) -> Result<(), ExitError> {
+        let settings = &config.settings;
+        let ports = [
+            ("node.listen.api", settings.api_listen(), api_port),
+            ("node.listen.peer", settings.peer_listen(), peer_port),
+        ];
+        let other_port = ports.into_iter().find_map(|(key, address, port)| {
+            (!address.ends_with(&format!(":{}", port?))).then(|| key.to_owned())
+        });
+        let Some(key) = other_port.or(wanted.first_difference(config, &self.dir)?) else {
+            return Ok(());
+        };
+        let more = match key.as_str() {
+            "backup.dir" | "backup.archive_dir" => {
+                ". Under systemd, a directory outside /var/backups/firstcome must also be \
+                 allowed in the unit: docs/operate/backup.md"
+            }
+            _ => "",
+        };
+        let message = format!(
+            "this host is set up with another value of {key}, and this command changes no existing \
+             settings: edit {key} in {}, and restart the node{more}",
+            self.settings_file().display()
+        );
+        Err(ExitError::new(Exit::Refused, message))
+    }
+
     /// Fails if a node has data here. New settings or another key would make it unreadable.
     pub(crate) fn require_no_data(&self) -> anyhow::Result<()> {
         let mut dirs = fs::read_dir(&self.data).into_iter().flatten().flatten().map(|it| it.path());
@@ -97,10 +138,7 @@ impl Place {
         let (key, text) = (self.key_file(), master.to_file_text());
         if key.exists() && !credentials::load(&key).is_ok_and(|old| old.to_file_text() == text) {
             // Somebody's backups may need it.
-            let kept = (1..u16::MAX)
-                .map(|at| key.with_extension(format!("key.old{at}")))
-                .find(|it| !it.exists());
-            fs::rename(&key, kept.unwrap_or_default())?;
+            move_aside(&key)?;
         }
         self.write_private(&key, &text)?;
         settings.files.iter().try_for_each(|(name, text)| {
@@ -109,13 +147,14 @@ impl Place {
         })
     }
 
-    /// Writes everything. `permit` is the file that lets the node form a cluster, or join one.
+    /// Writes everything. `permit` is the file that lets the node form a cluster, or join one; a node
+    /// that is restored needs none.
     pub(crate) fn install(
         &self,
         (text, config): (&str, &Config),
         settings: &SettingsFile,
         master: &MasterKey,
-        permit: &Path,
+        permit: Option<&Path>,
     ) -> anyhow::Result<()> {
         let writable = config.settings.backup_dirs();
         if self.is_system {
@@ -136,19 +175,31 @@ impl Place {
             fs::set_permissions(&self.dir, Permissions::from_mode(0o750))?;
         }
         // A directory that exists may be a network disk, whose owner is not ours to change.
-        let usual = self.is_system.then_some(Path::new(SYSTEM_BACKUPS));
-        let missing =
-            writable.iter().map(PathBuf::as_path).chain(usual).filter(|dir| !dir.exists());
-        missing.chain(permit.parent()).try_for_each(|dir| self.create_private_dir(dir))?;
+        let missing = writable.iter().map(PathBuf::as_path).filter(|dir| !dir.exists());
+        let usual =
+            Some(Path::new(SYSTEM_BACKUPS)).filter(|dir| self.is_system && !is_mount_point(dir));
+        let data_dir = config.settings.data_dir();
+        missing
+            .chain(usual)
+            .chain(data_dir.parent())
+            .try_for_each(|dir| self.create_private_dir(dir))?;
         // The package leaves a permit for a new shop.
         drop(fs::remove_file(Path::new(&self.data).join("n1.new")));
-        self.write_private(permit, "")?;
+        permit.map_or(Ok(()), |permit| self.write_private(permit, ""))?;
         replace(&self.settings_file(), text, 0o644, None)
     }
 
     /// Writes a file that only the node's user may read. Until that user exists, root owns it.
     pub(crate) fn write_private(&self, file: &Path, text: &str) -> anyhow::Result<()> {
         replace(file, text, 0o600, self.owner().ok().flatten())
+    }
+
+    /// Gives a directory and everything in it to the node's user.
+    pub(crate) fn hand_over(&self, dir: &Path) -> anyhow::Result<()> {
+        if self.is_system {
+            unit::run("chown", &["-R", &format!("{USER}:{USER}"), &dir.to_string_lossy()])?;
+        }
+        Ok(())
     }
 
     fn create_private_dir(&self, dir: &Path) -> anyhow::Result<()> {
@@ -185,6 +236,19 @@ impl Place {
             if as_user { &user } else { "" }
         ))
     }
+}
+
+/// Renames a file to the first free name of the form `FILE.old1`, and returns that.
+pub(crate) fn move_aside(file: &Path) -> anyhow::Result<PathBuf> {
+    let mut names = (1..u16::MAX).map(|at| file.with_added_extension(format!("old{at}")));
+    let kept = names.find(|it| !it.exists()).unwrap_or_default();
+    fs::rename(file, &kept).with_context(|| format!("cannot rename {}", file.display()))?;
+    Ok(kept)
+}
+
+fn is_mount_point(dir: &Path) -> bool {
+    let device = |dir: &Path| dir.metadata().ok().map(|it| it.dev());
+    dir.exists() && device(dir) != dir.parent().and_then(device)
 }
 
 fn replace(file: &Path, text: &str, mode: u32, owner: Option<(u32, u32)>) -> anyhow::Result<()> {

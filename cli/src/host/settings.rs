@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
+use std::time::Duration;
 
 use firstcome_config::settings::Settings;
 use firstcome_config::value::quote;
@@ -16,6 +17,11 @@ pub(crate) const API_PORT: u16 = 7400;
 pub(crate) const PEER_PORT: u16 = 7410;
 
 pub(crate) const KEY_FILE: &str = "master.key";
+/// Where a host keeps its backups: in this directory of the system, or in this one below `--dir`.
+pub(crate) const SYSTEM_BACKUPS: &str = "/var/backups/firstcome";
+pub(crate) const BACKUP_DIR: &str = "backups";
+/// How long a host keeps its backups.
+const RETENTION_DAYS: u64 = 14;
 const HEAD: &str = "\
 # The settings of this host. After a change, restart its node; a host that joins later gets them too.
 # {dir} is the directory of this file. To see every setting, add --print-config to `serve`.
@@ -99,10 +105,56 @@ impl SettingsFile {
         Ok(all)
     }
 
-    /// What another host needs of them.
-    pub(crate) fn shared(mut self) -> Self {
-        self.values.retain(|key, _| !is_own(key));
-        self
+    /// What another host needs of these settings. It chooses the usual place for backups by itself.
+    pub(crate) fn shared(config: &Config) -> Result<Self, ExitError> {
+        let (mut all, backups) = (Self::of(config, |_| None)?, config.settings.backups());
+        let beside_key = config.settings.master_key_file().map(|it| it.with_file_name(BACKUP_DIR));
+        let is_usual_dir = backups.dir == SYSTEM_BACKUPS || beside_key == Some(backups.dir.into());
+        all.retain(|key| match key {
+            "backup.dir" => !is_usual_dir,
+            "backup.retention" => backups.retention != Duration::from_hours(24 * RETENTION_DAYS),
+            _ => !is_own(key),
+        });
+        Ok(all)
+    }
+
+    /// Keeps only the settings with these keys, and their files.
+    pub(crate) fn retain(&mut self, is_kept: impl Fn(&str) -> bool) {
+        self.values.retain(|key, _| is_kept(key));
+        self.files.retain(|name, _| is_kept(&format!("{name}_file")));
+    }
+
+    /// The value of a setting that is a plain text, such as a name or a URL.
+    pub(crate) fn get(&self, key: &str) -> Option<&str> {
+        Some(self.values.get(key)?.trim_matches('"'))
+    }
+
+    /// Turns on scheduled backups in `dir`, unless the settings choose another place.
+    pub(crate) fn with_backups(self, dir: &str) -> Self {
+        let mut usual = Self::default();
+        if self.get("backup.s3.url").is_none_or(str::is_empty) {
+            usual.set("backup.dir", dir);
+        }
+        usual.set("backup.retention", &format!("{RETENTION_DAYS}d"));
+        self.over(usual)
+    }
+
+    /// The first of these settings that has another value in `config`, whose file is in `dir`.
+    pub(crate) fn first_difference(
+        &self,
+        config: &Config,
+        dir: &Path,
+    ) -> Result<Option<String>, ExitError> {
+        let (current, files) = (config.show(), Self::of(config, |_| None)?.files);
+        let differs = |(key, value): &(&String, &String)| {
+            let name = key.trim_end_matches("_file");
+            if let Some(text) = self.files.get(name) {
+                return files.get(name).map(|it| it.trim()) != Some(text.trim());
+            }
+            let value = value.replacen("{dir}", &dir.to_string_lossy(), 1);
+            !current.iter().any(|it| it.key == **key && it.value == value)
+        };
+        Ok(self.values.iter().find(differs).map(|(key, _)| key.clone()))
     }
 
     /// These settings, and where they say nothing, those of `below`.
@@ -112,7 +164,7 @@ impl SettingsFile {
         below
     }
 
-    fn set(&mut self, key: &str, text: &str) {
+    pub(crate) fn set(&mut self, key: &str, text: &str) {
         self.values.insert(key.to_owned(), quote(text));
     }
 

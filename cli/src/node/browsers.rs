@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use firstcome_api::{ApiOptions, StartupGate};
 use firstcome_raft::Node;
+use firstcome_services::alarm::HTTPS_CLOSED;
 use tokio::task::JoinSet;
 
 use super::listen::{Server, listen};
@@ -17,6 +18,10 @@ pub(super) const SETTING: &str = "node.listen.https";
 const PERIOD: Duration = Duration::from_millis(50);
 /// How often a node that cannot sell calls its peers, and tries a port that was taken.
 const SLOW_PERIOD: Duration = Duration::from_millis(500);
+
+/// How long a node that can sell may keep the port closed before that raises an alarm. A node that has
+/// just started needs a moment to load its certificate.
+const ALARM_AFTER: Duration = Duration::from_secs(3);
 
 pub(super) struct Browsers {
     pub(super) address: SocketAddr,
@@ -45,12 +50,16 @@ impl Browsers {
     }
 
     async fn follow(&self, open: &mut Option<Server>, draining: &mut JoinSet<()>) {
-        let (mut sold_at, mut has_failed) = (Instant::now(), false);
+        let (mut sold_at, mut was_fine_at) = (Instant::now(), Instant::now());
+        let mut listen_error = None;
         loop {
             let mut pause = PERIOD;
+            let has_certificate = self.options.certificates.browser_acceptor().is_some();
             let why_closed = if self.node.is_drained() {
                 Some("the node is drained")
-            } else if self.options.certificates.browser_acceptor().is_none() {
+            } else if self.node.may_be_clone() {
+                Some("it may be the copy of another host")
+            } else if !has_certificate {
                 Some("there is no certificate")
             } else if self.node.can_sell() {
                 sold_at = Instant::now();
@@ -68,28 +77,46 @@ impl Browsers {
                     draining.spawn(server.finish());
                 }
             } else if open.is_none() {
-                *open = self.open(has_failed);
-                has_failed = open.is_none();
-                pause = if has_failed { SLOW_PERIOD } else { pause };
+                match self.open() {
+                    Ok(server) => (*open, listen_error) = (Some(server), None),
+                    Err(error) => {
+                        if listen_error.replace(format!("{error:#}")).is_none() {
+                            tracing::error!("this node cannot serve browsers: {error:#}");
+                        }
+                        pause = SLOW_PERIOD;
+                    }
+                }
             }
+            // A node that is drained or cannot sell closes the port too, but other alarms say that.
+            if open.is_some() || self.node.is_drained() || !self.node.can_sell() {
+                was_fine_at = Instant::now();
+            }
+            let fault = (was_fine_at.elapsed() > ALARM_AFTER)
+                .then(|| self.describe_fault(listen_error.as_deref().filter(|_| has_certificate)));
+            self.node.set_condition(HTTPS_CLOSED, fault);
             while draining.try_join_next().is_some() {}
             tokio::time::sleep(pause).await;
         }
     }
 
-    fn open(&self, has_failed: bool) -> Option<Server> {
-        let listener = match listen(SETTING, self.address) {
-            Ok(listener) => listener,
-            Err(_) if has_failed => return None,
-            Err(error) => {
-                tracing::error!("this node cannot serve browsers: {error:#}");
-                return None;
-            }
-        };
+    /// Why the port is closed although the node can sell.
+    fn describe_fault(&self, listen_error: Option<&str>) -> String {
+        let (port, name) =
+            (self.address.port(), self.options.acme_name.as_deref().unwrap_or_default());
+        listen_error.map_or_else(
+            || {
+                format!(
+                    "tls.acme.name is {name}, which has no certificate, so port {port} is closed"
+                )
+            },
+            |error| format!("port {port} cannot be opened: {error}"),
+        )
+    }
+
+    fn open(&self) -> anyhow::Result<Server> {
+        let listener = listen(SETTING, self.address)?;
         tracing::info!(address = %self.address, "serving browsers");
         let (gate, options) = (self.gate.clone(), self.options.clone());
-        Some(Server::spawn(|shutdown| {
-            firstcome_api::serve_https(listener, gate, options, shutdown)
-        }))
+        Ok(Server::spawn(|shutdown| firstcome_api::serve_https(listener, gate, options, shutdown)))
     }
 }

@@ -69,8 +69,8 @@ impl Reception {
             members.iter().filter(is_other).partition(|it| it.peer == address.to_string());
         let ports = BrowserPorts::of(&self.config.settings);
         let mut warnings = check_ports(node.name(), address, ports, &request).await?;
-        let settings = SettingsFile::of(&self.config, |_| None);
-        let settings = settings.map_err(|why| JoinError::Later(why.message))?.shared();
+        let settings =
+            SettingsFile::shared(&self.config).map_err(|why| JoinError::Later(why.message))?;
 
         let in_name = |it: &Member| it.name.strip_prefix('n')?.parse::<u32>().ok().map(u64::from);
         let numbers = members.iter().flat_map(|it| [Some(it.id), in_name(it)]);

@@ -45,6 +45,7 @@ use self::running::Running;
 use self::runtimes::Runtimes;
 pub(crate) use self::signals::Signals;
 use self::signals::exit_with_parent;
+use crate::host::in_backup::SavedHost;
 
 /// Builders' clocks may differ by this much: a day.
 const CLOCK_SLACK_MS: i64 = 24 * 60 * 60 * 1000;
@@ -135,6 +136,8 @@ async fn serve(
     let options = Options {
         join,
         peer_keys,
+        // `init --from` sets a host up as `join` does, so it can use the settings of the same hosts.
+        backup_attachment: takes_guests.then(|| SavedHost::attachment(config)).flatten(),
         idle_threads: Some(runtimes.idle_threads.clone()),
         certificates: Some(services.certificates.clone()),
         ..options

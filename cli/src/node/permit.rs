@@ -32,8 +32,13 @@ fn beside(data_dir: &Path, ending: &str) -> PathBuf {
 }
 
 /// Whether the node may form a cluster, or join one.
-pub(crate) fn is_any(data_dir: &Path) -> bool {
+fn is_any(data_dir: &Path) -> bool {
     exists(data_dir) || to_join(data_dir).exists()
+}
+
+/// Whether a node has data in this directory, or is about to get some.
+pub(crate) fn is_in_use(data_dir: &Path) -> anyhow::Result<bool> {
+    Ok(is_any(data_dir) || !DataDir::is_vacant(data_dir)?)
 }
 
 /// Removes the permit to join once the node votes: a restart must not undo a later demotion.

@@ -1,4 +1,4 @@
-//! Connections: the payment providers and the mail relay of the cluster.
+//! Connections: the payment providers, the mail relay and the bucket for backups.
 
 use std::borrow::Cow;
 
@@ -15,7 +15,7 @@ pub struct ConnectionBody {
     /// Always `connection`.
     #[schema(example = "connection")]
     pub object: Cow<'static, str>,
-    /// `stripe`, `toss` or `smtp`. Later releases may add others.
+    /// `stripe`, `toss`, `smtp`, `external` or `backup`. Later releases may add others.
     #[schema(example = "stripe")]
     pub name: Cow<'static, str>,
     /// `unset`, `set`, or `failing` while the service refuses the shop.
@@ -24,7 +24,7 @@ pub struct ConnectionBody {
     /// `cluster`, or `file` if this node's `cluster.toml` has a section for it, which wins.
     #[schema(example = "cluster")]
     pub source: Option<Cow<'static, str>>,
-    /// The public key of a provider, or the relay and the sender.
+    /// The public key of a provider, the relay and the sender, or the address of the bucket.
     #[schema(example = "pk_live_51Hq")]
     pub summary: Option<String>,
     /// Why it is failing.
@@ -42,7 +42,7 @@ patch! {
     #[derive(Default, Serialize, Deserialize, ToSchema)]
     #[schema(example = json!({ "secret_key": "sk_live_51Hq", "client_key": "pk_live_51Hq" }))]
     pub struct ConnectionChange {
-        /// For a provider: its secret key.
+        /// For a provider: its secret key. For `backup`: the secret of the access key.
         #[schema(example = "sk_live_51Hq")]
         pub secret_key: Password,
         /// For a provider: its public key for the browser.
@@ -55,9 +55,9 @@ patch! {
         #[schema(example = "https://api.stripe.com")]
         pub api_url: String,
         /// For `external`: `woocommerce` or `bridge`.
-#[schema(example = "woocommerce")]
-pub kind: String,
-/// For a provider: accept keys that do not find the newest payment.
+        #[schema(example = "woocommerce")]
+        pub kind: String,
+        /// For a provider: accept keys that do not find the newest payment.
         pub new_account: bool,
         /// For `smtp`: the relay. Another one clears all other settings but `from`.
         #[schema(example = "smtp.example.com")]
@@ -89,6 +89,15 @@ pub kind: String,
         /// For `smtp`: their further headers, each as `Name: value`.
         #[schema(max_items = 10, example = json!(["X-PM-Message-Stream: broadcast"]))]
         pub bulk_headers: Vec<String>,
+        /// For `backup`: an S3-compatible bucket, as `https://HOST/BUCKET` or `https://HOST/BUCKET/FOLDER`.
+        #[schema(example = "https://s3.eu-west-1.amazonaws.com/my-bucket/shop")]
+        pub bucket_url: String,
+        /// For `backup`: the region of the bucket; `us-east-1` by default.
+        #[schema(example = "eu-west-1")]
+        pub region: String,
+        /// For `backup`: the ID of the access key.
+        #[schema(example = "AKIAIOSFODNN7EXAMPLE")]
+        pub key_id: String,
     }
 }
 

@@ -182,6 +182,7 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "backup.dir" => Text(backups.dir);
     "backup.every" => Span(backups.every, Duration::from_secs(1));
     "backup.keep" => Count(backups.keep, 1);
+    "backup.retention" => Span(backups.retention, Duration::ZERO);
     "backup.s3.url" => Trimmed(backups.s3.url);
     "backup.s3.region" => Trimmed(backups.s3.region);
     "backup.s3.key_id" => Trimmed(backups.s3.key_id);

@@ -13,6 +13,7 @@
 pub use crate::access_code::command::{AccessCodesAdd, AccessCodesRevoke};
 pub use crate::acme::command::{AcmeReport, CertificateRenew};
 pub use crate::address::command::{AddressAdd, AddressRemove, AddressUpdate, CountriesFill};
+pub use crate::alarm::command::AlarmReport;
 pub use crate::api_key::command::{ApiKeyCreate, ApiKeyRevoke};
 pub use crate::audit::command::OrdersReveal;
 pub use crate::audit::command::{
@@ -61,7 +62,9 @@ pub use crate::product::command::{
     ProductChanges, ProductCreate, ProductSetStatus, ProductUpdate, VariantCreate,
 };
 pub use crate::reconciliation::command::{ReconciliationReport, ReconciliationRequest};
-pub use crate::restore::command::{CredentialsDrop, EffectsHold, EffectsRelease, RestoreSource};
+pub use crate::restore::command::{
+    CredentialsDrop, EffectsHold, EffectsRelease, RestoreDeclare, RestoreSource,
+};
 use crate::rule::{Rule, Touch};
 pub use crate::sale::command::{
     Allotment, SaleAllot, SaleCallOff, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate,
@@ -363,13 +366,15 @@ macro_rules! list_commands {
     234 AcmeReport,
     235 CertificateRenew,
     236 CredentialsDrop,
-            237 TransferRecord,
-            238 SaleRefundRetry,
-            239 OrderWithdraw,
-            240 WithdrawalDecide,
-            241 OrdersAcknowledge,
-            242 MessageStop,
-            243 LinkReport,
+    237 TransferRecord,
+    238 SaleRefundRetry,
+    239 OrderWithdraw,
+    240 WithdrawalDecide,
+    241 OrdersAcknowledge,
+    242 MessageStop,
+    243 LinkReport,
+    250 AlarmReport,
+    251 RestoreDeclare,
     $($more)*
     } };
 }

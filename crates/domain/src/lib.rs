@@ -60,6 +60,7 @@
 //! | ticket; receipt | place in the log; outcome stored under an idempotency key |
 //! | event | a published fact, numbered (revision, offset) |
 //! | webhook, delivery | an endpoint of the shop's own server that receives events; one attempt to send one |
+//! | alarm; all-clear | a condition that needs an operator; the mail which says that it has ended |
 //! | sweep, Tick, `due_at` | handling due rows; the command that only sweeps; when a row is due |
 //! | catch-up | running the due timers of the rows that a command touches, before deciding it |
 
@@ -81,6 +82,7 @@ pub mod kernel;
 pub mod access_code;
 pub mod acme;
 pub mod address;
+pub mod alarm;
 pub mod api_key;
 pub mod audit;
 pub mod cluster;

@@ -11,6 +11,7 @@ use crate::access_code::row::AccessCode;
 use crate::access_code::row::KeptUse;
 use crate::acme::row::Acme;
 use crate::address::row::{Address, AddressesByCustomer, AddressesWithoutCountry};
+use crate::alarm::row::AlarmMails;
 use crate::api_key::row::{ApiKey, ApiKeysByEnd, ApiKeysByTicket};
 use crate::audit::row::{AuditEntry, AuditHead};
 use crate::cluster::row::FeatureLevel;
@@ -53,7 +54,7 @@ use crate::product::row::{
     Product, ProductsByName, ProductsBySku, ProductsByTicket, ProductsOffered,
 };
 use crate::reconciliation::row::{Reconciliation, ReconciliationsWanted};
-use crate::restore::row::Restored;
+use crate::restore::row::{RestorePurpose, Restored};
 use crate::revenue::row::Revenue;
 use crate::revenue::transaction::Transaction;
 use crate::sale::row::{Sale, SalesByClosed, SalesByProduct, SalesByTicket};
@@ -286,10 +287,7 @@ rows! {
     Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
     MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawReport, DrawPlace, EarlyStatus,
     RemovedAhead, EntryRemoval, Revenue, SmallImage, Incidents, Connection, Invitations, Acme,
-    IssuedCodes,
-    Labels,
-    Reminder,
-    Transaction, DrawActs,
+    IssuedCodes, Labels, Reminder, Transaction, DrawActs, AlarmMails, RestorePurpose,
     #[cfg(feature = "next")]
     OrderNote
 }

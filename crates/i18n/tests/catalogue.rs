@@ -10,7 +10,7 @@ use fluent_syntax::{parser, serializer};
 
 /// Ids that code computes from a status, a field or an error code, and this crate's own. Their crates
 /// test them.
-const COMPUTED: &[&str] = &["word-", "problem-", "detail-", "country-name-", "format-"];
+const COMPUTED: &[&str] = &["alarm-", "word-", "problem-", "detail-", "country-name-", "format-"];
 
 fn files(folder: &Path, extension: &str) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());

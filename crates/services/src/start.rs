@@ -8,7 +8,7 @@ use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
 
 use crate::acme::{AcmeWorker, Authority};
-use crate::alarm::log_alarms;
+use crate::alarm::{OutageMail, log_alarms, mail_alarms};
 use crate::audit_head::log_audit_head;
 use crate::backup::Backups;
 use crate::beacon::Beacon;
@@ -64,7 +64,7 @@ impl Services {
     }
 
     /// Starts all other workers. Call it on the runtime of the API, whose lag one of them measures.
-    /// Returns the connections, which providers and mailer use from now on.
+    /// Returns the connections, which providers, mailer and backups use from now on.
     pub fn start(
         self,
         workers: &mut Workers,
@@ -74,8 +74,13 @@ impl Services {
     ) -> Arc<Connections> {
         let Self { backups, issuers, mailer, payments, sale_feed, shedder, webhooks, .. } = self;
 
-        let connections =
-            Connections::new(node.clone(), keys, Arc::clone(&payments), Arc::clone(&mailer));
+        let connections = Connections::new(
+            node.clone(),
+            keys,
+            Arc::clone(&payments),
+            Arc::clone(&mailer),
+            Arc::clone(&backups),
+        );
         let connections = Arc::new(connections);
         let followed = Arc::clone(&connections);
         workers.spawn("connections", async move { followed.run().await });
@@ -85,6 +90,10 @@ impl Services {
                 AcmeWorker::new(node.clone(), keys, authority, self.certificates).run(),
             );
         }
+        workers.spawn("alarm mail", mail_alarms(node.clone(), Arc::clone(&mailer)));
+        let keyring = KeyLoader::new(node.clone(), keys);
+        let outage = OutageMail::new(node.clone(), keyring, Arc::clone(&mailer), data_dir);
+        workers.spawn("outage mail", outage.run());
         let mail = MailWorker::new(node.clone(), keys, mailer);
         workers.spawn("mail", async move { mail.run().await });
         let reconciler = Reconciler::new(node.clone(), Arc::clone(&payments));
@@ -107,11 +116,9 @@ impl Services {
         workers.spawn("sale feed", async move { sale_feed.run(&watched).await });
         let measured = node.clone();
         workers.spawn("load shedding", async move { shedder.run(&measured).await });
+        let saved = node.clone();
+        workers.spawn("backups", async move { backups.run(&saved).await });
 
-        if backups.is_scheduled() {
-            let node = node.clone();
-            workers.spawn("backups", async move { backups.run(&node).await });
-        }
         if !issuers.is_empty() {
             let data_dir = data_dir.to_owned();
             workers.spawn("issuer keys", async move { issuers.run(&data_dir).await });

@@ -67,7 +67,8 @@ async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     if matches!(page, Err(PageError::Busy)) {
         v.host.hold_back().await;
     }
-    respond(pages, &v, accept, page.unwrap_or_else(|error| error.page(&v)))
+    let page = page.unwrap_or_else(|error| error.page(&v));
+    respond(pages, &v, accept, for_console(&v, page).await)
 }
 
 /// Forms are queued, and never shed.
@@ -91,8 +92,13 @@ async fn write(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
             pages.refusals.put(key, page.clone());
             response::html(&v, accept, StatusCode::CONFLICT, page, false)
         }
-        (page, _) => respond(pages, &v, accept, page),
+        (page, _) => respond(pages, &v, accept, for_console(&v, page).await),
     }
+}
+
+/// Adds what every page of the console has, and leaves other pages as they are.
+async fn for_console(v: &Visit, page: Page) -> Page {
+    if v.home() == "/console" { Box::pin(console::with_alarms(v, page)).await } else { page }
 }
 
 /// Handles a form. After a login, carries out the click that was waiting for it.

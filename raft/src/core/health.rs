@@ -1,7 +1,7 @@
 //! The health of this node, for its [`crate::NodeReport`].
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
@@ -19,6 +19,9 @@ pub(crate) struct Health {
     sync_time: Mutex<Duration>,
     differs_at: Mutex<Option<u64>>,
     refusal_logged_at: Mutex<Option<Instant>>,
+    conditions: Mutex<BTreeMap<String, String>>,
+    /// The nonce of this node's latest probe of its own address: see [`crate::membership::clone_check`].
+    probe_nonce: AtomicU64,
     pub(crate) settings: Mutex<BTreeMap<String, String>>,
     pub(crate) notes: Mutex<ApplicationStatus>,
 }
@@ -47,6 +50,29 @@ impl Health {
             (true, false) => tracing::info!("writes go on: a state hash has a majority again"),
             _ => {}
         }
+    }
+
+    /// See [`crate::Member::conditions`].
+    pub(crate) fn conditions(&self) -> BTreeMap<String, String> {
+        self.conditions.lock().clone()
+    }
+
+    /// Describes a condition, or ends it with `None`.
+    pub(crate) fn set_condition(&self, name: &str, description: Option<String>) {
+        let mut all = self.conditions.lock();
+        match description {
+            Some(description) => all.insert(name.to_owned(), description),
+            None => all.remove(name),
+        };
+    }
+
+    pub(crate) fn set_probe_nonce(&self, nonce: u64) {
+        self.probe_nonce.store(nonce, Ordering::Relaxed);
+    }
+
+    /// Whether a caller with this nonce is this process. Other first contacts send 0.
+    pub(crate) fn is_own_probe(&self, nonce: u64) -> bool {
+        nonce != 0 && nonce == self.probe_nonce.load(Ordering::Relaxed)
     }
 
     /// Whether to log a refused peer now.

@@ -43,6 +43,8 @@ pub(crate) struct Leadership {
     transferred_term: Mutex<Option<u64>>,
     /// See [`crate::election::give_way`].
     has_given_way: AtomicBool,
+    /// Whether this node must not act as the leader: see [`crate::membership::clone_check`].
+    is_suspended: AtomicBool,
     /// Whether this node has sound links to a majority.
     is_connected: AtomicBool,
     /// Notified when a connection ends that has carried appends or heartbeats.
@@ -64,6 +66,7 @@ impl Leadership {
             history: Mutex::default(),
             transferred_term: Mutex::new(None),
             has_given_way: AtomicBool::new(false),
+            is_suspended: AtomicBool::new(false),
             is_connected: AtomicBool::new(true),
             disconnected: Notify::new(),
         }
@@ -129,6 +132,14 @@ impl Leadership {
         }
     }
 
+    pub(crate) fn is_suspended(&self) -> bool {
+        self.is_suspended.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_suspended(&self, is_suspended: bool) {
+        self.is_suspended.store(is_suspended, Ordering::Relaxed);
+    }
+
     pub(crate) fn has_given_way(&self) -> bool {
         self.has_given_way.load(Ordering::Relaxed)
     }
@@ -170,16 +181,16 @@ impl Leadership {
         let metrics = self.metrics.borrow_watched();
         let leader = metrics.current_leader?;
         let heard = if leader == self.id {
-            self.was_acked(&metrics, span)
+            !self.is_suspended() && self.was_acked(&metrics, span)
         } else {
             self.heard_leader.lock().is_some_and(|at| at.elapsed() < span)
         };
         heard.then_some(leader)
     }
 
-    /// Whether openraft considers this node the leader, with or without a majority.
+    /// Whether this node is the elected leader and is not suspended, with or without a majority.
     pub(crate) fn is_leader(&self) -> bool {
-        self.metrics.borrow_watched().current_leader == Some(self.id)
+        !self.is_suspended() && self.metrics.borrow_watched().current_leader == Some(self.id)
     }
 
     /// Whether this leader heard from a majority lately; a lone voter always has.

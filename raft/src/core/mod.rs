@@ -109,7 +109,7 @@ impl Core {
 
     /// Whether this node stands for election.
     pub(crate) fn may_lead(&self) -> bool {
-        self.clock.is_fit() && !self.leadership.has_given_way()
+        self.clock.is_fit() && !self.leadership.has_given_way() && !self.leadership.is_suspended()
     }
 
     /// Tells openraft what [`Self::may_lead`] says now.

@@ -60,6 +60,16 @@ pub struct ArchiveOptions {
     pub backlog_bytes: u64,
 }
 
+/// Bytes that are stored with each backup. They may hold secrets, so `Debug` does not print them.
+#[derive(Clone)]
+pub struct BackupAttachment(pub Arc<[u8]>);
+
+impl std::fmt::Debug for BackupAttachment {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("BackupAttachment")
+    }
+}
+
 impl Default for ArchiveOptions {
     fn default() -> Self {
         let (every, keep) = (Duration::from_mins(1), Duration::from_hours(14 * 24));
@@ -138,6 +148,8 @@ pub struct Options {
     pub retain_entries: u64,
     /// Where entries go before they are purged.
     pub archive: ArchiveOptions,
+    /// What the embedding program wants to find in the head of each encrypted backup.
+    pub backup_attachment: Option<BackupAttachment>,
     /// Check every page of the state and rebuild the live indexes before the node works.
     pub verify: bool,
     /// Free bytes below which a disk counts as almost full.
@@ -179,6 +191,7 @@ impl Options {
             heartbeat: Duration::from_millis(100),
             election_min: Duration::from_millis(400),
             election_max: Duration::from_millis(800),
+            backup_attachment: None,
             connect_timeout: Duration::from_secs(1),
             rpc_timeout: Duration::from_secs(1),
             forward_timeout: Duration::from_secs(3),

@@ -10,6 +10,7 @@ use openraft::async_runtime::WatchReceiver;
 use crate::core::Core;
 use crate::core::clock;
 use crate::interface::fatal::exit;
+use crate::interface::status::CLOCK_UNDECIDED;
 use crate::membership::admin;
 use crate::network::protocol::{PeerError, Request, Response};
 
@@ -19,15 +20,43 @@ const CLOCK_PERIOD: Duration = Duration::from_secs(1);
 /// The period until the first verdict, before which no node stands for election.
 const CLOCK_PERIOD_FIRST: Duration = Duration::from_millis(50);
 
+/// How long slow responses may prevent the first verdict before the node reports it.
+const SLOW_MAX: Duration = Duration::from_secs(5);
+
+/// The result of asking the other voters for their time.
+struct Readings {
+    /// The offset of each clock from this one in ms, corrected for network delay.
+    offsets: Vec<i64>,
+    /// How many voters responded too late for a reading.
+    slow: usize,
+    /// How many voters there are, this node included.
+    voters: usize,
+}
+
 /// Compares this clock with those of the other voters. A node whose clock is off does not stand
 /// for election, and gives up leadership if it has it.
 pub(crate) async fn run(core: Arc<Core>) {
     let max_ms = i64::try_from(core.options.clock_max.as_millis()).unwrap_or(i64::MAX);
     let mut last: Option<bool> = None;
+    let mut slow_since: Option<Instant> = None;
     loop {
-        let (offsets, voters) = offsets(&core).await;
+        let Readings { offsets, slow, voters } = read_clocks(&core).await;
         // Before the first log entry there are no voters to compare with.
         let verdict = if voters == 0 { None } else { clock::verdict(&offsets, voters, max_ms) };
+        let is_majority = |others: usize| voters > 0 && (others + 1) * 2 > voters;
+        let is_too_slow = verdict.is_none() && last.is_none() && is_majority(offsets.len() + slow);
+        slow_since = slow_since.or_else(|| Some(Instant::now())).filter(|_| is_too_slow);
+        let undecided = if verdict.is_none() && is_majority(offsets.len()) {
+            let ahead_ms = offsets.iter().max_by_key(|it| it.abs()).map_or(0, |it| -it);
+            Some(format!(
+                "its clock is {ahead_ms:+} ms off that of another voter, and no majority shows which is right"
+            ))
+        } else {
+            slow_since.filter(|since| since.elapsed() > SLOW_MAX).map(|_| {
+                format!("it cannot compare clocks, because the other voters take over {max_ms} ms to answer")
+            })
+        };
+        core.health.set_condition(CLOCK_UNDECIDED, undecided);
         if let Some(fit) = verdict {
             // Only with a verdict: without one the median means nothing.
             let mut sorted = offsets.clone();
@@ -74,13 +103,12 @@ fn note_log_time(core: &Core, max_ms: i64) {
     }
 }
 
-/// The offsets of the other voters' clocks from this one in ms, corrected for network delay. Also
-/// takes note of how full their disks are.
-async fn offsets(core: &Arc<Core>) -> (Vec<i64>, usize) {
+/// Asks the other voters for their time. Also takes note of how full their disks are.
+async fn read_clocks(core: &Arc<Core>) -> Readings {
     let membership = core.leadership.metrics().borrow_watched().membership_config.clone();
     let voters: Vec<u64> = membership.voter_ids().collect();
     let others = voters.iter().filter(|id| **id != core.id());
-    let full = &AtomicUsize::new(0);
+    let (full, slow) = (&AtomicUsize::new(0), &AtomicUsize::new(0));
     let asked = join_all(others.filter_map(|id| Some((id, membership.get_node(id)?))).map(
         |(id, node)| async move {
             let control = core.pool.control(*id, node);
@@ -92,7 +120,9 @@ async fn offsets(core: &Arc<Core>) -> (Vec<i64>, usize) {
                     // The error is half the round trip, so a slow answer is ignored.
                     let trip = sent.elapsed();
                     let way = i64::try_from(trip.as_millis() / 2).unwrap_or(0);
-                    (trip < core.options.clock_max).then(|| now + way - core.clock.wall())
+                    let is_timely = trip < core.options.clock_max;
+                    slow.fetch_add(usize::from(!is_timely), Ordering::Relaxed);
+                    is_timely.then(|| now + way - core.clock.wall())
                 }
                 Ok(Response::Failed(PeerError::Removed)) => {
                     let reason = format!("{} says this node was removed", node.name);
@@ -105,5 +135,6 @@ async fn offsets(core: &Arc<Core>) -> (Vec<i64>, usize) {
     ))
     .await;
     core.disk_space.record_peers(full.load(Ordering::Relaxed), voters.len());
-    (asked.into_iter().flatten().collect(), voters.len())
+    let offsets = asked.into_iter().flatten().collect();
+    Readings { offsets, slow: slow.load(Ordering::Relaxed), voters: voters.len() }
 }

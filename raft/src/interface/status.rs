@@ -41,7 +41,15 @@ pub struct Member {
     pub vitals: Option<Vitals>,
     /// Why this node and the member last refused each other, if they have not talked since.
     pub refusal: Option<String>,
+    /// What it has found wrong with itself, as descriptions by name. Unlike the report, this can gain
+    /// entries without a new peer protocol. Empty if it did not answer, or its release sends none.
+    pub conditions: BTreeMap<String, String>,
 }
+
+/// The condition of a node that cannot tell whether its clock is right, and so cannot be elected.
+pub const CLOCK_UNDECIDED: &str = "clock_undecided";
+/// The condition of a node that has found the same member in another process, and serves nobody.
+pub const CLONED: &str = "cloned";
 
 /// More entries than a healthy member is behind at full load.
 const LAG_MAX: u64 = 10_000;

@@ -30,6 +30,7 @@ use crate::network::incompatible::Incompatibility;
 use crate::network::listener::Listener;
 use crate::network::protocol::{BootstrapReply, BootstrapRequest, Channel, Hello, Welcome};
 use crate::network::stream;
+use crate::network::tls::PeerKeys;
 use crate::network::{accept_hello, send_hello};
 use crate::read_index;
 use crate::store::state_machine::Raft;
@@ -138,7 +139,7 @@ async fn form_cluster(options: &Options) -> Result<DataDir, StartError> {
         (1..).zip(&options.peers).filter(|(_, p)| p.name != options.name).collect();
     let mut round: u32 = 0;
     let uuid = loop {
-        let (mut missing, mut known) = (Vec::new(), None);
+        let (mut missing, mut known, mut incompatible) = (Vec::new(), None, Vec::new());
         for (_, peer) in &others {
             match contact(options, peer, &BootstrapRequest::Probe).await {
                 Ok(BootstrapReply::Vacant { bootstrap: true, .. }) => {}
@@ -157,15 +158,14 @@ async fn form_cluster(options: &Options) -> Result<DataDir, StartError> {
                     missing.push(format!("{} (started without --bootstrap)", peer.name));
                 }
                 reply => {
-                    if let Some(incompatibility) =
-                        reply.as_ref().err().and_then(Incompatibility::of)
-                    {
-                        return Err(incompatibility.start_error(&peer.name));
-                    }
-                    missing.push(format!("{} at {}", peer.name, peer.peer));
+                    let why = reply.as_ref().err().and_then(Incompatibility::of);
+                    incompatible.extend(why.map(|why| why.start_error(&peer.name)));
+                    let why = why.map(|why| format!(" ({why})")).unwrap_or_default();
+                    missing.push(format!("{} at {}{why}", peer.name, peer.peer));
                 }
             }
         }
+        refuse_if_outnumbered(options, incompatible)?;
         if missing.is_empty() {
             break known.unwrap_or_else(|| uuid::Uuid::new_v4().to_string());
         }
@@ -202,6 +202,16 @@ async fn form_cluster(options: &Options) -> Result<DataDir, StartError> {
     create(options, &identity(&uuid, 0, 1, &options.name))
 }
 
+/// Fails if at least half of the configured nodes are incompatible with this one. With fewer, the wrong
+/// key or release is probably theirs, and this node waits until they are corrected.
+fn refuse_if_outnumbered(
+    options: &Options,
+    incompatible: Vec<StartError>,
+) -> Result<(), StartError> {
+    let is_outnumbered = incompatible.len() * 2 >= options.peers.len();
+    incompatible.into_iter().next().filter(|_| is_outnumbered).map_or(Ok(()), Err)
+}
+
 /// One request to a node whose identity is not known yet.
 pub(crate) async fn contact(
     options: &Options,
@@ -218,12 +228,22 @@ pub(crate) async fn contact_certified(
     request: &BootstrapRequest,
 ) -> io::Result<(BootstrapReply, Option<u64>)> {
     let address = options.dial.get(&peer.name).unwrap_or(&peer.peer);
-    let limit = options.connect_timeout;
-    let (mut reader, mut writer) = stream::connect(address, &options.peer_keys, limit).await?;
+    call(address, (&options.peer_keys, 0), options.connect_timeout, request).await
+}
+
+/// Sends one request to a peer address. A first contact has no member id, so `nonce` takes its place in
+/// the greeting: see [`super::clone_check`].
+pub(super) async fn call(
+    address: &str,
+    (keys, nonce): (&PeerKeys, u64),
+    limit: Duration,
+    request: &BootstrapRequest,
+) -> io::Result<(BootstrapReply, Option<u64>)> {
+    let (mut reader, mut writer) = stream::connect(address, keys, limit).await?;
     let hello = Hello {
         cluster_uuid: String::new(),
         incarnation: 0,
-        from: 0,
+        from: nonce,
         to: 0,
         channel: Channel::Bootstrap,
     };
@@ -353,11 +373,11 @@ async fn request_join(options: &Options) -> StartError {
 /// A node that lost its disk must not wait for a first start that has already happened.
 async fn refuse_if_running(options: &Options) -> Result<DataDir, StartError> {
     loop {
+        let mut incompatible = Vec::new();
         for peer in options.peers.iter().filter(|p| p.name != options.name) {
             let reply = contact(options, peer, &BootstrapRequest::Probe).await;
-            if let Some(incompatibility) = reply.as_ref().err().and_then(Incompatibility::of) {
-                return Err(incompatibility.start_error(&peer.name));
-            }
+            let why = reply.as_ref().err().and_then(Incompatibility::of);
+            incompatible.extend(why.map(|why| why.start_error(&peer.name)));
             if let Ok(BootstrapReply::Taken { name, cluster_uuid, initialized: true, .. }) = reply {
                 if let Some(id) = seeded::former_id(&initial_members(options), &options.name) {
                     return create(options, &identity(&cluster_uuid, 0, id, &options.name));
@@ -369,6 +389,7 @@ async fn refuse_if_running(options: &Options) -> Result<DataDir, StartError> {
                 )));
             }
         }
+        refuse_if_outnumbered(options, incompatible)?;
         tokio::time::sleep(ROUND_PAUSE * 4).await;
     }
 }

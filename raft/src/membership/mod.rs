@@ -3,4 +3,5 @@
 pub(crate) mod admin;
 pub(crate) mod autopilot;
 pub(crate) mod bootstrap;
+pub(crate) mod clone_check;
 pub(crate) mod feature_level;

@@ -94,6 +94,20 @@ pub(crate) async fn of_member(core: &Core, id: u64) -> Option<NodeReport> {
     }
 }
 
+/// The conditions of a member: this node's own, or those of another if it `is_asked`.
+async fn conditions(core: &Core, id: u64, is_asked: bool) -> BTreeMap<String, String> {
+    if id == core.id() {
+        return core.health.conditions();
+    }
+    if is_asked
+        && let Some(Response::Conditions(conditions)) =
+            core.call(id, Request::Conditions, status_timeout(core)).await
+    {
+        return conditions;
+    }
+    BTreeMap::new()
+}
+
 fn status_timeout(core: &Core) -> Duration {
     STATUS_MAX + core.links.longest_round_trip()
 }
@@ -162,13 +176,14 @@ pub(crate) async fn poll_members(core: &Core, is_local: bool) -> ClusterStatus {
         if is_local && *id != core.id() { None } else { of_member(core, *id).await }
     }));
     let vitals = join_all(seen.nodes().map(|(id, node)| vitals(core, *id, node, !is_local)));
-    let (reports, vitals) = tokio::join!(reports, vitals);
+    let conditions = join_all(seen.nodes().map(|(id, _)| conditions(core, *id, !is_local)));
+    let (reports, vitals, conditions) = tokio::join!(reports, vitals, conditions);
     let head = reports.iter().flatten().map(|report| report.last).max().unwrap_or(0);
     let voters: BTreeSet<u64> = seen.voter_ids().collect();
     let members: Vec<Member> = seen
         .nodes()
-        .zip(reports.iter().zip(vitals))
-        .map(|((id, node), (report, vitals))| Member {
+        .zip(reports.iter().zip(vitals).zip(conditions))
+        .map(|((id, node), ((report, vitals), conditions))| Member {
             id: *id,
             name: node.name.clone(),
             api: node.api.clone(),
@@ -179,6 +194,7 @@ pub(crate) async fn poll_members(core: &Core, is_local: bool) -> ClusterStatus {
             report: report.clone(),
             vitals,
             refusal: core.pool.incompatible_peers().why(*id),
+            conditions,
         })
         .collect();
     let ready =

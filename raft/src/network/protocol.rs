@@ -21,8 +21,8 @@ use crate::interface::vitals::Vitals;
 /// The newest peer protocol that this release speaks. Two nodes need one in common.
 ///
 /// Protocol 2 adds [`Request::Heartbeat`], [`Request::Ping`], [`Request::Settings`] and
-/// [`AppendReply::ConflictWithHint`].
-pub(crate) const PROTOCOL: u16 = 2;
+/// [`AppendReply::ConflictWithHint`]. Protocol 3 adds [`Request::Conditions`].
+pub(crate) const PROTOCOL: u16 = 3;
 
 /// The oldest one that it still speaks.
 pub(crate) const PROTOCOL_OLDEST: u16 = 1;
@@ -206,6 +206,8 @@ pub(crate) enum Request {
     },
     /// See [`crate::Node::describe_settings`].
     Settings,
+    /// See [`crate::Member::conditions`].
+    Conditions,
     /// A command, as encoded by the node that took the request. Sent as raw bytes: see
     /// [`crate::network::frame`].
     #[serde(skip)]
@@ -215,7 +217,11 @@ pub(crate) enum Request {
 impl Request {
     /// The first protocol that has it.
     pub(crate) const fn protocol(&self) -> u16 {
-        if matches!(self, Self::Heartbeat(_) | Self::Ping { .. } | Self::Settings) { 2 } else { 1 }
+        match self {
+            Self::Conditions => 3,
+            Self::Heartbeat(_) | Self::Ping { .. } | Self::Settings => 2,
+            _ => 1,
+        }
     }
 }
 
@@ -260,6 +266,7 @@ pub(crate) enum Response {
     Heartbeat(AppendReply),
     Pong(Vitals),
     Settings(BTreeMap<String, String>),
+    Conditions(BTreeMap<String, String>),
     /// What became of a command. Encoded field by field: see [`crate::network::frame`].
     #[serde(skip)]
     Decided(Decided),

@@ -57,7 +57,7 @@ use crate::interface::fatal::{FatalErrorSlot, exit};
 use crate::interface::plan::MembershipChange;
 use crate::interface::result::{Failure, FailureReason, Reply, StartError, not_executed};
 use crate::interface::status::{ApplicationStatus, ClusterStatus, NodeHash};
-use crate::membership::{admin, autopilot, bootstrap, feature_level};
+use crate::membership::{admin, autopilot, bootstrap, clone_check, feature_level};
 use crate::monitor::{hash_check, pings, progress, report, standing};
 use crate::network::Dialer;
 use crate::network::addresses::Addresses;
@@ -198,6 +198,7 @@ impl Node {
             options,
             application,
         });
+        core.leadership.set_suspended(listener.is_some() && bootstrap::is_initialized(&core.log));
         let mut tasks = vec![
             tokio::spawn(batcher::run(
                 core.raft.clone(),
@@ -232,6 +233,7 @@ impl Node {
         }
         if let Some(listener) = listener {
             tasks.push(tokio::spawn(server::run(Arc::clone(&core), listener)));
+            tasks.push(tokio::spawn(clone_check::run(Arc::clone(&core))));
         }
         let node = Self { core, tasks: Arc::new(Mutex::new(tasks)) };
         // A simulation has many nodes in one process, and asks them itself.
@@ -501,6 +503,17 @@ impl Node {
     /// Changes what this node reports on behalf of the embedding program.
     pub fn update_status(&self, change: impl FnOnce(&mut ApplicationStatus)) {
         change(&mut self.core.health.notes.lock());
+    }
+
+    /// Describes something that is wrong with this node, or ends it with `None`. Every member can then
+    /// see it in [`crate::Member::conditions`].
+    pub fn set_condition(&self, name: &str, description: Option<String>) {
+        self.core.health.set_condition(name, description);
+    }
+
+    /// Whether this node is, or may still turn out to be, the copy of a member that runs elsewhere.
+    pub fn may_be_clone(&self) -> bool {
+        self.core.leadership.is_suspended()
     }
 
     /// Hands leadership to `to` (default: the most advanced voter) and waits for it.

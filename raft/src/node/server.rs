@@ -74,6 +74,10 @@ async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
     let hello = accept_hello(&mut reader, &mut writer, HELLO_MAX).await?;
     let certified = reader.certified;
     if hello.channel == Channel::Bootstrap {
+        if core.health.is_own_probe(hello.from) {
+            let refusal = Welcome::No("the caller is this process".to_owned());
+            return writer.write_within(&Handshake::own(refusal), WRITE_MAX).await;
+        }
         writer.write_within(&Handshake::own(Welcome::Yes), WRITE_MAX).await?;
         let contact: BootstrapRequest = reader.expect(HELLO_MAX).await?;
         let reply = bootstrap_reply(&core, &contact, certified).await;
@@ -391,6 +395,7 @@ async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Respon
             is_disk_low: core.disk_space.is_low(),
         },
         Request::Settings => Response::Settings(core.health.settings.lock().clone()),
+        Request::Conditions => Response::Conditions(core.health.conditions()),
         Request::Status => Response::Status(Box::new(report::local(core))),
         Request::ReloadCertificates => Response::Status(Box::new(report::reloaded(core).await)),
         Request::Drain(is_drained) => {

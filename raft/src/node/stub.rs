@@ -181,6 +181,7 @@ fn respond(name: &str, request: Request) -> Response {
         | Request::Drain(_)
         | Request::ReloadCertificates
         | Request::Settings
+        | Request::Conditions
         | Request::StoreFile(..)
         | Request::FetchFile(_)
         | Request::CheckFiles(_) => Response::Failed(protocol::PeerError::NotLeader),

@@ -45,5 +45,6 @@ fn writer(core: &Core) -> Result<Option<BackupWriter>, Error> {
     let files = (core.order_archive.files.clone(), listed.iter().map(|file| file.id).collect());
     let next_node_id = meta_of(&state.applied())?.node_id_max + 1;
     let keys = (keys.into_iter().collect(), encryption);
-    BackupWriter::new(rows, files, &core.identity, next_node_id, keys).map(Some)
+    let attachment = core.options.backup_attachment.as_ref().map(|it| &*it.0);
+    BackupWriter::new(rows, files, &core.identity, next_node_id, keys, attachment).map(Some)
 }

@@ -12,9 +12,10 @@ use firstcome_storage::{DataDir, Error, Identity};
 
 use crate::core::options::Peer;
 use crate::format::entry::Entry;
-use crate::format::types::Payload;
+use crate::format::types::{Address, Payload};
 use crate::recovery::look_ahead::{self, LaterActions};
 use crate::recovery::offline::{self, OfflineNode};
+use crate::store::state_machine::meta_of;
 
 /// How far the archive is replayed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -92,6 +93,17 @@ impl Restore {
     /// The point that the rows are from.
     pub fn reached(&self) -> Applied {
         self.0.state.applied()
+    }
+
+    /// The members that the cluster had at that point.
+    pub fn former_members(&self) -> Result<Vec<Peer>, Error> {
+        let membership = meta_of(&self.reached())?.stored_membership();
+        let peer = |(_, it): (_, &Address)| Peer {
+            name: it.name.clone(),
+            api: it.api.clone(),
+            peer: it.peer.clone(),
+        };
+        Ok(membership.nodes().map(peer).collect())
     }
 
     /// Reads the rows.

@@ -35,7 +35,8 @@ pub(crate) fn updating() -> bool {
 
 /// What a recorded text file holds, or held before it was rewritten just now. Levels 1 to 4 are released.
 pub(crate) fn recorded(name: &str, now: &str) -> String {
-    if updating() && !["v1/", "v2/", "v3/", "v4/"].iter().any(|released| name.starts_with(released)) {
+    if updating() && !["v1/", "v2/", "v3/", "v4/"].iter().any(|released| name.starts_with(released))
+    {
         std::fs::create_dir_all(golden(name).parent().unwrap()).unwrap();
         std::fs::write(golden(name), now).unwrap();
     }

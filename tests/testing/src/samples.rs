@@ -9,6 +9,7 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use firstcome_domain::acme::{Acme, AcmeAccount, AcmeCertificate};
+use firstcome_domain::alarm::{AlarmMails, AlarmText, MailedAlarm};
 use firstcome_domain::api_key::Network;
 use firstcome_domain::command::*;
 use firstcome_domain::connection::{Connection, Service};
@@ -43,6 +44,7 @@ use firstcome_domain::payment::link::{Counterpart, LinkCall, LinkState};
 use firstcome_domain::payment::reminder::Reminder;
 use firstcome_domain::product::{Options, ProductExtra, ProductImage};
 use firstcome_domain::reconciliation::{Difference, Finding, Report};
+use firstcome_domain::restore::RestorePurpose;
 use firstcome_domain::revenue::transaction::{Transaction, TransactionKind};
 use firstcome_domain::revenue::{Revenue, Sums};
 use firstcome_domain::sale::{Admission, AdmissionChanges, Disclosure};
@@ -1062,4 +1064,38 @@ pub fn issued_codes() -> IssuedCodes {
 pub fn draw_acts() -> DrawActs {
     let act = Act { at: Millis::new(237), kind: ActKind::UnitsTakenBack, count: 238 };
     DrawActs { sale: SALE, acts: vec![act], was_public: true }
+}
+
+/// An alarm about a node, as the leader reports it.
+pub fn alarm_text(name: &str, node: &str) -> AlarmText {
+    AlarmText {
+        name: name.into(),
+        node: Some(node.into()),
+        cause: "512 MiB are free".into(),
+        remedy: "Make room".into(),
+        page: "docs/runbook/disk-low.md".into(),
+    }
+}
+
+/// The rows that feature level 5 added.
+pub fn level_5_rows() -> (AlarmMails, RestorePurpose) {
+    let (text, mailed_at) = (alarm_text("disk_low", "n2"), Millis::new(251));
+    let mailed = MailedAlarm { number: 250, text, mailed_at, has_ended: true };
+    (AlarmMails { all: vec![mailed], last_number: 252 }, RestorePurpose::Unstated)
+}
+
+/// The commands, and the values of commands, that feature level 5 added.
+pub fn level_5_actions() -> Vec<Action> {
+    let (service, sealed) = (Service::Backup, host_rows().0.sealed);
+    let set =
+        ConnectionSet { service, if_version: 253, sealed, is_new_account: false, told: vec![] };
+    let purposes = [RestorePurpose::RealShop, RestorePurpose::Rehearsal, RestorePurpose::Unstated];
+    let mut all = vec![
+        Action::AlarmReport(AlarmReport::Raised(alarm_text("disk_low", "n2"))),
+        Action::AlarmReport(AlarmReport::Ended(254)),
+        Action::ConnectionSet(set),
+        Action::ConnectionRemove(ConnectionRemove { service, told: vec![] }),
+    ];
+    all.extend(purposes.map(|purpose| Action::RestoreDeclare(RestoreDeclare { purpose })));
+    all
 }

@@ -45,6 +45,7 @@ pub(super) fn items(call: &Call, cluster: &ClusterStatus, rows: &ReadView) -> Ve
         cluster,
         providers: &options.payments,
         mail: &options.mail_in_use(),
+        backups: &options.backups,
         now: call.now(),
     };
     checklist::items(rows, node)

@@ -17,15 +17,19 @@ use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-const NAME: &[Parameter] =
-    &[parameter("name", Form::Words(&["stripe", "toss", "smtp"]), "Which connection.")];
+const NAME: &[Parameter] = &[parameter(
+    "name",
+    Form::Words(&["stripe", "toss", "smtp", "external", "backup"]),
+    "Which connection.",
+)];
 /// A test may wait for the service, and a change also for the mail through the old relay.
 const TIME_MAX: Duration = Duration::from_secs(90);
 
 routes! {
     with { master_key: MasterKey::Accepted, ..READ }
 
-    /// Lists the payment providers and the mail relay as this node uses them, without their secrets.
+    /// Lists the payment providers, the mail relay and the bucket for backups as this node uses them,
+    /// without their secrets.
     list_connections => list;
 
     with { names: NAME, status: 200, time_max: TIME_MAX, budget: Admin, ..CHANGE }
@@ -55,7 +59,9 @@ fn connections(call: &Call) -> Result<&Connections, Problem> {
 
 fn service(call: &Call) -> Result<Service, Problem> {
     let found = Service::ALL.into_iter().find(|it| it.as_str() == call.path_id);
-    found.ok_or_else(|| Problem::new(Code::NotFound).detail("Use stripe, toss or smtp."))
+    found.ok_or_else(|| {
+        Problem::new(Code::NotFound).detail("Use stripe, toss, smtp, external or backup.")
+    })
 }
 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {
@@ -84,6 +90,10 @@ async fn test(call: Call) -> Result<ApiResponse, Problem> {
 async fn set(call: Call) -> Result<ApiResponse, Problem> {
     let (service, change): (_, ConnectionChange) = (service(&call)?, call.json()?);
     let all = current(&call).await?;
+    // Checked here too, so that a service is not tested for a change that the rules would refuse.
+    if call.app.node.level() < service.since() {
+        return Err(Problem::new(Code::FeatureUnavailable).member("level", service.since().0));
+    }
     let (command, left_behind) = Box::pin(all.prepare(service, &change)).await.map_err(refused)?;
     let reply = decide(&call, Action::ConnectionSet(command)).await?;
     let body = call.read_applied(|rows| all.status(rows, service, call.now()))?.value;

@@ -1,4 +1,6 @@
 //! Diagnostics of the cluster. All of them work without a leader.
+//!
+//! Alarms and the diagnosis accept the master key, so that root can read them on a host without a login.
 
 use firstcome_api_types::diagnosis::{DiagnosisBody, DumpBody};
 use firstcome_api_types::op;
@@ -17,7 +19,7 @@ use crate::route::table::routes;
 use crate::telemetry::recent_log;
 
 routes! {
-    with { reads: Reads::None, ..READ }
+    with { reads: Reads::None, master_key: MasterKey::Accepted, ..READ }
 
     /// Lists the alarms of the cluster and its members, the most urgent first, on one page unless
     /// `limit` is sent.

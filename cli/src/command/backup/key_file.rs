@@ -28,9 +28,13 @@ impl KeyArgs {
 }
 
 /// The master key, if one was found.
-pub(super) struct KeyFile(Option<Arc<Keys>>);
+pub(crate) struct KeyFile(Option<Arc<Keys>>);
 
 impl KeyFile {
+    pub(crate) fn of(keys: Keys) -> Self {
+        Self(Some(Arc::new(keys)))
+    }
+
     pub(super) fn keys(&self) -> Option<&Keys> {
         self.0.as_deref()
     }

@@ -1,8 +1,8 @@
 //! `firstcome backup ...`: saves everything to a file, checks the file, and goes on with it.
 
-mod key_file;
+pub(super) mod key_file;
 pub(super) mod restore;
-mod source;
+pub(super) mod source;
 mod verify;
 
 use std::path::PathBuf;
@@ -25,6 +25,7 @@ Examples:
   firstcome backup restore shop.backup --config cluster.toml --node n1
   firstcome backup restore shop.backup --archive archive --to-time 2026-12-01T09:30:00Z
 
+To bring a lost shop back on a new host, use `firstcome init --from`.
 A backup is of no use without the master key of its time: keep every version of it, elsewhere.")]
 pub(crate) struct Args {
     #[command(subcommand)]
@@ -61,7 +62,9 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
             verify::show(&head_of(&file)?, None, json);
             Ok(Exit::Done)
         }
-        Verb::Inspect { file, key } => Ok(verify::inspect(&Source::of_backup(&file, &key)?, json)),
+        Verb::Inspect { file, key } => {
+            Ok(verify::inspect(&Source::of_backup(&file, key.load()?)?, json))
+        }
         Verb::Verify(source) => verify::verify(&source.open()?, json),
         Verb::Restore(args) => restore::run(&args, json),
     }

@@ -3,16 +3,19 @@
 use std::path::Path;
 
 use firstcome_api_types::rfc3339;
-use firstcome_domain::View as _;
-use firstcome_domain::command::RestoreSource;
+use firstcome_domain::command::{FeatureLevelRaise, RestoreSource};
 use firstcome_domain::connection::{Connection, Service};
+use firstcome_domain::kernel::version::{Level, RELEASE};
+use firstcome_domain::restore::RestorePurpose;
+use firstcome_domain::{Action, Actor, Command, Feature, Role, View as _};
 use firstcome_raft::{Peer, Restore, next_node_id};
 use firstcome_services::after_restore::{AfterRestore, Revocations, Revoked};
 use firstcome_services::application::has_admin;
+use firstcome_storage::query::ReadView;
 use firstcome_storage::state::Applied;
 use firstcome_storage::{DataDir, Error};
 use firstcome_terminal::exit::{Exit, ExitError};
-use firstcome_terminal::output;
+use firstcome_terminal::{credentials, output};
 use serde_json::json;
 
 use super::key_file::{self, Fit};
@@ -44,23 +47,44 @@ pub(super) struct RestoreArgs {
     /// Do not apply later erasures, blocks, demotions and key retirements again: they are the mistake.
     #[arg(long, requires = "archive")]
     no_reapply: bool,
-    /// What becomes of the providers and the relay that the backup holds: keep them for the real shop,
-    /// drop them for a rehearsal. Required if it holds any.
-    #[arg(long, value_name = "WHAT", value_parser = ["keep", "drop"])]
-    connections: Option<String>,
+    /// What becomes of the connections that the backup holds. Required if it holds any.
+    #[arg(long, value_name = "WHAT", value_enum)]
+    connections: Option<Connections>,
     /// The new member's id, if members were added that neither backup nor archive knows.
     #[arg(long, value_name = "ID", value_parser = clap::value_parser!(u64).range(1..=u64::from(u32::MAX)))]
     node_id: Option<u64>,
 }
 
+/// What a restored shop may call.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
+pub(crate) enum Connections {
+    /// For the real shop.
+    Keep,
+    /// For a rehearsal: the copy has no providers, relay or bucket, calls no webhook, and orders no
+    /// certificate.
+    Drop,
+}
+
+/// The operator's choices for a restore.
+pub(crate) struct Choices {
+    pub(crate) connections: Option<Connections>,
+    pub(crate) no_reapply: bool,
+    /// Whether to finalize the upgrade to this release as part of the restore.
+    pub(crate) finalizes: bool,
+    /// Whether the command has the flag `--node-id`.
+    pub(crate) takes_node_id: bool,
+}
+
 /// What a restore did.
-struct Report {
-    reached: Applied,
+pub(crate) struct Report {
+    pub(crate) reached: Applied,
     node_id: u64,
     fit: Fit,
     reapplied: Revoked,
     rotated: Vec<&'static str>,
-    warnings: Vec<String>,
+    pub(crate) warnings: Vec<String>,
+    /// What is switched off because of `--connections`, and until when.
+    paused: Option<&'static str>,
 }
 
 pub(super) fn run(args: &RestoreArgs, json: bool) -> anyhow::Result<Exit> {
@@ -76,13 +100,20 @@ pub(super) fn run(args: &RestoreArgs, json: bool) -> anyhow::Result<Exit> {
         let message = format!("member ids are never used again: pass --node-id {unused} or higher");
         return Err(ExitError::new(Exit::Refused, message).into());
     }
-    let finish = |restore| args.finish(restore, &source, &own, node_id);
+    let choices = Choices {
+        connections: args.connections,
+        no_reapply: args.no_reapply,
+        finalizes: false,
+        takes_node_id: true,
+    };
+    let finish = |restore| choices.finish(restore, &source, &own, node_id);
     source.restore(&dir, (node_id, &own.name), finish)?.show(&dir, &own, json);
     Ok(Exit::Done)
 }
 
-impl RestoreArgs {
-    fn finish(
+impl Choices {
+    /// Applies what must follow a restore, and makes `own` the only member.
+    pub(crate) fn finish(
         &self,
         restore: Restore,
         source: &Source,
@@ -90,14 +121,19 @@ impl RestoreArgs {
         node_id: u64,
     ) -> anyhow::Result<Report> {
         let (reached, fit) = (restore.reached(), source.fit_of(&restore)?.require_no_misfit()?);
-        let mut warnings = left_out(source, &reached, node_id);
+        let mut warnings = left_out(source, &reached, self.takes_node_id.then_some(node_id));
         let mut revocations = self.revocations(&restore, source, &mut warnings)?;
         let reapplied = restore.read(|rows| revocations.missing_in(rows))?;
-        let mut after = AfterRestore::new(RestoreSource::Backup, self.keeps_connections(&restore)?);
+        let purpose = self.purpose(&restore)?;
+        let paused = restore.read(|rows| what_is_paused(purpose, rows))?;
+        let mut after = AfterRestore::new(RestoreSource::Backup, purpose);
         let member = (source.head.cluster_uuid.as_str(), node_id);
         let had_admin = restore.read(has_admin)?;
         let (mut left, mut lost_admin) = (Revoked::default(), false);
         restore.finish(own, |rows| {
+            if self.finalizes && rows.level() < Level::KNOWN {
+                return vec![raise_level(rows.level())];
+            }
             let mut commands = after.next(rows);
             if commands.is_empty() {
                 commands = revocations.next(rows, source.key_file.keys(), member);
@@ -116,18 +152,21 @@ impl RestoreArgs {
                 .push("no admin is left: once the node runs, use `firstcome admin create`".into());
         }
         let rotated = revocations.rotated().iter().map(|purpose| purpose.as_str()).collect();
-        Ok(Report { reached, node_id, fit, reapplied, rotated, warnings })
+        Ok(Report { reached, node_id, fit, reapplied, rotated, warnings, paused })
     }
 
     /// A rehearsal must not get live keys, and the real shop must not lose them in silence.
-    fn keeps_connections(&self, restore: &Restore) -> anyhow::Result<bool> {
+    fn purpose(&self, restore: &Restore) -> anyhow::Result<RestorePurpose> {
         let held = restore.read(|rows| {
             let held =
                 Service::ALL.into_iter().filter(|it| rows.get::<Connection>(it.number()).is_some());
             held.map(Service::as_str).collect::<Vec<_>>()
         })?;
-        if self.connections.is_some() || held.is_empty() {
-            return Ok(self.connections.as_deref() == Some("keep"));
+        match self.connections {
+            Some(Connections::Keep) => return Ok(RestorePurpose::RealShop),
+            Some(Connections::Drop) => return Ok(RestorePurpose::Rehearsal),
+            None if held.is_empty() => return Ok(RestorePurpose::Unstated),
+            None => {}
         }
         let message = format!(
             "the backup holds connections ({}): pass --connections keep to continue the real shop, or \
@@ -179,12 +218,39 @@ impl RestoreArgs {
     }
 }
 
+/// The command that raises the feature level by one. Its actor is not the cluster itself, because that
+/// would give the shop the defaults of a new one.
+fn raise_level(from: Level) -> Command {
+    let raise = FeatureLevelRaise { to: from.0 + 1, release: RELEASE.to_owned() };
+    let actor = Actor::User { id: credentials::fresh_user(), role: Role::Admin };
+    Command { actor, receipt: None, newcomer: None, action: Action::FeatureLevelRaise(raise) }
+}
+
+/// Says what a restore for this purpose switches off, if anything.
+fn what_is_paused(purpose: RestorePurpose, rows: &ReadView) -> Option<&'static str> {
+    match purpose {
+        RestorePurpose::RealShop => None,
+        RestorePurpose::Rehearsal => Some(
+            "This copy has no connections, its webhooks are disabled, and it orders no certificate.",
+        ),
+        RestorePurpose::Unstated if rows.level().has(Feature::RestorePurpose) => Some(
+            "Certificate renewal and alarm mail are paused. They resume when you clear the alarm restored.",
+        ),
+        RestorePurpose::Unstated => Some(
+            "Certificate renewal is paused until you run `firstcome certs renew`. Alarm mail starts when \
+             you clear the alarm restored, and run `firstcome upgrade finalize`.",
+        ),
+    }
+}
+
 /// What the restored node does not have.
-fn left_out(source: &Source, reached: &Applied, node_id: u64) -> Vec<String> {
+fn left_out(source: &Source, reached: &Applied, chosen_id: Option<u64>) -> Vec<String> {
     let Some(archive) = &source.archive else {
+        let more = chosen_id.map_or_else(String::new, |id| {
+            format!("; if members were added since, restore with a --node-id above theirs, because this one takes {id}")
+        });
         return vec![format!(
-            "without --archive, everything after {} is lost; if members were added since, restore with a \
-             --node-id above theirs, because this one takes {node_id}",
+            "without --archive, everything after {} is lost{more}",
             rfc3339::format(reached.now)
         )];
     };
@@ -196,8 +262,14 @@ fn left_out(source: &Source, reached: &Applied, node_id: u64) -> Vec<String> {
 }
 
 impl Report {
+    /// The later changes that were applied again, in words.
+    pub(crate) fn reapplied(&self) -> Vec<String> {
+        let rotated = self.rotated.iter().map(|name| format!("replaced the key {name}"));
+        in_words(&self.reapplied).into_iter().chain(rotated).collect()
+    }
+
     fn show(&self, dir: &Path, own: &Peer, json: bool) {
-        let Self { reached, node_id, fit, reapplied, rotated, warnings } = self;
+        let Self { reached, node_id, fit, reapplied, rotated, warnings, paused } = self;
         let (revision, time) = (reached.index(), rfc3339::format(reached.now));
         let certificate = format!("firstcome certs issue --node {node_id}");
         if json {
@@ -213,17 +285,19 @@ impl Report {
                     "second_factors": ids(second_factors),
                     "webhooks": ids(webhooks), "retired_key_versions": retired, "rotated_keys": rotated,
                 },
-                "warnings": warnings,
+                "warnings": warnings, "paused": paused,
             }));
         }
         output::line(&format!("Restored {} to revision {revision}, {time}.", dir.display()));
         output::line(&fit.sentence());
-        let rotated = rotated.iter().map(|name| format!("replaced the key {name}"));
-        for change in in_words(reapplied).into_iter().chain(rotated) {
+        for change in self.reapplied() {
             output::line(&format!("Applied again: {change}"));
         }
         output::line(&format!("It is member {node_id}. If nodes have certificates: {certificate}"));
         output::line(NEXT_STEPS);
+        if let Some(paused) = paused {
+            output::line(paused);
+        }
         for warning in warnings {
             output::note(&format!("warning: {warning}"));
         }

@@ -19,6 +19,16 @@ use crate::command::time::parse_instant;
 pub(super) struct SourceArgs {
     /// The backup.
     file: PathBuf,
+    #[command(flatten)]
+    archive: ArchiveArgs,
+    #[command(flatten)]
+    key: KeyArgs,
+}
+
+/// How far to go beyond the backup.
+#[derive(clap::Args)]
+#[group(id = "replay")]
+pub(crate) struct ArchiveArgs {
     /// Replay the log that the nodes archived in this directory, by default all of it.
     #[arg(long, value_name = "DIR")]
     archive: Option<PathBuf>,
@@ -31,13 +41,21 @@ pub(super) struct SourceArgs {
     /// Go on although the archive has newer history that this backup does not lead to.
     #[arg(long, requires = "archive")]
     accept_loss: bool,
-    #[command(flatten)]
-    key: KeyArgs,
 }
 
 impl SourceArgs {
     pub(super) fn open(&self) -> anyhow::Result<Source> {
-        let mut source = Source::of_backup(&self.file, &self.key)?;
+        self.archive.extend(Source::of_backup(&self.file, self.key.load()?)?)
+    }
+}
+
+impl ArchiveArgs {
+    pub(crate) const fn is_named(&self) -> bool {
+        self.archive.is_some()
+    }
+
+    /// Adds the archive to a backup, if one is named.
+    pub(crate) fn extend(&self, mut source: Source) -> anyhow::Result<Source> {
         let Some(dir) = &self.archive else { return Ok(source) };
         let BackupHeader { cluster_uuid, incarnation, .. } = &source.head;
         let cipher = source.key_file.cipher();
@@ -58,25 +76,31 @@ impl SourceArgs {
 }
 
 /// The files, opened.
-pub(super) struct Source {
+pub(crate) struct Source {
     file: PathBuf,
-    pub(super) head: BackupHeader,
+    pub(crate) head: BackupHeader,
     pub(super) key_file: KeyFile,
-    pub(super) archive: Option<Archive>,
-    pub(super) target: RestoreTarget,
+    pub(crate) archive: Option<Archive>,
+    pub(crate) target: RestoreTarget,
     accepts_loss: bool,
 }
 
 impl Source {
     /// A backup alone.
-    pub(super) fn of_backup(file: &Path, key: &KeyArgs) -> anyhow::Result<Self> {
-        let (head, key_file) = (head_of(file)?, key.load()?);
+    pub(crate) fn of_backup(file: &Path, key_file: KeyFile) -> anyhow::Result<Self> {
+        let head = head_of(file)?;
         let (file, target) = (file.to_owned(), RestoreTarget::End);
         Ok(Self { file, head, key_file, archive: None, target, accepts_loss: false })
     }
 
     fn backup(&self) -> anyhow::Result<Backup> {
         Backup::open(&self.file, self.key_file.cipher()).map_err(with_advice)
+    }
+
+    /// What the node attached to the backup. Fails without the right key.
+    pub(crate) fn attachment(&self) -> anyhow::Result<Option<Vec<u8>>> {
+        self.require_key()?;
+        self.backup()?.attachment().map_err(with_advice)
     }
 
     /// How the key file fits the versions that the head names, if it does.
@@ -98,7 +122,7 @@ impl Source {
 
     /// Makes a directory for a member, with the rows at the target, and has `finish` complete it. If
     /// either fails, the directory is removed again.
-    pub(super) fn restore<T>(
+    pub(crate) fn restore<T>(
         &self,
         dir: &Path,
         member: (u64, &str),

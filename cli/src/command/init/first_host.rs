@@ -1,13 +1,12 @@
 //! `init --address`: the first host of a shop that serves browsers itself.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::path::Path;
 
 use firstcome_api_types::certificate::AcmeBody;
 use firstcome_api_types::op;
 use firstcome_config::{Config, ShopUrl};
 use firstcome_domain::Millis;
-use firstcome_storage::DataDir;
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format};
@@ -19,11 +18,7 @@ use crate::command::certs::await_order;
 use crate::command::installation::{self, Started, say};
 use crate::host::place::Place;
 use crate::host::settings::{API_PORT, BrowserPorts, OwnNode, PEER_PORT};
-use crate::host::token::Token;
 use crate::node::{self, permit};
-
-/// With this many, any one may fail.
-const HOSTS: usize = 3;
 
 pub(super) async fn run(
     dir: Option<&Path>,
@@ -34,7 +29,7 @@ pub(super) async fn run(
     let url = checked_url(answers)?;
     let place = Place::new(dir)?;
     let config = match place.installed()? {
-        Some(config) => resume(&place, config, url, address)?,
+        Some(config) => resume(&place, config, (url, address), answers)?,
         None => install(&place, address, url, answers).await?,
     };
     let key = place.key_file();
@@ -47,19 +42,9 @@ pub(super) async fn run(
         "master_key_file": key, "start_command": place.start_command()?, "tokens": [],
         "setup_url": null,
     });
-    if let Some(Started { client, master, installation }) =
-        installation::start(&place, &config, |_| true).await?
-    {
-        let mut tokens = Vec::new();
-        for _ in installation.members.len()..HOSTS {
-            tokens.push(Token::invite(&client, &master).await?.0.to_string());
-        }
-        if !tokens.is_empty() {
-            say(&format!(
-                "To add hosts, run `sudo firstcome join` on each within an hour, with a token of its own:\n\n  {}\n",
-                tokens.join("\n\n  ")
-            ));
-        }
+    if let Some(started) = installation::start(&place, &config, |_| true).await? {
+        let tokens = started.invite_hosts().await?;
+        let Started { client, master, installation } = started;
         // A program needs the tokens before the other hosts can answer for the certificate.
         if let Some(acme) =
             installation.acme.filter(|it| it.expires_at.is_none() && !format.is_json())
@@ -75,7 +60,7 @@ pub(super) async fn run(
             |link| {
                 format!(
                     "Open this link within an hour to create the first admin:\n\n  {link}\n\n\
-                     Then run `sudo firstcome connection set smtp`, and the same for stripe or toss."
+                     Then run `sudo firstcome connection set smtp`, and the same for stripe or toss, and for backup."
                 )
             },
         ));
@@ -88,12 +73,20 @@ pub(super) async fn run(
 }
 
 fn checked_url(answers: &Answers) -> Result<&ShopUrl, ExitError> {
-    let is_named = |url: &&ShopUrl| url.host.trim_matches(['[', ']']).parse::<IpAddr>().is_err();
-    let url = answers.url.as_ref().filter(|url| url.is_encrypted).filter(is_named);
+    let url = answers.url.as_ref().filter(|url| is_certifiable(url));
     let url = url
         .ok_or_else(|| usage("--address needs the shop's name: add --url https://shop.example"))?;
+    require_terms(answers).map(|()| url)
+}
+
+/// Whether a URL is HTTPS with a name, and not with an IP address.
+pub(super) fn is_certifiable(url: &ShopUrl) -> bool {
+    url.is_encrypted && url.host.trim_matches(['[', ']']).parse::<IpAddr>().is_err()
+}
+
+pub(super) fn require_terms(answers: &Answers) -> Result<(), ExitError> {
     if answers.accept_acme_terms {
-        return Ok(url);
+        return Ok(());
     }
     Err(usage(
         "the shop's certificate comes from Let's Encrypt, unless tls.acme.url names another authority: \
@@ -102,29 +95,31 @@ fn checked_url(answers: &Answers) -> Result<&ShopUrl, ExitError> {
 }
 
 /// The settings of an earlier run, if its job can be finished.
-fn resume(place: &Place, config: Config, url: &ShopUrl, address: IpAddr) -> anyhow::Result<Config> {
-    let (file, data) = (place.settings_file(), config.settings.data_dir());
-    let peer = config.settings.own_entry().and_then(|it| it.peer.parse::<SocketAddr>().ok());
-    let differs = |what: &str, keys: &str| {
-        let file = file.display();
-        format!(
-            "this host is set up with another {what}: to change it, edit {keys} in {file}, restart the node, and run this again"
-        )
-    };
-    let (exit, why) = if config.settings.shop_url().as_ref() != Some(url) {
-        (Exit::Refused, differs("--url", "setup.url and tls.acme.name"))
-    } else if peer.is_none_or(|it| it.ip() != address) {
-        (Exit::Refused, differs("--address", "cluster.nodes"))
-    } else if DataDir::is_vacant(&data)? && !permit::is_any(&data) {
+fn resume(
+    place: &Place,
+    config: Config,
+    (url, address): (&ShopUrl, IpAddr),
+    answers: &Answers,
+) -> anyhow::Result<Config> {
+    if config.settings.shop_url().as_ref() != Some(url) {
+        return Err(
+            installation::set_up_otherwise(place, "--url", "setup.url and tls.acme.name").into()
+        );
+    }
+    installation::require_address(place, &config, address)?;
+    if !permit::is_in_use(&config.settings.data_dir())? {
         let why = "this host has lost its data, and does not found a second shop. Run `sudo firstcome \
                    cluster invite` on another host, and `sudo firstcome join` here. If there is no \
-                   other, restore a backup: docs/runbook/disk-lost.md";
-        (Exit::Identity, why.to_owned())
-    } else {
-        output::note(&format!("{} exists, and stays as it is.", file.display()));
-        return Ok(config);
-    };
-    Err(ExitError::new(exit, why).into())
+                   other, restore a backup with `firstcome init --from`: docs/runbook/shop-lost.md";
+        return Err(ExitError::new(Exit::Identity, why).into());
+    }
+    place.require_unchanged(
+        &config,
+        &settings::of_flags(answers)?,
+        (answers.port, answers.peer_port),
+    )?;
+    output::note(&format!("{} exists, and stays as it is.", place.settings_file().display()));
+    Ok(config)
 }
 
 async fn install(
@@ -134,7 +129,8 @@ async fn install(
     answers: &Answers,
 ) -> anyhow::Result<Config> {
     place.require_no_data()?;
-    let settings = settings::of_first_host(answers, url)?;
+    let settings = settings::of_flags(answers)?.over(settings::of_any_host(url)?);
+    let settings = settings.with_backups(&place.backup_dir());
     let own = OwnNode {
         name: "n1",
         address,
@@ -152,7 +148,7 @@ async fn install(
         (&text, &config),
         &settings,
         &master,
-        &permit::path(&config.settings.data_dir()),
+        Some(&permit::path(&config.settings.data_dir())),
     )?;
     Ok(config)
 }

@@ -1,6 +1,6 @@
 //! `firstcome init`: writes everything that a real shop needs to start.
 //!
-//! With `--address`, `first_host` sets this host up. Otherwise all goes into one directory, for a shop
+//! With `--address`, `first_host` sets this host up, or `restore` does from a backup. Otherwise all goes into one directory, for a shop
 //! behind a proxy. Those files are written aside, checked as a node would check them, and only then moved into place.
 //!
 //! - `questions`: fills in the arguments on a terminal; `plan`: checks them, and places the nodes
@@ -14,6 +14,7 @@ mod plan;
 mod proxy;
 mod proxy_config;
 mod questions;
+mod restore;
 mod service;
 mod settings;
 mod steps;
@@ -49,6 +50,7 @@ const CERTIFICATE_DAYS: u16 = 3650;
 #[command(after_help = "\
 Examples:
   sudo firstcome init --url https://shop.example --address 203.0.113.1 --accept-acme-terms
+  sudo firstcome init --from shop.backup --key-file master.key --address 203.0.113.1 --connections keep
   firstcome init                                   asks a few questions
   firstcome init --dir shop --name Nordkick --url https://shop.example
   firstcome init --url https://shop.example --nodes 3             three nodes on this machine
@@ -56,7 +58,11 @@ Examples:
 
 With --address, this host serves browsers itself and gets its own certificate. The command creates
 the user firstcome, writes /etc/firstcome, starts the node, and prints tokens for `firstcome join`.
-If it is interrupted, run it again. With --dir too, it installs no user and no service.
+It turns on hourly backups. If it is interrupted, run it again. With --dir too, it installs no user
+and no service.
+
+With --from, it does the same for a shop that was lost. The backup has the shop's name and settings.
+See docs/runbook/shop-lost.md.
 
 Otherwise it writes files for a shop behind a proxy, overwrites nothing, and prints the commands to
 run next. It asks only on a terminal, and only if it gets no option but --dir.
@@ -67,6 +73,8 @@ pub(crate) struct Args {
     dir: Option<PathBuf>,
     #[command(flatten)]
     answers: Answers,
+    #[command(flatten)]
+    restore: restore::Args,
 }
 
 /// What the user has decided.
@@ -102,7 +110,8 @@ struct Answers {
     /// Address or network from which the proxy reaches --hosts [default: those hosts].
     #[arg(long, value_name = "IP", requires = "hosts", value_parser = plan::parse_network)]
     proxy_address: Option<IpNet>,
-    /// Directory for hourly backups, best on another machine's disk.
+    /// Directory for hourly backups, best on another machine's disk [default with --address:
+    /// /var/backups/firstcome, or backups below --dir].
     #[arg(long, value_name = "DIR")]
     backup_dir: Option<PathBuf>,
     /// Any other setting of cluster.toml; may be repeated.
@@ -160,11 +169,17 @@ struct Provider {
 }
 
 pub(crate) fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
-    let Args { dir, mut answers } = args;
+    let Args { dir, mut answers, restore } = args;
+    let request = restore.into_request()?;
     if let Some(address) = answers.address {
-        return wait(
-            async move { first_host::run(dir.as_deref(), address, &answers, format).await },
-        );
+        return wait(async move {
+            match &request {
+                Some(request) => {
+                    restore::run(dir.as_deref(), address, &answers, request, format).await
+                }
+                None => first_host::run(dir.as_deref(), address, &answers, format).await,
+            }
+        });
     }
     let dir = dir.unwrap_or_else(|| ".".into());
     // Before anybody answers questions in vain.

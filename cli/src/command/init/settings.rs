@@ -94,16 +94,24 @@ impl Builder {
 
 pub(super) fn of(plan: &Plan) -> Result<Settings, ExitError> {
     let mut builder = Builder::default();
+    production(&mut builder)?;
     nodes(&mut builder, plan)?;
     answered(&mut builder, &plan.answers)?;
     Ok(Settings { text: text(plan, &builder.config), secrets: builder.secrets })
 }
 
-/// The settings of a shop that serves browsers itself.
-pub(super) fn of_first_host(answers: &Answers, url: &ShopUrl) -> Result<SettingsFile, ExitError> {
+/// The settings of a host that serves browsers itself, where nothing else says otherwise.
+pub(super) fn of_any_host(url: &ShopUrl) -> Result<SettingsFile, ExitError> {
     let mut builder = Builder::default();
-    builder.set("node.production", "true")?;
+    production(&mut builder)?;
+    builder.set("setup.url", &url.to_string())?;
     builder.set("tls.acme.name", &url.host)?;
+    SettingsFile::of(&builder.config, |_| None)
+}
+
+/// Only the settings that the flags ask for.
+pub(super) fn of_flags(answers: &Answers) -> Result<SettingsFile, ExitError> {
+    let mut builder = Builder::default();
     answered(&mut builder, answers)?;
     SettingsFile::of(&builder.config, |path| {
         let known =
@@ -120,8 +128,14 @@ fn answered(builder: &mut Builder, answers: &Answers) -> Result<(), ExitError> {
     answers.set.iter().try_for_each(|assignment| builder.config.set(assignment))
 }
 
-fn nodes(builder: &mut Builder, plan: &Plan) -> Result<(), ExitError> {
+/// A real shop has no sandbox, and its mail waits until there is a relay.
+fn production(builder: &mut Builder) -> Result<(), ExitError> {
     builder.set("node.production", "true")?;
+    builder.set("payments.sandbox", "false")?;
+    builder.set("mail.transport", "none")
+}
+
+fn nodes(builder: &mut Builder, plan: &Plan) -> Result<(), ExitError> {
     builder.set("node.master_key_file", &format!("{{dir}}/{KEY_FILE}"))?;
     builder.set("node.data_dir", &format!("{{dir}}/{DATA_DIR}/{{name}}"))?;
     match plan.nodes.as_slice() {
@@ -148,8 +162,7 @@ fn mail(builder: &mut Builder, answers: &Answers) -> Result<(), ExitError> {
     let relay = &answers.relay;
     builder.set_some("mail.shop_name", answers.name.as_ref())?;
     let Some(host) = &relay.smtp_host else {
-        builder.set_some("mail.from", relay.mail_from.as_ref())?;
-        return builder.set("mail.transport", "none");
+        return builder.set_some("mail.from", relay.mail_from.as_ref());
     };
     let sender = relay.mail_from.clone().or_else(|| default_sender(answers));
     let sender = sender.ok_or_else(|| usage("--smtp-host needs a sender: add --mail-from"))?;
@@ -174,7 +187,6 @@ pub(super) fn default_sender(answers: &Answers) -> Option<Sender> {
 }
 
 fn payments(builder: &mut Builder, provider: &Provider) -> Result<(), ExitError> {
-    builder.set("payments.sandbox", "false")?;
     let Some(name) = &provider.name else { return Ok(()) };
     if name == "toss" && provider.webhook_secret_file.is_some() {
         return Err(usage("Toss does not sign webhooks: leave out --provider-webhook-secret-file"));

@@ -1,4 +1,4 @@
-//! Connections: the payment providers and the mail relay, set once for all nodes.
+//! Connections: the payment providers, the mail relay and the bucket for backups, set once for all nodes.
 //!
 //! Their settings and secrets are sealed together, so no rule reads them. The API tests a connection
 //! before it is proposed, and takes a change only from a holder of the master key.

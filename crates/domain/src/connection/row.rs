@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::kernel::feature::Feature;
 use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{Millis, RowStamp, Sealed};
-use crate::kernel::version::Versioned;
+use crate::kernel::version::{Level, Versioned};
 use crate::payment::row::Provider;
 
 /// What a connection leads to.
@@ -18,11 +19,13 @@ pub enum Service {
     Smtp,
     /// The seller's other shop.
     External,
+    /// The bucket for backups. From level 5 on.
+    Backup,
 }
 
 impl Service {
     /// Every service, in the order of their numbers.
-    pub const ALL: [Self; 4] = [Self::Stripe, Self::Toss, Self::Smtp, Self::External];
+    pub const ALL: [Self; 5] = [Self::Stripe, Self::Toss, Self::Smtp, Self::External, Self::Backup];
 
     /// Its number in keys.
     pub const fn number(self) -> u8 {
@@ -31,6 +34,7 @@ impl Service {
             Self::Toss => 1,
             Self::Smtp => 2,
             Self::External => 3,
+            Self::Backup => 4,
         }
     }
 
@@ -41,6 +45,7 @@ impl Service {
             Self::Toss => "toss",
             Self::Smtp => "smtp",
             Self::External => "external",
+            Self::Backup => "backup",
         }
     }
 
@@ -50,7 +55,15 @@ impl Service {
             Self::Stripe => Some(Provider::Stripe),
             Self::Toss => Some(Provider::Toss),
             Self::External => Some(Provider::External),
-            Self::Smtp => None,
+            Self::Smtp | Self::Backup => None,
+        }
+    }
+
+    /// The feature level from which the cluster can store a connection to it.
+    pub const fn since(self) -> Level {
+        match self {
+            Self::Stripe | Self::Toss | Self::Smtp | Self::External => Feature::Connections.level(),
+            Self::Backup => Feature::BackupBucket.level(),
         }
     }
 }

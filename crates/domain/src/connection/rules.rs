@@ -7,7 +7,6 @@ use crate::effect::row::AdminNotice;
 use crate::effect::rules::notify_admins;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
-use crate::kernel::feature::Feature;
 use crate::kernel::id::UserId;
 use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
@@ -18,7 +17,9 @@ use crate::rule::Rule;
 use crate::view::View;
 
 impl Rule for ConnectionSet {
-    const SINCE: Level = Feature::Connections.level();
+    fn since(&self) -> Level {
+        self.service.since()
+    }
 
     fn needs(&self) -> Needs {
         Needs::Staff(Permission::ClusterAdmin)
@@ -37,7 +38,9 @@ impl Rule for ConnectionSet {
 }
 
 impl Rule for ConnectionRemove {
-    const SINCE: Level = Feature::Connections.level();
+    fn since(&self) -> Level {
+        self.service.since()
+    }
 
     fn needs(&self) -> Needs {
         Needs::Staff(Permission::ClusterAdmin)

@@ -16,6 +16,8 @@ const SERVER_CODES: [&str; 5] =
 /// How urgently a mail must be sent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Priority {
+    /// Mail to admins about an alarm. There are few, and no queue of codes may delay them.
+    Alarm,
     /// Somebody is waiting for it, and it expires: codes, reset links, and waitlist promotions.
     Urgent,
     /// Other mails to one person.
@@ -26,7 +28,7 @@ pub enum Priority {
 
 impl Priority {
     /// The most urgent first.
-    pub const ALL: [Self; 3] = [Self::Urgent, Self::Normal, Self::Bulk];
+    pub const ALL: [Self; 4] = [Self::Alarm, Self::Urgent, Self::Normal, Self::Bulk];
 
     /// Its number in indexes.
     pub const fn number(self) -> u8 {
@@ -34,6 +36,7 @@ impl Priority {
             Self::Urgent => 0,
             Self::Normal => 1,
             Self::Bulk => 2,
+            Self::Alarm => 3,
         }
     }
 }

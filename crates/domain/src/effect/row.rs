@@ -120,6 +120,10 @@ pub enum Notice {
     UsePassword,
     /// Something happened that every admin must know of. From level 4 on.
     Admin(AdminNotice),
+    /// The mailed alarm with this number was raised. From level 5 on.
+    AlarmRaised(u64),
+    /// The mailed alarm with this number has ended. From level 5 on.
+    AlarmEnded(u64),
 }
 
 /// What all admins are told, because it could redirect money or sign-in codes.
@@ -221,6 +225,10 @@ impl Effect {
             Work::Mail(
                 Mail::Letter { .. } | Mail::Notice { notice: Notice::Promoted { .. }, .. },
             ) => Some(Priority::Urgent),
+            Work::Mail(Mail::Notice {
+                notice: Notice::AlarmRaised(_) | Notice::AlarmEnded(_),
+                ..
+            }) => Some(Priority::Alarm),
             Work::Mail(Mail::Notice { notice: Notice::Mailing(_), .. }) => Some(Priority::Bulk),
             Work::Mail(Mail::Notice { .. }) => Some(Priority::Normal),
             Work::Payment(_) => None,

@@ -130,6 +130,14 @@ features! {
     /// The profile has languages and a look, and an account can change its language.
     Storefront,
     ;
+    FIFTH:
+    /// Admins get a mail when an alarm is raised, and when it has ended.
+    AlarmMail,
+    /// The cluster stores a bucket for its backups.
+    BackupBucket,
+    /// A restore records whether its result is the real shop or a copy.
+    RestorePurpose,
+    ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.
     #[cfg(feature = "next")]

@@ -29,8 +29,10 @@ impl Level {
     pub const THIRD: Self = Self(3);
     /// The level of release 0.4.0.
     pub const FOURTH: Self = Self(4);
+    /// The level of release 0.5.0.
+    pub const FIFTH: Self = Self(5);
     /// The highest level of this release.
-    pub const NEWEST: Self = Self::FOURTH;
+    pub const NEWEST: Self = Self::FIFTH;
     /// The highest level that this build knows: one above the newest if it simulates a later
     /// release.
     pub const KNOWN: Self = Self(Self::NEWEST.0 + if cfg!(feature = "next") { 1 } else { 0 });

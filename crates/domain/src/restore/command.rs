@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::row::RestorePurpose;
 use crate::kernel::version::Versioned;
 
 /// The first command after a restore or a recovery.
@@ -36,6 +37,14 @@ pub struct CredentialsDrop {
     pub keeps_connections: bool,
 }
 
+/// Records what the restored data is for, and forgets the alarms of the shop that it came from.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct RestoreDeclare {
+    /// What the operator said.
+    pub purpose: RestorePurpose,
+}
+
+impl Versioned for RestoreDeclare {}
 impl Versioned for CredentialsDrop {}
 impl Versioned for EffectsHold {}
 impl Versioned for EffectsRelease {}

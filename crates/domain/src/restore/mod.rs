@@ -7,4 +7,4 @@ pub(crate) mod hold;
 pub mod row;
 mod rules;
 
-pub use row::Restored;
+pub use row::{RestorePurpose, Restored};

@@ -27,3 +27,24 @@ impl Row for Restored {
 
     stamped!(row);
 }
+
+/// What the operator said that the restored data is for. The row exists for as long as [`Restored`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum RestorePurpose {
+    /// It is the real shop, so its admins are told of alarms even while it is on hold.
+    RealShop,
+    /// It is a copy that must call nobody.
+    Rehearsal,
+    /// The operator did not say. It behaves as a copy, and becomes the real shop when it is reopened.
+    Unstated,
+}
+
+impl Versioned for RestorePurpose {}
+
+impl Row for RestorePurpose {
+    const TABLE: TableId = TableId(134);
+    const NAME: &'static str = "restore_purpose";
+    type Key = ();
+
+    fn key(&self) {}
+}

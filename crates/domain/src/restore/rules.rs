@@ -1,9 +1,10 @@
 //! Putting the shop on hold, and releasing it. Its commands are idempotent.
 
-use super::command::{CredentialsDrop, EffectsHold, EffectsRelease, RestoreSource};
+use super::command::{CredentialsDrop, EffectsHold, EffectsRelease, RestoreDeclare, RestoreSource};
 use super::hold::is_closed;
-use super::row::Restored;
+use super::row::{RestorePurpose, Restored};
 use crate::acme::row::Acme;
+use crate::alarm::row::AlarmMails;
 use crate::connection::row::{Connection, Service};
 use crate::draft::Draft;
 use crate::invitation::row::Invitations;
@@ -51,10 +52,29 @@ impl Rule for CredentialsDrop {
         if self.keeps_connections {
             return Ok(Done::Noted("connections kept".to_owned()));
         }
-        for service in Service::ALL {
+        let level = draft.level();
+        for service in Service::ALL.into_iter().filter(|it| it.since() <= level) {
             draft.delete::<Connection>(service.number());
         }
         Ok(Done::Noted("connections dropped".to_owned()))
+    }
+}
+
+impl Rule for RestoreDeclare {
+    const SINCE: Level = Feature::RestorePurpose.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Node
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        if draft.get::<Restored>(()).is_some() {
+            draft.put(self.purpose);
+        }
+        if let Some(row) = draft.get::<AlarmMails>(()) {
+            draft.put(AlarmMails { all: Vec::new(), last_number: row.last_number });
+        }
+        Ok(Done::Accepted)
     }
 }
 
@@ -66,6 +86,14 @@ impl Rule for EffectsRelease {
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let was_closed = is_closed(draft);
         draft.delete::<Restored>(());
+        if let Some(purpose) = draft.get::<RestorePurpose>(()) {
+            draft.delete::<RestorePurpose>(());
+            if *purpose == RestorePurpose::Unstated
+                && let Some(row) = draft.get::<Acme>(())
+            {
+                draft.put(Acme { is_paused: false, ..(*row).clone() });
+            }
+        }
         if was_closed {
             promotion::wake_all(draft);
         }

@@ -227,11 +227,12 @@ fn tags_and_names_of_commands_are_unique() {
 #[test]
 fn every_command_survives_being_encoded() {
     let (actions, of_level_3) = (of_each_kind(), samples::level_3_actions());
-    let of_level_4 = samples::level_4_actions();
+    let (of_level_4, of_level_5) = (samples::level_4_actions(), samples::level_5_actions());
     let known: BTreeSet<_> = actions
         .iter()
         .chain(&of_level_3)
         .chain(&of_level_4)
+        .chain(&of_level_5)
         .map(|action| (action.tag(), action.name()))
         .collect();
     assert_eq!(known, Action::ALL.iter().copied().collect(), "a command has no sample");
@@ -247,6 +248,19 @@ fn every_command_survives_being_encoded() {
     }
     for action in of_level_4 {
         assert_eq!(encoded_and_decoded(&action, Level::FOURTH), action);
+    }
+    for action in of_level_5 {
+        assert_eq!(encoded_and_decoded(&action, Level::FIFTH), action);
+    }
+}
+
+/// Release 0.4.0 could not read them.
+#[test]
+fn level_4_refuses_the_commands_and_values_of_level_5() {
+    for action in samples::level_5_actions() {
+        let refusal = Refusal::FeatureUnavailable { level: 5 };
+        assert_eq!(unavailable(&action, Level::FOURTH), Some(refusal), "{action:?}");
+        assert_eq!(unavailable(&action, Level::FIFTH), None, "{action:?}");
     }
 }
 

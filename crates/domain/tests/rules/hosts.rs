@@ -4,6 +4,7 @@ use firstcome_domain::acme::{Acme, AcmeCertificate};
 use firstcome_domain::command::*;
 use firstcome_domain::connection::{Connection, Service};
 use firstcome_domain::invitation::Invitations;
+use firstcome_domain::restore::RestorePurpose;
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{Actor, Done, Millis};
 use firstcome_testing::samples::host_rows;
@@ -110,5 +111,22 @@ fn every_restore_drops_invitations_and_the_account_and_a_copy_its_connections_to
         assert_eq!(shop.memory.all::<Connection>().count(), usize::from(keeps_connections));
         assert!(shop.memory.all::<Invitations>().all(|it| it.all.is_empty()));
         assert_eq!((acme(&shop).account, acme(&shop).is_paused), (None, !keeps_connections));
+    }
+}
+
+#[test]
+fn reopening_resumes_certificate_orders_unless_the_restore_was_a_rehearsal() {
+    for (purpose, stays_paused) in
+        [(RestorePurpose::Unstated, false), (RestorePurpose::Rehearsal, true)]
+    {
+        let mut shop = Shop::empty();
+        shop.done(Actor::Node, issued(shop.now, shop.now + 90 * 24 * HOUR));
+        shop.done(ADMIN, Action::EffectsHold(EffectsHold { source: RestoreSource::Backup }));
+        shop.done(ADMIN, Action::CredentialsDrop(CredentialsDrop { keeps_connections: false }));
+        shop.done(Actor::Node, Action::RestoreDeclare(RestoreDeclare { purpose }));
+        assert!(acme(&shop).is_paused);
+        shop.done(ADMIN, Action::EffectsRelease(EffectsRelease { is_forced: false }));
+        assert_eq!(acme(&shop).is_paused, stays_paused, "{purpose:?}");
+        assert_eq!(shop.memory.all::<RestorePurpose>().count(), 0);
     }
 }

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 mod address;
+mod alarms;
 mod api_keys;
 mod audit;
 mod changed_drop;

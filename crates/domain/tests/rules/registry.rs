@@ -209,6 +209,9 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(connection);
     memory.put(invitations);
     memory.put(acme);
+    let (alarm_mails, restore_purpose) = firstcome_testing::samples::level_5_rows();
+    memory.put(alarm_mails);
+    memory.put(restore_purpose);
     memory.put(firstcome_testing::samples::issued_codes());
     let (labels, reminder, transaction) = firstcome_testing::samples::order_rows();
     memory.put(labels);

@@ -76,12 +76,17 @@ console-checklist-one-per-person = One share per person
 console-checklist-accounts-alone = Limits count accounts alone, so ann@ and ann+1@ both get a share.
 
 console-cluster-alarms = Alarms
-console-connections-intro = Payment providers and the mail relay are set once for all nodes. A change needs the master key, so run its command on one of the shop’s hosts.
+console-alarms-see-all = { $count ->
+    [one] See what to do
+   *[other] See all { $count } alarms, and what to do
+}
+console-connections-intro = Payment providers, the mail relay and the bucket for backups are set once for all nodes. A change needs the master key, so run its command on one of the shop’s hosts.
 console-connections-smtp = Mail relay
+console-connections-backup = Bucket for backups
 console-connections-change = To set or change it:
 console-connections-in-file = This node uses its section in cluster.toml, which wins over the cluster’s connection.
 console-connections-changed = Changed
-console-cluster-backup-hint = Followers make backups if backup.dir is set. The certificate is the one that browsers see.
+console-cluster-backup-hint = The followers make the scheduled backups. The certificate is the one that browsers see.
 console-cluster-backups-and-certificates = Backups and certificates
 console-close-line = { $count ->
     [one] 1 person in line will lose their place and get a mail.

@@ -38,6 +38,7 @@ checklist-no-sender = Mail has no sender address of your own.
 checklist-no-mail-cap = One message to buyers can use up the relay’s quota, and then no sign-in code leaves. Set a cap below the quota with “firstcome connection set smtp --notices-per-day COUNT”, or with mail.notices_per_day.
 checklist-mail-held = The relay does not take the shop’s mail. A test mail shows why.
 checklist-no-backups = No backups are scheduled.
+checklist-no-bucket = Backups stay on the shop’s own hosts, and would be lost with them. Connect a bucket.
 checklist-no-url = The shop has no web address, so mails cannot link to an order.
 checklist-no-time-zone = The shop has no time zone, so times are typed and shown in UTC.
 checklist-no-legal-name = The legal name is missing.
@@ -55,7 +56,6 @@ checklist-short-returns = Buyers have less than 14 days to return an order.
 checklist-refunds-by-timer = A requested return is refunded after a while, even if nothing came back.
 checklist-password-only = An admin can log in with a password alone.
 
-checklist-in-file = Set { $settings } in cluster.toml on every node, then restart the nodes one by one.
 checklist-see-connections = See the connections
 checklist-edit-shop = Edit the shop’s profile
 checklist-edit-settings = Edit the settings

@@ -76,12 +76,14 @@ console-checklist-one-per-person = 1인 1회 제한
 console-checklist-accounts-alone = 한도가 계정만 기준으로 적용되어 ann@과 ann+1@이 각각 구매할 수 있습니다.
 
 console-cluster-alarms = 경보
-console-connections-intro = 결제사와 메일 릴레이는 모든 노드에 한 번만 설정합니다. 변경에는 마스터 키가 필요하므로 상점의 호스트에서 명령을 실행하세요.
+console-alarms-see-all = 경보 { $count }건과 조치 방법 보기
+console-connections-intro = 결제사, 메일 릴레이, 백업 버킷은 모든 노드에 한 번만 설정합니다. 변경에는 마스터 키가 필요하므로 상점의 호스트에서 명령을 실행하세요.
 console-connections-smtp = 메일 릴레이
+console-connections-backup = 백업 버킷
 console-connections-change = 설정하거나 변경하려면:
 console-connections-in-file = 이 노드는 cluster.toml의 설정을 사용하며, 그 설정이 클러스터의 연결보다 우선합니다.
 console-connections-changed = 변경
-console-cluster-backup-hint = backup.dir을 설정하면 팔로워가 백업을 만듭니다. 인증서는 브라우저에 표시되는 인증서입니다.
+console-cluster-backup-hint = 정기 백업은 팔로워가 만듭니다. 인증서는 브라우저에 표시되는 인증서입니다.
 console-cluster-backups-and-certificates = 백업과 인증서
 console-close-line = 대기 중인 { $number }명의 대기가 종료되고 메일이 발송됩니다.
 console-close-units = 종료 후에는 남은 수량(현재 { $number }개)을 일반 재고에서 1인당 한도 없이 바로 구매할 수 있습니다. 이를 막으려면 상품을 ‘판매로만 구매 가능’으로 설정하세요.

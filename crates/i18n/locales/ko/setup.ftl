@@ -38,6 +38,7 @@ checklist-no-sender = 보내는 사람 주소가 설정되지 않았습니다.
 checklist-no-mail-cap = 구매자에게 보내는 메시지 한 번으로 메일 서버의 발송 한도를 모두 써서 로그인 코드가 나가지 못할 수 있습니다. “firstcome connection set smtp --notices-per-day COUNT” 또는 mail.notices_per_day로 한도보다 낮은 상한을 정하세요.
 checklist-mail-held = 메일 서버가 쇼핑몰의 메일을 받지 않습니다. 테스트 메일을 보내 원인을 확인하세요.
 checklist-no-backups = 정기 백업이 설정되지 않았습니다.
+checklist-no-bucket = 백업이 상점의 호스트에만 있어 호스트와 함께 사라질 수 있습니다. 버킷을 연결하세요.
 checklist-no-url = 웹 주소가 없어 메일에 주문 링크를 넣을 수 없습니다.
 checklist-no-time-zone = 시간대가 없어 시각을 UTC로 입력하고 표시합니다.
 checklist-no-legal-name = 상호가 없습니다.
@@ -55,7 +56,6 @@ checklist-short-returns = 반품 가능 기간이 14일보다 짧습니다.
 checklist-refunds-by-timer = 반품 상품이 도착하지 않아도 일정 시간 뒤 환불됩니다.
 checklist-password-only = 비밀번호만으로 로그인할 수 있는 관리자가 있습니다.
 
-checklist-in-file = 모든 노드의 cluster.toml에서 { $settings } 항목을 설정한 뒤 노드를 하나씩 다시 시작하세요.
 checklist-see-connections = 연결 보기
 checklist-edit-shop = 쇼핑몰 정보 수정
 checklist-edit-settings = 설정 수정

@@ -18,7 +18,7 @@ use firstcome_domain::{Millis, View as _};
 use firstcome_storage::query::ReadView;
 
 pub use self::options::{AcmeOptions, Authority};
-pub use self::probe::CHALLENGE_PATH;
+pub use self::probe::{CHALLENGE_PATH, answers_challenges};
 pub(crate) use self::worker::AcmeWorker;
 
 /// This many failures in a row raise the alarm.

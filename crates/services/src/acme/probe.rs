@@ -49,6 +49,11 @@ pub(super) async fn problem(name: &str, thumbprint: &str, own_port: u16) -> Opti
     })
 }
 
+/// Whether a node with the account of this thumbprint answers challenges for a name at an address.
+pub async fn answers_challenges(name: &str, address: SocketAddr, thumbprint: &str) -> bool {
+    ask(name, address).await == Some(format!("{TOKEN}.{thumbprint}"))
+}
+
 /// The body of the response; `None` without one.
 async fn ask(name: &str, address: SocketAddr) -> Option<String> {
     let url = WebUrl::parse(&format!("http://{name}{CHALLENGE_PATH}{TOKEN}"))?;

@@ -18,6 +18,7 @@ use firstcome_domain::{Feature, Millis, SaleId, View as _};
 use firstcome_raft::ClusterStatus;
 use firstcome_storage::query::ReadView;
 
+use crate::backup::Backups;
 use crate::mail::{self, MailOptions, MailTransport, Sender};
 use crate::payment::Providers;
 
@@ -33,6 +34,8 @@ pub struct Surroundings<'a> {
     pub providers: &'a Providers,
     /// How this node sends mail.
     pub mail: &'a MailOptions,
+    /// The backups of this node.
+    pub backups: &'a Backups,
     /// Log time.
     pub now: Millis,
 }
@@ -50,7 +53,7 @@ pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
                 .collect(),
         ),
         ("mail", relay(node.mail, mail::alarms::held(rows, node.now))),
-        ("backups", backups(node.cluster)),
+        ("backups", backups(node.cluster, node.backups)),
         ("shop", address_and_zone(&shop.profile, run)),
         ("seller", seller(&shop.profile, run)),
         ("legal_pages", legal_pages(&shop.profile, run)),
@@ -163,12 +166,16 @@ fn relay(options: &MailOptions, held: Option<String>) -> Vec<ChecklistFinding> {
     sender.into_iter().chain(held).chain(cap).collect()
 }
 
-fn backups(cluster: &ClusterStatus) -> Vec<ChecklistFinding> {
+fn backups(cluster: &ClusterStatus, own: &Backups) -> Vec<ChecklistFinding> {
     let mut reports = cluster.members.iter().filter_map(|member| member.report.as_ref());
-    if reports.any(|report| report.notes.backup_stale_at.is_some()) {
-        return Vec::new();
+    if !reports.any(|report| report.notes.backup_stale_at.is_some()) {
+        let advice =
+            "No backups are scheduled: run `firstcome connection set backup`, or set backup.dir.";
+        return vec![finding("schedule", advice)];
     }
-    vec![finding("schedule", "No backups are scheduled: set backup.dir.")]
+    let advice = "Backups stay on the hosts, and would be lost with them: store them in a bucket with \
+                  `firstcome connection set backup` (docs/operate/backup.md).";
+    Vec::from_iter(own.stay_on_host().then(|| finding("bucket", advice)))
 }
 
 fn address_and_zone(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {

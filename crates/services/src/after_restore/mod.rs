@@ -3,19 +3,22 @@
 mod revocations;
 mod second_factors;
 
+use firstcome_domain::acme::Acme;
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{
-    ApiKeyRevoke, CredentialsDrop, EffectsHold, ProductSetStatus, RestoreSource, SalePause,
-    SessionClose,
+    AcmeReport, ApiKeyRevoke, CredentialsDrop, EffectsHold, ProductSetStatus, RestoreDeclare,
+    RestoreSource, SalePause, SessionClose, WebhookUpdate,
 };
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::product::Product;
-use firstcome_domain::restore::Restored;
+use firstcome_domain::restore::{RestorePurpose, Restored};
 use firstcome_domain::sale::Sale;
 use firstcome_domain::session::Session;
 use firstcome_domain::stock::{Pool, PoolId};
+use firstcome_domain::webhook::Webhook;
 use firstcome_domain::{
     Action, Actor, ApiKeyId, Command, Feature, ProductId, Role, SaleId, SessionId, View as _,
+    WebhookId,
 };
 use firstcome_raft::Node;
 use firstcome_storage::query::ReadView;
@@ -37,7 +40,7 @@ const STAFF: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
 pub struct AfterRestore {
     /// The command that holds effects; `None` once it has been issued.
     hold: Option<EffectsHold>,
-    keeps_connections: bool,
+    purpose: RestorePurpose,
     /// The next sale to check; `None` when all are done.
     sales: Next,
     products: Next,
@@ -60,11 +63,11 @@ impl Next {
 }
 
 impl AfterRestore {
-    /// For rows that came from this source. A copy for a rehearsal must not keep the connections.
-    pub fn new(source: RestoreSource, keeps_connections: bool) -> Self {
+    /// For rows that came from this source. Only the real shop keeps its connections.
+    pub fn new(source: RestoreSource, purpose: RestorePurpose) -> Self {
         Self {
             hold: Some(EffectsHold { source }),
-            keeps_connections,
+            purpose,
             sales: Next::default(),
             products: Next::default(),
         }
@@ -73,10 +76,10 @@ impl AfterRestore {
     /// The next commands; none at the end.
     pub fn next(&mut self, rows: &ReadView) -> Vec<Command> {
         if let Some(hold) = self.hold.take() {
-            let drop = CredentialsDrop { keeps_connections: self.keeps_connections };
-            let drop =
-                rows.level().has(Feature::Connections).then_some(Action::CredentialsDrop(drop));
-            return [Action::EffectsHold(hold)].into_iter().chain(drop).map(by_staff).collect();
+            return [by_staff(Action::EffectsHold(hold))]
+                .into_iter()
+                .chain(self.disconnect(rows))
+                .collect();
         }
         let ended: Vec<Command> = rows
             .rows::<Session>(SessionId::new(0), STEP_ROWS)
@@ -123,6 +126,32 @@ impl AfterRestore {
         }
         Vec::new()
     }
+
+    /// The commands that keep the rows from calling anybody whom they must not call.
+    fn disconnect(&self, rows: &ReadView) -> Vec<Command> {
+        let (purpose, level, mut commands) = (self.purpose, rows.level(), Vec::new());
+        if level.has(Feature::Connections) {
+            let keeps_connections = purpose == RestorePurpose::RealShop;
+            // `CredentialsDrop` pauses orders by a flag in this row, so the row has to exist.
+            if purpose == RestorePurpose::Rehearsal && rows.get::<Acme>(()).is_none() {
+                let why = "a restored copy orders no certificate".to_owned();
+                commands.push(by_node(Action::AcmeReport(AcmeReport::Waiting(why))));
+            }
+            commands.push(by_staff(Action::CredentialsDrop(CredentialsDrop { keeps_connections })));
+        }
+        if level.has(Feature::RestorePurpose) {
+            commands.push(by_node(Action::RestoreDeclare(RestoreDeclare { purpose })));
+        }
+        if purpose == RestorePurpose::Rehearsal {
+            let webhooks = rows.rows::<Webhook>(WebhookId::new(0), usize::MAX);
+            commands.extend(webhooks.iter().filter(|it| it.disabled.is_none()).map(|it| {
+                let (id, if_version, enabled) = (it.id, it.row.version, Some(false));
+                let update = WebhookUpdate { id, if_version, url: None, events: None, enabled };
+                by_staff(Action::WebhookUpdate(update))
+            }));
+        }
+        commands
+    }
 }
 
 /// Whether this node should send mail, deliver webhooks and move money now.
@@ -133,6 +162,16 @@ pub(crate) fn runs_effects(node: &Node) -> bool {
 /// Whether the shop was restored, and no operator has opened it yet.
 pub(crate) fn is_on_hold(node: &Node) -> bool {
     !matches!(node.read(|rows| rows.get::<Restored>(())), Ok(None))
+}
+
+/// Whether admins may be mailed about alarms. On hold, only the real shop does that, and no copy.
+pub(crate) fn may_mail_alarms(node: &Node) -> bool {
+    let purpose = || node.read(|rows| rows.get::<RestorePurpose>(())).ok().flatten();
+    !is_on_hold(node) || purpose().as_deref() == Some(&RestorePurpose::RealShop)
+}
+
+const fn by_node(action: Action) -> Command {
+    Command { actor: Actor::Node, receipt: None, newcomer: None, action }
 }
 
 const fn by_staff(action: Action) -> Command {

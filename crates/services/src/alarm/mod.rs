@@ -2,281 +2,80 @@
 //!
 //! They are computed from the reports of the members and from the rows, so each clears when its
 //! cause is gone.
+//!
+//! - `checks`, `network`: the tests that raise them
+//! - `notifier`: the leader has them mailed through the outbox
+//! - `outage`: a node mails by itself when the outbox cannot work
 
+mod checks;
 mod network;
+mod notifier;
+mod outage;
 
 use std::time::Duration;
 
 use firstcome_api_types::cluster::Alarm;
-use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
-use firstcome_raft::{CertificateUsage, ClusterStatus, Member, Node, NodeReport};
-use firstcome_storage::query::ReadView;
+use firstcome_domain::alarm::AlarmText;
+use firstcome_domain::alarm::command::TEXT_CHARS_MAX;
+use firstcome_raft::{CertificateUsage, ClusterStatus, Member, Node};
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 
-use crate::{acme, draws, mail, payment};
+use self::checks::{CHECKS, Check, RowsTest, Test};
+pub(crate) use self::notifier::mail_alarms;
+pub(crate) use self::outage::OutageMail;
 
-/// How long before it expires a certificate raises an alarm: 14 days.
-const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
-/// This many starts within [`RESTART_WINDOW_MS`], with no orderly stop between them, are a loop.
+/// This many starts in a short time, with no orderly stop between them, are a loop.
 pub const RESTART_LOOP_STARTS: usize = 3;
-const RESTART_WINDOW_MS: i64 = 10 * 60_000;
+/// The condition of a node that could sell, but cannot open its port for browsers.
+pub const HTTPS_CLOSED: &str = "https_closed";
 /// How often a node looks for alarms to log.
 const LOG_PERIOD: Duration = Duration::from_secs(5);
 
-struct Check {
-    name: &'static str,
-    test: Test,
-    remedy: &'static str,
+/// A check whose test has found something.
+struct Raised {
+    check: &'static Check,
+    node: Option<String>,
+    detail: String,
 }
 
-/// Returns the detail if something is wrong at that time.
-enum Test {
-    Cluster(fn(&ClusterStatus, Millis) -> Option<String>),
-    /// For each member that was asked.
-    Member(fn(&ClusterStatus, &Member) -> Option<String>),
-    /// For each member that answered.
-    Report(fn(&NodeReport, Millis) -> Option<String>),
-    /// On the rows of the node that is asked.
-    Rows(RowsTest),
+impl Raised {
+    fn to_alarm(&self) -> Alarm {
+        let Check { name, remedy, page, .. } = *self.check;
+        let (node, detail) = (self.node.clone(), self.detail.clone());
+        Alarm { name: name.into(), node, detail, remedy: format!("{remedy}: {page}").into() }
+    }
+
+    /// What a mail says about it.
+    fn to_text(&self) -> AlarmText {
+        let Check { name, remedy, page, .. } = *self.check;
+        // All nodes share the certificate from ACME, so its trouble is worth one mail, not one per node.
+        let is_shared = self.detail.starts_with(CertificateUsage::Acme.setting());
+        AlarmText {
+            name: name.to_owned(),
+            node: self.node.as_deref().filter(|_| !is_shared).map(one_line),
+            cause: one_line(&self.detail),
+            remedy: remedy.to_owned(),
+            page: page.to_owned(),
+        }
+    }
 }
 
-type RowsTest = fn(&ReadView, Millis) -> Option<String>;
-
-/// The most urgent first.
-const CHECKS: &[Check] = &[
-    Check {
-        name: "no_quorum",
-        test: Test::Cluster(network::no_quorum),
-        remedy: "Start the missing nodes, or repair the network: docs/runbook/no-leader.md",
-    },
-    Check {
-        name: "hash_mismatch",
-        test: Test::Report(|report, _| {
-            let effect =
-                if report.is_disputed { "; none has a majority, so writes stop" } else { "" };
-            let revision = report.differs_at?;
-            Some(format!("a voter has another state hash at revision {revision}{effect}"))
-        }),
-        remedy: "Find the odd node with `firstcome verify hash`: docs/runbook/damaged-data.md",
-    },
-    Check {
-        name: "restored",
-        test: Test::Cluster(|cluster, _| {
-            let to = rfc3339::format(cluster.restored_to?);
-            Some(format!("changes after {to} may be missing; payments, mail and webhooks are held"))
-        }),
-        remedy: "Reconcile, then open the shop with `firstcome alarm clear restored`: docs/runbook/wrong-data.md",
-    },
-    Check {
-        name: "member_down",
-        test: Test::Member(network::member_down),
-        remedy: "Start it, or replace it if its disk is lost: docs/runbook/node-down.md",
-    },
-    Check {
-        name: "link_blocked",
-        test: Test::Member(network::link_blocked),
-        remedy: "Open that port in the firewalls between them: docs/runbook/network.md",
-    },
-    Check {
-        name: "link_mtu",
-        test: Test::Member(network::link_mtu),
-        remedy: "Lower the MTU to what the path carries: docs/runbook/network.md",
-    },
-    Check {
-        name: "leader_changes",
-        test: Test::Cluster(network::leader_changes),
-        remedy: "Check the disks, the CPU and the network: docs/runbook/leader-changes.md",
-    },
-    Check {
-        name: "draw_late",
-        test: Test::Rows(draws::late),
-        remedy: "Let the leader reach one of beacon.relays; its log says what fails: docs/runbook/draw-late.md",
-    },
-    Check {
-        name: "payment_provider",
-        test: Test::Rows(payment::alarms::provider),
-        remedy: "Repair the key, the account or the webhook at the provider: docs/sell/payments.md",
-    },
-    Check {
-        name: "mail_held",
-        test: Test::Rows(mail::alarms::held),
-        remedy: "Repair the account or the server; held mail then leaves: docs/runbook/mail-held.md",
-    },
-    Check {
-        name: "mail_delayed",
-        test: Test::Rows(mail::alarms::delayed),
-        remedy: "Raise mail.connections, or the limits of the account: docs/runbook/mail-held.md",
-    },
-    Check {
-        name: "payment_review",
-        test: Test::Rows(payment::alarms::review),
-        remedy: "Decide about each of `firstcome payment list --attention review`: docs/sell/payments.md",
-    },
-    Check {
-        name: "refund_held",
-        test: Test::Rows(payment::alarms::refund_held),
-        remedy: "Top up the balance at the provider; the refunds then leave: docs/sell/payments.md",
-    },
-    Check {
-        name: "member_behind",
-        test: Test::Member(network::member_behind),
-        remedy: "Wait if the number falls. If not, ask its /readyz, and check its disk and network.",
-    },
-    Check {
-        name: "snapshot_stuck",
-        test: Test::Report(|report, _| {
-            let names = report.stuck_snapshots.join(", ");
-            (!names.is_empty()).then(|| format!("its snapshot for {names} begins again and again"))
-        }),
-        remedy: "Check the receiver's log, free disk and network; raise network.timeout.chunk.",
-    },
-    Check {
-        name: "restart_loop",
-        test: Test::Report(|report, now| {
-            let starts = report.notes.starts.iter().filter(|at| now < at.plus(RESTART_WINDOW_MS));
-            (starts.count() >= RESTART_LOOP_STARTS).then(|| {
-                format!("{RESTART_LOOP_STARTS} starts in 10 minutes, without a clean stop")
-            })
-        }),
-        remedy: "Read its last log line before each start: docs/runbook/restart-loop.md",
-    },
-    Check {
-        name: "disk_low",
-        test: Test::Report(|report, _| {
-            report.is_disk_low.then(|| format!("{} MiB are free", report.disk_free_bytes >> 20))
-        }),
-        remedy: "Make room, or grow the disk: docs/runbook/disk-low.md",
-    },
-    Check {
-        name: "slow_disk",
-        test: Test::Report(|report, _| {
-            report.is_disk_slow.then(|| format!("a sync takes {:.1?}", report.sync_time))
-        }),
-        remedy: "Measure it with `firstcome bench disk`: docs/runbook/leader-changes.md",
-    },
-    Check {
-        name: "clock_skew",
-        test: Test::Report(|report, _| {
-            let offset = report.clock_offset_ms;
-            (!report.is_clock_fit && offset != 0).then(|| format!("its clock is {offset:+} ms off"))
-        }),
-        remedy: "Repair time synchronization on that machine: docs/runbook/clock-skew.md",
-    },
-    Check {
-        name: "test_clock",
-        test: Test::Cluster(|cluster, _| {
-            let seconds = cluster.ignored_ahead_ms / 1000;
-            (cluster.ignored_ahead_ms > 0)
-                .then(|| format!("the test clock of this data was advanced by {seconds} s"))
-        }),
-        remedy: "Start over, or run `firstcome alarm clear test_clock`: docs/runbook/clock-skew.md",
-    },
-    Check {
-        name: "log_time_ahead",
-        test: Test::Cluster(|cluster, _| {
-            let ahead = reports(cluster).map(|report| report.log_time_ahead_ms).max()?;
-            (ahead > 0)
-                .then(|| format!("log time is {} s ahead of the clocks", (ahead + 999) / 1000))
-        }),
-        remedy: "Pause the sales that must not open early: docs/runbook/clock-skew.md",
-    },
-    Check {
-        name: "backup_stale",
-        // Needs the reports of all members, because the leader leaves backups to the followers.
-        test: Test::Cluster(|cluster, now| {
-            let stale_at =
-                reports(cluster).filter_map(|report| report.notes.backup_stale_at).max()?;
-            let knows = !cluster.is_local || cluster.members.len() == 1;
-            (knows && now > stale_at).then(|| "no node has made the last two backups".to_owned())
-        }),
-        remedy: "Look for \"cannot make a backup\" in the logs of the followers.",
-    },
-    Check {
-        name: "order_archive_incomplete",
-        test: Test::Report(|report, _| {
-            let missing = report.order_archive.missing;
-            (missing > 0).then(|| format!("files missing or damaged: {missing}"))
-        }),
-        remedy: "Wait if the number falls. If not, run `firstcome archive verify`: docs/operate/order-archive.md",
-    },
-    Check {
-        name: "archive_stale",
-        test: Test::Report(|report, _| report.archive_error.clone()),
-        remedy: "Repair backup.archive_dir on that machine, then take a backup.",
-    },
-    Check {
-        name: "cert_renewal",
-        test: Test::Rows(acme::alarm),
-        remedy: "Repair the cause, then run `firstcome certs renew`: docs/runbook/certificates.md",
-    },
-    Check {
-        name: "cert_expiring",
-        test: Test::Report(|report, now| {
-            // The cluster renews its own certificate, which may never last as long as the notice.
-            let all = report.tls.certificates.iter();
-            let all = all.filter(|it| it.usage != CertificateUsage::Acme || it.expires_at < now);
-            let first = all.min_by_key(|it| it.expires_at)?;
-            let (setting, end) = (first.usage.setting(), first.expires_at);
-            let ends = if end < now { "expired" } else { "expires" };
-            (end < now.plus(CERTIFICATE_NOTICE_MS))
-                .then(|| format!("{setting} {ends} at {}", rfc3339::format(end)))
-        }),
-        remedy: "Renew it; the node needs no restart: docs/runbook/certificates.md",
-    },
-    Check {
-        name: "cert_unusable",
-        test: Test::Report(|report, _| report.tls.errors.first().cloned()),
-        remedy: "Repair the files before the node restarts: docs/runbook/certificates.md",
-    },
-    Check {
-        name: "cert_untrusted",
-        test: Test::Cluster(|cluster, _| distrust(cluster)),
-        remedy: "Put both authorities into tls.ca on every node: docs/runbook/certificates.md",
-    },
-    Check {
-        name: "version_skew",
-        test: Test::Cluster(|cluster, _| {
-            let first = reports(cluster).next()?;
-            if let Some(other) = reports(cluster).find(|other| other.release != first.release) {
-                return Some(format!("members run {} and {}", first.release, other.release));
-            }
-            (first.level_max > cluster.level)
-                .then(|| format!("the upgrade to {} is not finalized", first.release))
-        }),
-        remedy: "Finish the upgrade: `firstcome upgrade status` shows what is left.",
-    },
-    Check {
-        name: "drained",
-        test: Test::Report(|report, _| {
-            report.is_drained.then(|| "load balancers send it no requests".to_owned())
-        }),
-        remedy: "When the maintenance is over, restart it or run `firstcome node undrain`.",
-    },
-];
-
-fn reports(cluster: &ClusterStatus) -> impl Iterator<Item = &NodeReport> {
-    cluster.members.iter().filter_map(|member| member.report.as_ref())
-}
-
-/// Finds two members that could not reconnect because one distrusts the other's certificate,
-/// although their open connections still work.
-fn distrust(cluster: &ClusterStatus) -> Option<String> {
-    let certified = cluster.members.iter().filter_map(|member| {
-        let tls = &member.report.as_ref()?.tls;
-        Some((&member.name, tls, tls.of(CertificateUsage::Node).next()?.issuer.as_ref()?))
-    });
-    certified.clone().find_map(|(name, tls, _)| {
-        let trusts = |issuer| tls.of(CertificateUsage::Ca).any(|it| &it.fingerprint == issuer);
-        let (other, ..) = certified.clone().find(|(.., issuer)| !trusts(*issuer))?;
-        Some(format!("{name} does not trust the authority of {other}'s certificate"))
-    })
+/// Makes any text acceptable to the rule that stores it. Details quote paths and other servers' replies.
+fn one_line(text: &str) -> String {
+    let printable = |c: char| if c.is_ascii_graphic() || c.is_alphanumeric() { c } else { ' ' };
+    let line: String = text.chars().map(printable).take(TEXT_CHARS_MAX).collect();
+    if line.trim().is_empty() { "?".to_owned() } else { line.trim().to_owned() }
 }
 
 /// The alarms of the cluster, and of the members that were asked.
 pub fn raised(node: &Node, cluster: &ClusterStatus, now: Millis) -> Vec<Alarm> {
+    find(node, cluster, now).iter().map(Raised::to_alarm).collect()
+}
+
+fn find(node: &Node, cluster: &ClusterStatus, now: Millis) -> Vec<Raised> {
     run_checks(cluster, now, |test| node.read(|rows| test(rows, now)).ok().flatten())
 }
 
@@ -284,26 +83,24 @@ fn run_checks(
     cluster: &ClusterStatus,
     now: Millis,
     on_rows: impl Fn(RowsTest) -> Option<String>,
-) -> Vec<Alarm> {
+) -> Vec<Raised> {
     let asked = cluster.members.iter().filter(|it| !cluster.is_local || it.id == cluster.node_id);
     let mut alarms = Vec::new();
-    for &Check { name, ref test, remedy } in CHECKS {
+    for check in CHECKS {
         let mut raise = |member: Option<&Member>, detail: Option<String>| {
             let node = member.map(|member| member.name.clone());
-            alarms.extend(detail.map(|detail| Alarm {
-                name: name.into(),
-                node,
-                detail,
-                remedy: remedy.into(),
-            }));
+            alarms.extend(detail.map(|detail| Raised { check, node, detail }));
         };
-        match test {
+        match &check.test {
             Test::Cluster(test) => raise(None, test(cluster, now)),
             Test::Rows(test) => raise(None, on_rows(*test)),
             Test::Member(test) => asked.clone().for_each(|it| raise(Some(it), test(cluster, it))),
             Test::Report(test) => asked.clone().for_each(|it| {
                 raise(Some(it), it.report.as_ref().and_then(|report| test(report, now)));
             }),
+            Test::Condition(name) => {
+                asked.clone().for_each(|it| raise(Some(it), it.conditions.get(*name).cloned()));
+            }
         }
     }
     alarms
@@ -344,6 +141,9 @@ pub async fn log_alarms(node: Node) {
 
 #[cfg(test)]
 mod tests {
+    use firstcome_i18n::Locale;
+    use firstcome_raft::NodeReport;
+
     use super::*;
 
     const NOW: Millis = Millis::new(1_800_000_000_000);
@@ -359,10 +159,7 @@ mod tests {
         });
         let (leader, members) = (Some("n1".to_owned()), members.collect());
         let cluster = ClusterStatus { leader, is_local, members, ..ClusterStatus::default() };
-        run_checks(&cluster, NOW, |_| None)
-            .into_iter()
-            .map(|alarm| alarm.name.into_owned())
-            .collect()
+        run_checks(&cluster, NOW, |_| None).iter().map(|it| it.check.name.to_owned()).collect()
     }
 
     #[test]
@@ -398,13 +195,27 @@ mod tests {
     }
 
     #[test]
-    fn every_alarm_is_documented_and_its_page_exists() {
+    fn every_alarm_has_a_title_for_mails_and_a_page_that_names_it() {
         let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-        let page = std::fs::read_to_string(root.join("docs/operate/monitoring.md")).unwrap();
-        for Check { name, remedy, .. } in CHECKS {
-            assert!(page.contains(&format!("\n| `{name}` |")), "{name}");
-            let mut pages = remedy.split(' ').filter(|word| word.starts_with("docs/"));
-            assert!(pages.all(|path| root.join(path).exists()), "{remedy}");
+        let read = |path: &str| std::fs::read_to_string(root.join(path)).expect(path);
+        for Check { name, remedy, page, .. } in CHECKS {
+            assert!(
+                read("docs/operate/monitoring.md").contains(&format!("\n| `{name}` |")),
+                "{name}"
+            );
+            assert!(read(page).contains(&format!("`{name}`")), "{page} does not name {name}");
+            assert!(!remedy.is_empty() && !remedy.ends_with('.'), "{name}");
+            for locale in Locale::all().filter(|it| *it == it.base()) {
+                let texts = read(&format!("crates/i18n/locales/{}/alarms.ftl", locale.tag()));
+                assert!(texts.contains(&format!("\nalarm-{name} = ")), "{locale:?} lacks {name}");
+            }
         }
+    }
+
+    #[test]
+    fn a_detail_from_outside_becomes_one_short_line() {
+        assert_eq!(one_line(" a\r\nBcc: b\u{202e}\u{0}"), "a  Bcc: b");
+        assert_eq!(one_line(&"ä".repeat(5000)).chars().count(), TEXT_CHARS_MAX);
+        assert_eq!(one_line("\n"), "?");
     }
 }

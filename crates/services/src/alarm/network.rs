@@ -110,7 +110,7 @@ mod tests {
     fn alarms(change: impl FnOnce(&mut ClusterStatus)) -> Vec<String> {
         let mut cluster = cluster();
         change(&mut cluster);
-        let alarms = run_checks(&cluster, NOW, |_| None).into_iter();
+        let alarms = run_checks(&cluster, NOW, |_| None).into_iter().map(|it| it.to_alarm());
         alarms
             .map(|it| format!("{} {}: {}", it.name, it.node.unwrap_or_default(), it.detail))
             .collect()

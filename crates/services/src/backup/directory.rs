@@ -3,9 +3,17 @@
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use super::{Chunks, apart};
+
+/// Old backups give way this far above the reserve, so that other writes do not reach it first.
+const HEADROOM_BYTES_MAX: u64 = 256 << 20;
+/// A new backup stops this far above the reserve, for the same reason.
+const MARGIN_BYTES_MAX: u64 = 4 << 20;
+/// The magic numbers of NFS, SMB (three versions), Ceph and FUSE in `statfs(2)`.
+const NETWORK_FILE_SYSTEMS: [i128; 6] =
+    [0x6969, 0x517b, 0xff53_4d42, 0xfe53_4d42, 0x00c3_6400, 0x6573_5546];
 
 #[derive(Clone, Debug)]
 pub(super) struct Directory {
@@ -32,11 +40,14 @@ impl Directory {
                 let mut file =
                     options.write(true).create(true).truncate(true).mode(0o600).open(&part)?;
                 for bytes in backup {
-                    let disk = rustix::fs::statvfs(&dir)?;
-                    if disk.f_bavail.saturating_mul(disk.f_frsize) < reserve {
-                        return Err(io::Error::other("less than disk.low is free there"));
+                    let bytes = bytes?;
+                    let left = free_bytes(&dir)?.saturating_sub(bytes.len() as u64);
+                    if left < reserve.saturating_add(MARGIN_BYTES_MAX.min(reserve / 8)) {
+                        return Err(io::Error::other(
+                            "less than disk.low is free there, or would be",
+                        ));
                     }
-                    file.write_all(&bytes?)?;
+                    file.write_all(&bytes)?;
                 }
                 file.sync_all()
             };
@@ -56,4 +67,28 @@ impl Directory {
     pub(super) async fn remove(&self, name: &str) -> io::Result<()> {
         tokio::fs::remove_file(self.path.join(name)).await
     }
+
+    /// The size of a file; 0 if it is gone.
+    pub(super) async fn size_of(&self, name: &str) -> u64 {
+        tokio::fs::metadata(self.path.join(name)).await.map_or(0, |it| it.len())
+    }
+
+    /// Whether writing this many bytes would bring the disk close to the reserve.
+    pub(super) async fn is_short_of(&self, bytes: u64) -> bool {
+        let wanted = self.reserve.saturating_add(HEADROOM_BYTES_MAX.min(self.reserve));
+        let dir = self.path.clone();
+        apart(move || free_bytes(&dir)).await.is_ok_and(|free| free.saturating_sub(bytes) < wanted)
+    }
+
+    /// Whether the directory is on a network file system.
+    pub(super) async fn is_remote(&self) -> bool {
+        let dir = self.path.clone();
+        let kind = apart(move || Ok(rustix::fs::statfs(&dir)?.f_type)).await;
+        kind.is_ok_and(|kind| NETWORK_FILE_SYSTEMS.contains(&i128::from(kind)))
+    }
+}
+
+fn free_bytes(dir: &Path) -> io::Result<u64> {
+    let disk = rustix::fs::statvfs(dir)?;
+    Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
 }

@@ -1,4 +1,4 @@
-//! The names of scheduled backups, and which of them are kept.
+//! The names of scheduled backups.
 //!
 //! A backup is `NODE.TIME.backup`, or `NODE.TIME.INCARNATION.backup` once its cluster was restored or
 //! recovered. An earlier incarnation has another history, so its backups protect nothing that was
@@ -43,16 +43,6 @@ pub(super) fn newest_age(all: &[BackupId], incarnation: u32, now: Millis) -> Opt
     u64::try_from(now.get() - newest.time.get()).ok().map(Duration::from_millis)
 }
 
-/// The backups to remove so that `keep` are left. `saved` stays, whatever times the others claim. So do
-/// those of later incarnations, which an old node that still runs must not touch.
-pub(super) fn surplus(mut all: Vec<BackupId>, saved: BackupId, keep: u64) -> Vec<BackupId> {
-    all.retain(|id| *id != saved && id.incarnation <= saved.incarnation);
-    all.sort();
-    let others = usize::try_from(keep.saturating_sub(1)).unwrap_or(usize::MAX);
-    all.truncate(all.len().saturating_sub(others));
-    all
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -87,21 +77,5 @@ mod tests {
         assert_eq!(age(7, 7), Some(Duration::from_millis(2)));
         assert_eq!(age(7, 4), None, "it is in the future");
         assert_eq!(age(9, 7), None, "the cluster was restored since");
-    }
-
-    #[test]
-    fn the_oldest_backups_are_surplus() {
-        let all = vec![id(0, 4), id(0, 2), id(0, 3), id(0, 1)];
-        assert_eq!(surplus(all.clone(), id(0, 4), 4), []);
-        assert_eq!(surplus(all.clone(), id(0, 4), 2), [id(0, 1), id(0, 2)]);
-        let left_over = surplus(all, id(0, 3), 1);
-        assert_eq!(left_over, [id(0, 1), id(0, 2), id(0, 4)], "the clock went back");
-    }
-
-    #[test]
-    fn each_backup_of_a_new_incarnation_replaces_one_of_the_old() {
-        let all = vec![id(0, 8), id(0, 9), id(7, 1), id(7, 2)];
-        assert_eq!(surplus(all.clone(), id(7, 2), 3), [id(0, 8)]);
-        assert_eq!(surplus(all, id(0, 9), 1), [id(0, 8)], "an old node still runs");
     }
 }

@@ -14,6 +14,7 @@ use firstcome_secrets::seal::{SealError, seal_credentials};
 use zeroize::Zeroizing;
 
 use super::Connections;
+use crate::backup::BucketLogin;
 use crate::mail::RelayLogin;
 use crate::outbound::check::{Invalid, TestFailure};
 use crate::payment::connection::{ProviderKeys, find_orders, is_open, is_refundable, reference};
@@ -69,6 +70,10 @@ impl Connections {
             let may_differ = change.new_account == Some(true);
             let left_behind = self.test_keys(provider, &keys, since, may_differ).await?;
             (serde_json::to_vec(&keys), left_behind)
+        } else if service == Service::Backup {
+            let login = changed_bucket(row.map(|row| self.open(&row)).unwrap_or_default(), change);
+            login.bucket()?.test().await.map_err(ChangeError::Failed)?;
+            (serde_json::to_vec(&login), None)
         } else {
             let login = changed_login(row.map(|row| self.open(&row)).unwrap_or_default(), change);
             login.route(self.mailer.configured())?.test().await.map_err(ChangeError::Failed)?;
@@ -134,14 +139,18 @@ impl Connections {
 /// Refuses fields of another service, and those that are too long or have several lines.
 fn require_fields(service: Service, change: &ConnectionChange) -> Result<(), Invalid> {
     let (is_smtp, is_stripe) = (service == Service::Smtp, service == Service::Stripe);
+    let (is_provider, is_bucket) = (service.provider().is_some(), service == Service::Backup);
     let present = |is_sent: bool| is_sent.then_some("");
     for (pointer, belongs, value) in [
         ("/secret_key", !is_smtp, change.secret_key.as_ref().map(AsRef::as_ref)),
-        ("/client_key", !is_smtp && service != Service::External, change.client_key.as_deref()),
+        ("/client_key", is_provider && service != Service::External, change.client_key.as_deref()),
         ("/kind", service == Service::External, change.kind.as_deref()),
-        ("/api_url", !is_smtp, change.api_url.as_deref()),
-        ("/new_account", !is_smtp, present(change.new_account.is_some())),
+        ("/api_url", is_provider, change.api_url.as_deref()),
+        ("/new_account", is_provider, present(change.new_account.is_some())),
         ("/webhook_secret", is_stripe, change.webhook_secret.as_ref().map(AsRef::as_ref)),
+        ("/bucket_url", is_bucket, change.bucket_url.as_deref()),
+        ("/region", is_bucket, change.region.as_deref()),
+        ("/key_id", is_bucket, change.key_id.as_deref()),
         ("/host", is_smtp, change.host.as_deref()),
         ("/port", is_smtp, present(change.port.is_some())),
         ("/tls", is_smtp, change.tls.as_deref()),
@@ -197,6 +206,14 @@ fn changed_keys(
     }
     set(&mut keys.url, change.api_url.as_deref());
     Ok(keys)
+}
+
+fn changed_bucket(mut login: BucketLogin, change: &ConnectionChange) -> BucketLogin {
+    set(&mut login.url, change.bucket_url.as_deref());
+    set(&mut login.region, change.region.as_deref());
+    set(&mut login.key_id, change.key_id.as_deref());
+    set(&mut login.secret, change.secret_key.as_ref().map(AsRef::as_ref));
+    login
 }
 
 fn changed_login(mut login: RelayLogin, change: &ConnectionChange) -> RelayLogin {

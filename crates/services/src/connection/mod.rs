@@ -1,4 +1,5 @@
-//! Connections: the payment providers and the mail relay that the cluster stores for all its nodes.
+//! Connections: the payment providers, the mail relay and the bucket for backups, which the cluster
+//! stores for all its nodes.
 //!
 //! Every node follows the rows, so a change needs no restart. A node whose `cluster.toml` has a
 //! section for a service uses that instead, whole.
@@ -24,6 +25,7 @@ use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 
 pub use self::change::ChangeError;
+use crate::backup::{Backups, BucketLogin};
 use crate::mail::{self, Mailer, RelayLogin};
 pub use crate::outbound::check::{Invalid, TestFailure};
 use crate::payment::{self, Providers};
@@ -37,6 +39,7 @@ pub struct Connections {
     keyring: KeyLoader,
     providers: Arc<Providers>,
     mailer: Arc<Mailer>,
+    backups: Arc<Backups>,
     /// The rows that are in use, by the number of their service.
     followed: Mutex<[Option<Arc<Connection>>; Service::ALL.len()]>,
 }
@@ -49,9 +52,15 @@ impl std::fmt::Debug for Connections {
 
 impl Connections {
     /// Starts to use what the rows hold now.
-    pub fn new(node: Node, keys: &Keys, providers: Arc<Providers>, mailer: Arc<Mailer>) -> Self {
+    pub fn new(
+        node: Node,
+        keys: &Keys,
+        providers: Arc<Providers>,
+        mailer: Arc<Mailer>,
+        backups: Arc<Backups>,
+    ) -> Self {
         let keyring = KeyLoader::new(node.clone(), keys);
-        let all = Self { node, keyring, providers, mailer, followed: Mutex::default() };
+        let all = Self { node, keyring, providers, mailer, backups, followed: Mutex::default() };
         all.follow();
         all.describe();
         all
@@ -90,6 +99,9 @@ impl Connections {
         if let Some(provider) = service.provider() {
             let account = row.map(|row| self.providers.account_of(provider, &self.open(row)));
             self.providers.connect(provider, account.transpose()?);
+        } else if service == Service::Backup {
+            self.backups
+                .connect(row.map(|row| self.open::<BucketLogin>(row).bucket()).transpose()?);
         } else {
             let route = row.map(|row| self.open::<RelayLogin>(row).route(self.mailer.configured()));
             self.mailer.connect(route.transpose()?);
@@ -107,6 +119,9 @@ impl Connections {
     fn in_use(&self, service: Service) -> Option<(Source, String)> {
         let (is_in_file, summary) = match service.provider() {
             Some(it) => (self.providers.is_configured(it), self.providers.client_key(it)?),
+            None if service == Service::Backup => {
+                (self.backups.is_bucket_configured(), self.backups.bucket_summary()?)
+            }
             None => (self.mailer.is_configured(), self.mailer.route().summary()?),
         };
         Some((if is_in_file { Source::File } else { Source::Cluster }, summary))
@@ -129,6 +144,7 @@ impl Connections {
         let in_use = self.in_use(service);
         let problem = in_use.as_ref().and_then(|_| match service.provider() {
             Some(provider) => payment::alarms::of_provider(rows, Some(provider), now),
+            None if service == Service::Backup => self.backups.bucket_failure(),
             None => mail::alarms::held(rows, now),
         });
         let row = rows.get::<Connection>(service.number());
@@ -158,6 +174,7 @@ impl Connections {
                 let account = self.providers.account(provider).ok_or(unset)?;
                 self.providers.test((provider, &account), None).await.map(drop)
             }
+            None if service == Service::Backup => self.backups.test_bucket().await.ok_or(unset)?,
             None if self.in_use(service).is_none() => Err(unset),
             None => self.mailer.route().test().await,
         }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use firstcome_domain::effect::row::AdminNotice;
 use firstcome_domain::user::{User, active_admins};
+use firstcome_domain::value::Language;
 use firstcome_domain::{UserId, View as _};
 use firstcome_raft::Node;
 use firstcome_secrets::account::UnlockedAccount;
@@ -18,10 +19,10 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use super::options::{MailOptions, MailTransport, SmtpOptions, SmtpTls};
 use super::route::{Route, Transport};
 use super::smtp::SmtpTransport;
-use super::{InvalidText, Letter, Storefront, Template};
+use super::{Email, InvalidText, Letter, Storefront, Template};
 use crate::outbound::check::{Invalid, TestFailure};
 
-/// How long the old relay gets to take the mail about its own replacement.
+/// How long a relay gets to accept a mail that bypasses the outbox.
 const NOTICE_TIME: Duration = Duration::from_secs(10);
 /// Characters of a relay's reply that are reported.
 const REPLY_CHARS_MAX: usize = 300;
@@ -147,26 +148,40 @@ impl Route {
         })
     }
 
-    /// Mails all admins through this relay now, and returns those whose mail it has accepted.
+    /// Tells all admins of a change through this relay now, and returns those whose mail it has accepted.
     pub(crate) async fn tell_admins(
         &self,
         node: &Node,
         keys: &Keys,
         what: AdminNotice,
     ) -> Vec<UserId> {
+        if !matches!(self.transport, Transport::Smtp(_)) {
+            return Vec::new();
+        }
+        let write = |recipient, language, shop: &Storefront| {
+            Letter { recipient, language, template: Template::Admin(what) }.render(shop)
+        };
+        self.mail_admins(node, keys, write).await
+    }
+
+    /// Sends each admin the mail that `write` makes for their address and language, without the outbox.
+    /// Returns the admins whose mail was accepted.
+    pub(crate) async fn mail_admins(
+        &self,
+        node: &Node,
+        keys: &Keys,
+        write: impl Fn(String, Language, &Storefront) -> Email,
+    ) -> Vec<UserId> {
         let read = node.read(|rows| {
             let admins = active_admins(rows).into_iter().filter_map(|id| rows.get::<User>(id));
             (rows.shop(), admins.collect::<Vec<_>>())
         });
-        let (Ok((shop, admins)), Transport::Smtp(_)) = (read, &self.transport) else {
-            return Vec::new();
-        };
+        let Ok((shop, admins)) = read else { return Vec::new() };
         let shop = &Storefront::new(&self.options, &shop.profile);
         let sends = admins.iter().map(async |admin| {
             let opened = UnlockedAccount::of(keys, admin).ok()??;
-            let recipient = opened.email().ok()?.as_str().to_owned();
-            let (language, template) = (opened.account.language, Template::Admin(what));
-            let email = Letter { recipient, language, template }.render(shop);
+            let email =
+                write(opened.email().ok()?.as_str().to_owned(), opened.account.language, shop);
             timeout(NOTICE_TIME, self.send_at_once(&email)).await.ok()?.ok().map(|_| admin.id)
         });
         join_all(sends).await.into_iter().flatten().collect()

@@ -11,11 +11,12 @@
 //! - `route`, `file`, `smtp`: the transports; `error`: why a mail was not sent
 //! - `reply`, `poison`: whether a rejection concerns one mail or all
 //! - `throttle`: the concurrency limit; `bulk`, `pace`: the sender, headers and rate of mass mail
-//! - `wait`: how long a new code waits; `alarms`: when an operator is needed
+//! - `wait`: how long a new code waits; `alarms`: when an operator is needed; `alarm_mail`: mails about any alarm
 //!
 //! The domain's effects decide which mail is sent, and when it is given up.
 
 mod accent;
+pub(crate) mod alarm_mail;
 pub mod alarms;
 mod block;
 mod bulk;
@@ -166,6 +167,11 @@ impl Mailer {
         matches!(self.configured.transport, Transport::Smtp(_))
     }
 
+    /// Whether mail has somewhere to go: a relay, or files.
+    pub(crate) fn has_transport(&self) -> bool {
+        !matches!(self.route().transport, Transport::None)
+    }
+
     pub(crate) fn route(&self) -> Arc<Route> {
         let stored = self.stored.read().clone().filter(|_| !self.is_configured());
         stored.unwrap_or_else(|| Arc::clone(&self.configured))
@@ -178,7 +184,7 @@ impl Mailer {
 
     /// How much may be sent now. The caller must respect this limit.
     pub(crate) fn capacity(&self) -> Capacity {
-        if matches!(self.route().transport, Transport::None) {
+        if !self.has_transport() {
             return Capacity::Held;
         }
         match self.breaker() {

@@ -155,7 +155,8 @@ impl Remote {
         match self.known()? {
             Some(client) if client.has_session() => {
                 // Somebody who is logged in need not be able to read the key.
-                let keys = credentials::find(None).ok().flatten();
+                let master = credentials::find_on_host(None).ok().flatten();
+                let keys = master.and_then(|it| credentials::derive(&it).ok());
                 Ok(client.with_outage_token(keys.map(mint)))
             }
             Some(client) => Ok(client),

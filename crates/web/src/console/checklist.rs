@@ -12,7 +12,7 @@ use crate::error::PageError;
 use crate::form;
 use crate::page::Page;
 use crate::visit::Visit;
-use crate::words::{SLOT, fill, word};
+use crate::words::word;
 
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let me = v.send(op::get_me()).await?;
@@ -97,9 +97,6 @@ fn row(v: &Visit, item: &ChecklistItem, to: &str) -> Markup {
 }
 
 fn title_and_remedy(v: &Visit, name: &str) -> (String, Markup) {
-    let setting = html! { code { "backup.dir" } };
-    let in_file =
-        html! { p.hint { (fill(&text!(v, "checklist-in-file", settings = SLOT), &setting)) } };
     let link = |path: &str, label: String| html! { p { a href=(path) { (label) } } };
     let in_profile =
         |part: &str| link(&format!("/console/shop#{part}"), text!(v, "checklist-edit-shop"));
@@ -107,7 +104,7 @@ fn title_and_remedy(v: &Visit, name: &str) -> (String, Markup) {
     match name {
         "payments" => (text!(v, "checklist-payments"), connections()),
         "mail" => (text!(v, "checklist-mail"), connections()),
-        "backups" => (text!(v, "checklist-backups"), in_file),
+        "backups" => (text!(v, "checklist-backups"), connections()),
         "shop" => (text!(v, "checklist-shop"), in_profile("brand")),
         "seller" => (text!(v, "checklist-seller"), in_profile("seller")),
         "legal_pages" => (text!(v, "checklist-legal-pages"), in_profile("pages")),
@@ -142,6 +139,7 @@ fn finding(v: &Visit, finding: &ChecklistFinding) -> String {
         "notices_per_day" => text!(v, "checklist-no-mail-cap"),
         "held" => text!(v, "checklist-mail-held"),
         "schedule" => text!(v, "checklist-no-backups"),
+        "bucket" => text!(v, "checklist-no-bucket"),
         "url" => text!(v, "checklist-no-url"),
         "time_zone" => text!(v, "checklist-no-time-zone"),
         "legal_name" => text!(v, "checklist-no-legal-name"),

@@ -27,6 +27,7 @@ fn item(v: &Visit, connection: &ConnectionBody) -> Markup {
         "stripe" => "Stripe".to_owned(),
         "toss" => "Toss Payments".to_owned(),
         "smtp" => text!(v, "console-connections-smtp"),
+        "backup" => text!(v, "console-connections-backup"),
         "external" => word(v, "external"),
         other => other.to_owned(),
     };

@@ -6,6 +6,7 @@
 mod access_codes;
 mod action;
 mod admission;
+mod alarms;
 mod attention;
 mod audience;
 mod audit;
@@ -66,6 +67,7 @@ use http::{Method, StatusCode};
 use maud::{Markup, html};
 use serde::de::DeserializeOwned;
 
+pub(crate) use self::alarms::with_alarms;
 pub(crate) use self::intervention::warning;
 pub(crate) use self::navigation::navigation;
 use crate::error::PageError;

@@ -139,6 +139,11 @@ impl Visit {
         self.role.is_none_or(|role| self.host.allows(role, operation.name))
     }
 
+    /// Whether the visitor is known to be an admin.
+    pub(super) fn is_admin(&self) -> bool {
+        self.role.is_some() && self.may(firstcome_api_types::op::clear_restored_alarm::OPERATION)
+    }
+
     /// Finds out the role, and renews the session if that is needed for it.
     pub(super) async fn learn_role(&mut self) {
         let tokens = self.tokens();

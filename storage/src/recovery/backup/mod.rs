@@ -28,6 +28,10 @@ const PLAIN: u32 = 3;
 /// The format of an encrypted backup.
 const ENCRYPTED: u32 = 4;
 const MAGIC: &[u8; 17] = b"firstcome backup\n";
+/// Every release refuses a longer head.
+const HEAD_BYTES_MAX: u32 = 64 << 10;
+/// The name under which the attachment is sealed, so that it cannot be mistaken for a part of the body.
+const ATTACHMENT: &str = "backup attachment";
 /// Fast, and small enough.
 pub(crate) const ZSTD_LEVEL: i32 = 3;
 
@@ -58,6 +62,10 @@ pub struct BackupHeader {
     /// The one of them that encrypts it, if one does.
     #[serde(default)]
     pub encrypted_with: Option<u32>,
+    /// Bytes that the node added, such as the settings of its host: compressed with zstd, sealed with
+    /// the same version of the master key, and written in hexadecimal.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub attachment: Option<String>,
 }
 
 /// A version of the master key.

@@ -9,14 +9,13 @@ use bytes::Bytes;
 use firstcome_domain::order_archive::FileId;
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
-use super::{BackupHeader, ENCRYPTED, MAGIC, PLAIN};
+use super::{ATTACHMENT, BackupHeader, ENCRYPTED, HEAD_BYTES_MAX, MAGIC, PLAIN};
 use crate::codec::{self, RELEASE};
 use crate::error::Error;
 use crate::recovery::cipher::{Cipher, Place};
 use crate::recovery::order_archive::OrderFiles;
 use crate::state::{Applied, State};
 
-const HEAD_BYTES_MAX: u32 = 64 << 10;
 /// A chunk has about 1 MiB, and more only if one row has.
 const CHUNK_BYTES_MAX: u32 = 64 << 20;
 
@@ -60,6 +59,23 @@ impl Backup {
     /// What it says about itself.
     pub const fn head(&self) -> &BackupHeader {
         &self.head
+    }
+
+    /// Decrypts what the node attached to the backup; `None` if it attached nothing.
+    pub fn attachment(&self) -> Result<Option<Vec<u8>>, Error> {
+        let Some((text, version)) = self.head.attachment.as_ref().zip(self.head.encrypted_with)
+        else {
+            return Ok(None);
+        };
+        let path = &self.input.path;
+        let cipher =
+            self.cipher.as_ref().ok_or_else(|| Error::Key { path: path.clone(), version })?;
+        let open = || {
+            let place = Place { version, file: ATTACHMENT, part: 0 };
+            let packed = cipher.open(place, &hex::decode(text).ok()?)?;
+            zstd::bulk::decompress(&packed, CHUNK_BYTES_MAX as usize).ok()
+        };
+        open().map(Some).ok_or_else(|| Error::corrupt(path, "its attachment cannot be decrypted"))
     }
 
     /// Checks all of it, replaces the rows of `state`, and stores its archive files.

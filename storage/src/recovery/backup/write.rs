@@ -3,7 +3,10 @@
 use firstcome_domain::order_archive::FileId;
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
-use super::{BackupHeader, ENCRYPTED, KeyVersion, MAGIC, PLAIN, ZSTD_LEVEL, with_length};
+use super::{
+    ATTACHMENT, BackupHeader, ENCRYPTED, HEAD_BYTES_MAX, KeyVersion, MAGIC, PLAIN, ZSTD_LEVEL,
+    with_length,
+};
 use crate::codec::{self, RELEASE};
 use crate::dir::Identity;
 use crate::error::Error;
@@ -35,13 +38,14 @@ enum Stage {
 
 impl BackupWriter {
     /// A backup of these rows and archive files, which a node of this identity has. `keys` are the
-    /// versions that the rows and the encryption need.
+    /// versions that the rows and the encryption need. Only an encrypted backup gets the `attachment`.
     pub fn new(
         rows: SnapshotReader,
         (files, file_ids): (OrderFiles, Vec<FileId>),
         identity: &Identity,
         next_node_id: u64,
         (keys, encryption): (Vec<KeyVersion>, Option<Encryption>),
+        attachment: Option<&[u8]>,
     ) -> Result<Self, Error> {
         let applied = rows.applied();
         let head = BackupHeader {
@@ -56,6 +60,7 @@ impl BackupWriter {
             hash: format!("{:032x}", applied.hash.0),
             keys: Some(keys),
             encrypted_with: encryption.as_ref().map(|it| it.version),
+            attachment: encryption.as_ref().zip(attachment).and_then(|(by, plain)| seal(by, plain)),
         };
         Ok(Self {
             next: Stage::Head,
@@ -116,4 +121,18 @@ impl BackupWriter {
         self.next = Stage::Checksum;
         Vec::new()
     }
+}
+
+/// Seals an attachment. One that does not fit into the head is left out, because the rows matter more.
+fn seal(encryption: &Encryption, attachment: &[u8]) -> Option<String> {
+    let packed = zstd::bulk::compress(attachment, ZSTD_LEVEL).ok()?;
+    let text = hex::encode(encryption.seal(ATTACHMENT, 0, &packed).ok()?);
+    // The other fields of the head need far less than a quarter of it.
+    let fits = text.len() <= HEAD_BYTES_MAX as usize / 4 * 3;
+    if !fits {
+        tracing::warn!(
+            "this backup lacks the settings of its host, because their files are too large"
+        );
+    }
+    fits.then_some(text)
 }

@@ -3,8 +3,8 @@
 //!
 //! `golden/v1` is what feature level 1 stores: `values.hex` holds one encoded value per line,
 //! `snapshot.hex` a snapshot, `node/` a whole directory, and `further.txt` the state hashes of a
-//! history that continues from it. `golden/v2` has the same for level 2. `golden/v3` has the values of
-//! level 3. All are released, so nothing rewrites them. For a level that is not released,
+//! history that continues from it. `golden/v2` has the same for level 2. `golden/v3` and `golden/v4` have the
+//! values of levels 3 and 4. All are released, so nothing rewrites them. For a level that is not released,
 //! `UPDATE_GOLDENFILES=1 cargo test --workspace --test storage golden` writes its folder.
 
 mod values;
@@ -24,7 +24,7 @@ use firstcome_storage::{DataDir, Log, State};
 use serde::Deserialize;
 use serde::de::value::StrDeserializer;
 
-use self::values::{Values, level2, level3, level4};
+use self::values::{Values, level2, level3, level4, level5};
 use crate::contents::contents;
 use crate::recorded::{Home, further, golden, raised, recorded, unhex};
 use crate::shop::{LOG, STATE, entries, identity};
@@ -65,14 +65,19 @@ fn values_at_level_3_are_byte_for_byte_what_they_were() {
 }
 
 #[test]
-fn values_at_level_4_are_as_recorded() {
-    compare("v4/values.hex", &level4::all());
+fn values_at_level_4_are_byte_for_byte_what_they_were() {
+    compare("v4/values.hex", &level4::all(Level::FOURTH));
+}
+
+#[test]
+fn values_at_level_5_are_as_recorded() {
+    compare("v5/values.hex", &level5::all());
 }
 
 /// A kind of row or a command without bytes on record could change unnoticed.
 #[test]
 fn every_row_kind_and_every_command_is_on_record() {
-    let values = level4::all().encoded;
+    let values = level5::all().encoded;
     for table in TABLES {
         assert!(values.iter().any(|(name, _)| name == table.name), "{}", table.name);
     }

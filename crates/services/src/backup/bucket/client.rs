@@ -39,11 +39,16 @@ const TRANSIENT_CODES: [&str; 8] = [
 
 pub(super) struct Client {
     tls: Option<TlsConnector>,
+    attempts_max: u32,
 }
 
 impl Client {
     pub(super) fn new() -> Self {
-        Self { tls: outbound::tls() }
+        Self { tls: outbound::tls(), attempts_max: ATTEMPTS_MAX }
+    }
+
+    pub(super) fn without_retries() -> Self {
+        Self { attempts_max: 1, ..Self::new() }
     }
 
     /// Sends a request until `read` finds its result in a response, it is refused, or it has failed too
@@ -69,7 +74,7 @@ impl Client {
                 Err(timeout) => timeout.into(),
             };
             attempts += 1;
-            if attempts == ATTEMPTS_MAX {
+            if attempts == self.attempts_max {
                 return Err(error);
             }
             tracing::debug!(%error, attempts, "a request to S3 is retried");

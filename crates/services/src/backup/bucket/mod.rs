@@ -4,6 +4,7 @@
 //! the bucket whole or not at all.
 
 mod client;
+mod connection;
 #[cfg(test)]
 mod stand_in;
 
@@ -18,12 +19,14 @@ use rusty_s3::actions::{CreateMultipartUpload, ListObjectsV2};
 use rusty_s3::{Credentials, S3Action as _, UrlStyle};
 
 use self::client::Client;
+pub(crate) use self::connection::BucketLogin;
 use super::{Chunks, apart};
 use crate::outbound::WebUrl;
 
 /// S3 takes 10 000 parts of at least 5 MiB, so 16 MiB allow a backup of 156 GiB.
 const PART_BYTES: usize = 16 << 20;
 const PARTS_MAX: u16 = 10_000;
+const URL_FORM: &str = "https://HOST/BUCKET or https://HOST/BUCKET/FOLDER";
 
 /// `backup.s3`
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -45,7 +48,7 @@ impl Default for BucketOptions {
     }
 }
 
-pub(super) struct Bucket {
+pub(crate) struct Bucket {
     s3: rusty_s3::Bucket,
     /// Empty, or ends with a slash.
     folder: String,
@@ -60,8 +63,8 @@ impl Bucket {
             return Ok(None);
         }
         let BucketOptions { url, region, key_id, secret_file } = options;
-        let (s3, folder) = locate(url, region)
-            .ok_or("backup.s3.url: use https://HOST/BUCKET or https://HOST/BUCKET/FOLDER")?;
+        let (s3, folder) =
+            locate(url, region).ok_or_else(|| format!("backup.s3.url: use {URL_FORM}"))?;
         if key_id.is_empty() || secret_file.is_empty() {
             return Err("backup.s3.url: needs backup.s3.key_id and backup.s3.secret_file".into());
         }

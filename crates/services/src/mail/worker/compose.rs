@@ -1,18 +1,20 @@
 //! Builds the mail of an effect from the current rows.
 
+use firstcome_domain::alarm::{AlarmMails, MailedAlarm};
 use firstcome_domain::effect::row::OrderNotice;
 use firstcome_domain::effect::{Effect, Mail, Notice, Work};
 use firstcome_domain::order::Status;
 use firstcome_domain::user::User;
+use firstcome_domain::value::Language;
 use firstcome_domain::{OrderId, UserId, View};
 use firstcome_secrets::account::UnlockedAccount;
 use firstcome_secrets::seal::open_letter;
 use firstcome_storage::query::ReadView;
 
 use super::MailWorker;
-use crate::mail::mailing;
 use crate::mail::order::{OrderFacts, Topic};
 use crate::mail::{Email, Letter, Storefront, Template};
+use crate::mail::{alarm_mail, mailing};
 
 /// Why a mail could not be made.
 pub(super) enum ComposeError {
@@ -62,7 +64,15 @@ impl MailWorker {
             let (subject, body) = written.ok_or(ComposeError::Obsolete)?;
             Ok(Email::new(recipient.clone(), locale, shop, subject, body))
         };
+        let of_alarm = |number, write: fn(String, Language, &Storefront, &MailedAlarm) -> Email| {
+            let mailed = self.read(|rows| rows.get::<AlarmMails>(()))?.unwrap_or_default();
+            // A later mail about the same alarm replaces this one, and a restore drops it.
+            let alarm = mailed.find(number).ok_or(ComposeError::Obsolete)?;
+            Ok(write(recipient.clone(), opened.account.language, shop, alarm))
+        };
         let template = match notice {
+            Notice::AlarmRaised(number) => return of_alarm(number, alarm_mail::of_raised),
+            Notice::AlarmEnded(number) => return of_alarm(number, alarm_mail::of_ended),
             Notice::Mailing(mail) => return of_mailing(mailing::Topic::Mailing(mail)),
             Notice::PlaceEnded(entry) => return of_mailing(mailing::Topic::PlaceEnded(entry)),
             Notice::AlreadyRegistered => Template::AlreadyRegistered,

@@ -24,7 +24,7 @@ use futures_util::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep};
 
 use self::compose::ComposeError;
-use crate::after_restore::runs_effects;
+use crate::after_restore::{is_on_hold, may_mail_alarms, runs_effects};
 use crate::mail::{Capacity, Email, MailError, Mailer};
 use crate::mailings::walk_mailings;
 use crate::outbound::breaker::wait_ms;
@@ -101,8 +101,11 @@ impl MailWorker {
         let mut taken = BTreeSet::new();
         let (mut sending, mut settling) = (FuturesUnordered::new(), FuturesUnordered::new());
         loop {
-            let has_room = runs_effects(&self.node) && settling.len() < UNSETTLED_MAX;
-            if has_room && matches!(self.keyring.follow(), Ok(true)) {
+            let may_send = self.node.is_leader() && may_mail_alarms(&self.node);
+            if may_send
+                && settling.len() < UNSETTLED_MAX
+                && matches!(self.keyring.follow(), Ok(true))
+            {
                 for effect in self.due(&taken, sending.len()) {
                     taken.insert(effect.id);
                     sending.push(async move { (self.attempt(&effect).await, effect) });
@@ -119,7 +122,7 @@ impl MailWorker {
 
     /// The mails to start now, in addition to the `in_flight` ones that are being sent.
     fn due(&self, taken: &BTreeSet<EffectId>, in_flight: usize) -> Vec<Arc<Effect>> {
-        use Priority::{Bulk, Normal, Urgent};
+        use Priority::{Alarm, Bulk, Normal, Urgent};
         // The queues in order. Each is a priority, whether its mails are held, and the limit on
         // mails in flight when it is served.
         let (capacity, one) = (self.mailer.capacity(), in_flight + 1);
@@ -156,6 +159,15 @@ impl MailWorker {
                     (Bulk, false, most),
                 ]
             }
+        };
+        // Alarm mail goes first. While the shop is on hold after a restore, nothing else goes at all.
+        let (_, _, all) = queues[0];
+        let others = if is_on_hold(&self.node) { &[][..] } else { &queues };
+        let (alarms, held_alarms) = ([(Alarm, false, all)], [(Alarm, true, all)]);
+        // A probe must get to the other mails, in case the server refuses only those to an admin.
+        let queues = match capacity {
+            Capacity::Connections(_) => [&alarms, &held_alarms, others].concat(),
+            _ => [&alarms, others, &held_alarms].concat(),
         };
         let now = self.node.log_time();
         let due = self.node.read(|rows| {

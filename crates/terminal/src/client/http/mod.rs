@@ -243,7 +243,10 @@ impl Client {
             {
                 break;
             }
-            self.renew(&mut stored).await?;
+            if let Err(error) = self.renew(&mut stored).await {
+                let token = self.diagnosis_token(request, &error).ok_or(error)?;
+                return self.send_as(request, Some(token), Some(&stored)).await;
+            }
             response = self.send_in(request, &stored).await?;
         }
         match self.outage_token(request, &response) {

@@ -148,15 +148,16 @@ fn add_other_shop(all: &mut Values) {
 }
 
 /// Every value with its name, encoded.
-pub(crate) fn all() -> Values {
-    let mut values = level3::all(Level::FOURTH);
+pub(crate) fn all(level: Level) -> Values {
+    let mut values = level3::all(level);
     let all = &mut values;
     let (connection, invitations, acme) = host_rows();
     add_row(all, &connection);
     add_row(all, &invitations);
     add_row(all, &acme);
     add_row(all, &issued_codes());
-    let notices = Service::ALL.map(AdminNotice::ConnectionChanged).into_iter();
+    let services = [Service::Stripe, Service::Toss, Service::Smtp, Service::External];
+    let notices = services.map(AdminNotice::ConnectionChanged).into_iter();
     let notices =
         notices.chain([AdminNotice::PaymentInstructionsChanged, AdminNotice::HostJoined(190)]);
     for (position, notice) in notices.map(Notice::Admin).enumerate() {

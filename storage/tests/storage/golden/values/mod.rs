@@ -1,10 +1,11 @@
-//! Values of feature level 1; new ones go into [`level4`].
+//! Values of feature level 1; new ones go into [`level5`].
 //!
 //! One value of every kind that is stored or proposed, each field different from its neighbours.
 
 pub(super) mod level2;
 pub(super) mod level3;
 pub(super) mod level4;
+pub(super) mod level5;
 
 use std::sync::Arc;
 

@@ -1,0 +1,264 @@
+//! `init --from`: sets a bare host up as the first host of a shop that is restored from a backup.
+//!
+//! The data is restored into a staging directory, and checked there. Then the host's files are written,
+//! and the last step renames the data into place. Until that rename the host has no data, so the command
+//! can be run again after an interruption at any point. After it, the file `restored-from` lets the same
+//! command finish its job.
+//!
+//! - `old_shop`: what the backup says about the lost hosts, and whether they still answer
+//! - `staging`: the directory that the data is restored into
+
+mod old_shop;
+mod staging;
+
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+
+use firstcome_api_types::{op, rfc3339};
+use firstcome_config::Config;
+use firstcome_domain::Feature;
+use firstcome_raft::{Peer, next_node_id};
+use firstcome_secrets::keys::MasterKey;
+use firstcome_terminal::credentials;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self, Format};
+use serde_json::json;
+
+use self::old_shop::OldShop;
+use self::staging::Staging;
+use super::{Answers, settings, usage};
+use crate::command::backup::key_file::KeyFile;
+use crate::command::backup::restore::{Choices, Connections, Report};
+use crate::command::backup::source::{ArchiveArgs, Source};
+use crate::command::installation::{self, say};
+use crate::host::place::{Place, move_aside};
+use crate::host::settings::{API_PORT, OwnNode, PEER_PORT};
+use crate::host::unit;
+use crate::node::{self, permit};
+
+/// The file beside the settings that says which restore made this host.
+const RECEIPT: &str = "restored-from";
+
+const STEPS_TO_REOPEN: &str = "\
+The shop is closed: nothing is sold, and payments, webhooks and mail to buyers are held. All sessions
+and API keys are revoked, and passwords are those of the backup. To reopen it (docs/runbook/reopen.md):
+  1. Point the DNS records of the shop's name at the new hosts, and remove those of the old ones.
+     If `firstcome certs status` then shows a failed order, run: firstcome certs renew
+  2. Log in as an admin: firstcome login
+  3. Look for payments whose orders are missing, and correct the stock: firstcome payment reconcile
+  4. Open the shop: firstcome alarm clear restored
+  5. Resume its sales and offer its products: firstcome sale resume, firstcome product offer";
+
+const ABOUT_A_COPY: &str = "\
+This is a copy for a rehearsal. It sends no mail, calls no webhook or provider, orders no certificate and
+makes no backups. Do not point the shop's DNS records at it. To look at its data, log in as an admin:
+firstcome login";
+
+#[derive(clap::Args)]
+#[command(next_help_heading = "Restoring a lost shop")]
+#[group(id = "restoring")]
+pub(super) struct Args {
+    /// Restore the shop from this backup, on a host that has no data.
+    #[arg(long, value_name = "BACKUP", requires_all = ["address", "connections"])]
+    from: Option<PathBuf>,
+    /// The shop's master key, as you saved it.
+    #[arg(long, value_name = "FILE", requires = "from")]
+    key_file: Option<PathBuf>,
+    /// Whether this is the real shop, or a copy.
+    #[arg(long, value_name = "WHAT", value_enum, requires = "from")]
+    connections: Option<Connections>,
+    /// Restore the real shop although an old host still answers. Both could then sell the same units.
+    #[arg(long, requires = "from")]
+    force: bool,
+    #[command(flatten)]
+    archive: ArchiveArgs,
+    /// Do not apply later erasures, blocks, demotions and key retirements again: they are the mistake.
+    #[arg(long, requires = "archive")]
+    no_reapply: bool,
+}
+
+/// The arguments of a restore.
+pub(super) struct Request {
+    backup: PathBuf,
+    connections: Connections,
+    args: Args,
+}
+
+impl Args {
+    /// `None` without `--from`.
+    pub(super) fn into_request(self) -> Result<Option<Request>, ExitError> {
+        match self.from.clone().zip(self.connections) {
+            None if self.archive.is_named() => Err(usage("--archive has no effect without --from")),
+            None => Ok(None),
+            Some((_, Connections::Drop)) if self.force => Err(usage(
+                "--force has no effect with --connections drop: a copy may run beside the shop",
+            )),
+            Some((backup, connections)) => Ok(Some(Request { backup, connections, args: self })),
+        }
+    }
+}
+
+pub(super) async fn run(
+    dir: Option<&Path>,
+    address: IpAddr,
+    answers: &Answers,
+    request: &Request,
+    format: Format,
+) -> anyhow::Result<Exit> {
+    let is_real = request.connections == Connections::Keep;
+    if !is_real && (answers.relay.smtp_host.is_some() || answers.provider.name.is_some()) {
+        let why = "--connections drop makes a copy that calls nobody: leave out --smtp-host and --provider";
+        return Err(usage(why).into());
+    }
+    let place = Place::new(dir)?;
+    let master = credentials::require_master(request.args.key_file.as_ref())?;
+    let source = Source::of_backup(&request.backup, KeyFile::of(credentials::derive(&master)?))?;
+    let source = request.args.archive.extend(source)?;
+    let restore = Restore { place: &place, address, answers, request, master, source };
+    let (config, report) = match place.installed()? {
+        Some(config) if permit::is_in_use(&config.settings.data_dir())? => {
+            (restore.resume(config)?, None)
+        }
+        lost => {
+            restore.install(lost.as_ref()).await.map(|(config, report)| (config, Some(report)))?
+        }
+    };
+    let name = config.settings.node_name();
+    let mut result = json!({
+        "object": "host", "node": name, "url": config.settings.shop_url().map(|it| it.to_string()),
+        "master_key_file": place.key_file(), "start_command": place.start_command()?, "tokens": [],
+        "setup_url": null, "warnings": report.as_ref().map_or(&[][..], |it| &it.warnings),
+    });
+    if let Some(report) = &report {
+        let (revision, time) = (report.reached.index(), rfc3339::format(report.reached.now));
+        (result["revision"], result["log_time"]) = (json!(revision), json!(time));
+        say(&format!(
+            "Restored the shop to revision {revision}, {time}. This host's node is {name}."
+        ));
+        report.reapplied().iter().for_each(|change| say(&format!("Applied again: {change}")));
+        report.warnings.iter().for_each(|warning| output::note(&format!("warning: {warning}")));
+    }
+    if let Some(started) = installation::start(&place, &config, |_| true).await? {
+        if !started.client.get(op::list_alarms()).await?.data.iter().any(|it| it.name == "restored")
+        {
+            return Err(has_data(&config).into());
+        }
+        if is_real {
+            result["tokens"] = json!(started.invite_hosts().await?);
+        }
+        say(if is_real { STEPS_TO_REOPEN } else { ABOUT_A_COPY });
+    }
+    if format.is_json() {
+        output::json(&result);
+    }
+    Ok(Exit::Done)
+}
+
+/// One run of the command.
+struct Restore<'a> {
+    place: &'a Place,
+    address: IpAddr,
+    answers: &'a Answers,
+    request: &'a Request,
+    master: MasterKey,
+    source: Source,
+}
+
+impl Restore<'_> {
+    /// Identifies this restore: the backup, how far the archive is replayed, and the purpose.
+    fn receipt(&self) -> String {
+        let (head, archive) = (&self.source.head, self.source.archive.as_ref());
+        let (target, connections) = (archive.map(|_| self.source.target), self.request.connections);
+        format!(
+            "{} {} {} {target:?} {connections:?}\n",
+            head.cluster_uuid, head.revision, head.hash
+        )
+    }
+
+    fn is_repeated(&self) -> bool {
+        std::fs::read_to_string(self.place.dir().join(RECEIPT)).is_ok_and(|it| it == self.receipt())
+    }
+
+    /// The settings of a host that has data, if an earlier run of this same command restored it.
+    fn resume(&self, config: Config) -> anyhow::Result<Config> {
+        if !self.is_repeated() {
+            return Err(has_data(&config).into());
+        }
+        let (place, answers) = (self.place, self.answers);
+        self.source.attachment()?;
+        installation::require_address(place, &config, self.address)?;
+        place.require_unchanged(
+            &config,
+            &settings::of_flags(answers)?,
+            (answers.port, answers.peer_port),
+        )?;
+        output::note(
+            "This host was restored from that backup already, and its data stays as it is.",
+        );
+        Ok(config)
+    }
+
+    /// Restores the data and writes the host's files. `lost` has the settings of a node here that has no data.
+    async fn install(&self, lost: Option<&Config>) -> anyhow::Result<(Config, Report)> {
+        let Self { place, address, answers, request, ref master, ref source } = *self;
+        place.require_no_data()?;
+        let attachment = source.attachment()?;
+        let node_id = next_node_id(&source.head, source.archive.as_ref());
+        let name = format!("n{node_id}");
+        let staging = Staging::new(Path::new(&place.data))?;
+        let data = source.restore(&staging.path(), (node_id, &name), Ok)?;
+
+        let old = OldShop::read(&data, attachment.as_deref())?;
+        let (settings, browsers) =
+            old.settings(answers, request.connections, &place.backup_dir())?;
+        let api_port = answers.port.unwrap_or(API_PORT);
+        let peer_port = answers.peer_port.unwrap_or(PEER_PORT);
+        let own = OwnNode { name: &name, address, api_port, peer_port, browsers };
+        let text = settings.text(&own, &[], &place.data);
+        let config = installation::check(&text, &settings)?;
+        if request.connections == Connections::Keep && !request.args.force {
+            old.require_gone(&config, &source.head.cluster_uuid, master).await?;
+        }
+
+        // Before level 4, a cluster can neither invite hosts nor serve a certificate from ACME.
+        let finalizes = !old.level.has(Feature::Invitations);
+        let choices = Choices {
+            connections: Some(request.connections),
+            no_reapply: request.args.no_reapply,
+            finalizes,
+            takes_node_id: false,
+        };
+        let entry = config.settings.own_entry().cloned().unwrap_or_default();
+        let peer = Peer { name: entry.name, api: entry.api, peer: entry.peer };
+        let mut report = choices.finish(data, source, &peer, node_id)?;
+        report.warnings.extend(old.warnings(finalizes));
+
+        if let Some(lost) = lost.filter(|_| place.has_systemd()) {
+            unit::stop(lost.settings.node_name())?;
+        }
+        node::check_ports(&config.settings).await?;
+        if lost.is_some() && !self.is_repeated() {
+            let kept = move_aside(&place.settings_file())?;
+            output::note(&format!(
+                "The earlier settings of this host are now in {}.",
+                kept.display()
+            ));
+        }
+        place.write_private(&place.dir().join(RECEIPT), &self.receipt())?;
+        place.install((&text, &config), &settings, master, None)?;
+        place.hand_over(&staging.path())?;
+        staging.commit(&config.settings.data_dir())?;
+        Ok((config, report))
+    }
+}
+
+fn has_data(config: &Config) -> ExitError {
+    let (name, dir) = (config.settings.node_name(), config.settings.data_dir());
+    let message = format!(
+        "this host already has the data of node {name}, and nothing was changed. To replace it, stop \
+         the node, and move {} out of {}: docs/runbook/wrong-data.md",
+        dir.display(),
+        dir.parent().unwrap_or(&dir).display()
+    );
+    ExitError::new(Exit::Identity, message)
+}

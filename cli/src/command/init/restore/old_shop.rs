@@ -1,0 +1,175 @@
+//! What a backup says about the hosts that it came from, and whether they still answer.
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use firstcome_config::{Config, ShopUrl};
+use firstcome_domain::View as _;
+use firstcome_domain::acme::Acme;
+use firstcome_domain::kernel::version::Level;
+use firstcome_raft::{Peer, Restore, cluster_at};
+use firstcome_secrets::keys::MasterKey;
+use firstcome_services::acme::answers_challenges;
+use firstcome_terminal::exit::{Exit, ExitError};
+use futures_util::future::join_all;
+
+use crate::command::backup::restore::Connections;
+use crate::command::init::first_host::{is_certifiable, require_terms};
+use crate::command::init::{Answers, settings, usage};
+use crate::host::in_backup::SavedHost;
+use crate::host::settings::{BrowserPorts, SettingsFile};
+
+/// How long the lookup of the shop's name may take.
+const LOOKUP_TIME: Duration = Duration::from_secs(10);
+
+pub(super) struct OldShop {
+    pub(super) level: Level,
+    /// `None` for a backup of release 0.4.0 or earlier, or of a host with certificate files.
+    host: Option<SavedHost>,
+    acme: Arc<Acme>,
+    profile_url: Option<String>,
+    members: Vec<Peer>,
+}
+
+impl OldShop {
+    pub(super) fn read(data: &Restore, attachment: Option<&[u8]>) -> anyhow::Result<Self> {
+        let host = attachment.map(serde_json::from_slice).transpose();
+        let host = host.context("cannot read the settings in the backup")?;
+        let members = data.former_members()?;
+        Ok(data.read(|rows| Self {
+            level: rows.level(),
+            host,
+            acme: rows.get::<Acme>(()).unwrap_or_default(),
+            profile_url: rows.shop().profile.url.clone(),
+            members,
+        })?)
+    }
+
+    /// The settings of the new host, and its ports for browsers. Flags win over the backup.
+    pub(super) fn settings(
+        &self,
+        answers: &Answers,
+        connections: Connections,
+        backup_dir: &str,
+    ) -> Result<(SettingsFile, Option<BrowserPorts>), ExitError> {
+        let mut saved = self.host.as_ref().map(|it| it.settings.clone()).unwrap_or_default();
+        let url = self.url(answers, &saved)?;
+        let account = self.acme.account.as_ref().map(|it| &it.directory);
+        let authority = self.acme.certificate.as_ref().map(|it| &it.directory).or(account);
+        // A shop that used ACME before has accepted the terms already.
+        if saved.get("tls.acme.name").is_none() && authority.is_none() {
+            require_terms(answers)?;
+        }
+        if answers.url.is_some() && saved.get("tls.acme.name") != Some("") {
+            saved.retain(|key| key != "tls.acme.name");
+        }
+        let mut defaults = settings::of_any_host(&url)?;
+        if let Some(authority) = authority.filter(|_| self.host.is_none()) {
+            defaults.set("tls.acme.url", authority);
+        }
+        match connections {
+            Connections::Keep if saved.get("backup.dir") == Some("") => {
+                saved.retain(|key| key != "backup.dir")
+            }
+            Connections::Keep => {}
+            Connections::Drop => saved.retain(is_safe_for_a_copy),
+        }
+        let mut all = settings::of_flags(answers)?.over(saved).over(defaults);
+        if connections == Connections::Keep {
+            all = all.with_backups(backup_dir);
+        }
+        let saved_ports = self.host.as_ref().and_then(|it| it.ports);
+        let https = saved_ports.filter(|_| answers.url.is_none()).map_or(url.port, |it| it.https);
+        let http = saved_ports.and_then(|it| it.http).or(Some(80));
+        let serves_browsers = all.get("tls.acme.name") != Some("");
+        Ok((all, serves_browsers.then_some(BrowserPorts { https, http })))
+    }
+
+    /// The shop's address: from `--url`, the saved settings, the certificate or the profile.
+    fn url(&self, answers: &Answers, saved: &SettingsFile) -> Result<ShopUrl, ExitError> {
+        let certified = self.acme.certificate.as_ref().map(|it| it.name.as_str());
+        // Unlike the certificate, the profile knows the port, but it may name another front end.
+        let profile = self.profile_url.as_deref().and_then(|it| it.parse::<ShopUrl>().ok());
+        let profile = profile.filter(|url| certified.is_none_or(|name| name == url.host));
+        let parsed = |text: Option<&str>| text?.parse::<ShopUrl>().ok();
+        let known = [
+            parsed(saved.get("setup.url")),
+            parsed(saved.get("tls.acme.name")),
+            profile,
+            parsed(certified),
+        ];
+        let url = answers.url.clone().or_else(|| known.into_iter().flatten().find(is_certifiable));
+        url.filter(is_certifiable).ok_or_else(|| {
+            usage("this restore needs the shop's name, which the backup lacks: add --url https://shop.example")
+        })
+    }
+
+    /// Fails if an old member, or an address of the shop's name, still answers as this shop.
+    pub(super) async fn require_gone(
+        &self,
+        config: &Config,
+        cluster_uuid: &str,
+        master: &MasterKey,
+    ) -> Result<(), ExitError> {
+        let name = config.settings.shop_url().map(|it| it.host).unwrap_or_default();
+        let found =
+            tokio::time::timeout(LOOKUP_TIME, tokio::net::lookup_host((name.as_str(), 0))).await;
+        let ips: BTreeSet<_> = found.into_iter().flatten().flatten().map(|it| it.ip()).collect();
+
+        // Hosts that joined after the backup are known only by the name, and probably use the same port.
+        let mut peers: BTreeSet<String> = self.members.iter().map(|it| it.peer.clone()).collect();
+        let ports =
+            self.members.iter().filter_map(|it| it.peer.rsplit_once(':')?.1.parse::<u16>().ok());
+        peers.extend(
+            ports.flat_map(|port| ips.iter().map(move |ip| SocketAddr::new(*ip, port).to_string())),
+        );
+        let keys = &master.peer_keys();
+        let as_member = peers.into_iter().map(async |peer| {
+            (cluster_at(&peer, keys).await.as_deref() == Some(cluster_uuid)).then_some(peer)
+        });
+
+        // A firewall may hide the peer port from this host, but the port for challenges is public.
+        let http = self.host.as_ref().and_then(|it| it.ports?.http).unwrap_or(80);
+        let as_name = ips.iter().map(async |ip| {
+            let (address, account) = (SocketAddr::new(*ip, http), self.acme.account.as_ref()?);
+            answers_challenges(&name, address, &account.thumbprint)
+                .await
+                .then(|| format!("{name} at {ip}"))
+        });
+
+        let (as_member, as_name) = tokio::join!(join_all(as_member), join_all(as_name));
+        let alive: Vec<String> = as_member.into_iter().chain(as_name).flatten().collect();
+        if alive.is_empty() {
+            return Ok(());
+        }
+        let message = format!(
+            "this shop still answers: {}. Two copies would sell the same units, so nothing was written. To \
+             replace a lost host, use `firstcome join`; to rehearse, pass --connections drop; to go back to \
+             this backup, stop all old hosts first. If you cannot stop them, pass --force",
+            alive.join(", ")
+        );
+        Err(ExitError::new(Exit::Refused, message))
+    }
+
+    /// What the operator must know about this backup.
+    pub(super) fn warnings(&self, is_finalized: bool) -> Vec<String> {
+        let no_settings = "this backup does not hold its host's settings. Connections are restored, but repeat \
+                           any changes that you had made to cluster.toml, such as a relay or a provider there";
+        let level = if is_finalized {
+            "the backup is of an earlier release, so the upgrade was finalized: earlier releases cannot run this data"
+        } else {
+            "the backup is of an earlier release: run `firstcome upgrade finalize`, or no alarm is mailed"
+        };
+        let found = [(self.host.is_none(), no_settings), (self.level < Level::KNOWN, level)];
+        found.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.to_owned()).collect()
+    }
+}
+
+/// Whether a copy may have this setting: not if it leads to the real shop's relay, providers or backups.
+fn is_safe_for_a_copy(key: &str) -> bool {
+    ["mail.shop_name", "payments.sandbox"].contains(&key)
+        || !["mail.", "payments.", "backup."].iter().any(|section| key.starts_with(section))
+}

@@ -1,0 +1,62 @@
+//! The directory that a backup is restored into, until the host is ready for it.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use firstcome_terminal::exit::{Exit, ExitError};
+
+/// The data is one level below this, where nothing mistakes it for the data of a node.
+const DIR: &str = ".restoring";
+
+/// A staging directory. Dropping it removes it, and the empty directories that were created for it.
+pub(super) struct Staging {
+    dir: PathBuf,
+    /// The directories above it that did not exist before, the innermost first.
+    created: Vec<PathBuf>,
+    /// Keeps a second command out.
+    _lock: File,
+}
+
+impl Staging {
+    /// Makes an empty one in `parent`, which is on the same disk as the final place of the data.
+    pub(super) fn new(parent: &Path) -> anyhow::Result<Self> {
+        let created =
+            parent.ancestors().take_while(|it| !it.exists()).map(Path::to_owned).collect();
+        let (dir, failed) = (parent.join(DIR), || format!("cannot write to {}", parent.display()));
+        let lock =
+            fs::create_dir_all(parent).and_then(|()| File::open(parent)).with_context(failed)?;
+        if lock.try_lock().is_err() {
+            let message = format!("another restore is running in {}", parent.display());
+            return Err(ExitError::new(Exit::Temporary, message).into());
+        }
+        if dir.exists() {
+            // An interrupted run has left it.
+            fs::remove_dir_all(&dir).with_context(failed)?;
+        }
+        fs::create_dir(&dir).with_context(failed)?;
+        Ok(Self { dir, created, _lock: lock })
+    }
+
+    /// Where the data goes.
+    pub(super) fn path(&self) -> PathBuf {
+        self.dir.join("data")
+    }
+
+    /// Moves the data to its final place in one durable step.
+    pub(super) fn commit(self, to: &Path) -> anyhow::Result<()> {
+        let rename = || {
+            fs::rename(self.path(), to)?;
+            File::open(to.parent().unwrap_or(to))?.sync_all()
+        };
+        rename().with_context(|| format!("cannot move the restored data to {}", to.display()))
+    }
+}
+
+impl Drop for Staging {
+    fn drop(&mut self) {
+        drop(fs::remove_dir_all(&self.dir));
+        // `remove_dir` leaves a directory that has got other content meanwhile.
+        self.created.iter().for_each(|dir| drop(fs::remove_dir(dir)));
+    }
+}

@@ -1,0 +1,27 @@
+//! The settings of a host as its backups carry them, so that `init --from` needs no old `cluster.toml`.
+//!
+//! They are what `join` gives a new host, including the secrets that the settings name. The backup seals
+//! them with the master key. This JSON is a stored format, so a new field needs a default.
+
+use firstcome_config::Config;
+use firstcome_raft::BackupAttachment;
+use serde::{Deserialize, Serialize};
+
+use super::settings::{BrowserPorts, SettingsFile};
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct SavedHost {
+    pub(crate) settings: SettingsFile,
+    pub(crate) ports: Option<BrowserPorts>,
+}
+
+impl SavedHost {
+    /// What the backups of a node with these settings carry.
+    pub(crate) fn attachment(config: &Config) -> Option<BackupAttachment> {
+        let settings = SettingsFile::shared(config).inspect_err(|why| {
+            tracing::warn!("backups will lack the settings of this host: {}", why.message);
+        });
+        let saved = Self { settings: settings.ok()?, ports: BrowserPorts::of(&config.settings) };
+        Some(BackupAttachment(serde_json::to_vec(&saved).ok()?.into()))
+    }
+}

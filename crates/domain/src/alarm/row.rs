@@ -1,0 +1,76 @@
+//! The one row that lists the alarms that were mailed.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::row::{Row, TableId};
+use crate::kernel::value::Millis;
+use crate::kernel::version::Versioned;
+
+/// The shortest time between two mails about the same alarm and node: a day.
+pub const REPEAT_AFTER_MS: i64 = 24 * 3_600_000;
+
+/// What a mail says about an alarm. The texts are in English.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct AlarmText {
+    /// The alarm's stable name, such as `disk_low`.
+    pub name: String,
+    /// The node that it is about; `None` for the whole shop.
+    pub node: Option<String>,
+    /// What is wrong.
+    pub cause: String,
+    /// What to do.
+    pub remedy: String,
+    /// The page of the manual that deals with it.
+    pub page: String,
+}
+
+/// The latest mail about one alarm and node.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct MailedAlarm {
+    /// Mails in the outbox refer to the entry by this number, which is never reused.
+    pub number: u64,
+    /// What the mail says.
+    pub text: AlarmText,
+    /// When the mail was queued.
+    pub mailed_at: Millis,
+    /// Whether the all-clear was queued too.
+    pub has_ended: bool,
+}
+
+/// The one row.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct AlarmMails {
+    /// One entry for each alarm and node, the oldest first.
+    pub all: Vec<MailedAlarm>,
+    /// The highest number that an entry ever had.
+    pub last_number: u64,
+}
+
+impl MailedAlarm {
+    /// Whether it is about the same alarm and node as `text`.
+    pub fn is_about(&self, text: &AlarmText) -> bool {
+        self.text.name == text.name && self.text.node == text.node
+    }
+}
+
+impl AlarmMails {
+    /// Whether this alarm may be mailed now: it was not mailed for its node in the last day.
+    pub fn may_mail(&self, text: &AlarmText, now: Millis) -> bool {
+        !self.all.iter().any(|it| it.is_about(text) && now < it.mailed_at.plus(REPEAT_AFTER_MS))
+    }
+
+    /// The entry with this number, unless a later mail has replaced it.
+    pub fn find(&self, number: u64) -> Option<&MailedAlarm> {
+        self.all.iter().find(|it| it.number == number)
+    }
+}
+
+impl Versioned for AlarmMails {}
+
+impl Row for AlarmMails {
+    const TABLE: TableId = TableId(133);
+    const NAME: &'static str = "alarm_mails";
+    type Key = ();
+
+    fn key(&self) {}
+}

@@ -1,0 +1,45 @@
+# Mails about alarms, and the title of each alarm in mails and in the console.
+
+mail-alarm-subject = Alarm bei { $shop }: { $title } ({ $alarm })
+mail-alarm-intro = { $shop } braucht Ihre Aufmerksamkeit. Dieser Alarm bestand am { $at }.
+mail-alarm-cause = Ursache: { $cause }
+mail-alarm-remedy = Abhilfe: { $remedy }.
+mail-alarm-page = Handbuch: { $page }
+mail-alarm-outro = Den aktuellen Stand zeigt „sudo firstcome doctor“ auf einem Server des Shops. Zu diesem Alarm erhalten Sie höchstens eine E-Mail am Tag, und eine Entwarnung, sobald er 30 Minuten lang ausgeblieben ist.
+mail-alarm-ended-subject = Entwarnung bei { $shop }: { $alarm }
+mail-alarm-ended-body = Der Alarm, der Ihnen am { $at } gemeldet wurde ({ $alarm }), ist seit 30 Minuten ausgeblieben. Kehrt er zurück, wird er frühestens einen Tag nach jener Meldung erneut gemeldet.
+mail-outage-intro = Der Knoten { $node } von { $shop } kann nicht verkaufen (Stand: { $at }). Andere Knoten verkaufen möglicherweise weiter. Er sieht Folgendes:
+mail-outage-outro = Den aktuellen Stand zeigt „sudo firstcome doctor“ auf jedem Server. Dieser Knoten sendet höchstens eine solche E-Mail am Tag und keine Entwarnung.
+
+alarm-cloned = Dieser Rechner ist die Kopie eines laufenden Servers
+alarm-no_quorum = Ein Knoten hat keinen Leader und kann nicht verkaufen
+alarm-hash_mismatch = Die Knoten haben unterschiedliche Daten
+alarm-restored = Der Shop ist nach einer Wiederherstellung geschlossen
+alarm-https_closed = Browser können sich nicht verbinden
+alarm-member_down = Ein Knoten ist ausgefallen
+alarm-link_blocked = Eine Verbindung zwischen Knoten ist blockiert
+alarm-link_mtu = Große Pakete gehen zwischen Knoten verloren
+alarm-leader_changes = Der Leader wechselt häufig
+alarm-draw_late = Eine Verlosung verspätet sich
+alarm-payment_provider = Ein Zahlungsanbieter funktioniert nicht
+alarm-mail_held = Es werden keine E-Mails versendet
+alarm-mail_delayed = Anmeldecodes kommen verspätet
+alarm-payment_review = Eine Zahlung braucht eine Entscheidung
+alarm-refund_held = Der Anbieter hält eine Erstattung zurück
+alarm-member_behind = Ein Knoten holt nicht auf
+alarm-snapshot_stuck = Ein Knoten kann seine Daten nicht empfangen
+alarm-restart_loop = Ein Knoten startet immer wieder neu
+alarm-disk_low = Eine Festplatte ist fast voll
+alarm-slow_disk = Eine Festplatte ist langsam
+alarm-clock_skew = Eine Uhr geht falsch
+alarm-test_clock = Die Daten stammen von einer Testuhr
+alarm-log_time_ahead = Die Zeit des Shops geht vor
+alarm-backup_stale = Es werden keine Sicherungen erstellt
+alarm-order_archive_incomplete = Einem Knoten fehlen archivierte Bestellungen
+alarm-archive_stale = Das Log wird nicht archiviert
+alarm-cert_renewal = Das Zertifikat wird nicht erneuert
+alarm-cert_expiring = Ein Zertifikat ist abgelaufen oder läuft bald ab
+alarm-cert_unusable = Ein Zertifikat ist nicht verwendbar
+alarm-cert_untrusted = Knoten vertrauen ihren Zertifikaten nicht
+alarm-version_skew = Ein Upgrade ist nicht abgeschlossen
+alarm-drained = Ein Knoten ist noch im Wartungsmodus

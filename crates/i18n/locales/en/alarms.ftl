@@ -1,0 +1,45 @@
+# Mails about alarms, and the title of each alarm in mails and in the console.
+
+mail-alarm-subject = Alarm at { $shop }: { $title } ({ $alarm })
+mail-alarm-intro = { $shop } needs your attention. This alarm was raised as of { $at }.
+mail-alarm-cause = Cause: { $cause }
+mail-alarm-remedy = What to do: { $remedy }.
+mail-alarm-page = Manual: { $page }
+mail-alarm-outro = To see how things stand now, run “sudo firstcome doctor” on a host of the shop. You get at most one mail a day about this alarm, and an all-clear once it has been gone for 30 minutes.
+mail-alarm-ended-subject = All clear at { $shop }: { $alarm }
+mail-alarm-ended-body = The alarm that you were mailed about at { $at } ({ $alarm }) has been gone for 30 minutes. If it returns, it is mailed again no sooner than a day after that mail.
+mail-outage-intro = The node { $node } of { $shop } cannot sell, as of { $at }. Other nodes may still be selling. This is what it sees:
+mail-outage-outro = To see how things stand now, run “sudo firstcome doctor” on each host. This node sends at most one such mail a day, and no all-clear.
+
+alarm-cloned = This machine is a copy of a running host
+alarm-no_quorum = A node has no leader and cannot sell
+alarm-hash_mismatch = The nodes hold different data
+alarm-restored = The shop is closed after a restore
+alarm-https_closed = Browsers cannot connect
+alarm-member_down = A node is down
+alarm-link_blocked = A connection between nodes is blocked
+alarm-link_mtu = Large packets are lost between nodes
+alarm-leader_changes = The leader changes often
+alarm-draw_late = A draw is late
+alarm-payment_provider = A payment provider is failing
+alarm-mail_held = No mail is being sent
+alarm-mail_delayed = Sign-in codes are late
+alarm-payment_review = A payment needs a decision
+alarm-refund_held = The provider is holding a refund
+alarm-member_behind = A node is not catching up
+alarm-snapshot_stuck = A node cannot receive its data
+alarm-restart_loop = A node keeps restarting
+alarm-disk_low = A disk is almost full
+alarm-slow_disk = A disk is slow
+alarm-clock_skew = A clock is wrong
+alarm-test_clock = The data comes from a test clock
+alarm-log_time_ahead = The shop’s time is ahead of the clocks
+alarm-backup_stale = Backups are not being made
+alarm-order_archive_incomplete = A node lacks archived orders
+alarm-archive_stale = The log is not being archived
+alarm-cert_renewal = The certificate is not being renewed
+alarm-cert_expiring = A certificate has expired or will soon
+alarm-cert_unusable = A certificate cannot be used
+alarm-cert_untrusted = Nodes do not trust each other’s certificates
+alarm-version_skew = An upgrade is unfinished
+alarm-drained = A node is still drained

@@ -1,0 +1,45 @@
+# Mails about alarms, and the title of each alarm in mails and in the console.
+
+mail-alarm-subject = { $shop } 경보: { $title } ({ $alarm })
+mail-alarm-intro = { $shop }에 확인이 필요합니다. { $at } 기준으로 다음 경보가 발생해 있습니다.
+mail-alarm-cause = 원인: { $cause }
+mail-alarm-remedy = 조치: { $remedy }.
+mail-alarm-page = 설명서: { $page }
+mail-alarm-outro = 현재 상태는 상점의 호스트에서 “sudo firstcome doctor”를 실행해 확인하세요. 이 경보에 대한 메일은 하루에 최대 한 번 발송되며, 경보가 30분 동안 없으면 해제 메일이 발송됩니다.
+mail-alarm-ended-subject = { $shop } 경보 해제: { $alarm }
+mail-alarm-ended-body = { $at }에 알려 드린 경보({ $alarm })가 30분 동안 발생하지 않았습니다. 다시 발생하면 그 메일로부터 하루가 지난 뒤에 다시 알려 드립니다.
+mail-outage-intro = { $at } 기준으로 { $shop }의 { $node } 노드가 판매할 수 없습니다. 다른 노드는 판매 중일 수 있습니다. 이 노드가 감지한 경보는 다음과 같습니다.
+mail-outage-outro = 현재 상태는 각 호스트에서 “sudo firstcome doctor”를 실행해 확인하세요. 이 노드는 이런 메일을 하루에 최대 한 번 보내며, 해제 메일은 보내지 않습니다.
+
+alarm-cloned = 이 머신은 실행 중인 호스트의 복제본입니다
+alarm-no_quorum = 노드에 리더가 없어 판매할 수 없습니다
+alarm-hash_mismatch = 노드마다 데이터가 다릅니다
+alarm-restored = 복원 후 상점이 닫혀 있습니다
+alarm-https_closed = 브라우저가 접속할 수 없습니다
+alarm-member_down = 노드가 중단되었습니다
+alarm-link_blocked = 노드 간 연결이 차단되었습니다
+alarm-link_mtu = 노드 사이에서 큰 패킷이 유실됩니다
+alarm-leader_changes = 리더가 자주 바뀝니다
+alarm-draw_late = 추첨이 지연되고 있습니다
+alarm-payment_provider = 결제사에 문제가 있습니다
+alarm-mail_held = 메일이 발송되지 않고 있습니다
+alarm-mail_delayed = 로그인 코드가 늦게 발송되고 있습니다
+alarm-payment_review = 결정이 필요한 결제가 있습니다
+alarm-refund_held = 결제사가 환불을 보류하고 있습니다
+alarm-member_behind = 노드가 따라잡지 못하고 있습니다
+alarm-snapshot_stuck = 노드가 데이터를 받지 못하고 있습니다
+alarm-restart_loop = 노드가 계속 다시 시작됩니다
+alarm-disk_low = 디스크가 거의 찼습니다
+alarm-slow_disk = 디스크가 느립니다
+alarm-clock_skew = 시계가 맞지 않습니다
+alarm-test_clock = 테스트 시계를 사용한 데이터입니다
+alarm-log_time_ahead = 상점의 시간이 실제보다 빠릅니다
+alarm-backup_stale = 백업이 만들어지지 않고 있습니다
+alarm-order_archive_incomplete = 노드에 보관된 주문 일부가 없습니다
+alarm-archive_stale = 로그가 보관되지 않고 있습니다
+alarm-cert_renewal = 인증서가 갱신되지 않고 있습니다
+alarm-cert_expiring = 인증서가 만료되었거나 곧 만료됩니다
+alarm-cert_unusable = 인증서를 사용할 수 없습니다
+alarm-cert_untrusted = 노드가 서로의 인증서를 신뢰하지 않습니다
+alarm-version_skew = 업그레이드가 끝나지 않았습니다
+alarm-drained = 노드가 아직 드레인 상태입니다

@@ -1,0 +1,417 @@
+//! The table of alarms: the test that raises each, its remedy, its page in the manual, and when it is
+//! mailed. An alarm with several causes has an entry for each.
+//!
+//! A new alarm also needs the text `alarm-NAME` in each language, and a row in
+//! `docs/operate/monitoring.md`. Its page must name it.
+
+use std::time::Duration;
+
+use firstcome_api_types::rfc3339;
+use firstcome_domain::Millis;
+use firstcome_raft::status::{CLOCK_UNDECIDED, CLONED};
+use firstcome_raft::{CertificateUsage, ClusterStatus, Member, NodeReport};
+use firstcome_storage::query::ReadView;
+
+use super::{HTTPS_CLOSED, RESTART_LOOP_STARTS, network};
+use crate::backup::BACKUP_FAILED;
+use crate::{acme, draws, mail, payment};
+
+/// How long before it expires a certificate raises an alarm: 14 days.
+const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
+/// The time within which [`RESTART_LOOP_STARTS`] starts are a loop.
+const RESTART_WINDOW_MS: i64 = 10 * 60_000;
+
+const AT_ONCE: Duration = Duration::ZERO;
+/// Longer than a node takes to restart, or a usual host to reboot.
+pub(super) const RESTART_TIME: Duration = Duration::from_mins(2);
+/// Longer than a node stays drained for ordinary maintenance.
+const MAINTENANCE_TIME: Duration = Duration::from_mins(30);
+/// Longer than a rolling upgrade takes.
+const UPGRADE_TIME: Duration = Duration::from_hours(1);
+/// The manual advises watching a new release for a day before finalizing the upgrade.
+const TRIAL_TIME: Duration = Duration::from_hours(48);
+
+pub(super) struct Check {
+    pub(super) name: &'static str,
+    pub(super) test: Test,
+    /// What to do, as a sentence without its full stop.
+    pub(super) remedy: &'static str,
+    pub(super) page: &'static str,
+    /// How long the alarm must last before it is mailed. An alarm that an ordinary restart or upgrade
+    /// raises must outlast that.
+    pub(super) mail_after: Duration,
+}
+
+/// Returns the detail if something is wrong at that time.
+pub(super) enum Test {
+    Cluster(fn(&ClusterStatus, Millis) -> Option<String>),
+    /// For each member that was asked.
+    Member(fn(&ClusterStatus, &Member) -> Option<String>),
+    /// For each member that answered.
+    Report(fn(&NodeReport, Millis) -> Option<String>),
+    /// For each member that reports the condition with this name.
+    Condition(&'static str),
+    /// On the rows of the node that is asked.
+    Rows(RowsTest),
+}
+
+pub(super) type RowsTest = fn(&ReadView, Millis) -> Option<String>;
+
+/// The most urgent first.
+pub(super) const CHECKS: &[Check] = &[
+    Check {
+        name: "cloned",
+        test: Test::Condition(CLONED),
+        remedy: "Stop this copy. To add its machine to the shop, move its data and settings away, and run `firstcome join`",
+        page: "docs/runbook/cloned-host.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "no_quorum",
+        test: Test::Cluster(|cluster, now| {
+            let is_explained = have_undecided_clock(cluster) || is_clone(cluster);
+            network::no_quorum(cluster, now).filter(|_| !is_explained)
+        }),
+        remedy: "Start the missing nodes, or repair the network",
+        page: "docs/runbook/no-leader.md",
+        mail_after: RESTART_TIME,
+    },
+    Check {
+        name: "no_quorum",
+        test: Test::Cluster(|cluster, now| {
+            let what =
+                network::no_quorum(cluster, now).filter(|_| have_undecided_clock(cluster))?;
+            Some(format!("{what}, because the voters cannot agree on whose clock is right"))
+        }),
+        remedy: "Set the clocks right, as the alarm clock_skew says",
+        page: "docs/runbook/no-leader.md",
+        mail_after: RESTART_TIME,
+    },
+    Check {
+        name: "hash_mismatch",
+        test: Test::Report(|report, _| {
+            let effect =
+                if report.is_disputed { "; none has a majority, so writes stop" } else { "" };
+            let revision = report.differs_at?;
+            Some(format!("a voter has another state hash at revision {revision}{effect}"))
+        }),
+        remedy: "Find the odd node with `firstcome verify hash`",
+        page: "docs/runbook/damaged-data.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "restored",
+        test: Test::Cluster(|cluster, _| {
+            let to = rfc3339::format(cluster.restored_to?);
+            Some(format!("changes after {to} may be missing; payments, mail and webhooks are held"))
+        }),
+        remedy: "Reconcile, then open the shop with `firstcome alarm clear restored`",
+        page: "docs/runbook/reopen.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "https_closed",
+        test: Test::Condition(HTTPS_CLOSED),
+        remedy: "Ask `firstcome certs status` why there is no certificate, or stop the program that has the port",
+        page: "docs/runbook/https.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "member_down",
+        test: Test::Member(network::member_down),
+        remedy: "Start it, or replace it if its disk is lost",
+        page: "docs/runbook/node-down.md",
+        mail_after: RESTART_TIME,
+    },
+    Check {
+        name: "link_blocked",
+        test: Test::Member(network::link_blocked),
+        remedy: "Open that port in the firewalls between them",
+        page: "docs/runbook/network.md",
+        mail_after: RESTART_TIME,
+    },
+    Check {
+        name: "link_mtu",
+        test: Test::Member(network::link_mtu),
+        remedy: "Lower the MTU to what the path carries",
+        page: "docs/runbook/network.md",
+        mail_after: RESTART_TIME,
+    },
+    Check {
+        name: "leader_changes",
+        test: Test::Cluster(network::leader_changes),
+        remedy: "Check the disks, the CPU and the network",
+        page: "docs/runbook/leader-changes.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "draw_late",
+        test: Test::Rows(draws::late),
+        remedy: "Let the leader reach one of beacon.relays; its log says what fails",
+        page: "docs/runbook/draw-late.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "payment_provider",
+        test: Test::Rows(payment::alarms::provider),
+        remedy: "Repair the key, the account or the webhook at the provider",
+        page: "docs/sell/payments.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "mail_held",
+        test: Test::Rows(mail::alarms::held),
+        remedy: "Repair the account or the server; held mail then leaves",
+        page: "docs/runbook/mail-held.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "mail_delayed",
+        test: Test::Rows(mail::alarms::delayed),
+        remedy: "Raise mail.connections, or the limits of the account",
+        page: "docs/runbook/mail-held.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "payment_review",
+        test: Test::Rows(payment::alarms::review),
+        remedy: "Decide about each of `firstcome payment list --attention review`",
+        page: "docs/sell/payments.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "refund_held",
+        test: Test::Rows(payment::alarms::refund_held),
+        remedy: "Top up the balance at the provider; the refunds then leave",
+        page: "docs/sell/payments.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "member_behind",
+        test: Test::Member(network::member_behind),
+        remedy: "Wait if the number falls. If not, ask its /readyz, and check its disk and network",
+        page: "docs/runbook/node-behind.md",
+        mail_after: RESTART_TIME,
+    },
+    Check {
+        name: "snapshot_stuck",
+        test: Test::Report(|report, _| {
+            let names = report.stuck_snapshots.join(", ");
+            (!names.is_empty()).then(|| format!("its snapshot for {names} begins again and again"))
+        }),
+        remedy: "Check the receiver's log, free disk and network; raise network.timeout.chunk",
+        page: "docs/runbook/node-behind.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "restart_loop",
+        test: Test::Report(|report, now| {
+            let starts = report.notes.starts.iter().filter(|at| now < at.plus(RESTART_WINDOW_MS));
+            (starts.count() >= RESTART_LOOP_STARTS).then(|| {
+                format!("{RESTART_LOOP_STARTS} starts in 10 minutes, without a clean stop")
+            })
+        }),
+        remedy: "Read its last log line before each start",
+        page: "docs/runbook/restart-loop.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "disk_low",
+        test: Test::Report(|report, _| {
+            report.is_disk_low.then(|| format!("{} MiB are free", report.disk_free_bytes >> 20))
+        }),
+        remedy: "Make room, or grow the disk",
+        page: "docs/runbook/disk-low.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "slow_disk",
+        test: Test::Report(|report, _| {
+            report.is_disk_slow.then(|| format!("a sync takes {:.1?}", report.sync_time))
+        }),
+        remedy: "Measure it with `firstcome bench disk`",
+        page: "docs/runbook/leader-changes.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "clock_skew",
+        test: Test::Member(|_, member| {
+            let report = member.report.as_ref()?;
+            let offset = report.clock_offset_ms;
+            let is_off = !report.is_clock_fit && offset != 0;
+            let undecided = member.conditions.get(CLOCK_UNDECIDED).cloned();
+            undecided.or_else(|| is_off.then(|| format!("its clock is {offset:+} ms off")))
+        }),
+        remedy: "Repair time synchronization on that machine",
+        page: "docs/runbook/clock-skew.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "test_clock",
+        test: Test::Cluster(|cluster, _| {
+            let seconds = cluster.ignored_ahead_ms / 1000;
+            (cluster.ignored_ahead_ms > 0)
+                .then(|| format!("the test clock of this data was advanced by {seconds} s"))
+        }),
+        remedy: "Start over, or run `firstcome alarm clear test_clock`",
+        page: "docs/runbook/clock-skew.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "log_time_ahead",
+        test: Test::Cluster(|cluster, _| {
+            let ahead = reports(cluster).map(|report| report.log_time_ahead_ms).max()?;
+            (ahead > 0)
+                .then(|| format!("log time is {} s ahead of the clocks", (ahead + 999) / 1000))
+        }),
+        remedy: "Pause the sales that must not open early",
+        page: "docs/runbook/clock-skew.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "backup_stale",
+        test: Test::Cluster(|cluster, now| {
+            Some(format!("{}; {}", stale_backups(cluster, now)?, backup_failure(cluster)?))
+        }),
+        remedy: "Repair the directory or the bucket; the nodes try again by themselves",
+        page: "docs/runbook/backups-fail.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "backup_stale",
+        // Without a failure, the nodes may just have started, and be making a backup now.
+        test: Test::Cluster(|cluster, now| {
+            stale_backups(cluster, now).filter(|_| backup_failure(cluster).is_none())
+        }),
+        remedy: "Check that a follower runs, and look for \"backup\" in its log",
+        page: "docs/runbook/backups-fail.md",
+        mail_after: RESTART_TIME,
+    },
+    Check {
+        name: "order_archive_incomplete",
+        test: Test::Report(|report, _| {
+            let missing = report.order_archive.missing;
+            (missing > 0).then(|| format!("files missing or damaged: {missing}"))
+        }),
+        remedy: "Wait if the number falls. If not, run `firstcome archive verify`",
+        page: "docs/operate/order-archive.md",
+        mail_after: RESTART_TIME,
+    },
+    Check {
+        name: "archive_stale",
+        test: Test::Report(|report, _| report.archive_error.clone()),
+        remedy: "Repair backup.archive_dir on that machine, then take a backup",
+        page: "docs/runbook/backups-fail.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "cert_renewal",
+        test: Test::Rows(acme::alarm),
+        remedy: "Repair the cause, then run `firstcome certs renew`",
+        page: "docs/runbook/https.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "cert_expiring",
+        test: Test::Report(|report, now| {
+            // The cluster renews its own certificate, which may never last as long as the notice.
+            let all = report.tls.certificates.iter();
+            let all = all.filter(|it| it.usage != CertificateUsage::Acme || it.expires_at < now);
+            let first = all.min_by_key(|it| it.expires_at)?;
+            let (setting, end) = (first.usage.setting(), first.expires_at);
+            let ends = if end < now { "expired" } else { "expires" };
+            (end < now.plus(CERTIFICATE_NOTICE_MS))
+                .then(|| format!("{setting} {ends} at {}", rfc3339::format(end)))
+        }),
+        remedy: "Renew it; the node needs no restart",
+        page: "docs/runbook/https.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "cert_unusable",
+        test: Test::Report(|report, _| report.tls.errors.first().cloned()),
+        remedy: "Repair the files before the node restarts",
+        page: "docs/runbook/certificates.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "cert_untrusted",
+        test: Test::Cluster(|cluster, _| distrust(cluster)),
+        remedy: "Put both authorities into tls.ca on every node",
+        page: "docs/runbook/certificates.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "version_skew",
+        test: Test::Cluster(|cluster, _| {
+            let first = reports(cluster).next()?;
+            let other = reports(cluster).find(|other| other.release != first.release)?;
+            Some(format!("members run {} and {}", first.release, other.release))
+        }),
+        remedy: "Finish the upgrade; `firstcome upgrade status` shows what is left",
+        page: "docs/operate/upgrade.md",
+        mail_after: UPGRADE_TIME,
+    },
+    Check {
+        name: "version_skew",
+        test: Test::Cluster(|cluster, _| {
+            let first = reports(cluster).next()?;
+            let is_alike = reports(cluster).all(|other| other.release == first.release);
+            (is_alike && first.level_max > cluster.level)
+                .then(|| format!("the upgrade to {} is not finalized", first.release))
+        }),
+        remedy: "Finish the upgrade; `firstcome upgrade status` shows what is left",
+        page: "docs/operate/upgrade.md",
+        mail_after: TRIAL_TIME,
+    },
+    Check {
+        name: "drained",
+        test: Test::Report(|report, _| {
+            report.is_drained.then(|| "load balancers send it no requests".to_owned())
+        }),
+        remedy: "When the maintenance is over, restart it or run `firstcome node undrain`",
+        page: "docs/runbook/maintenance.md",
+        mail_after: MAINTENANCE_TIME,
+    },
+];
+
+fn reports(cluster: &ClusterStatus) -> impl Iterator<Item = &NodeReport> {
+    cluster.members.iter().filter_map(|member| member.report.as_ref())
+}
+
+/// Finds two members that could not reconnect because one distrusts the other's certificate,
+/// although their open connections still work.
+fn distrust(cluster: &ClusterStatus) -> Option<String> {
+    let certified = cluster.members.iter().filter_map(|member| {
+        let tls = &member.report.as_ref()?.tls;
+        Some((&member.name, tls, tls.of(CertificateUsage::Node).next()?.issuer.as_ref()?))
+    });
+    certified.clone().find_map(|(name, tls, _)| {
+        let trusts = |issuer| tls.of(CertificateUsage::Ca).any(|it| &it.fingerprint == issuer);
+        let (other, ..) = certified.clone().find(|(.., issuer)| !trusts(*issuer))?;
+        Some(format!("{name} does not trust the authority of {other}'s certificate"))
+    })
+}
+
+/// Whether an undecided clock explains why there is no leader.
+fn have_undecided_clock(cluster: &ClusterStatus) -> bool {
+    cluster.members.iter().any(|it| it.conditions.contains_key(CLOCK_UNDECIDED))
+}
+
+fn is_clone(cluster: &ClusterStatus) -> bool {
+    cluster.members.iter().any(|it| it.conditions.contains_key(CLONED))
+}
+
+/// Says so if no node has made the last two backups. It needs the reports of all members, because the
+/// leader leaves backups to the followers.
+fn stale_backups(cluster: &ClusterStatus, now: Millis) -> Option<String> {
+    let stale_at = reports(cluster).filter_map(|report| report.notes.backup_stale_at).max()?;
+    let knows = !cluster.is_local || cluster.members.len() == 1;
+    (knows && now > stale_at).then(|| "no node has made the last two backups".to_owned())
+}
+
+/// The error of a member whose latest backup has failed.
+fn backup_failure(cluster: &ClusterStatus) -> Option<String> {
+    let mut members = cluster.members.iter();
+    members.find_map(|it| Some(format!("{} {}", it.name, it.conditions.get(BACKUP_FAILED)?)))
+}

@@ -1,0 +1,104 @@
+//! The one alarm mail that a node sends by itself, when the outbox cannot work: there is no leader,
+//! the node is a clone, or writes have stopped.
+//!
+//! It goes straight to the relay, with the admins and the connection that the node last applied. A file
+//! in the data directory limits it to once a day, also across restarts.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::Millis;
+use firstcome_domain::alarm::row::REPEAT_AFTER_MS;
+use firstcome_raft::status::CLONED;
+use firstcome_raft::{ClusterStatus, Node};
+use firstcome_secrets::keyring::KeyLoader;
+use tokio::time::{Instant, sleep};
+
+use super::checks::RESTART_TIME;
+use super::{Raised, find, network};
+use crate::after_restore::may_mail_alarms;
+use crate::mail::{Mailer, alarm_mail};
+
+/// Holds the time of the last mail, in milliseconds since 1970.
+const FILE: &str = "outage-mailed";
+const PERIOD: Duration = Duration::from_secs(1);
+/// The pause after an attempt that reached no admin.
+const RETRY_PAUSE: Duration = Duration::from_secs(30);
+
+/// Sends the mail of one node.
+pub(crate) struct OutageMail {
+    node: Node,
+    keyring: KeyLoader,
+    mailer: Arc<Mailer>,
+    file: PathBuf,
+}
+
+impl OutageMail {
+    pub(crate) fn new(
+        node: Node,
+        keyring: KeyLoader,
+        mailer: Arc<Mailer>,
+        data_dir: &Path,
+    ) -> Self {
+        Self { node, keyring, mailer, file: data_dir.join(FILE) }
+    }
+
+    /// Runs for as long as the node does. Never returns.
+    pub(crate) async fn run(self) {
+        let stored = tokio::fs::read_to_string(&self.file).await.unwrap_or_default();
+        let mut mailed_at = stored.trim().parse().ok().map(Millis::new);
+        let mut had_leader_at = Instant::now();
+        loop {
+            sleep(PERIOD).await;
+            let Ok(cluster) = self.node.cluster(true).await else { continue };
+            let now = self.node.log_time();
+            if network::no_quorum(&cluster, now).is_none() {
+                had_leader_at = Instant::now();
+            }
+            // A time far in the future came from a wrong clock, and must not silence this node.
+            let is_recent = |at: Millis| (now.get() - at.get()).abs() < REPEAT_AFTER_MS;
+            if (had_leader_at.elapsed() < RESTART_TIME && !self.is_outbox_stopped(&cluster))
+                || mailed_at.is_some_and(is_recent)
+                || !may_mail_alarms(&self.node)
+            {
+                continue;
+            }
+            if self.send(now).await {
+                mailed_at = Some(now);
+            } else {
+                sleep(RETRY_PAUSE).await;
+            }
+        }
+    }
+
+    /// Whether this node has a fault that no restart causes, and that keeps it from writing to the outbox.
+    fn is_outbox_stopped(&self, cluster: &ClusterStatus) -> bool {
+        cluster.members.iter().filter(|it| it.id == cluster.node_id).any(|own| {
+            let is_disputed = own.report.as_ref().is_some_and(|it| it.is_disputed);
+            own.conditions.contains_key(CLONED) || (is_disputed && self.node.is_leader())
+        })
+    }
+
+    /// Mails all alarms that this node sees. Returns whether the relay has accepted a mail.
+    async fn send(&self, now: Millis) -> bool {
+        let cluster = self.node.poll_members().await;
+        let alarms: Vec<_> = find(&self.node, &cluster, now).iter().map(Raised::to_text).collect();
+        if alarms.is_empty() || !self.mailer.has_transport() || self.keyring.follow().is_err() {
+            return false;
+        }
+        let (keys, route) = (self.keyring.keys(), self.mailer.route());
+        let told = route.mail_admins(&self.node, &keys, |recipient, language, shop| {
+            alarm_mail::of_outage(recipient, language, shop, (self.node.name(), &alarms, now))
+        });
+        if told.await.is_empty() {
+            tracing::warn!("no admin could be mailed about this outage; trying again later");
+            return false;
+        }
+        tracing::info!("the admins were mailed about this outage");
+        if let Err(error) = tokio::fs::write(&self.file, now.get().to_string()).await {
+            tracing::warn!(%error, "cannot write {FILE}, so a restart may repeat that mail");
+        }
+        true
+    }
+}

@@ -1,0 +1,74 @@
+//! The bucket as a connection of the cluster: its settings, and their test.
+
+use std::time::Duration;
+
+use firstcome_input::secret;
+use rusty_s3::Credentials;
+use serde::{Deserialize, Serialize};
+
+use super::client::Client;
+use super::{Bucket, BucketOptions, URL_FORM, locate};
+use crate::outbound::check::{Invalid, TestFailure};
+
+/// How long the whole test may take.
+const TEST_TIME: Duration = Duration::from_secs(30);
+
+/// The settings of a bucket. They are stored as sealed JSON, so the names are a stored format.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct BucketLogin {
+    pub(crate) url: String,
+    /// Empty for the default of `backup.s3.region`.
+    pub(crate) region: String,
+    pub(crate) key_id: String,
+    pub(crate) secret: String,
+}
+
+impl BucketLogin {
+    /// Checks the settings, and returns the bucket that they name.
+    pub(crate) fn bucket(&self) -> Result<Bucket, Invalid> {
+        let Self { url, region, key_id, secret } = self;
+        let required = [("/bucket_url", url), ("/key_id", key_id), ("/secret_key", secret)];
+        if let Some((pointer, _)) = required.into_iter().find(|(_, value)| value.is_empty()) {
+            return Err(Invalid::required(pointer));
+        }
+        let region = if region.is_empty() { &BucketOptions::default().region } else { region };
+        let (s3, folder) = locate(url, region)
+            .ok_or_else(|| Invalid::new("/bucket_url", &format!("must be {URL_FORM}")))?;
+        let secret = secret::phrase(secret).map_err(|why| Invalid::new("/secret_key", &why))?;
+        Ok(Bucket {
+            s3,
+            folder,
+            credentials: Credentials::new(key_id, secret),
+            client: Client::new(),
+        })
+    }
+}
+
+impl Bucket {
+    /// Uploads, lists and deletes a small file, which needs the same permissions as backups do.
+    pub(crate) async fn test(&self) -> Result<(), TestFailure> {
+        // Somebody is waiting, so a failed request is not retried.
+        let (s3, folder, credentials) =
+            (self.s3.clone(), self.folder.clone(), self.credentials.clone());
+        let once = Self { s3, folder, credentials, client: Client::without_retries() };
+        let name = format!("connection-test.{:016x}", rand::random::<u64>());
+        let steps = async {
+            let content = Box::new(std::iter::once(Ok(b"firstcome tests this bucket\n".to_vec())));
+            once.put(&name, content).await.map_err(|why| format!("takes no upload: {why}"))?;
+            let listed = once.list(&name).await;
+            let removed = once.remove(&name).await;
+            listed.map_err(|why| format!("cannot be listed: {why}"))?;
+            removed.map_err(|why| format!("lets nothing be deleted: {why}"))
+        };
+        let result = tokio::time::timeout(TEST_TIME, steps).await;
+        result.unwrap_or_else(|_| Err("does not respond in time".to_owned())).map_err(|what| {
+            TestFailure {
+                code: "bucket_failed",
+                detail: format!(
+                    "{self:?} {what}; check the URL, the region, the key and its permissions"
+                ),
+            }
+        })
+    }
+}

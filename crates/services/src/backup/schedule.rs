@@ -1,0 +1,200 @@
+//! The loop that makes one node's backups in one destination, and deletes the old ones there.
+
+use std::io;
+use std::time::{Duration, Instant};
+
+use firstcome_domain::keyring::Keyring;
+use firstcome_domain::{Millis, View as _};
+use firstcome_raft::Node;
+
+use super::BackupOptions;
+use super::name::{BackupId, newest_age};
+use super::retention::{self, Policy};
+use super::store::Store;
+use crate::after_restore::is_on_hold;
+
+/// The pause between two checks for a due backup.
+const PERIOD: Duration = Duration::from_secs(1);
+
+/// How the backups of one destination are doing.
+#[derive(Clone, Debug)]
+pub(super) struct Progress {
+    /// The log time of the newest backup.
+    pub(super) made_at: Option<Millis>,
+    /// The log time at which two backups will have been missed.
+    pub(super) stale_at: Millis,
+    /// When the next backup is due, by the monotonic clock, because log time may stand still.
+    pub(super) due_at: Instant,
+    /// Why the latest attempt has failed.
+    pub(super) failure: Option<String>,
+    /// Whether the destination is on another machine.
+    pub(super) is_remote: bool,
+}
+
+pub(super) struct Schedule<'a> {
+    pub(super) node: &'a Node,
+    pub(super) store: &'a Store,
+    pub(super) options: &'a BackupOptions,
+}
+
+impl Schedule<'_> {
+    /// Makes a backup whenever it is time, and calls `report` with each change. Never returns.
+    pub(super) async fn run(&self, report: impl Fn(&Progress)) {
+        let Self { node, store, options } = *self;
+        // A bucket that cannot be reached takes long to list, and backups are scheduled meanwhile too.
+        report(&self.progress(None, false));
+        let known = store.list(node.name()).await.unwrap_or_default();
+        let age = newest_age(&known, node.incarnation(), node.log_time());
+        let mut progress = self.progress(age, self.is_remote().await);
+        let (mut retry_at, mut prune_at) = (Instant::now(), Instant::now());
+        loop {
+            report(&progress);
+            if self.is_due(&progress) && Instant::now() >= retry_at && self.is_own_turn().await {
+                self.make_room(true).await;
+                match store.save(node).await {
+                    Ok(saved) => {
+                        tracing::info!("a backup is in {store}: {}", saved.name(node.name()));
+                        progress = self.progress(Some(Duration::ZERO), self.is_remote().await);
+                        report(&progress);
+                        self.prune(Some(saved)).await;
+                        prune_at = Instant::now() + options.every;
+                    }
+                    Err(error) => {
+                        let hint = (error.kind() == io::ErrorKind::ReadOnlyFilesystem)
+                            .then_some("under systemd, add the directory to ReadWritePaths");
+                        tracing::error!(%error, hint, "cannot make a backup in {store}");
+                        progress.failure =
+                            Some(format!("cannot make a backup in {store}: {error}"));
+                        report(&progress);
+                        // Waits before retrying, because each attempt reads the whole state.
+                        retry_at = Instant::now() + options.every / 10;
+                    }
+                }
+            }
+            // The leader makes no backups, but those from its time as a follower must expire too.
+            if !options.retention.is_zero() && Instant::now() >= prune_at && node.can_sell() {
+                self.prune(None).await;
+                prune_at = Instant::now() + options.every;
+            }
+            self.make_room(false).await;
+            tokio::time::sleep(PERIOD).await;
+        }
+    }
+
+    /// The progress with a newest backup of this age. Without a backup, the next is due at once.
+    fn progress(&self, age: Option<Duration>, is_remote: bool) -> Progress {
+        let (every, now) = (self.options.every, self.node.log_time());
+        let made_at = age.map(|age| now.plus(-millis(age)));
+        let due_at = match age {
+            Some(age) if age < every => Instant::now().checked_add(every.saturating_sub(age)),
+            Some(age) => Instant::now().checked_sub(age.saturating_sub(every)),
+            None => None,
+        };
+        let stale_at = made_at.unwrap_or(now).plus(millis(every.saturating_mul(2)));
+        let due_at = due_at.unwrap_or_else(Instant::now);
+        Progress { made_at, stale_at, due_at, failure: None, is_remote }
+    }
+
+    /// Whether a backup is due by the monotonic clock or by log time, which jumps when a machine wakes up.
+    fn is_due(&self, progress: &Progress) -> bool {
+        let is_old = |at: Millis| self.node.log_time() >= at.plus(millis(self.options.every));
+        Instant::now() >= progress.due_at || progress.made_at.is_some_and(is_old)
+    }
+
+    /// Whether this node should make the backup. A new member starts empty, and its backup would count
+    /// as fresh, and replace a real one; so would that of a clone. Without a leader, any state is saved.
+    async fn is_own_turn(&self) -> bool {
+        let node = self.node;
+        let leads_others =
+            node.is_leader() && node.cluster(true).await.is_ok_and(|it| it.members.len() > 1);
+        let has_rows = || matches!(node.read(|rows| rows.get::<Keyring>(())), Ok(Some(_)));
+        !leads_others
+            && !node.may_be_clone()
+            && (node.leader_name().is_none() || node.linearize().await.is_ok())
+            && has_rows()
+    }
+
+    async fn is_remote(&self) -> bool {
+        match self.store {
+            Store::Directory(directory) => directory.is_remote().await,
+            Store::Bucket(_) => true,
+        }
+    }
+
+    /// Why no backup may be deleted now, if none may.
+    fn why_all_are_kept(&self) -> Option<&'static str> {
+        if self.node.may_be_clone() {
+            Some("this node is a copy")
+        } else if !self.node.has_order_archive() {
+            Some("new ones lack archived orders")
+        } else {
+            is_on_hold(self.node).then_some("the shop is not open yet")
+        }
+    }
+
+    /// Deletes the backups that the settings do not keep. `saved` is the one that was just made.
+    async fn prune(&self, saved: Option<BackupId>) {
+        if let Some(why) = self.why_all_are_kept() {
+            if saved.is_some() {
+                tracing::info!("old backups are kept, because {why}");
+            }
+        } else if let Err(error) = self.remove_surplus(saved).await {
+            tracing::warn!(%error, "cannot remove old backups from {}", self.store);
+        }
+    }
+
+    async fn remove_surplus(&self, saved: Option<BackupId>) -> io::Result<()> {
+        let Self { node, store, options } = *self;
+        let own = store.list(node.name()).await?;
+        let Some(newest) = saved.or_else(|| self.newest(&own)) else { return Ok(()) };
+        let expired_before = (!options.retention.is_zero())
+            .then(|| node.log_time().plus(-millis(options.retention)));
+        for id in retention::surplus(own, newest, Policy { keep: options.keep, expired_before }) {
+            store.remove(&id.name(node.name())).await?;
+        }
+        // Only a node that has just made a backup can be sure that those of former members are not the newest.
+        let Some(limit) = expired_before.filter(|_| saved.is_some()) else { return Ok(()) };
+        let members = node.cluster(true).await.map_err(io::Error::other)?.members;
+        let members: Vec<&str> = members.iter().map(|it| it.name.as_str()).collect();
+        for name in store.names("n").await? {
+            if retention::is_left_behind(&name, &members, (newest.incarnation, limit)) {
+                store.remove(&name).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The newest of these backups that is not from a later incarnation.
+    fn newest(&self, all: &[BackupId]) -> Option<BackupId> {
+        all.iter().copied().filter(|it| it.incarnation <= self.node.incarnation()).max()
+    }
+
+    /// With `backup.retention`, deletes the oldest backups while the disk is short of space, all but the
+    /// newest. If `is_for_backup`, the disk also needs room for another one of that size.
+    async fn make_room(&self, is_for_backup: bool) {
+        let Store::Directory(directory) = self.store else { return };
+        if self.options.retention.is_zero() || (!is_for_backup && !directory.is_short_of(0).await) {
+            return;
+        }
+        if self.why_all_are_kept().is_some() {
+            return;
+        }
+        let name = self.node.name();
+        let mut own = self.store.list(name).await.unwrap_or_default();
+        let Some(newest) = self.newest(&own) else { return };
+        let wanted = if is_for_backup { directory.size_of(&newest.name(name)).await } else { 0 };
+        own.sort();
+        for oldest in own.into_iter().take_while(|it| *it < newest) {
+            if !directory.is_short_of(wanted).await
+                || directory.remove(&oldest.name(name)).await.is_err()
+            {
+                break;
+            }
+            tracing::warn!("the disk is short of space, so {} was deleted", oldest.name(name));
+        }
+    }
+}
+
+fn millis(span: Duration) -> i64 {
+    i64::try_from(span.as_millis()).unwrap_or(i64::MAX)
+}

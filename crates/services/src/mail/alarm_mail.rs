@@ -1,0 +1,84 @@
+//! Renders the mails that tell admins of an alarm, with the texts of `alarms.ftl`.
+//!
+//! Titles and labels are in the admin's language. Cause and remedy exist only in English, as in `doctor`.
+
+use firstcome_api_types::rfc3339;
+use firstcome_domain::Millis;
+use firstcome_domain::alarm::{AlarmText, MailedAlarm};
+use firstcome_domain::value::Language;
+use firstcome_i18n::{Locale, text};
+
+use super::block::Block;
+use super::{Email, Storefront};
+
+/// The mail about an alarm that was raised.
+pub(super) fn of_raised(
+    recipient: String,
+    language: Language,
+    shop: &Storefront,
+    alarm: &MailedAlarm,
+) -> Email {
+    let locale = shop.locale(language);
+    let (name, at) = (shop.name.as_str(), rfc3339::format(alarm.mailed_at));
+    let body = vec![
+        Block::Text(text!(locale, "mail-alarm-intro", shop = name, at = at)),
+        describe(locale, &alarm.text),
+        Block::Text(text!(locale, "mail-alarm-outro")),
+    ];
+    Email::new(recipient, locale, shop, subject(locale, shop, &alarm.text), body)
+}
+
+/// The all-clear.
+pub(super) fn of_ended(
+    recipient: String,
+    language: Language,
+    shop: &Storefront,
+    alarm: &MailedAlarm,
+) -> Email {
+    let locale = shop.locale(language);
+    let (label, at) = (label(&alarm.text), rfc3339::format(alarm.mailed_at));
+    let (name, label) = (shop.name.as_str(), label.as_str());
+    let subject = text!(locale, "mail-alarm-ended-subject", shop = name, alarm = label);
+    let body = vec![Block::Text(text!(locale, "mail-alarm-ended-body", alarm = label, at = at))];
+    Email::new(recipient, locale, shop, subject, body)
+}
+
+/// The mail of a node that cannot use the outbox, with all alarms that it sees. The first is its subject.
+pub(crate) fn of_outage(
+    recipient: String,
+    language: Language,
+    shop: &Storefront,
+    (node, alarms, now): (&str, &[AlarmText], Millis),
+) -> Email {
+    let locale = shop.locale(language);
+    let (name, at) = (shop.name.as_str(), rfc3339::format(now));
+    let mut body =
+        vec![Block::Text(text!(locale, "mail-outage-intro", node = node, shop = name, at = at))];
+    body.extend(alarms.iter().map(|alarm| describe(locale, alarm)));
+    body.push(Block::Text(text!(locale, "mail-outage-outro")));
+    let subject = alarms.first().map(|it| subject(locale, shop, it)).unwrap_or_default();
+    Email::new(recipient, locale, shop, subject, body)
+}
+
+fn subject(locale: Locale, shop: &Storefront, alarm: &AlarmText) -> String {
+    let (name, title) = (shop.name.as_str(), title(locale, alarm));
+    text!(locale, "mail-alarm-subject", shop = name, title = title, alarm = label(alarm))
+}
+
+fn describe(locale: Locale, alarm: &AlarmText) -> Block {
+    let lines = vec![
+        text!(locale, "mail-alarm-cause", cause = alarm.cause.as_str()),
+        text!(locale, "mail-alarm-remedy", remedy = alarm.remedy.as_str()),
+        text!(locale, "mail-alarm-page", page = alarm.page.as_str()),
+    ];
+    Block::List { heading: format!("{} ({})", title(locale, alarm), label(alarm)), lines }
+}
+
+fn title(locale: Locale, alarm: &AlarmText) -> String {
+    locale.format(&format!("alarm-{}", alarm.name), None)
+}
+
+/// The alarm's name and its node, such as `disk_low, n2`.
+fn label(alarm: &AlarmText) -> String {
+    alarm.node.as_ref().map_or_else(|| alarm.name.clone(), |node| format!("{}, {node}", alarm.name))
+}
