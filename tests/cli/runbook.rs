@@ -231,15 +231,16 @@ fn bucket_and_provider(mut stream: &TcpStream) -> io::Result<()> {
     let head: Vec<_> = lines.take_while(|it| !it.is_empty()).map(|it| it.to_lowercase()).collect();
     let length = head.iter().find_map(|it| it.strip_prefix("content-length: ")?.parse().ok());
     io::copy(&mut reader.take(length.unwrap_or(0)), &mut io::sink())?;
+    let xml = |root: &str, fields: &str| {
+        format!(r#"<{root} xmlns="http://s3.amazonaws.com/doc/2006-03-01/">{fields}</{root}>"#)
+    };
     let body = match head.first().map_or("", String::as_str) {
-        it if it.contains(" /v1/") => r#"{"object": "list", "data": [], "has_more": false}"#,
-        it if it.starts_with("get ") => {
-            "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>"
+        it if it.contains(" /v1/") => r#"{"object": "list", "data": [], "has_more": false}"#.into(),
+        it if it.starts_with("get ") => xml("ListBucketResult", "<IsTruncated>false</IsTruncated>"),
+        it if it.contains("uploads") => {
+            xml("InitiateMultipartUploadResult", "<UploadId>1</UploadId>")
         }
-        it if it.contains("?uploads") => {
-            "<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>"
-        }
-        _ => "<CompleteMultipartUploadResult><ETag>1</ETag></CompleteMultipartUploadResult>",
+        _ => xml("CompleteMultipartUploadResult", "<ETag>1</ETag>"),
     };
     let head = "HTTP/1.1 200 OK\r\nconnection: close\r\netag: \"1\"";
     write!(stream, "{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len())

@@ -36,4 +36,5 @@ sed -i "/{ name/s/$(address 1):/$(address 2):/g" h2/cluster.toml
 at 2
 
 # afterwards
+log_in
 buy bob

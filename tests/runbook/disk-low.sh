@@ -6,4 +6,7 @@ buy bob
 at 3
 
 # before: sudo firstcome doctor
+# The first one shows the alarm.
+
+# before: sudo firstcome doctor
 restart 3

@@ -5,5 +5,13 @@ crash 2 3
 # before: sudo systemctl start
 at 2
 
-# afterwards
+# before: sudo firstcome doctor
 buy bob
+stop 1 2
+start 1
+# Only a node outside production can shift its clock.
+start 2 --set node.production=false --clock-offset-ms=3000
+
+# afterwards
+restart 2
+buy cat

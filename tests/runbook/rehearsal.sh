@@ -22,8 +22,10 @@ declare -A PIDS
 declare -A MEANS
 # Flags in place of what the operator answers when the next command asks.
 ANSWERS=()
-# Nothing leaves this machine, and a busy machine causes no election and no alarm.
+# Nothing leaves this machine, and a busy machine causes no election and no alarm. `init` insists on a
+# name, but a restore calls the shop's address, so that is one of this test's own.
 SETTINGS=(
+  --url https://localhost --set "setup.url=https://$NETWORK"
   --set tls.acme.name= --set node.listen.https= --set node.listen.http= --set beacon.relays=
   --set autopilot.promote_after=0s --set disk.slow=10s
   --set raft.election_min=1500ms --set raft.election_max=2500ms
@@ -124,8 +126,8 @@ has_order() { await staff order show "$1" --staff --quiet --url "$(api "$2")" >/
 # found [FLAG...]: a shop on host 1, with an admin, a product, a sale and an order.
 found() {
   local admin=(--email ann@example.com --password-file "$ROOT/password")
-  command firstcome init --json --dir "$ROOT/h1" --address "$(address 1)" --url https://localhost \
-    --accept-acme-terms --set "setup.url=https://$(address 1):7400" "${SETTINGS[@]}" "$@" >/dev/null
+  command firstcome init --json --dir "$ROOT/h1" --address "$(address 1)" \
+    --accept-acme-terms "${SETTINGS[@]}" "$@" >/dev/null
   start 1
   ready 1
   (umask 077 && od -An -N16 -tx8 /dev/urandom | tr -d ' ' >"$ROOT/password")
@@ -167,9 +169,9 @@ reopen() {
 typed() {
   local line=$1 text word number status=0 own=$ROOT/h$HOST
   local -A paths=([/var/lib/firstcome]=$own/data [/var/backups/firstcome]=$own/backups)
+  for word in "${!MEANS[@]}"; do line=${line//"$word"/${MEANS[$word]}}; done
   line=${line//\/etc\/firstcome/$own}
   for word in "${!paths[@]}"; do line=${line//$word/${paths[$word]}}; done
-  for word in "${!MEANS[@]}"; do line=${line//"$word"/${MEANS[$word]}}; done
   for number in 1 2 3 4 5 6; do line=${line//203.0.113.$number/$(address $number)}; done
   eval "$line" >"$ROOT/output" 2>&1 || status=$?
   text=$(<"$ROOT/output")

@@ -1,11 +1,6 @@
 # shellcheck shell=bash
-three_hosts --set backup.every=2s
-# One of the scheduled backups stands for that from the bucket.
-download() {
-  local file
-  file=$(find h2/backups -name '*.backup' | sort | tail -n 1) && cp "$file" shop.backup
-}
-await download
+three_hosts
+await staff backup save shop.backup
 cp h1/master.key .
 crash 1 2 3
 rm -r h1 h2 h3

@@ -1,6 +1,8 @@
 # shellcheck shell=bash
-three_hosts --set 'backup.archive_dir={dir}/backups/archive' --set backup.archive_every=1s
-await staff backup save h2/backups/hourly.backup
+three_hosts
+configure 2 'backup.archive_dir = "{dir}/backups/archive"' 'backup.archive_every = "1s"'
+restart 2
+await staff backup save h2/backups/hourly.backup --url "$(api 2)"
 LATER=$(buy bob)
 staff sale close "$SALE"
 WRONG=$(staff audit list | awk '/SaleClose/ { print $2 }')
