@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Boots host number $1 for hosts.js: this machine's files under an overlay, with a systemd of its own.
+# Boots host number $1 for network.js: this machine's files under an overlay, with a systemd of its own.
 # It runs in new namespaces, and can change neither the kernel's settings nor any file outside.
 set -euo pipefail
 home="$SCRATCH/host$1" root="$SCRATCH/host$1/root"

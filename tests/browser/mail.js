@@ -4,13 +4,19 @@ const { once } = require("node:events");
 const net = require("node:net");
 const readline = require("node:readline");
 
-/** The plain text of a mail, decoded. */
-function textOf(mail) {
-  const [, head, body] = mail.match(/(Content-Type: text\/plain.*?)\r\n\r\n(.*?)(\r\n--\w{8}|$)/s);
+/** The part of a mail that has this type of text, decoded. */
+function partOf(mail, type) {
+  const [, head, body] = mail.match(new RegExp(`(Content-Type: text/${type}.*?)\r\n\r\n(.*?)(\r\n--\\w{8}|$)`, "s"));
   if (head.includes("base64")) return Buffer.from(body, "base64").toString();
   if (!head.includes("quoted-printable")) return body;
   return decodeURIComponent(body.replaceAll("=\r\n", "").replaceAll("%", "%25").replace(/=([0-9A-F]{2})/g, "%$1"));
 }
+
+const textOf = (mail) => partOf(mail, "plain");
+const htmlOf = (mail) => partOf(mail, "html");
+
+/** The subject, unfolded but not decoded. */
+const subjectOf = (mail) => mail.match(/^Subject: (.*(\r\n[ \t].*)*)/m)[1].replaceAll("\r\n", "");
 
 /** The code that stands alone on a line. */
 const codeIn = (mail) => textOf(mail).match(/^\d{6}(\d\d)?$/m)[0];
@@ -34,4 +40,4 @@ async function startRelay() {
   return { port: server.address().port, mails };
 }
 
-module.exports = { codeIn, textOf, startRelay };
+module.exports = { codeIn, htmlOf, subjectOf, textOf, startRelay };

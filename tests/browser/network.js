@@ -1,4 +1,4 @@
-// Three hosts that boot systemd, on a bridge in private namespaces. This process is at 10.77.0.100,
+// Hosts that boot systemd, on a bridge in private namespaces. This process is at 10.77.0.100,
 // with DNS for shop.example and Pebble, the test server of Let's Encrypt. Needs root.
 
 const assert = require("node:assert/strict");
@@ -40,10 +40,17 @@ class Host {
     const group = `${process.env.GROUP}/${n}`;
     const unshare = `nsenter --net=/run/netns/h${n} unshare --mount --pid --uts --ipc --cgroup --fork`;
     const { pid } = spawn("sh", ["-ec", `mkdir ${group}; echo 0 >${group}/cgroup.procs; exec ${unshare} bash ${__dirname}/host.sh ${n}`], { stdio: "inherit" });
+    this.parent = pid;
     await until("systemd runs", async () => {
       this.init = sh(`pgrep -x -P ${pid} systemd`);
       return (await this.try("systemctl is-active systemd-journald")).code === 0;
     });
+  }
+
+  /** Ends the host for good, with all its files. */
+  destroy() {
+    sh(`ip link delete port${this.number}`);
+    for (const pid of [this.parent, this.init]) process.kill(Number(pid), "SIGKILL");
   }
 
   /** Runs a command line there as root. `seen` gets its output so far. */
@@ -84,15 +91,32 @@ class Host {
   }
 }
 
+let dns;
+
+/** Makes these hosts the only addresses of shop.example. */
+async function pointNameAt(hosts) {
+  if (dns?.kill()) await once(dns, "exit");
+  const records = hosts.map(({ address }) => `--host-record=shop.example,${address}`);
+  dns = spawn("dnsmasq", [..."-k -C /dev/null -R -h -z --pid-file --local=/example/ -a".split(" "), OUTSIDE, ...records], { stdio: "inherit" });
+  await until("DNS answers", () => sh("getent hosts shop.example"));
+}
+
+/** Boots a bare host at 10.77.0.N for each number N. */
+async function bootHosts(numbers) {
+  const hosts = numbers.map((number) => new Host(number));
+  await Promise.all(hosts.map((host) => host.boot()));
+  return hosts;
+}
+
+/** Makes the network, and three hosts that shop.example points at. The bridge gets a fixed MAC address, which would otherwise change with its ports. */
 async function startHosts() {
   sh(`mount -t tmpfs tmpfs /run; ip link set lo up; ip link add switch up type bridge; ip address add ${OUTSIDE}/24 dev switch
+      ip link set switch address 02:00:00:00:01:00
       echo nameserver ${OUTSIDE} >resolv.conf; mount --bind resolv.conf /etc/resolv.conf
       openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=outside -keyout outside.key -out outside.pem \
         -addext basicConstraints=CA:false -addext subjectAltName=IP:${OUTSIDE}`);
-  const hosts = [1, 2, 3].map((number) => new Host(number));
-  const records = hosts.map(({ address }) => `--host-record=shop.example,${address}`);
-  spawn("dnsmasq", [..."-k -C /dev/null -R -h -z --pid-file --local=/example/ -a".split(" "), OUTSIDE, ...records], { stdio: "inherit" });
-  for (const host of hosts) await host.boot();
+  const hosts = await bootHosts([1, 2, 3]);
+  await pointNameAt(hosts);
   return hosts;
 }
 
@@ -118,4 +142,4 @@ async function expose(port) {
   return server.address().port;
 }
 
-module.exports = { OUTSIDE, enterNamespaces, expose, sh, startHosts, startPebble };
+module.exports = { OUTSIDE, bootHosts, enterNamespaces, expose, pointNameAt, sh, startHosts, startPebble };
