@@ -95,3 +95,43 @@ fn a_backup_is_overdue_from_when_it_was_due_until_it_is_made() {
     until("there is a new backup", || backups(&here.path().join("saved"), "dev").get(1).map(drop));
     until("none is overdue", || (overdue_seconds(&address) == 0).then_some(()));
 }
+
+/// Story: an upload hung for a quarter of an hour, while the alarm told the operator to start a follower.
+#[test]
+fn a_bucket_that_never_responds_is_named_by_the_alarm() {
+    let here = tempfile::tempdir().expect("a directory");
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let bucket = format!("http://{}/shop", silent.local_addr().expect("an address"));
+    fs::write(here.path().join("secret"), "hunter22").expect("a file");
+    let url = format!("--set=backup.s3.url={bucket}");
+    let flags = [
+        &url,
+        "--set=backup.s3.key_id=id",
+        "--set=backup.s3.secret_file=secret",
+        "--set=backup.every=1s",
+    ];
+    let (_node, address, _log) = serving(firstcome(here.path(), &[SERVE, &flags].concat()));
+    until("the alarm names the bucket", || {
+        let alarms =
+            stdout(&run(here.path(), &["alarm", "list", "--url", &format!("http://{address}")]));
+        alarms.contains(&format!("cannot make a backup in {bucket}/ in time")).then_some(())
+    });
+}
+
+/// Story: a node that was cut off went on saving its old state under ever newer names.
+#[test]
+fn a_node_without_a_leader_names_its_backup_after_its_last_change() {
+    let mut cluster = Cluster::start(&[]);
+    let saved = cluster.directory().join("saved");
+    cluster.sale(1, "2099-01-01T00:00:00Z");
+    cluster.signal("TERM", &[0]);
+    cluster.reap(&[0]);
+    cluster.kill(&[1, 2]);
+    cluster.nodes[0].extra.push("--set=backup.dir=saved".to_owned());
+    cluster.spawn(0);
+    let name = until("there is a backup", || backups(&saved, "n1").pop());
+    let head = run(cluster.directory(), &["backup", "inspect", &format!("saved/{name}"), "--json"]);
+    let head: Value = serde_json::from_str(&stdout(&head)).expect("JSON");
+    let time = head["log_time"].as_str().expect("a time").replace(':', "-");
+    assert_eq!(name, format!("n1.{time}.backup"));
+}

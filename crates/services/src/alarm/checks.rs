@@ -283,7 +283,7 @@ pub(super) const CHECKS: &[Check] = &[
         test: Test::Cluster(|cluster, now| {
             stale_backups(cluster, now).filter(|_| backup_failure(cluster).is_none())
         }),
-        remedy: "Check that a follower runs, and look for \"backup\" in its log",
+        remedy: "Check that the nodes run, and look for \"backup\" in their logs",
         page: "docs/runbook/backups-fail.md",
         mail_after: RESTART_TIME,
     },

@@ -49,10 +49,10 @@ pub(crate) async fn mail_alarms(node: Node, mailer: Arc<Mailer>) {
             continue;
         }
         let cluster = node.poll_members().await;
-        let Ok(mailed) = node.read(|rows| rows.get::<AlarmMails>(())) else { continue };
+        let Ok(row) = node.read(|rows| rows.get::<AlarmMails>(())) else { continue };
         let now = node.log_time();
         let raised = find(&node, &cluster, now);
-        for report in history.due(&raised, &cluster, &mailed.unwrap_or_default(), now) {
+        for report in history.due(&raised, &cluster, &row.unwrap_or_default(), now) {
             let action = Action::AlarmReport(report);
             let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
             // After a failure the report is still due, so the next round repeats it.

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use firstcome_domain::keyring::Keyring;
 use firstcome_domain::{Millis, View as _};
 use firstcome_raft::Node;
+use tokio::time::timeout;
 
 use super::BackupOptions;
 use super::name::{BackupId, newest_age};
@@ -15,6 +16,9 @@ use crate::after_restore::is_on_hold;
 
 /// The pause between two checks for a due backup.
 const PERIOD: Duration = Duration::from_secs(1);
+
+/// How long a node that starts waits for the list of its earlier backups, before it makes a new one.
+const FIRST_LIST_TIME: Duration = Duration::from_secs(10);
 
 /// How the backups of one destination are doing.
 #[derive(Clone, Debug)]
@@ -43,16 +47,25 @@ impl Schedule<'_> {
         let Self { node, store, options } = *self;
         // A bucket that cannot be reached takes long to list, and backups are scheduled meanwhile too.
         report(&self.progress(None, false));
-        let known = store.list(node.name()).await.unwrap_or_default();
+        let known = timeout(FIRST_LIST_TIME, store.list(node.name())).await;
+        let known = known.ok().and_then(Result::ok).unwrap_or_default();
         let age = newest_age(&known, node.incarnation(), node.log_time());
         let mut progress = self.progress(age, self.is_remote().await);
         let (mut retry_at, mut prune_at) = (Instant::now(), Instant::now());
+        let mut saved_time = None;
         loop {
             report(&progress);
-            if self.is_due(&progress) && Instant::now() >= retry_at && self.is_own_turn().await {
+            // Without a leader nothing changes, and saving the same state again would make it look new.
+            let is_saved = !node.can_sell() && saved_time == Some(node.applied().now);
+            if !is_saved
+                && self.is_due(&progress)
+                && Instant::now() >= retry_at
+                && self.is_own_turn().await
+            {
                 self.make_room(true).await;
-                match store.save(node).await {
+                match self.save(&progress, &report).await {
                     Ok(saved) => {
+                        saved_time = Some(saved.time);
                         tracing::info!("a backup is in {store}: {}", saved.name(node.name()));
                         progress = self.progress(Some(Duration::ZERO), self.is_remote().await);
                         report(&progress);
@@ -79,6 +92,22 @@ impl Schedule<'_> {
             self.make_room(false).await;
             tokio::time::sleep(PERIOD).await;
         }
+    }
+
+    /// Saves a backup. A destination that hangs gives no error for a long time, so an attempt that is still
+    /// running after half of `backup.every` is reported as failing.
+    async fn save(&self, progress: &Progress, report: impl Fn(&Progress)) -> io::Result<BackupId> {
+        let mut saving = std::pin::pin!(self.store.save(self.node));
+        if let Ok(result) = timeout(self.options.every / 2, &mut saving).await {
+            return result;
+        }
+        let failure = format!(
+            "cannot make a backup in {} in time: it is slow, or does not respond",
+            self.store
+        );
+        tracing::warn!("{failure}");
+        report(&Progress { failure: Some(failure), ..progress.clone() });
+        saving.await
     }
 
     /// The progress with a newest backup of this age. Without a backup, the next is due at once.
