@@ -111,7 +111,7 @@ pub(super) async fn start(
         unit::start(name)?;
     } else if !is_live().await {
         let command = place.start_command()?;
-        say(&format!("Start the node with this command:\n\n  {command}\n"));
+        say(&format!("Start the node with this command, in another terminal:\n\n  {command}\n"));
     }
     let (since, mut has_said) = (Instant::now(), false);
     loop {

@@ -27,10 +27,10 @@ pub fn load(file: &Path) -> Result<MasterKey, ExitError> {
     MasterKey::load(file).map_err(|error| {
         let file = file.display();
         let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
-        // A new key is no remedy for a file that only has to be saved again.
+        // A new key is no remedy for a file that only has to be saved again, or made private.
         let is_repairable = match &error {
             KeyError::Io { source, .. } => source.kind() == ErrorKind::InvalidData,
-            other => matches!(other, KeyError::Copied { .. }),
+            other => matches!(other, KeyError::Copied { .. } | KeyError::ReadableByOthers { .. }),
         };
         let advice =
             if is_repairable { "" } else { "; `firstcome keys init FILE` creates a new one" };

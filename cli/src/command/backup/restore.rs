@@ -28,9 +28,11 @@ Everybody is logged out, and API keys are revoked. Passwords are those of that p
 and payments, mail and webhooks are held. Next:
   1. Start this node, and take a new backup.
   2. On the other machines, one by one, with empty data directories: firstcome cluster join
+     (on hosts that `init --address` or `join` set up: sudo firstcome join)
   3. Compare with your payment provider, and correct the stock: firstcome payment reconcile
   4. firstcome alarm clear restored
-  5. firstcome sale resume, firstcome product offer";
+  5. firstcome sale resume, firstcome product offer
+See docs/runbook/reopen.md.";
 
 /// What an operator must do where no archive does it.
 pub(crate) const REPEAT_BY_HAND: &str = "erased customers, blocked or demoted staff, removed webhooks \

@@ -175,7 +175,7 @@ pub(crate) fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         return wait(async move {
             match &request {
                 Some(request) => {
-                    restore::run(dir.as_deref(), address, &answers, request, format).await
+                    Box::pin(restore::run(dir.as_deref(), address, &answers, request, format)).await
                 }
                 None => first_host::run(dir.as_deref(), address, &answers, format).await,
             }

@@ -42,7 +42,13 @@ enum Verb {
     /// Create a product, or a variant of one.
     Create(create::Args),
     /// List the products on offer.
-    List(Paging),
+    List {
+        /// List the withdrawn products instead, for staff.
+        #[arg(long)]
+        withdrawn: bool,
+        #[command(flatten)]
+        paging: Paging,
+    },
     /// Show a product, its stock and its variants.
     Show {
         /// Product id (prd_...).
@@ -81,8 +87,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
         Verb::Create(product) => product.run(&client, format).await,
-        Verb::List(paging) => {
-            show(&client, op::list_products().page(paging.limit, paging.cursor), format, list).await
+        Verb::List { withdrawn, paging } => {
+            let request = op::list_products().filter("status", withdrawn.then_some("discontinued"));
+            show(&client, request.page(paging.limit, paging.cursor), format, list).await
         }
         Verb::Show { id } => show(&client, op::get_product(&id), format, shown).await,
         Verb::Update(change) => change.run(&client, format).await,

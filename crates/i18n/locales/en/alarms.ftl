@@ -1,14 +1,14 @@
 # Mails about alarms, and the title of each alarm in mails and in the console.
 
 mail-alarm-subject = Alarm at { $shop }: { $title } ({ $alarm })
-mail-alarm-intro = { $shop } needs your attention. This alarm was raised as of { $at }.
+mail-alarm-intro = { $shop } needs your attention. This alarm was seen on { $at }.
 mail-alarm-cause = Cause: { $cause }
 mail-alarm-remedy = What to do: { $remedy }.
 mail-alarm-page = Manual: { $page }
 mail-alarm-outro = To see how things stand now, run “sudo firstcome doctor” on a host of the shop. You get at most one mail a day about this alarm, and an all-clear once it has been gone for 30 minutes.
 mail-alarm-ended-subject = All clear at { $shop }: { $alarm }
-mail-alarm-ended-body = The alarm that you were mailed about at { $at } ({ $alarm }) has been gone for 30 minutes. If it returns, it is mailed again no sooner than a day after that mail.
-mail-outage-intro = The node { $node } of { $shop } cannot sell, as of { $at }. Other nodes may still be selling. This is what it sees:
+mail-alarm-ended-body = The alarm that you were mailed about on { $at } ({ $alarm }) has been gone for 30 minutes. If it returns, it is mailed again no sooner than a day after that mail.
+mail-outage-intro = The node { $node } of { $shop } could not sell on { $at }. Other nodes may still be selling. This is what it saw:
 mail-outage-outro = To see how things stand now, run “sudo firstcome doctor” on each host. This node sends at most one such mail a day, and no all-clear.
 
 alarm-cloned = This machine is a copy of a running host

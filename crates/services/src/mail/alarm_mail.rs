@@ -2,7 +2,6 @@
 //!
 //! Titles and labels are in the admin's language. Cause and remedy exist only in English, as in `doctor`.
 
-use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_domain::alarm::{AlarmText, MailedAlarm};
 use firstcome_domain::value::Language;
@@ -19,7 +18,7 @@ pub(super) fn of_raised(
     alarm: &MailedAlarm,
 ) -> Email {
     let locale = shop.locale(language);
-    let (name, at) = (shop.name.as_str(), rfc3339::format(alarm.mailed_at));
+    let (name, at) = (shop.name.as_str(), locale.date_time(alarm.mailed_at.get(), &shop.zone));
     let body = vec![
         Block::Text(text!(locale, "mail-alarm-intro", shop = name, at = at)),
         describe(locale, &alarm.text),
@@ -36,7 +35,7 @@ pub(super) fn of_ended(
     alarm: &MailedAlarm,
 ) -> Email {
     let locale = shop.locale(language);
-    let (label, at) = (label(&alarm.text), rfc3339::format(alarm.mailed_at));
+    let (label, at) = (label(&alarm.text), locale.date_time(alarm.mailed_at.get(), &shop.zone));
     let (name, label) = (shop.name.as_str(), label.as_str());
     let subject = text!(locale, "mail-alarm-ended-subject", shop = name, alarm = label);
     let body = vec![Block::Text(text!(locale, "mail-alarm-ended-body", alarm = label, at = at))];
@@ -51,7 +50,7 @@ pub(crate) fn of_outage(
     (node, alarms, now): (&str, &[AlarmText], Millis),
 ) -> Email {
     let locale = shop.locale(language);
-    let (name, at) = (shop.name.as_str(), rfc3339::format(now));
+    let (name, at) = (shop.name.as_str(), locale.date_time(now.get(), &shop.zone));
     let mut body =
         vec![Block::Text(text!(locale, "mail-outage-intro", node = node, shop = name, at = at))];
     body.extend(alarms.iter().map(|alarm| describe(locale, alarm)));

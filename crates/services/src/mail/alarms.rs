@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use firstcome_domain::effect::{Effect, MailBlocker, Priority};
+use firstcome_domain::restore::Restored;
 use firstcome_domain::{Millis, View as _};
 use firstcome_storage::query::ReadView;
 
@@ -16,6 +17,9 @@ const HELD_MAX: usize = 32;
 
 /// Why all mail is held, if it is.
 pub fn held(rows: &ReadView, now: Millis) -> Option<String> {
+    if is_on_hold(rows) {
+        return None;
+    }
     let mut held = Priority::ALL.into_iter().flat_map(|priority| held_mails(rows, priority));
     held.find_map(|mail| {
         let code = mail.last_code.as_ref()?;
@@ -32,12 +36,20 @@ pub fn held(rows: &ReadView, now: Millis) -> Option<String> {
 /// How long urgent mail has waited, if that is too long. A mail that the server deferred because of
 /// its recipient counts from its next attempt, so a mistyped address raises no alarm.
 pub(crate) fn delayed(rows: &ReadView, now: Millis) -> Option<String> {
+    if is_on_hold(rows) {
+        return None;
+    }
     let first = rows.due_mails(Priority::Urgent, false, now, 1).pop();
     let first = first.and_then(|id| rows.get::<Effect>(id)).map(|mail| mail.next_at);
     let held = held_mails(rows, Priority::Urgent).map(|mail| mail.row.created.now);
     let waited_ms = now.get().saturating_sub(held.chain(first).min()?.get());
     (waited_ms > ALARM_AFTER_MS)
         .then(|| format!("a code or a waitlist mail has waited for {} s", waited_ms / 1000))
+}
+
+/// After a restore, mail waits on purpose, and the failures in its rows are those of the old hosts.
+fn is_on_hold(rows: &ReadView) -> bool {
+    rows.get::<Restored>(()).is_some()
 }
 
 fn held_mails(rows: &ReadView, priority: Priority) -> impl Iterator<Item = Arc<Effect>> {

@@ -72,7 +72,7 @@ impl OldShop {
         }
         match connections {
             Connections::Keep if saved.get("backup.dir") == Some("") => {
-                saved.retain(|key| key != "backup.dir")
+                saved.retain(|key| key != "backup.dir");
             }
             Connections::Keep => {}
             Connections::Drop => saved.retain(is_safe_for_a_copy),

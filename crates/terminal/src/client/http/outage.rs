@@ -22,11 +22,11 @@ impl Client {
 
     /// The token to read the alarms with, if the session could not be renewed. An old login must not
     /// keep root from running `doctor`.
-    pub(super) fn diagnosis_token(&self, request: &Call, error: &anyhow::Error) -> Option<&str> {
+    pub(super) fn diagnosis_token(&self, request: &Call) -> Option<&str> {
         let reads = [op::get_diagnosis::OPERATION, op::list_alarms::OPERATION];
         let is_diagnosis = reads.iter().any(|it| it.name == request.operation.name);
         let token = self.token.as_deref().filter(|_| is_diagnosis)?;
-        output::note(&format!("using the master key, because your login does not work: {error}"));
+        output::note("your login cannot be renewed; using the master key");
         Some(token)
     }
 }
