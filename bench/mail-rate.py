@@ -66,18 +66,13 @@ def measure_backlog(node: Node, server: MailServer, count: int) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    mode = parser.add_mutually_exclusive_group(required=True)
-    mode.add_argument("binary", nargs="?", help="the firstcome to measure")
-    mode.add_argument("--serve", metavar="HOST:PORT", help="only run the mail server")
+    parser.add_argument("binary", help="the firstcome to measure")
     parser.add_argument("--delay", type=float, default=0.3, help="seconds for each message (0.3)")
     parser.add_argument("--codes", type=int, default=600, help="0 skips this part (600)")
     parser.add_argument("--notices", type=int, default=10_000, help="0 skips this part (10000)")
     parser.add_argument("--backlog", type=int, default=0, help="memory with this many codes queued")
     args = parser.parse_args()
-    host, port = (args.serve or "127.0.0.1:0").rsplit(":", 1)
-    server = MailServer((host, int(port)), args.delay)
-    if args.serve:
-        return server.serve_forever()
+    server = MailServer(("127.0.0.1", 0), args.delay)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     binary = os.path.realpath(args.binary)
     with tempfile.TemporaryDirectory() as here:

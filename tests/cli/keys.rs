@@ -179,7 +179,8 @@ fn key_rotation_overlap_no_401() {
                 .then_some(())
         });
         let (exit, text) = keys(&cluster, "master.key", &["activate", "2"]);
-        assert_eq!((exit, text.as_str()), (0, "version 2 is active\n"));
+        assert!(exit == 0 && text.starts_with("version 2 is active\n"), "{text}");
+        assert!(text.contains("Save the key file again"), "{text}");
         more();
         for name in ["access_token", "refresh_token", "email_code", "email_index"] {
             replace(&cluster, name, &session);

@@ -48,7 +48,13 @@ async fn connected() -> Shop {
     let shop = Shop::start_with(without_stripe, |providers| providers).await;
     assert_eq!(
         listed(&shop.site).await,
-        ["stripe unset null", "toss set file", "smtp unset null", "external unset null"]
+        [
+            "stripe unset null",
+            "toss set file",
+            "smtp unset null",
+            "external unset null",
+            "backup unset null"
+        ]
     );
     set(&shop.site, "stripe", &stripe_at(&shop.stripe.url)).await.is(200);
     shop

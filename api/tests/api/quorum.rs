@@ -43,7 +43,8 @@ async fn without_a_majority_writes_are_503_and_local_reads_answer() {
     let strict = ApiOptions { production: true, ..ApiOptions::default() };
     let strict = Site::serving_with(one, &master, tempfile::tempdir().unwrap(), strict).await;
     let by_master_key = |path| strict.get(path).token(&strict.admin()).send();
-    for path in ["/v1/cluster/diagnosis", "/v1/cluster/backup", "/v1/cluster/dump"] {
+    by_master_key("/v1/cluster/diagnosis").await.is(200);
+    for path in ["/v1/cluster/members", "/v1/cluster/backup", "/v1/cluster/dump"] {
         by_master_key(path).await.is_problem(401, "token_invalid");
     }
     two.shutdown().await;

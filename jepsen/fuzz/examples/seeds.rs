@@ -771,7 +771,11 @@ fn commands() -> std::io::Result<()> {
     for (name, actor, action) in actions() {
         write("command_bytes", name, encoded(&shop::by(actor, action)))?;
     }
-    for (level, actions) in [(3, samples::level_3_actions()), (4, samples::level_4_actions())] {
+    for (level, actions) in [
+        (3, samples::level_3_actions()),
+        (4, samples::level_4_actions()),
+        (5, samples::level_5_actions()),
+    ] {
         for action in actions {
             let name = format!("level_{level}_{}", action.tag());
             write("command_bytes", &name, encoded(&shop::by(shop::STAFF, action)))?;
@@ -1002,6 +1006,10 @@ fn resealed(shop: &[u8]) -> std::io::Result<()> {
         records.rows.extend([record(&samples::issued_codes()), record(&samples::draw_acts())]);
         let (labels, reminder, transaction) = samples::order_rows();
         records.rows.extend([record(&labels), record(&reminder), record(&transaction)]);
+    })?;
+    write("resealed_with_rows_of_level_5", &|records| {
+        let (alarm_mails, restore_purpose) = samples::level_5_rows();
+        records.rows.extend([record(&alarm_mails), record(&restore_purpose)]);
     })?;
     write("resealed_without_an_index", &|records| records.leave_out(OrdersByTicket::TABLE.0))?;
     write("resealed_with_an_unknown_index", &|records| {
