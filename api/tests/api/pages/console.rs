@@ -25,6 +25,26 @@ pub(super) async fn read(site: &Site, path: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn admins_see_a_raised_alarm_on_every_page_and_nobody_else_does() {
+    let site = shop().await;
+    let (mut admin, mut operator) = (staff(&site, Role::Admin), staff(&site, Role::Operator));
+    let detail = "port 443 cannot be opened: <b>taken</b>";
+    site.node.set_condition(firstcome_services::alarm::HTTPS_CLOSED, Some(detail.to_owned()));
+    for path in ["/console", "/console/orders", "/console/settings", "/console/no-such-page"] {
+        admin.open(path).await;
+        admin.shows("Browsers cannot connect");
+        admin.shows("&lt;b&gt;taken&lt;/b&gt;");
+    }
+    operator.open("/console/orders").await;
+    admin.open("/").await;
+    assert!(!operator.page.contains("https_closed") && !admin.page.contains("https_closed"));
+
+    site.node.set_condition(firstcome_services::alarm::HTTPS_CLOSED, None);
+    admin.open("/console").await;
+    assert!(!admin.page.contains("https_closed"), "{}", admin.page);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn staff_run_a_drop_in_the_console() {
     let site = shop().await;
     let mut browser = staff(&site, Role::Admin);

@@ -19,7 +19,7 @@ pub(crate) async fn with_alarms(v: &Visit, page: Page) -> Page {
         return Page::Html(shown);
     };
     let body = html! {
-        aside.refused.alarms aria-label=(text!(v, "console-cluster-alarms")) {
+        aside.alarms aria-label=(text!(v, "console-cluster-alarms")) {
             @for alarm in all.iter().take(SHOWN_MAX) {
                 p {
                     strong { (v.locale.format(&format!("alarm-{}", alarm.name), None)) } " "
