@@ -243,6 +243,22 @@ fn a_restore_that_is_killed_at_any_point_can_be_run_again() {
     Host::start(here, &written, &address);
 }
 
+/// Story: the key saved before a rotation replaced the host's, and `keys add` then made another version 2.
+#[test]
+fn a_restore_in_place_keeps_the_old_settings_and_the_later_versions_of_the_key() {
+    let mut shop = Shop::start();
+    let (here, address) = (&shop.here.path().to_owned(), shop.host().address.clone());
+    shop.host = None;
+    ok(here, "keys add a/master.key");
+    let read = |file: &str| fs::read_to_string(here.join(file)).expect(file);
+    let (key, settings) = (read("a/master.key"), read("a/cluster.toml"));
+    fs::rename(here.join("a/data/n1"), here.join("evidence")).expect("the data");
+
+    let written = json(here, &init_from("a", &address, "keep"));
+    assert_eq!((read("a/master.key"), read("a/cluster.toml.old1")), (key, settings));
+    Host::start(here, &written, &address);
+}
+
 /// Story: both machines had a valid certificate, and each sold the last unit.
 #[test]
 fn the_clone_of_a_host_serves_nobody_while_the_original_answers() {

@@ -252,6 +252,9 @@ fn a_backup_names_its_keys_and_a_retired_one_stays_retired() {
     shop.says(78, "backup verify base --key-file other.key", &["another key as version 1"]);
     shop.says(0, "backup verify base --key-file old.key", &["version 1", "the key file fits"]);
 
+    let across = "backup verify base --archive archive --key-file both.key";
+    shop.says(0, across, &["It needs version 1"]);
+
     let restore = format!("backup restore base --archive archive --to-revision {point}");
     shop.says(78, &format!("{restore} --key-file old.key"), &["needs version 2", "--no-reapply"]);
     let restored = shop.ask(&format!("{restore} --key-file both.key"));

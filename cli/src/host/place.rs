@@ -13,6 +13,7 @@ use firstcome_config::Config;
 use firstcome_secrets::keys::MasterKey;
 use firstcome_terminal::credentials::{self, HOST_DIR};
 use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output;
 
 use super::settings::{BACKUP_DIR, KEY_FILE, SYSTEM_BACKUPS, SettingsFile};
 use super::template::{absolute, program, quoted};
@@ -138,7 +139,12 @@ impl Place {
         let (key, text) = (self.key_file(), master.to_file_text());
         if key.exists() && !credentials::load(&key).is_ok_and(|old| old.to_file_text() == text) {
             // Somebody's backups may need it.
-            move_aside(&key)?;
+            let kept = move_aside(&key)?;
+            output::note(&format!(
+                "warning: this host had another master key, which is now in {}. Keep it for as long \
+                 as you keep backups that were made with it.",
+                kept.display()
+            ));
         }
         self.write_private(&key, &text)?;
         settings.files.iter().try_for_each(|(name, text)| {

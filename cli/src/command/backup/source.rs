@@ -110,8 +110,13 @@ impl Source {
 
     /// How the key file fits restored rows.
     pub(super) fn fit_of(&self, restore: &Restore) -> anyhow::Result<Fit> {
-        let needed: Vec<_> =
+        let mut needed: Vec<_> =
             restore.read(versions_in_use)?.into_iter().map(KeyVersion::from).collect();
+        // The rows may have retired the version that encrypts the backup, but a restore starts with it.
+        let of_head = self.head.keys.iter().flatten();
+        needed.extend(of_head.filter(|it| Some(it.version) == self.head.encrypted_with).cloned());
+        needed.sort();
+        needed.dedup();
         Ok(self.key_file.compare(&self.head.cluster_uuid, &needed))
     }
 

@@ -112,6 +112,7 @@ pub(super) async fn run(
     }
     let place = Place::new(dir)?;
     let master = credentials::require_master(request.args.key_file.as_ref())?;
+    let master = own_key_if_later(&place, &master).unwrap_or(master);
     let source = Source::of_backup(&request.backup, KeyFile::of(credentials::derive(&master)?))?;
     let source = request.args.archive.extend(source)?;
     let restore = Restore { place: &place, address, answers, request, master, source };
@@ -152,6 +153,15 @@ pub(super) async fn run(
         output::json(&result);
     }
     Ok(Exit::Done)
+}
+
+/// The host's own master key, if it has every version of the given one. Replacing it with an earlier copy
+/// would drop the later versions, and the next `keys add` would give their numbers to other keys.
+fn own_key_if_later(place: &Place, given: &MasterKey) -> Option<MasterKey> {
+    let own = credentials::load(&place.key_file()).ok()?;
+    let (own_text, given_text) = (own.to_file_text(), given.to_file_text());
+    let mut versions = given_text.lines().filter(|line| !line.starts_with('#'));
+    versions.all(|version| own_text.lines().any(|line| line == version)).then_some(own)
 }
 
 /// One run of the command.
