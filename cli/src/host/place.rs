@@ -137,7 +137,8 @@ impl Place {
         master: &MasterKey,
     ) -> anyhow::Result<()> {
         let (key, text) = (self.key_file(), master.to_file_text());
-        if key.exists() && !credentials::load(&key).is_ok_and(|old| old.to_file_text() == text) {
+        let is_there = credentials::load(&key).is_ok_and(|old| old.to_file_text() == text);
+        if key.exists() && !is_there {
             // Somebody's backups may need it.
             let kept = move_aside(&key)?;
             output::note(&format!(
@@ -146,6 +147,8 @@ impl Place {
                 kept.display()
             ));
         }
+        // A file with the same key keeps its comments, which record the version numbers that were used.
+        let text = fs::read_to_string(&key).unwrap_or(text);
         self.write_private(&key, &text)?;
         settings.files.iter().try_for_each(|(name, text)| {
             anyhow::ensure!(!name.contains('/'), "{name} is not the name of a file");
