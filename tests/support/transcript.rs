@@ -45,10 +45,11 @@ pub(crate) fn steps(page: &str) -> Vec<Step> {
 /// Whether a text is as the page says, where `...` stands for anything.
 pub(crate) fn fits(printed: &str, page: &str) -> bool {
     let Some((start, rest)) = page.split_once("...") else { return printed == page };
-    let (middle, end) = rest.rsplit_once("...").unwrap_or(("", rest));
+    // Splitting from the left reads four dots as anything, followed by a full stop.
+    let mut middle: Vec<&str> = rest.split("...").collect();
+    let end = middle.pop().unwrap_or_default();
     let between = printed.strip_prefix(start).and_then(|it| it.strip_suffix(end));
-    let skip =
-        |text| middle.split("...").try_fold(text, |text: &str, it| Some(text.split_once(it)?.1));
+    let skip = |text| middle.iter().try_fold(text, |text: &str, it| Some(text.split_once(it)?.1));
     between.and_then(skip).is_some()
 }
 
