@@ -140,7 +140,7 @@ fn without_sudo(command: &str) -> &str {
     command.trim_start_matches("sudo ").trim_start_matches("-u firstcome ")
 }
 
-/// Runs the commands of a page, and between them the parts of its script.
+/// Runs the commands of a runbook page. Its script in `tests/runbook` stages the faults between them.
 fn rehearse(name: &str) {
     let (here, network) = (tempfile::tempdir().expect("a directory"), own_network());
     let file = format!("{RUNBOOK}/{name}.md");
@@ -205,7 +205,8 @@ fn listen(
     });
 }
 
-/// A mail relay. It refuses the commands that begin with a line of the file `refused`.
+/// Serves one SMTP connection. To stage a failure, a script lists SMTP commands in the file `refused`,
+/// one per line, and this relay then rejects them.
 fn relay(mut stream: &TcpStream, folder: &Path) -> io::Result<()> {
     stream.write_all(b"220 relay\r\n")?;
     let mut lines = BufReader::new(stream).lines().map_while(Result::ok);

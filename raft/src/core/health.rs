@@ -57,7 +57,7 @@ impl Health {
         self.conditions.lock().clone()
     }
 
-    /// Describes a condition, or ends it with `None`.
+    /// Records a fault of this node under a name, for alarms to report. `None` clears it.
     pub(crate) fn set_condition(&self, name: &str, description: Option<String>) {
         let mut all = self.conditions.lock();
         match description {

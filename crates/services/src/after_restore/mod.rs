@@ -127,7 +127,8 @@ impl AfterRestore {
         Vec::new()
     }
 
-    /// The commands that keep the rows from calling anybody whom they must not call.
+    /// The commands that drop the old invitations and ACME account, and record the restore's purpose.
+    /// Unless this is the real shop, they also drop connections; a rehearsal's webhooks are disabled too.
     fn disconnect(&self, rows: &ReadView) -> Vec<Command> {
         let (purpose, level, mut commands) = (self.purpose, rows.level(), Vec::new());
         if level.has(Feature::Connections) {

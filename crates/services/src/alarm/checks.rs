@@ -393,7 +393,8 @@ fn distrust(cluster: &ClusterStatus) -> Option<String> {
     })
 }
 
-/// Whether an undecided clock explains why there is no leader.
+/// Whether a member cannot verify its clock against those of the other voters. Such a member does not
+/// stand for election after a restart.
 fn have_undecided_clock(cluster: &ClusterStatus) -> bool {
     cluster.members.iter().any(|it| it.conditions.contains_key(CLOCK_UNDECIDED))
 }

@@ -154,7 +154,7 @@ impl OldShop {
         Err(ExitError::new(Exit::Refused, message))
     }
 
-    /// What the operator must know about this backup.
+    /// Warnings for a backup that lacks its host's settings, or comes from an earlier release.
     pub(super) fn warnings(&self, is_finalized: bool) -> Vec<String> {
         let no_settings = "this backup does not hold its host's settings. Connections are restored, but repeat \
                            any changes that you had made to cluster.toml, such as a relay or a provider there";
