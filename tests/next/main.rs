@@ -96,7 +96,7 @@ impl Shop {
     fn refuses_notes(&self, order: &str) {
         let refused = self.note(NEXT, order);
         assert_eq!((refused.status, refused.text("code")), (409, "feature_unavailable"));
-        assert_eq!((&refused.body["level"], &refused.body["early"]), (&json!(5), &json!(true)));
+        assert_eq!((&refused.body["level"], &refused.body["early"]), (&json!(6), &json!(true)));
         assert_eq!(self.note(PLAIN[0], order).text("code"), "not_found");
     }
 
@@ -167,7 +167,7 @@ fn both_releases_agree_until_the_level_is_raised() {
 
     // An operator who raises the level too early ends the nodes that do not know it.
     shop.lead(NEXT);
-    let raise = Request::post("/v1/cluster/feature-levels", r#"{"to":5}"#).by(&shop.cluster.admin);
+    let raise = Request::post("/v1/cluster/feature-levels", r#"{"to":6}"#).by(&shop.cluster.admin);
     // The answer may be lost with the majority.
     drop(raise.send(shop.cluster.api(NEXT)));
     for at in PLAIN {
