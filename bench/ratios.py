@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""Measures three nodes in turn with Redis, etcd and a server that does nothing; prints the medians.
+"""Measures three nodes in turn with Redis, PostgreSQL, etcd and a server that does nothing; prints the medians.
 
     bench/ratios.py target/release/firstcome [--rounds 5] [--seconds 3] [--only NAME,...] [--other BINARY]
 
-Needs cargo, wrk, redis-server, etcd-server, and the ports 7001, 7011 to 7023, 8081 to 8083 and 9091 to 9093. Each run starts its
-servers anew, and has 64 connections; `forms`, `sold-out`, `entries`, `room`, `line` and `livez` have 500.
+Needs cargo, wrk, Redis 7.2 or later, PostgreSQL, etcd, and the ports 7001 to 7003, 7011 to 7023, 8081 to 8083 and 9091 to 9093.
+The rows `redis-sync`, `pg-sync` (one row of stock) and `pg-units-sync` (one row for each unit) have two replicas each, of
+which one has synced a purchase before the response, as with our three nodes.
+Each run starts its servers anew, and has 64 connections; `forms`, `sold-out`, `entries`, `room`, `line` and `livez` have 500.
 `wrk` has no warm-up, and asks one node: the leader.
 """
 import argparse
@@ -14,6 +16,7 @@ import hmac
 import json
 import os
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -36,6 +39,9 @@ RATIOS = [
     ("wrk", "redis"),
     ("one", "redis"),
     ("wrk", "etcd"),
+    ("wrk", "redis-sync"),
+    ("wrk", "pg-sync"),
+    ("wrk", "pg-units-sync"),
     ("sold-out", "livez"),
     ("wrk", "noop"),
     ("real", "plain"),
@@ -122,11 +128,58 @@ def wrk(url: str, seconds: int, script: str = "", connections: int = 64) -> Run:
     return Run(float(rate[1]), float(p99[1]) * {"us": 0.001, "ms": 1, "s": 1000}[p99[2]])
 
 
+def require(is_true: Callable[[], bool], what: str) -> None:
+    """Waits until a condition holds."""
+
+    def check() -> None:
+        if not is_true():
+            raise OSError(f"timed out waiting until {what}")
+
+    until(check)
+
+
 @contextlib.contextmanager
-def redis() -> Iterator[list[str]]:
+def redis(replicas: int = 0) -> Iterator[list[str]]:
     flags = ["--appendonly", "yes", "--appendfsync", "always", "--bind", "127.0.0.1", "--save", ""]
-    with server(7001, "redis-server", "--port", "7001", *flags):
+    flags += ["--repl-diskless-sync-delay", "0"]
+    with contextlib.ExitStack() as stack:
+        for port in range(7001, 7002 + replicas):
+            Path(f"r{port}").mkdir()
+            role = ["--replicaof", "127.0.0.1", "7001"] if port > 7001 else []
+            stack.enter_context(server(port, "redis-server", "--port", str(port), "--dir", f"r{port}", *flags, *role))
+        if replicas:
+            commands = f"SET ready 1\nWAITAOF 1 {replicas} 200\n"
+            ask = partial(subprocess.run, ["redis-cli", "-p", "7001"], input=commands, capture_output=True, text=True)
+            require(lambda: ask().stdout.split()[-1:] == [str(replicas)], "the replicas of Redis sync")
         yield []
+
+
+@contextlib.contextmanager
+def postgres() -> Iterator[list[str]]:
+    """Runs a primary with two standbys, of which one must sync each commit. Yields the folder of its socket."""
+    found = shutil.which("initdb") or max(Path("/usr/lib/postgresql").glob("*/bin/initdb"))
+    programs, here = Path(found).resolve().parent, Path.cwd()
+    # PostgreSQL refuses to run as root.
+    user = "postgres" if os.geteuid() == 0 else None
+    if user:
+        shutil.chown(here, user)
+
+    def run(program: str, *arguments: str) -> str:
+        return subprocess.run([programs / program, *arguments], user=user, check=True, capture_output=True, text=True).stdout
+
+    with contextlib.ExitStack() as stack:
+        primary = ["-h", str(here / "p0"), "-U", "postgres"]
+        for name in "p0", "p1", "p2":
+            if name == "p0":
+                run("initdb", "-D", name, "-U", "postgres", "--no-sync")
+            else:
+                run("pg_basebackup", "-D", name, "-R", "--checkpoint=fast", "--no-sync", *primary)
+            flags = f"-h '' -k {here / name} -c synchronous_standby_names='ANY 1 (*)'"
+            run("pg_ctl", "start", "-D", name, "-l", f"{name}.log", "-o", flags)
+            stack.callback(run, "pg_ctl", "stop", "-D", name, "-m", "immediate")
+        standbys = "select count(*) from pg_stat_replication where sync_state = 'quorum'"
+        require(lambda: run("psql", *primary, "-Atc", standbys).strip() == "2", "the standbys of PostgreSQL sync")
+        yield [str(here / "p0")]
 
 
 @contextlib.contextmanager
@@ -146,12 +199,24 @@ def etcd() -> Iterator[list[str]]:
         yield [next(leads).removeprefix("http://")]
 
 
-def peer(peers: Path, store: str, seconds: int) -> Run:
+# For each row, the mode of `peers` and what starts its store.
+PEERS: dict[str, tuple[str, Callable[[], contextlib.AbstractContextManager[list[str]]]]] = {
+    "redis": ("redis", redis),
+    "redis-sync": ("redis-sync", partial(redis, 2)),
+    "pg-sync": ("pg", postgres),
+    "pg-units-sync": ("pg-units", postgres),
+    "etcd": ("etcd", etcd),
+    "noop": ("noop", lambda: contextlib.nullcontext([])),
+}
+
+
+def peer(peers: Path, row: str, seconds: int) -> Run:
+    mode, store = PEERS[row]
     script = f"""wrk.method = "POST"
 wrk.headers["Content-Type"] = "application/json"
 wrk.headers["Authorization"] = "Bearer {output(peers, "token")}"
 wrk.body = '{{"sale":1,"quantity":1}}'"""
-    with (etcd if store == "etcd" else redis)() as arguments, server(8081, peers, store, *arguments):
+    with store() as arguments, server(8081, peers, mode, *arguments):
         return wrk("http://127.0.0.1:8081/purchases", seconds, script)
 
 
@@ -306,9 +371,7 @@ def main() -> None:
     build = Path(os.environ.get("CARGO_TARGET_DIR", HERE.parent / "target")).resolve() / "peers"
     manifest = HERE / "peers/Cargo.toml"
     output("cargo", "build", "--release", "--locked", "--manifest-path", manifest, "--target-dir", build)
-    rows: dict[str, Callable[[], Run]] = {
-        store: partial(peer, build / "release/peers", store, args.seconds) for store in ("redis", "etcd", "noop")
-    }
+    rows: dict[str, Callable[[], Run]] = {row: partial(peer, build / "release/peers", row, args.seconds) for row in PEERS}
     for name, row in rows_of(args.binary, args.seconds, args.buyers).items():
         rows[name] = row
         if args.other:

@@ -30,7 +30,7 @@ use tokio_rustls::rustls::crypto::aws_lc_rs;
 use tokio_rustls::rustls::{ClientConfig, HandshakeKind, RootCertStore};
 
 /// Until every browser has asked for a stream, and the polls are spread out.
-const SETTLE: Duration = Duration::from_secs(50);
+const SETTLE: Duration = Duration::from_secs(75);
 /// Of `/proc/PID/stat`.
 const TICKS_PER_SECOND: f64 = 100.0;
 
@@ -79,6 +79,7 @@ impl Browser {
             Some((token, body)) => request
                 .method("POST")
                 .header("authorization", format!("Bearer {token}"))
+                .header("idempotency-key", format!("{:032x}", rand::random::<u128>()))
                 .header("content-type", "application/json")
                 .body(body.to_string()),
         };
@@ -108,7 +109,8 @@ impl Browser {
         loop {
             self.get(&format!("/v1/sales/{sale}/events?consistency=local"), "streams").await;
             let end = Instant::now() + seconds(interval.map_or(30.0..60.0, |_| 300.0..600.0));
-            while Instant::now() < end {
+            // A longer interval than 45 s means that the node is short of connections.
+            while Instant::now() < end || interval > Some(45.0) {
                 sleep(seconds(interval.map_or(2.0..5.0, |it| 0.75 * it..1.25 * it))).await;
                 let path = format!("/v1/sales/{sale}?consistency=local");
                 interval = self.get(&path, "polls").await.or(interval);
@@ -116,18 +118,21 @@ impl Browser {
         }
     }
 
-    /// Creates a sale that opens long after this run, and returns its id.
-    async fn create_sale(&mut self, token: &str) -> anyhow::Result<String> {
-        let mut create = async |what: &str, body| {
-            let response = self.send(&format!("/v1/admin/{what}"), Some((token, body))).await?;
-            let made: Value = serde_json::from_slice(&response.collect().await?.to_bytes())?;
-            made["id"].as_str().map(str::to_owned).with_context(|| made.to_string())
-        };
+    /// Creates an object, and returns its id.
+    async fn create(&mut self, token: &str, path: &str, body: Value) -> anyhow::Result<String> {
+        let response = self.send(path, Some((token, body))).await?;
+        let made: Value = serde_json::from_slice(&response.collect().await?.to_bytes())?;
+        made["id"].as_str().map(str::to_owned).with_context(|| made.to_string())
+    }
+
+    /// Creates a sale that opens in this many seconds, and returns its id.
+    async fn create_sale(&mut self, token: &str, opens_in: i64) -> anyhow::Result<String> {
         let price = json!({ "amount": 4900, "currency": "EUR" });
-        let id = create("products", json!({ "name": "Lamp", "price": price, "stock": 9 })).await?;
-        let opens_at = jiff::Timestamp::from_second(jiff::Timestamp::now().as_second() + 86_400)?;
+        let product = json!({ "name": "Lamp", "price": price, "stock": 9, "no_shipping": true });
+        let id = self.create(token, "/v1/admin/products", product).await?;
+        let opens_at = jiff::Timestamp::from_second(jiff::Timestamp::now().as_second() + opens_in)?;
         let sale = json!({ "product_id": id, "title": "Lamp", "units": 9, "opens_at": opens_at.to_string() });
-        create("sales", sale).await
+        self.create(token, "/v1/admin/sales", sale).await
     }
 }
 
@@ -192,7 +197,8 @@ async fn main() -> anyhow::Result<()> {
         anyhow::ensure!(Instant::now() < end, "the node did not start");
         sleep(Duration::from_millis(100)).await;
     }
-    let sale = staff.create_sale(&token).await?;
+    let (sale, open) =
+        (staff.create_sale(&token, 86_400).await?, staff.create_sale(&token, 0).await?);
     let interval = staff.get(&format!("/v1/sales/{sale}"), "polls").await;
 
     let (page, (_, empty)) = (format!("/sales/{sale}"), usage(&node)?);
@@ -219,6 +225,13 @@ async fn main() -> anyhow::Result<()> {
         1e6 * cores / browsers
     );
     println!("memory: {:.0} MiB, {:.1} KiB for each browser", kib / 1024.0, kib / browsers);
+    let (order, clicked) =
+        (json!({ "lines": [{ "sale_id": open, "quantity": 1 }] }), Instant::now());
+    Browser::new(port, &tls)
+        .create(&token, "/v1/orders", order)
+        .await
+        .context("a click has failed")?;
+    println!("a click on a new connection: {} ms", clicked.elapsed().as_millis());
     node.kill()?;
     Ok(node.wait().map(drop)?)
 }

@@ -1,7 +1,7 @@
 //! What a shop would build instead of `firstcome`: the same purchase endpoint on Redis, etcd or SQL.
 //!
-//! `peers token` prints a token; `peers noop|redis|redis-wait|pg|pg-lock|redis-lock-mysql|etcd ADDRESS` serves `POST /purchases` on
-//! 127.0.0.1:8081. Every mode checks an HS256 token, parses the same JSON and answers the same shape,
+//! `peers token` prints a token; `peers MODE` serves `POST /purchases` on 127.0.0.1:8081; `main` lists the modes.
+//! Every mode checks an HS256 token, parses the same JSON and answers the same shape,
 //! so only the store behind the endpoint differs. `redis-lock-mysql` is the usual first-come design: a lock in
 //! Redis around read, decrement and insert in MySQL (MariaDB here). `run.sh` starts the stores and drives the load.
 
@@ -33,6 +33,17 @@ const BUY: &str = "local left = tonumber(redis.call('GET', KEYS[1])) \
 
 const PG_BUY: &str = "with taken as (update stock set units = units - $2 where sale = $1 and units >= $2 returning units) \
     insert into orders (sale, buyer, quantity, ticket) select $1, $3, $2, units from taken returning id, ticket";
+
+/// One row for each unit, so that no buyer waits for a row lock while another one's commit is replicated.
+const PG_BUY_UNIT: &str = "with taken as (delete from units where id = (select id from units where sale = $1 \
+    order by id for update skip locked limit 1) returning id) \
+    insert into orders (sale, buyer, quantity, ticket) select $1, $3, $2, id from taken returning id, ticket";
+
+const PG_UNITS: &str = "create table units (id bigint primary key, sale bigint not null); \
+    insert into units select id, 1 from generate_series(1, 200000) id; analyze units";
+
+/// As many connections to a store as the load has, so that no request waits for one.
+const CONNECTIONS: usize = 64;
 
 const PG_SCHEMA: &str = "drop table if exists stock, orders; \
     create table stock (sale bigint primary key, units bigint not null check (units >= 0)); \
@@ -73,8 +84,15 @@ enum Store {
     Redis {
         connection: redis::aio::MultiplexedConnection,
         script: redis::Script,
-        replicas: usize,
     },
+    /// `WAIT` and `WAITAOF` block their connection, so each request has one of its own.
+    ReplicatedRedis {
+        idle: std::sync::Mutex<Vec<redis::aio::MultiplexedConnection>>,
+        script_hash: String,
+        /// Whether a replica must have synced the purchase, and not only received it.
+        is_synced: bool,
+    },
+    PgUnits(deadpool_postgres::Pool),
     Pg {
         pool: deadpool_postgres::Pool,
         lock: bool,
@@ -117,7 +135,7 @@ async fn purchase(
             let is_won = etcd.buy(buyer, buyer).await.map_err(failed)?;
             is_won.then_some(Order { order: buyer, ticket: buyer }).ok_or_else(sold_out)?
         }
-        Store::Redis { connection, script, replicas } => {
+        Store::Redis { connection, script } => {
             let mut connection = connection.clone();
             let left: i64 = script
                 .key("stock:1")
@@ -128,18 +146,35 @@ async fn purchase(
                 .invoke_async(&mut connection)
                 .await
                 .map_err(failed)?;
-            if *replicas > 0 {
-                let _: i64 = redis::cmd("WAIT")
-                    .arg(*replicas)
-                    .arg(1000)
-                    .query_async(&mut connection)
-                    .await
-                    .map_err(failed)?;
-            }
             if left < 0 {
                 return Err(sold_out());
             }
             Order { order: buyer, ticket: left }
+        }
+        Store::ReplicatedRedis { idle, script_hash, is_synced } => {
+            let kept = idle.lock().map_err(failed)?.pop();
+            let mut connection = match kept {
+                Some(connection) => connection,
+                None => redis_connection().await,
+            };
+            // One round trip for the purchase and the wait.
+            let mut both = redis::pipe();
+            both.cmd("EVALSHA").arg(script_hash).arg(3).arg(&["stock:1", "buyers:1", "orders"]);
+            both.arg(wanted.quantity).arg(buyer);
+            let (left, replicas): (i64, i64) = if *is_synced {
+                both.cmd("WAITAOF").arg(&[1, 1, 5000]);
+                let (left, (_, replicas)): (i64, (i64, i64)) =
+                    both.query_async(&mut connection).await.map_err(failed)?;
+                (left, replicas)
+            } else {
+                both.cmd("WAIT").arg(&[1, 5000]);
+                both.query_async(&mut connection).await.map_err(failed)?
+            };
+            idle.lock().map_err(failed)?.push(connection);
+            if replicas < 1 {
+                return Err(failed("no replica has confirmed the purchase"));
+            }
+            (left >= 0).then_some(Order { order: buyer, ticket: left }).ok_or_else(sold_out)?
         }
         Store::LockMysql { connection, unlock, pool } => {
             let mut connection = connection.clone();
@@ -167,9 +202,10 @@ async fn purchase(
                 .map_err(failed)?;
             bought?
         }
-        Store::Pg { pool, lock: false } => {
+        Store::Pg { pool, lock: false } | Store::PgUnits(pool) => {
+            let buy = if matches!(shop.store, Store::PgUnits(_)) { PG_BUY_UNIT } else { PG_BUY };
             let client = pool.get().await.map_err(failed)?;
-            let statement = client.prepare_cached(PG_BUY).await.map_err(failed)?;
+            let statement = client.prepare_cached(buy).await.map_err(failed)?;
             let row = client
                 .query_opt(&statement, &[&wanted.sale, &wanted.quantity, &buyer])
                 .await
@@ -234,7 +270,7 @@ async fn take_from_mysql(
 }
 
 async fn lock_mysql_store() -> Store {
-    let Store::Redis { connection, .. } = redis_store(0).await else { unreachable!("just made") };
+    let Store::Redis { connection, .. } = redis_store().await else { unreachable!("just made") };
     let url = std::env::var("MYSQL_URL")
         .unwrap_or_else(|_| "mysql://peers:peers@127.0.0.1:7003/peers".into());
     let pool = mysql_async::Pool::new(url.as_str());
@@ -253,9 +289,25 @@ async fn lock_mysql_store() -> Store {
     Store::LockMysql { connection, unlock: redis::Script::new(UNLOCK), pool }
 }
 
-async fn redis_store(replicas: usize) -> Store {
+async fn redis_connection() -> redis::aio::MultiplexedConnection {
     let client = redis::Client::open("redis://127.0.0.1:7001/").expect("a valid address");
-    let mut connection = client.get_multiplexed_async_connection().await.expect("Redis on 7001");
+    client.get_multiplexed_async_connection().await.expect("Redis on 7001")
+}
+
+async fn replicated_redis_store(is_synced: bool) -> Store {
+    let Store::Redis { mut connection, script } = redis_store().await else {
+        unreachable!("just made")
+    };
+    let script_hash = script.load_async(&mut connection).await.expect("SCRIPT LOAD");
+    let mut idle = Vec::new();
+    for _ in 0..CONNECTIONS {
+        idle.push(redis_connection().await);
+    }
+    Store::ReplicatedRedis { idle: idle.into(), script_hash, is_synced }
+}
+
+async fn redis_store() -> Store {
+    let mut connection = redis_connection().await;
     let _: () = redis::cmd("FLUSHALL").query_async(&mut connection).await.expect("FLUSHALL");
     let _: () = redis::cmd("SET")
         .arg("stock:1")
@@ -263,25 +315,26 @@ async fn redis_store(replicas: usize) -> Store {
         .query_async(&mut connection)
         .await
         .expect("SET");
-    Store::Redis { connection, script: redis::Script::new(BUY), replicas }
+    Store::Redis { connection, script: redis::Script::new(BUY) }
 }
 
-async fn pg_store(lock: bool) -> Store {
+/// Connects to the server whose socket is in the folder that the second argument names.
+async fn pg_pool(connections: usize, schema: &str) -> deadpool_postgres::Pool {
     let mut config = deadpool_postgres::Config::new();
-    config.host = Some("/var/run/postgresql".into());
+    config.host = Some(std::env::args().nth(2).unwrap_or_else(|| "/var/run/postgresql".into()));
     config.user = Some("postgres".into());
     config.dbname = Some("postgres".into());
-    config.pool = Some(deadpool_postgres::PoolConfig::new(32));
+    config.pool = Some(deadpool_postgres::PoolConfig::new(connections));
     let pool = config
         .create_pool(Some(deadpool_postgres::Runtime::Tokio1), tokio_postgres::NoTls)
         .expect("a pool");
-    pool.get()
-        .await
-        .expect("PostgreSQL on its socket")
-        .batch_execute(PG_SCHEMA)
-        .await
-        .expect("the schema");
-    Store::Pg { pool, lock }
+    // Starting a backend takes milliseconds, which must not fall into the measured time.
+    let mut clients = Vec::new();
+    for _ in 0..connections {
+        clients.push(pool.get().await.expect("PostgreSQL on its socket"));
+    }
+    clients[0].batch_execute(schema).await.expect("the schema");
+    pool
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
@@ -298,16 +351,18 @@ async fn main() {
             return;
         }
         "noop" => Store::Noop,
-        "redis" => redis_store(0).await,
-        "redis-wait" => redis_store(1).await,
+        "redis" => redis_store().await,
+        "redis-wait" => replicated_redis_store(false).await,
+        "redis-sync" => replicated_redis_store(true).await,
         "etcd" => {
             let address = std::env::args().nth(2).expect("the address of etcd's leader");
             Store::Etcd(etcd::Etcd::connect(&address).await.expect("etcd"))
         }
-        "pg" => pg_store(false).await,
-        "pg-lock" => pg_store(true).await,
+        "pg" => Store::Pg { pool: pg_pool(32, PG_SCHEMA).await, lock: false },
+        "pg-lock" => Store::Pg { pool: pg_pool(32, PG_SCHEMA).await, lock: true },
+        "pg-units" => Store::PgUnits(pg_pool(CONNECTIONS, &format!("{PG_SCHEMA}; {PG_UNITS}")).await),
         "redis-lock-mysql" => lock_mysql_store().await,
-        _ => panic!("usage: peers token|noop|redis|redis-wait|pg|pg-lock|redis-lock-mysql|etcd"),
+        _ => panic!("usage: peers token|noop|redis|redis-wait|redis-sync|pg|pg-lock|pg-units|redis-lock-mysql|etcd"),
     };
     let shop = Shop {
         key: DecodingKey::from_secret(SECRET),
