@@ -13,6 +13,9 @@ pub(crate) fn exit_on_panic() {
         if firstcome_input::sheet::panic_is_caught() {
             return; // The import is refused: its workbook is damaged.
         }
+        if firstcome_pictures::panic_is_caught() {
+            return; // The picture is served without smaller sizes.
+        }
         let place = panic.location().map(ToString::to_string).unwrap_or_default();
         let cause = panic
             .payload_as_str()

@@ -13,7 +13,7 @@ const address = { recipient: "Lena Vogel", phone: "+493023125001", country: "DE"
 
 async function take(page, name, height) {
   await page.setViewportSize({ width: 1200, height });
-  await page.evaluate(() => Promise.all([...document.images].map((image) => image.decode())));
+  await page.evaluate(() => Promise.all([...document.images].filter((image) => image.checkVisibility()).map((image) => image.decode())));
   await page.screenshot({ path: `${process.argv[2]}/${name}.png`, caret: "initial" });
 }
 

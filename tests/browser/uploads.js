@@ -29,6 +29,12 @@ const measured = (page, url) =>
     return [bitmap.width, bitmap.height, context.getImageData(bitmap.width - 1, bitmap.height - 1, 1, 1).data[3]];
   }, url);
 
+/** Waits until the node has the sizes of these pictures. */
+async function sized(node, images) {
+  const isFinal = async (url) => (await fetch(`${node.url}${url}?size=thumbnail`, { method: "HEAD" })).headers.get("cache-control") !== "public, max-age=1";
+  for (const { url } of images) await until(`the sizes of ${url}`, () => isFinal(url));
+}
+
 async function picturesAreScaledDownAndKeepTheirOrder({ cluster, screenshots }) {
   const { id } = await cluster.api("POST admin/products", { name: "Vase", price: { amount: 9000, currency: "KRW" }, stock: 1 });
   const page = await visitor(cluster.nodes[0]);
@@ -55,8 +61,10 @@ async function picturesAreScaledDownAndKeepTheirOrder({ cluster, screenshots }) 
 
   const { images } = await cluster.api(`GET products/${id}?consistency=linearizable`);
   assert.deepEqual(images.map((image) => image.alt ?? null), ["The <vase>", null]);
-  assert.deepEqual(await measured(page, images[0].url), [1200, 1600, 255]);
-  assert.deepEqual(await measured(page, images[1].url), [1600, 400, 0]);
+  await sized(cluster.nodes[0], images);
+  assert.deepEqual(await measured(page, images[0].url), [2400, 3200, 255], "a file that fits is stored as it is");
+  assert.deepEqual(await measured(page, `${images[0].url}?size=thumbnail`), [160, 213, 255]);
+  assert.deepEqual(await measured(page, `${images[1].url}?size=thumbnail`), [320, 80, 0]);
   await page.close();
 }
 
@@ -75,7 +83,7 @@ async function photograph(page, width, height, seed) {
   return { name: `${seed}.jpg`, mimeType: "image/jpeg", buffer: Buffer.from(await page.evaluate(paint, [width, height, seed]), "base64") };
 }
 
-async function fourPhotosAreLightOnAPhone({ cluster, sessions }) {
+async function fourPhotosAreLightOnAPhone({ cluster, sessions, screenshots }) {
   const [node] = cluster.nodes;
   const staff = await visitor(node, { storageState: sessions.staff });
   await staff.goto("/console/drops/new");
@@ -85,20 +93,30 @@ async function fourPhotosAreLightOnAPhone({ cluster, sessions }) {
   const path = pathOf(staff).replace("/console", "");
   await staff.close();
   await until("the node has the drop", async () => (await fetch(node.url + path)).ok);
+  const sale = await cluster.api(`GET ${path.slice(1)}`);
+  await sized(node, (await cluster.api(`GET products/${sale.product_id}`)).images);
 
   const phone = await visitor(node, { viewport: { width: 390, height: 844 }, deviceScaleFactor: 3, isMobile: true });
   await phone.goto(path);
-  // Whatever the browser would have put off counts too.
-  const { pictures, bytes } = await phone.evaluate(async () => {
-    await Promise.all([...document.images].map((image) => Object.assign(image, { loading: "eager" }).decode()));
-    const loaded = ["navigation", "resource"].flatMap((type) => performance.getEntriesByType(type));
-    const pictures = new Set([...document.querySelectorAll("main img")].map((image) => image.currentSrc));
-    return { pictures: [...pictures], bytes: loaded.reduce((sum, it) => sum + it.transferSize, 0) };
-  });
-  console.log(`the first view of a sale with four photos: ${bytes} bytes`);
-  assert(bytes > 100_000 && bytes < 300_000, `${bytes} bytes`);
-  assert.equal(pictures.length, 4);
-  for (const url of pictures) {
+  const loaded = () =>
+    phone.evaluate(async () => {
+      const shown = [...document.images].filter((image) => image.checkVisibility());
+      await Promise.all(shown.map((image) => Object.assign(image, { loading: "eager" }).decode()));
+      const pictures = performance.getEntriesByType("resource").filter((it) => it.name.includes("/v1/images/"));
+      return { urls: pictures.map((it) => it.name), bytes: pictures.reduce((sum, it) => sum + it.transferSize, 0) };
+    });
+  const slides = (urls) => urls.filter((url) => url.endsWith("size=small"));
+  const { urls, bytes } = await loaded();
+  console.log(`the pictures of the first view of a sale with four photos: ${bytes} bytes`);
+  assert(bytes > 30_000 && bytes <= 80_000, `${bytes} bytes`);
+  assert.deepEqual([urls.length, slides(urls).length], [5, 1], `${urls}`);
+  if (screenshots) await phone.screenshot({ path: `${screenshots}/phone-first-view.png` });
+
+  await phone.locator(".thumbnails a").last().click();
+  await phone.locator(".slides img").last().waitFor();
+  const later = slides((await loaded()).urls);
+  assert.equal(later.length, 2, "only the slide that was asked for is loaded");
+  for (const url of later) {
     const [width] = await measured(phone, url);
     assert(width >= 390 && width <= 800, `${url} is ${width} px wide`);
   }

@@ -64,7 +64,7 @@ impl App {
         let served_by = HeaderValue::from_str(node.name());
         Self {
             metrics: Metrics::new(&specs),
-            budgets: Budgets::new(options.purchase_slots),
+            budgets: Budgets::new(options.purchase_slots, Arc::clone(&options.connections)),
             limits: Limits::new(&options.limits),
             passwords: Arc::clone(&options.passwords),
             streams: Streams::new(options.max_connections, options.max_connections_ip),

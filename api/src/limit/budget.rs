@@ -1,5 +1,6 @@
 //! Concurrency budgets: how many requests of each kind may be in flight, and how long the next one
-//! waits before it gets 503. A flood of one kind does not slow down the others.
+//! waits before it gets 503. A flood of one kind does not slow down the others, and each budget is a
+//! fair [`Pool`], so a flood from one client does not use it up.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,26 +10,27 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
+use tokio::sync::{Semaphore, SemaphorePermit};
 
+use crate::limit::connections::Connections;
+use crate::limit::key::Client;
+use crate::limit::pool::{Lease, Pool};
 use crate::problem::{Code, Problem};
 
 /// A body up to this size is always read or sent: 10 000 connections with one each take 160 MB.
-const SMALL_BODY_BYTES: usize = 16 * 1024;
+pub(crate) const SMALL_BODY_BYTES: usize = 16 * 1024;
 const KIB: usize = 1024;
 /// Maximum number of requests that wait for a payment provider. Each one holds a connection.
 const PROVIDER_WAITS_MAX: usize = 4096;
 /// About 500 KiB per uploading node: the most that can be queued ahead of a heartbeat or a purchase.
 const CHUNKS_PROPOSED_MAX: usize = 8;
-/// About 64 MiB. A slow client holds one or two.
-const CHUNKS_UNSENT_MAX: usize = 1024;
-/// How long a chunk waits for buffer space: as long as a client may go without reading.
-const CHUNK_WAIT: Duration = Duration::from_secs(30);
+/// How long a part of a download waits for memory: as long as a client may go without reading.
+const DOWNLOAD_WAIT: Duration = Duration::from_secs(30);
 
 /// A body that counts against a memory budget until it is sent.
 struct BufferedBody {
     body: Bytes,
-    _room: OwnedSemaphorePermit,
+    _room: Lease,
 }
 
 impl AsRef<[u8]> for BufferedBody {
@@ -38,7 +40,7 @@ impl AsRef<[u8]> for BufferedBody {
 }
 
 /// A request's permit from a budget; `None` if the budget is unbounded.
-pub(crate) type Permit<'a> = Option<SemaphorePermit<'a>>;
+pub(crate) type Permit = Option<Lease>;
 
 /// Which budget a route draws from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -90,19 +92,29 @@ impl Budget {
 
 /// The slots of one budget.
 struct Slots {
-    places: Semaphore,
-    size: usize,
+    places: Pool,
     refusals: Counter,
 }
 
 impl Slots {
     fn new(size: usize) -> Self {
-        Self { places: Semaphore::new(size), size, refusals: Counter::default() }
+        Self { places: Pool::new(size), refusals: Counter::default() }
     }
 }
 
-/// The semaphores of one node.
+/// Who a request's slots and memory are counted under.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Holder {
+    /// `None` for staff, and for clients that are exempt from limits.
+    pub(crate) network: Option<Client>,
+    /// Requests without a token have separate pools, so that they cannot crowd out customers.
+    pub(crate) has_token: bool,
+}
+
+/// The pools of one node.
 pub(crate) struct Budgets {
+    /// Stalled connections are closed when memory runs short.
+    connections: Arc<Connections>,
     cluster_status: Slots,
     state_hash: Slots,
     public_read: Slots,
@@ -116,30 +128,31 @@ pub(crate) struct Budgets {
     admin: Slots,
     import: Slots,
     reserved: Slots,
-    waits: Semaphore,
-    public_waits: Semaphore,
+    waits: Pool,
+    public_waits: Pool,
     /// Memory for large request bodies, in KiB.
-    bodies: Semaphore,
-    public_bodies: Semaphore,
+    bodies: Pool,
+    public_bodies: Pool,
     /// Memory for responses that clients have not read yet, in KiB.
-    responses: Arc<Semaphore>,
-    public_responses: Arc<Semaphore>,
+    responses: Pool,
+    public_responses: Pool,
+    /// The same for the parts of files that are generated while they are sent.
+    downloads: Pool,
     /// Chunks of pictures that are proposed and not decided.
     chunks_proposed: Semaphore,
-    /// Chunks of pictures that their clients have not read yet.
-    chunks_unsent: Arc<Semaphore>,
 }
 
 impl Budgets {
     /// Purchases are sized by the options; the other sizes are fixed.
-    pub(crate) fn new(purchase_slots: usize) -> Self {
+    pub(crate) fn new(purchase_slots: usize, connections: Arc<Connections>) -> Self {
         Self {
+            connections,
             cluster_status: Slots::new(256),
             state_hash: Slots::new(8),
             // These requests hardly ever wait, so more slots would only delay everybody else.
             public_read: Slots::new(64),
             image: Slots::new(64),
-            purchase: Slots::new(purchase_slots.clamp(1, Semaphore::MAX_PERMITS)),
+            purchase: Slots::new(purchase_slots),
             // At most half may wait for a provider, so a confirmation is always recorded at once.
             payment: Slots::new(2 * PROVIDER_WAITS_MAX),
             provider_waits: Semaphore::new(PROVIDER_WAITS_MAX),
@@ -149,22 +162,21 @@ impl Budgets {
             admin: Slots::new(32),
             import: Slots::new(4),
             reserved: Slots::new(1024),
-            waits: Semaphore::new(1024),
-            public_waits: Semaphore::new(128),
-            bodies: Semaphore::new(64 * KIB),
-            public_bodies: Semaphore::new(16 * KIB),
-            responses: Arc::new(Semaphore::new(64 * KIB)),
-            public_responses: Arc::new(Semaphore::new(64 * KIB)),
+            waits: Pool::new(1024),
+            public_waits: Pool::new(128),
+            bodies: Pool::new(64 * KIB),
+            public_bodies: Pool::new(16 * KIB),
+            responses: Pool::new(64 * KIB),
+            public_responses: Pool::new(64 * KIB),
+            downloads: Pool::new(64 * KIB),
             chunks_proposed: Semaphore::new(CHUNKS_PROPOSED_MAX),
-            chunks_unsent: Arc::new(Semaphore::new(CHUNKS_UNSENT_MAX)),
         }
     }
 
-    /// Takes a slot to wait for a revision, before the request enters its budget. Anonymous
-    /// requests have separate slots, so that they cannot crowd out customers.
-    pub(crate) fn wait(&self, has_token: bool) -> Result<SemaphorePermit<'_>, Problem> {
-        let places = if has_token { &self.waits } else { &self.public_waits };
-        places.try_acquire().map_err(|_| Problem::new(Code::RevisionNotReached))
+    /// Takes a slot to wait for a revision, before the request enters its budget.
+    pub(crate) fn wait(&self, holder: Holder) -> Result<Lease, Problem> {
+        let places = if holder.has_token { &self.waits } else { &self.public_waits };
+        places.try_take(holder.network, 1).ok_or_else(|| Problem::new(Code::RevisionNotReached))
     }
 
     /// Counts a request that waits for a payment provider; `None` if too many do.
@@ -173,7 +185,7 @@ impl Budgets {
     }
 
     /// Waits for a permit, but only briefly.
-    pub(crate) async fn enter(&self, budget: Budget) -> Result<Permit<'_>, Problem> {
+    pub(crate) async fn enter(&self, budget: Budget, holder: Holder) -> Result<Permit, Problem> {
         let (slots, wait_ms) = match budget {
             Budget::Unbounded => return Ok(None),
             Budget::ClusterStatus => (&self.cluster_status, 1000),
@@ -189,11 +201,14 @@ impl Budgets {
             Budget::Import => (&self.import, 1000),
             Budget::Reserved => (&self.reserved, 3000),
         };
-        let place = take(&slots.places, 1, wait_ms).await;
-        if place.is_err() {
+        // Signed-in buyers may share an address, and the rate limits of an account keep it from filling a
+        // budget. Winners load their pictures without a token.
+        let client = holder.network.filter(|_| !holder.has_token && budget != Budget::Reserved);
+        let place = slots.places.take(client, 1, Duration::from_millis(wait_ms)).await;
+        if place.is_none() {
             slots.refusals.inc();
         }
-        place.map(Some)
+        place.map(Some).ok_or_else(overloaded)
     }
 
     /// Registers the metrics of budget usage.
@@ -215,9 +230,8 @@ impl Budgets {
             ("reserved", &self.reserved),
         ] {
             let (labels, number) = ([("budget", name)], |n| i64::try_from(n).unwrap_or(i64::MAX));
-            let free = slots.places.available_permits();
-            used.get_or_create(&labels).set(number(slots.size.saturating_sub(free)));
-            sizes.get_or_create(&labels).set(number(slots.size));
+            used.get_or_create(&labels).set(number(slots.places.used()));
+            sizes.get_or_create(&labels).set(number(slots.places.size()));
             refusals.get_or_create(&labels).inc_by(slots.refusals.get());
         }
         registry.register("budget_requests", "Requests in flight, by kind", used);
@@ -226,108 +240,138 @@ impl Budgets {
         registry.register("budget_refusals", help, refusals);
     }
 
-    /// Waits briefly for memory for a body of up to `bytes`. Anonymous requests have a separate
-    /// allowance, so that they cannot use up that of customers and staff.
-    pub(crate) async fn room(&self, bytes: usize, has_token: bool) -> Result<Permit<'_>, Problem> {
+    /// Waits briefly for memory for a request body of up to `bytes`.
+    pub(crate) async fn room(&self, bytes: usize, holder: Holder) -> Result<Permit, Problem> {
         if bytes <= SMALL_BODY_BYTES {
             return Ok(None);
         }
-        let room = if has_token { &self.bodies } else { &self.public_bodies };
-        let kib = u32::try_from(bytes.div_ceil(KIB)).unwrap_or(u32::MAX);
-        take(room, kib, 1000).await.map(Some)
+        let pool = if holder.has_token { &self.bodies } else { &self.public_bodies };
+        let room = pool.take(holder.network, kib(bytes), Duration::from_secs(1)).await;
+        room.map(Some).ok_or_else(overloaded)
     }
 
     /// Reserves memory for a response body until it is sent. A client that does not read holds that
-    /// memory while it stays connected, so a large response is refused when none is left. Anonymous
-    /// requests have a separate allowance.
-    pub(crate) fn unsent(&self, body: Bytes, has_token: bool) -> Result<Bytes, Problem> {
+    /// memory while it stays connected, so a large response is refused when none is left.
+    pub(crate) fn unsent(&self, body: Bytes, holder: Holder) -> Result<Bytes, Problem> {
         if body.len() <= SMALL_BODY_BYTES {
             return Ok(body);
         }
-        let kib = u32::try_from(body.len().div_ceil(KIB)).unwrap_or(u32::MAX);
-        let room = if has_token { &self.responses } else { &self.public_responses };
-        let room = Arc::clone(room).try_acquire_many_owned(kib);
-        let room = room.map_err(|_| Problem::new(Code::Overloaded))?;
+        let pool = if holder.has_token { &self.responses } else { &self.public_responses };
+        self.relieve(pool);
+        let room = pool.try_take(holder.network, kib(body.len())).ok_or_else(overloaded)?;
         Ok(Bytes::from_owner(BufferedBody { body, _room: room }))
     }
 
+    /// Waits for memory for a part of a download of up to `bytes`, then reads the part. The memory stays
+    /// reserved until the part is sent.
+    pub(crate) async fn unsent_part(
+        &self,
+        bytes: usize,
+        holder: Holder,
+        read: impl FnOnce() -> Option<Bytes>,
+    ) -> Option<Bytes> {
+        self.relieve(&self.downloads);
+        let room = self.downloads.take(holder.network, kib(bytes), DOWNLOAD_WAIT).await?;
+        Some(Bytes::from_owner(BufferedBody { body: read()?, _room: room }))
+    }
+
     /// Waits for a permit to propose a chunk of a picture.
-    pub(crate) async fn propose_chunk(&self) -> Permit<'_> {
+    pub(crate) async fn propose_chunk(&self) -> Option<SemaphorePermit<'_>> {
         self.chunks_proposed.acquire().await.ok()
     }
 
-    /// Waits for memory for a chunk of a picture, then reads it. The memory stays reserved until
-    /// the chunk is sent.
-    pub(crate) async fn unsent_chunk(&self, read: impl FnOnce() -> Option<Bytes>) -> Option<Bytes> {
-        let room = Arc::clone(&self.chunks_unsent).acquire_owned();
-        let room = tokio::time::timeout(CHUNK_WAIT, room).await.ok()?.ok()?;
-        Some(Bytes::from_owner(BufferedBody { body: read()?, _room: room }))
+    /// If a pool of unsent bytes runs short, closes a stalled connection of its largest holder.
+    fn relieve(&self, pool: &Pool) {
+        if let Some(client) = pool.largest_holder_if_short() {
+            self.connections.close_stalled(client);
+        }
     }
 }
 
-async fn take(
-    places: &Semaphore,
-    count: u32,
-    wait_ms: u64,
-) -> Result<SemaphorePermit<'_>, Problem> {
-    if let Ok(permit) = places.try_acquire_many(count) {
-        return Ok(permit);
-    }
-    match tokio::time::timeout(Duration::from_millis(wait_ms), places.acquire_many(count)).await {
-        Ok(Ok(permit)) => Ok(permit),
-        Ok(Err(_)) | Err(_) => Err(Problem::new(Code::Overloaded)),
-    }
+fn kib(bytes: usize) -> u32 {
+    u32::try_from(bytes.div_ceil(KIB)).unwrap_or(u32::MAX)
+}
+
+fn overloaded() -> Problem {
+    Problem::new(Code::Overloaded)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    const ANONYMOUS: Holder = Holder { network: None, has_token: false };
+    const SIGNED_IN: Holder = Holder { network: None, has_token: true };
+
+    /// Story: one connection with 55 unread responses stopped the product list.
+    #[tokio::test(start_paused = true)]
+    async fn one_client_cannot_use_up_memory_or_slots() {
+        let (budgets, list) = (Budgets::new(1, Arc::default()), Bytes::from(vec![0; KIB * KIB]));
+        let at = |last| Holder { network: Some(Client::at([192, 0, 2, last].into())), ..ANONYMOUS };
+        let mut held = Vec::new();
+        let unread: Vec<_> =
+            std::iter::from_fn(|| budgets.unsent(list.clone(), at(1)).ok()).collect();
+        held.extend(std::iter::from_fn(|| budgets.wait(at(1)).ok()).map(Some));
+        while let Ok(room) = budgets.room(64 * KIB, at(1)).await {
+            held.push(room);
+        }
+        while let Ok(place) = budgets.enter(Budget::PublicRead, at(1)).await {
+            held.push(place);
+        }
+        assert_eq!(unread.len(), 48);
+        assert!(budgets.unsent(list, at(2)).is_ok() && budgets.wait(at(2)).is_ok());
+        assert!(budgets.room(64 * KIB, at(2)).await.is_ok());
+        assert!(budgets.enter(Budget::PublicRead, at(2)).await.is_ok());
+    }
+
     #[tokio::test]
     async fn overload_is_refused_fast() {
-        let budgets = Budgets::new(1);
-        let held = budgets.enter(Budget::Purchase).await.unwrap();
-        let refused = budgets.enter(Budget::Purchase).await.err().unwrap();
+        let budgets = Budgets::new(1, Arc::default());
+        let held = budgets.enter(Budget::Purchase, SIGNED_IN).await.unwrap();
+        let refused = budgets.enter(Budget::Purchase, SIGNED_IN).await.err().unwrap();
         assert_eq!(refused.code(), Code::Overloaded);
         assert_eq!(refused.retry_after_seconds(), Some(1));
-        assert!(budgets.enter(Budget::Admin).await.is_ok());
+        assert!(budgets.enter(Budget::Admin, SIGNED_IN).await.is_ok());
         drop(held);
-        assert!(budgets.enter(Budget::Purchase).await.is_ok());
+        assert!(budgets.enter(Budget::Purchase, SIGNED_IN).await.is_ok());
     }
 
     /// Story: ten thousand bodies of 128 KiB took more than a gigabyte.
     #[tokio::test(start_paused = true)]
     async fn bodies_in_flight_take_a_bounded_amount_of_memory() {
         const LARGE: usize = 64 * KIB;
-        let budgets = Budgets::new(1);
+        let budgets = Budgets::new(1, Arc::default());
         let mut held = Vec::new();
-        while let Ok(room) = budgets.room(LARGE, false).await {
+        while let Ok(room) = budgets.room(LARGE, ANONYMOUS).await {
             held.push(room);
         }
         assert_eq!(held.len() * LARGE, 16 * KIB * KIB);
-        assert!(budgets.room(SMALL_BODY_BYTES, false).await.is_ok(), "small ones always fit");
-        assert!(budgets.room(LARGE, true).await.is_ok(), "customers have room of their own");
+        assert!(budgets.room(SMALL_BODY_BYTES, ANONYMOUS).await.is_ok(), "small ones always fit");
+        assert!(budgets.room(LARGE, SIGNED_IN).await.is_ok(), "customers have room of their own");
         held.pop();
-        assert!(budgets.room(LARGE, false).await.is_ok());
+        assert!(budgets.room(LARGE, ANONYMOUS).await.is_ok());
     }
 
     /// Story: clients that asked for long lists and read nothing took all memory.
     #[test]
     fn responses_that_nobody_reads_take_a_bounded_amount_of_memory() {
-        let budgets = Budgets::new(1);
+        let budgets = Budgets::new(1, Arc::default());
         let list = Bytes::from(vec![0; KIB * KIB]);
         let mut unread = Vec::new();
-        while let Ok(body) = budgets.unsent(list.clone(), false) {
+        while let Ok(body) = budgets.unsent(list.clone(), ANONYMOUS) {
             unread.push(body);
         }
         assert_eq!(unread.len(), 64);
-        assert!(budgets.unsent(list.clone(), true).is_ok(), "customers have room of their own");
+        assert!(
+            budgets.unsent(list.clone(), SIGNED_IN).is_ok(),
+            "customers have room of their own"
+        );
         let short = list.slice(..SMALL_BODY_BYTES);
-        assert!(budgets.unsent(short, false).is_ok(), "short ones always fit");
+        assert!(budgets.unsent(short, ANONYMOUS).is_ok(), "short ones always fit");
         // A part that is not written yet still counts.
         let rest = unread.pop().unwrap().slice(KIB..);
-        assert!(budgets.unsent(list.clone(), false).is_err());
+        assert!(budgets.unsent(list.clone(), ANONYMOUS).is_err());
         drop(rest);
-        assert!(budgets.unsent(list, false).is_ok());
+        assert!(budgets.unsent(list, ANONYMOUS).is_ok());
     }
 }

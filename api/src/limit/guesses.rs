@@ -8,7 +8,8 @@ use std::net::IpAddr;
 
 use firstcome_domain::UserId;
 
-use crate::limit::rate::{Checked, Client, Limit, Limits};
+use crate::limit::key::Client;
+use crate::limit::rate::{Checked, Limit, Limits};
 use crate::problem::Problem;
 
 impl Limits {

@@ -6,14 +6,14 @@
 //! draft-ietf-httpapi-ratelimit-headers.
 
 use std::collections::{HashMap, VecDeque};
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_domain::UserId;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::value::EmailIndex;
-use firstcome_domain::{ApiKeyId, UserId};
 use governor::clock::{Clock as _, DefaultClock};
 use governor::middleware::StateInformationMiddleware;
 use governor::nanos::Nanos;
@@ -25,6 +25,7 @@ use parking_lot::Mutex;
 
 use crate::caller::Caller;
 use crate::limit::budget::Budget;
+use crate::limit::key::Client;
 use crate::problem::{Code, Problem};
 
 const RATE_LIMIT: HeaderName = HeaderName::from_static("ratelimit");
@@ -36,6 +37,10 @@ const CLIENTS_MAX: usize = 100_000;
 /// The limits on pictures and callbacks, as a multiple of the limit on public reads: a page has
 /// many pictures, and Stripe calls three times for each of its 25 payments a second.
 const PER_READ: u32 = 4;
+
+/// The limit of an IPv6 /48, as a multiple of that of each /64 in it. One customer of a provider may
+/// have all its 65 536 networks, but so may a mobile carrier's phones.
+const PER_NETWORK: u32 = 16;
 
 /// Maximum number of heavy clients that one eviction skips.
 const SPARED_MAX: usize = 8;
@@ -57,6 +62,10 @@ impl Rate {
             None => NonZeroU32::MIN,
         };
         Self { requests, per }
+    }
+
+    const fn times(self, factor: u32) -> Self {
+        Self::new(self.requests.get().saturating_mul(factor), self.per)
     }
 }
 
@@ -124,47 +133,11 @@ impl Default for RateLimits {
     }
 }
 
-/// The key that a limit counts requests under.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(super) enum Client {
-    /// The address of a [`network`].
-    Address(IpAddr),
-    Account(UserId),
-    ApiKey(ApiKeyId),
-    /// The first half of the hash of an e-mail address (which need not have an account), and
-    /// whether the device is known.
-    Email(u128, bool),
-}
-
-impl Client {
-    pub(super) fn at(address: IpAddr) -> Self {
-        Self::Address(network(address))
-    }
-
-    fn of(caller: Caller) -> Self {
-        caller.key.map_or(Self::Account(caller.id), |key| Self::ApiKey(key.id))
-    }
-
-    fn email(email: EmailIndex, device: Device) -> Self {
-        Self::Email(email.head(), device == Device::Known)
-    }
-}
-
 /// Whether a request that failed with this code is refunded to its rate limits. The login limits
 /// are so tight that a few retries at a busy node would use them up.
 pub(crate) fn is_refunded(budget: Budget, code: Code) -> bool {
     let is_unavailable = matches!(code, Code::Overloaded | Code::NoQuorum | Code::NotReady);
     code == Code::AuthBusy || (matches!(budget, Budget::Auth | Budget::SignIn) && is_unavailable)
-}
-
-/// The network that counts as one client: an IPv4 address, or the /64 of an IPv6 address.
-pub(crate) fn network(address: IpAddr) -> IpAddr {
-    match address.to_canonical() {
-        IpAddr::V6(address) => {
-            IpAddr::V6(Ipv6Addr::from_bits(address.to_bits() & !u128::from(u64::MAX)))
-        }
-        address @ IpAddr::V4(_) => address,
-    }
 }
 
 /// When each client's bucket will be full again, for clients whose bucket is not.
@@ -225,6 +198,8 @@ pub(super) struct Limit {
     rate: Rate,
     name: &'static str,
     policy: HeaderValue,
+    /// The wider limit that all addresses of an IPv6 /48 share, if there is one.
+    of_network: Option<Box<Self>>,
 }
 
 impl Limit {
@@ -235,7 +210,34 @@ impl Limit {
         let seconds = rate.per.as_secs().max(1);
         let policy = format!("\"{name}\";q={};w={seconds}", rate.requests);
         let policy = HeaderValue::try_from(policy).ok()?;
-        Some(Self { limiter, buckets, rate, name, policy })
+        Some(Self { limiter, buckets, rate, name, policy, of_network: None })
+    }
+
+    /// A limit on each address, with one that is `factor` times as high on each IPv6 /48.
+    pub(super) fn by_address(name: &'static str, rate: Rate, factor: u32) -> Option<Self> {
+        let of_network = Self::new(name, rate.times(factor), CLIENTS_MAX).map(Box::new);
+        Some(Self { of_network, ..Self::new(name, rate, CLIENTS_MAX)? })
+    }
+
+    /// Counts a request against its address and, unless that refuses it, against its network.
+    pub(super) fn check_address(&self, address: IpAddr) -> Checked<'_> {
+        let own = self.check(Client::at(address));
+        let wider = self.of_network.as_ref().zip(Client::network_of(address));
+        match wider.filter(|_| !own.is_over).map(|(limit, network)| limit.check(network)) {
+            Some(refused) if refused.is_over => {
+                self.refund(Client::at(address));
+                refused
+            }
+            _ => own,
+        }
+    }
+
+    /// Takes back what [`Self::check_address`] counted.
+    fn refund_address(&self, address: IpAddr) {
+        self.refund(Client::at(address));
+        if let Some((limit, network)) = self.of_network.as_ref().zip(Client::network_of(address)) {
+            limit.refund(network);
+        }
     }
 
     /// Takes back a request that was counted.
@@ -283,6 +285,10 @@ impl Checked<'_> {
         !self.is_over && self.left + 1 == self.limit.rate.requests.get()
     }
 
+    pub(super) const fn is_over(&self) -> bool {
+        self.is_over
+    }
+
     /// The refusal, if the request is over the limit.
     pub(crate) fn refusal(&self) -> Option<Problem> {
         let problem = || Problem::new(Code::RateLimited).retry_after(self.seconds().max(1));
@@ -321,10 +327,12 @@ pub(crate) struct Limits {
 impl Limits {
     pub(crate) fn new(limits: &RateLimits) -> Self {
         let limit = |name, rate: Option<Rate>| Limit::new(name, rate?, CLIENTS_MAX);
-        let wider = |rate: Rate| Rate::new(rate.requests.get().saturating_mul(PER_READ), rate.per);
+        // Only what needs no account is limited by /48 as well. Signed-in buyers have their own limits.
+        let anonymous = |name, rate: Option<Rate>| Limit::by_address(name, rate?, PER_NETWORK);
+        let wider = |rate: Rate| rate.times(PER_READ);
         Self {
-            public_read_ip: limit("public-read-ip", limits.public_read_ip),
-            image_ip: limit("image-ip", limits.public_read_ip.map(wider)),
+            public_read_ip: anonymous("public-read-ip", limits.public_read_ip),
+            image_ip: anonymous("image-ip", limits.public_read_ip.map(wider)),
             callback_ip: limit("callback-ip", limits.public_read_ip.map(wider)),
             purchase_ip: limit("purchase-ip", limits.purchase_ip),
             purchase_account: limit("purchase-account", limits.purchase_account),
@@ -332,10 +340,10 @@ impl Limits {
             payment_account: limit("payment-account", limits.payment_account),
             customer_account: limit("customer-account", limits.customer_account),
             admin_account: limit("admin-account", limits.admin_account),
-            auth_ip: limit("auth-ip", limits.auth_ip),
+            auth_ip: anonymous("auth-ip", limits.auth_ip),
             auth_account: limit("auth-account", limits.auth_account),
-            verification_ip: limit("verification-ip", limits.verification_ip),
-            sign_in_ip: limit("sign-in-ip", limits.sign_in_ip),
+            verification_ip: anonymous("verification-ip", limits.verification_ip),
+            sign_in_ip: anonymous("sign-in-ip", limits.sign_in_ip),
             access_code_ip: limit("access-code-ip", limits.access_code_ip),
             access_code_account: limit("access-code-account", limits.access_code_account),
         }
@@ -343,7 +351,7 @@ impl Limits {
 
     /// Counts a request against the limit of its address.
     pub(crate) fn check_address(&self, budget: Budget, address: IpAddr) -> Option<Checked<'_>> {
-        Some(self.of_address(budget)?.check(Client::at(address)))
+        Some(self.of_address(budget)?.check_address(address))
     }
 
     /// Counts a public read of a top-priority page. The user gets a separate bucket of the
@@ -399,7 +407,7 @@ impl Limits {
     /// Takes back what [`Self::check_address`] and [`Self::check_account`] counted.
     pub(crate) fn refund(&self, budget: Budget, address: Option<IpAddr>, caller: Option<Caller>) {
         if let (Some(limit), Some(address)) = (self.of_address(budget), address) {
-            limit.refund(Client::at(address));
+            limit.refund_address(address);
         }
         if let (Some(limit), Some(caller)) = (self.of_account(budget), caller) {
             limit.refund(Client::of(caller));
@@ -421,7 +429,7 @@ impl Limits {
 
     /// Counts a mail with a code or a link against the limit of the address that asked for it.
     pub(crate) fn check_mail(&self, address: IpAddr) -> Option<Checked<'_>> {
-        Some(self.verification_ip.as_ref()?.check(Client::at(address)))
+        Some(self.verification_ip.as_ref()?.check_address(address))
     }
 }
 
@@ -438,6 +446,10 @@ pub(crate) fn tighter<'a>(
 
 #[cfg(test)]
 mod tests {
+    use std::net::Ipv6Addr;
+
+    use firstcome_domain::ApiKeyId;
+
     use firstcome_domain::Role;
     use firstcome_domain::command::Scopes;
 
@@ -539,5 +551,17 @@ mod tests {
         let buckets = limit.limiter.into_state_store();
         let kept = buckets.kept.lock();
         assert_eq!((kept.full_at.len(), kept.order.len()), (10, 10));
+    }
+
+    /// Story: one customer of a provider had 65 536 addresses, each with twenty mails an hour.
+    #[test]
+    fn the_addresses_of_a_network_share_a_wider_limit() {
+        let limits = Limits::new(&RateLimits::default());
+        let is_allowed = |network, number| {
+            let address = Ipv6Addr::new(0x2001, 0xdb8, network, number, 0, 0, 0, 1);
+            limits.check_mail(address.into()).unwrap().refusal().is_none()
+        };
+        assert_eq!((0..1000).filter(|number| is_allowed(1, *number)).count(), 16 * 20);
+        assert!(is_allowed(2, 0));
     }
 }

@@ -230,7 +230,7 @@ fn responses(spec: &Spec, schemas: &Schemas) -> Value {
     let mut success = json!({ "description": text, "headers": { "X-Revision": revision } });
     if spec.is_polled {
         success["headers"]["X-Poll-Interval"] = json!({
-            "description": "Seconds until the next poll, by the node's load and the time to the opening. Add up to a quarter of jitter either way.",
+            "description": "Seconds until the next poll, by the node's load and the time to the opening. It is at most 45, or 600 if the node is short of connections and closes this one. Add up to a quarter of jitter either way.",
             "schema": { "type": "integer", "format": "int32" },
             "example": 45,
         });

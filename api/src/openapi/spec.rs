@@ -193,6 +193,13 @@ impl Spec {
         }
     }
 
+    /// Whether its requests are never dropped to make room: purchases, payments, providers' callbacks,
+    /// and the read with which a browser witnesses a draw.
+    pub(crate) fn is_protected(&self) -> bool {
+        matches!(self.budget, Budget::Purchase | Budget::Payment | Budget::Callback)
+            || self.operation.name == op::get_draw::OPERATION.name
+    }
+
     /// The media type and the schema of its request. A POST without fields may take `{}`.
     pub(crate) fn body(&self) -> Option<(&'static str, SchemaOf)> {
         let takes_empty = self.body_optional && self.operation.verb == Verb::Post;

@@ -21,13 +21,15 @@ use crate::openapi::spec::Spec;
 pub struct Endpoints {
     /// Has every route.
     pub router: Router,
+    /// `None` for a router that is not the API, such as that of the port for ACME challenges.
+    pub(crate) app: Option<Arc<App>>,
     pub(crate) direct: Vec<DirectRoute>,
     pub(crate) specs: Vec<&'static Spec>,
 }
 
 impl From<Router> for Endpoints {
     fn from(router: Router) -> Self {
-        Self { router, direct: Vec::new(), specs: Vec::new() }
+        Self { router, app: None, direct: Vec::new(), specs: Vec::new() }
     }
 }
 

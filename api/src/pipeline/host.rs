@@ -9,6 +9,7 @@ use bytes::Bytes;
 use firstcome_api_types::op;
 use firstcome_domain::draw::plan::Chain;
 use firstcome_domain::image::Image;
+use firstcome_domain::image::sizes::ImageSizes;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{ImageId, Millis, Revision, View as _};
@@ -156,7 +157,13 @@ impl Host for NodeHost {
     }
 
     fn picture_size(&self, id: ImageId) -> Option<(u32, u32)> {
-        self.app.node.read(|rows| rows.get::<Image>(id)).ok()?.map(|it| (it.width, it.height))
+        let read = self.app.node.read(|rows| {
+            // The dimensions of the upload ignore that a camera may have stored it on its side.
+            let made = rows.get::<ImageSizes>(id).and_then(|it| it.files.last().copied());
+            let upright = made.map(|it| (it.width, it.height));
+            upright.or_else(|| rows.get::<Image>(id).map(|it| (it.width, it.height)))
+        });
+        read.ok()?
     }
 
     fn defaults(&self) -> ShopDefaults {

@@ -57,6 +57,18 @@ pub(crate) async fn caller(
     }
 }
 
+/// The account behind a verified token, without the checks of whether it is still in force.
+pub(super) fn account_of(app: &App, bearer: &Bearer) -> Option<UserId> {
+    match bearer {
+        Bearer::Tool { id, .. } | Bearer::External(External { id, .. }) => Some(*id),
+        Bearer::Session(claim) => Some(claim.user),
+        Bearer::ApiKey(claim) => {
+            let key = app.node.read(|rows| rows.get::<ApiKey>(claim.id)).ok()??;
+            constant_time_eq(&key.secret, &claim.secret).then_some(key.owner)
+        }
+    }
+}
+
 /// A user of an external issuer. Blocking the user revokes the tokens issued before the block.
 fn of_issuer(app: &App, External { id, issued_at, claim }: External) -> Result<Caller, Problem> {
     let user = user(app, id)?;

@@ -10,6 +10,7 @@
 pub(crate) mod bearer;
 pub(crate) mod call;
 pub(crate) mod direct;
+pub(crate) mod fair_share;
 pub(crate) mod host;
 pub(crate) mod idempotency;
 pub(crate) mod identity;
@@ -19,6 +20,7 @@ mod polling;
 pub(crate) mod priority;
 mod rate_limits;
 pub(crate) mod seeded;
+pub(crate) mod standing;
 
 use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, OnceLock};
@@ -42,7 +44,7 @@ use parking_lot::Mutex;
 use self::rate_limits::RateLimits;
 use crate::app::App;
 use crate::caller::Caller;
-use crate::limit::budget::{Budget, Permit};
+use crate::limit::budget::{Budget, Holder, Permit};
 use crate::openapi::spec::Spec;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
@@ -103,7 +105,7 @@ pub(crate) async fn serve(
         let (mut call, place, _room) = admitted?;
         known.leaves_body = !body.is_end_stream();
         let budget = route.budget.reserved_if(known.is_first);
-        let enter = || app.budgets.enter(budget);
+        let enter = || app.budgets.enter(budget, standing::holder(call.caller));
         let (read, _place) = body::read_in_place(body, bytes_max, place, enter).await?;
         known.leaves_body = false;
         if route.body().is_none() {
@@ -140,6 +142,8 @@ struct ResponseContext<'a> {
     limits: RateLimits<'a>,
     /// Whether the request has top priority: it belongs to a page of a winner or of staff.
     is_first: bool,
+    /// Whether it is the poll of a waiting client that has a connection of its own to this node.
+    is_direct_poll: bool,
     /// The body was not read to its end.
     leaves_body: bool,
 }
@@ -225,8 +229,8 @@ async fn admit<'a>(
     (path_id, inner_id): (String, String),
     body_size: Result<usize, Problem>,
     known: &mut ResponseContext<'a>,
-) -> Result<(Call, Permit<'a>, Permit<'a>), Problem> {
-    app.options.shedder.count();
+) -> Result<(Call, Permit, Permit), Problem> {
+    standing::count_load(app);
     let peer = parts.extensions.get::<PeerAddress>().copied();
     let visit = parts.extensions.get::<Priority>().copied();
     known.limits.check_client(app, route, (peer, &parts.headers), visit)?;
@@ -242,7 +246,14 @@ async fn admit<'a>(
         None => shed(app, route, caller, &parts).await?,
     };
     known.is_first = matches!(priority, Priority::First(_));
-    let body_size = body_size?;
+    if known.is_first || route.is_protected() || caller.is_some_and(Caller::is_staff) {
+        standing::protect();
+    }
+    known.is_direct_poll = route.is_polled
+        && visit.is_none()
+        && caller.is_none()
+        && polling::is_direct(app, peer, &parts.headers);
+    let (body_size, holder) = (body_size?, standing::holder(caller));
     let query = Query::parse(parts.uri.query(), route)?;
     let key = idempotency::header(&parts.headers, route.key)?;
     if route.operation.is_staff_write()
@@ -251,13 +262,13 @@ async fn admit<'a>(
         let pointer = format!("/header/{INTERVENTIONS}");
         return Err(Problem::field(pointer, "invalid", "must be refuse"));
     }
-    wait_min_revision(app, route, caller.is_some(), &parts.headers).await?;
+    wait_min_revision(app, route, holder, &parts.headers).await?;
     if !has_keyring && route.operation.verb != Verb::Get {
         Box::pin(app.keyring.ensure()).await?;
     }
     // Take the memory first, so that no slot is held while waiting for it.
-    let room = app.budgets.room(body_size, caller.is_some()).await?;
-    let place = app.budgets.enter(route.budget.reserved_if(known.is_first)).await?;
+    let room = app.budgets.room(body_size, holder).await?;
+    let place = app.budgets.enter(route.budget.reserved_if(known.is_first), holder).await?;
     let call = Call {
         app: Arc::clone(app),
         route,
@@ -339,7 +350,7 @@ pub(crate) fn bearer(app: &App, headers: &HeaderMap) -> Result<Option<Bearer>, P
 async fn wait_min_revision(
     app: &App,
     route: &Spec,
-    has_token: bool,
+    holder: Holder,
     headers: &HeaderMap,
 ) -> Result<(), Problem> {
     if route.permission == Permission::Open {
@@ -358,7 +369,7 @@ async fn wait_min_revision(
     if app.node.applied().revision >= wanted {
         return Ok(());
     }
-    let _place = app.budgets.wait(has_token)?;
+    let _place = app.budgets.wait(holder)?;
     Ok(app.node.wait_applied(wanted, MIN_REVISION_WAIT).await?)
 }
 
@@ -507,9 +518,6 @@ fn success(
     if answer.media == stream::MEDIA {
         headers.insert(X_ACCEL_BUFFERING, HeaderValue::from_static("no"));
     }
-    if answer.is_gzip {
-        headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
-    }
     if let Some(tag) = answer.tag() {
         headers.insert(header::ETAG, tag);
     }
@@ -525,8 +533,14 @@ fn success(
         headers.insert(header::CACHE_CONTROL, HeaderValue::from_static(control));
     }
     if let Some((opens_at, crowd)) = answer.polled {
-        headers
-            .insert(X_POLL_INTERVAL, polling::interval_seconds(app, Some(opens_at), crowd).into());
+        let mut seconds = polling::interval_seconds(app, Some(opens_at), crowd);
+        if known.is_direct_poll
+            && let Some(longer) = polling::without_connection(app, opens_at, crowd)
+        {
+            seconds = seconds.max(longer);
+            headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
+        }
+        headers.insert(X_POLL_INTERVAL, seconds.into());
     }
     if answer.replayed {
         headers.insert(IDEMPOTENCY_REPLAYED, HeaderValue::from_static("true"));
@@ -540,11 +554,12 @@ fn success(
         }
         stream
     } else {
-        let body = sent.accept.grant(&mut response, answer.body);
-        // The response to a write must be sent, however large it is.
+        // The response to a write must be sent, however large it is. A static file takes no memory.
         let is_read = sent.method == Method::GET || sent.method == Method::HEAD;
-        let has_token = known.caller.is_some();
-        Body::from(if is_read { app.budgets.unsent(body, has_token)? } else { body })
+        let takes_memory = is_read && !answer.body.is_static();
+        let body = sent.accept.grant(&mut response, answer.body);
+        let holder = standing::holder(known.caller);
+        Body::from(if takes_memory { app.budgets.unsent(body, holder)? } else { body })
     };
     Ok(response)
 }

@@ -3,8 +3,11 @@
 //! Caches share a response, so each client adds its own jitter, of up to a quarter either way.
 
 use firstcome_domain::Millis;
+use firstcome_http::{BareProxy, PeerAddress};
+use http::HeaderMap;
 
 use crate::app::App;
+use crate::limit::local_proxy::X_FORWARDED_FOR;
 
 const SECONDS_MIN: u32 = 2;
 /// With jitter and a cached response, a pause or a new opening time still shows within a minute. It
@@ -18,9 +21,35 @@ const LOAD_SECONDS: u32 = 20;
 /// The interval for a sale with this opening, and this many people in line. A proxy hides the
 /// connections of those.
 pub(super) fn interval_seconds(app: &App, opens_at: Option<Millis>, in_line: u32) -> u32 {
-    let ahead_ms = opens_at.map_or(0, |at| at.get().saturating_sub(app.node.log_time().get()));
+    let ahead_ms = opens_at.map_or(0, |at| ms_until(app, at));
     let crowd = app.options.connections.open().max(in_line as usize);
     interval(ahead_ms, crowd, app.options.shedder.load())
+}
+
+/// Whether a request came straight from its client. A proxy's connection serves many, and stays open.
+pub(super) fn is_direct(app: &App, peer: Option<PeerAddress>, headers: &HeaderMap) -> bool {
+    let is_client = |peer: PeerAddress| {
+        peer.bare_proxy == BareProxy::No && !app.options.limits.trusts(peer.ip.to_canonical())
+    };
+    peer.is_some_and(is_client) && !headers.contains_key(X_FORWARDED_FOR)
+}
+
+/// The interval for a client that has to give up its connection after this poll; `None` if it may keep it.
+pub(super) fn without_connection(app: &App, opens_at: Millis, in_line: u32) -> Option<u32> {
+    let wait = app.options.connections.book_reconnection(app.options.max_connections)?;
+    let seconds = u32::try_from(wait.as_secs()).unwrap_or(u32::MAX);
+    Some(seconds.min(longest_wait(ms_until(app, opens_at), in_line)))
+}
+
+/// People in line must not miss their turn, so from the opening on they poll as often as everybody else.
+/// The factor leaves room for the jitter.
+fn longest_wait(ahead_ms: i64, in_line: u32) -> u32 {
+    let until_opening = u32::try_from(ahead_ms.max(0) / 1250).unwrap_or(u32::MAX);
+    if in_line == 0 { u32::MAX } else { until_opening.max(SECONDS_MAX) }
+}
+
+fn ms_until(app: &App, at: Millis) -> i64 {
+    at.get().saturating_sub(app.node.log_time().get())
 }
 
 /// `load` is from 0 to 1000. Halving the time that is left never skips the opening.
@@ -34,6 +63,12 @@ fn interval(ahead_ms: i64, crowd: usize, load: u32) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn people_in_line_are_not_sent_away_beyond_the_opening() {
+        assert_eq!([500_000, 10_000, -5000].map(|ms| longest_wait(ms, 7)), [400, 45, 45]);
+        assert_eq!(longest_wait(-5000, 0), u32::MAX);
+    }
 
     #[test]
     fn a_crowd_a_busy_node_and_a_far_opening_each_lengthen_the_interval() {

@@ -11,8 +11,9 @@ use firstcome_http::{BrowserTokens, Priority};
 use firstcome_secrets::token::access::Bearer;
 use firstcome_secrets::token::refresh::RefreshToken;
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
+use http::HeaderMap;
 
-use super::{bearer, identity};
+use super::{bearer, identity, standing};
 use crate::app::App;
 use crate::caller::Caller;
 
@@ -27,6 +28,9 @@ const ORDERS_MAX: usize = 3;
 /// token signature is all that this hot path needs.
 pub(super) async fn purchase(app: &App, tokens: &BrowserTokens) -> Priority {
     let has_session = verified(app, tokens).is_some() || caller_of(app, tokens).await.is_some();
+    if has_session {
+        standing::protect();
+    }
     queue_form(app, has_session).await
 }
 
@@ -42,7 +46,7 @@ pub(super) async fn form(app: &App, tokens: &BrowserTokens) -> Priority {
 /// Anybody can send forms, so those without a session wait among the watchers.
 async fn queue_form(app: &App, has_session: bool) -> Priority {
     let shedder = &app.options.shedder;
-    shedder.count();
+    standing::count_load(app);
     if has_session {
         shedder.queue_purchase().await;
         Priority::Purchase
@@ -55,7 +59,7 @@ async fn queue_form(app: &App, has_session: bool) -> Priority {
 /// Queues a page that has to be rendered. `None` if it is shed.
 pub(super) async fn page(app: &App, tokens: &BrowserTokens) -> Option<Priority> {
     let shedder = &app.options.shedder;
-    shedder.count();
+    standing::count_load(app);
     let caller = caller_of(app, tokens).await;
     let (mut priority, mut is_shed) = (rank(app, caller), false);
     if priority == Priority::Watcher && shedder.refuses_watcher() {
@@ -76,7 +80,7 @@ pub(super) async fn page(app: &App, tokens: &BrowserTokens) -> Option<Priority> 
 /// Queues a cached page, which is never refused.
 pub(super) async fn cached_page(app: &App, tokens: &BrowserTokens) {
     let shedder = &app.options.shedder;
-    shedder.count();
+    standing::count_load(app);
     if !shedder.slows_watchers() {
         return;
     }
@@ -93,6 +97,19 @@ pub(super) async fn priority_of(app: &App, tokens: &BrowserTokens) -> Priority {
     rank(app, caller_of(app, tokens).await)
 }
 
+/// The account that a request's token or cookies name, judged by their signature alone.
+pub(super) fn account_of(app: &App, headers: &HeaderMap) -> Option<UserId> {
+    app.keyring.follow().ok()?;
+    if let Ok(Some(bearer)) = bearer(app, headers) {
+        return identity::account_of(app, &bearer);
+    }
+    let tokens = (app.options.browser_tokens)(headers);
+    match verified(app, &tokens) {
+        Some(bearer) => identity::account_of(app, &bearer),
+        None => Some(refreshed(app, &tokens)?.id),
+    }
+}
+
 fn verified(app: &App, tokens: &BrowserTokens) -> Option<Bearer> {
     let token = tokens.access.as_ref()?;
     app.keyring.follow().ok()?;
@@ -105,6 +122,11 @@ async fn caller_of(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
     {
         return Some(caller);
     }
+    refreshed(app, tokens)
+}
+
+/// The caller whom a browser's refresh token names.
+fn refreshed(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
     let token = RefreshToken::parse(tokens.refresh.as_ref()?)?;
     app.keyring.follow().ok()?;
     let ring = app.keys.ring()?;
@@ -131,6 +153,7 @@ fn rank(app: &App, caller: Option<Caller>) -> Priority {
     });
     if matches!(rank, Ok(Priority::First(_))) {
         app.options.shedder.put_first();
+        standing::protect();
     }
     rank.unwrap_or(Priority::Watcher)
 }

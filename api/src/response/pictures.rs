@@ -1,33 +1,92 @@
 //! The chunks of the pictures that were served last. A crowd asks for the same few, and reading one
 //! from storage copies and verifies it. A chunk never changes, so none is ever stale.
+//!
+//! All readers of a chunk share its memory, so slow clients cost nothing more and nobody waits for them.
 
-use std::collections::VecDeque;
+use std::collections::{HashMap, VecDeque};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use firstcome_domain::ImageId;
 use parking_lot::Mutex;
 
-/// At most 4 MiB.
-const CHUNKS_MAX: usize = 64;
+use crate::limit::budget::SMALL_BODY_BYTES;
+
+/// At most 32 MiB.
+const CHUNKS_MAX: usize = 512;
 
 /// A picture, and the number of a chunk.
 type Key = (ImageId, u8);
 
-/// The chunks of one node, oldest first.
+/// The chunks of one node.
 #[derive(Default)]
-pub(crate) struct PictureCache(Mutex<VecDeque<(Key, Bytes)>>);
+pub(crate) struct PictureCache(Mutex<Chunks>);
+
+#[derive(Default)]
+struct Chunks {
+    by_key: HashMap<Key, Arc<[u8]>>,
+    /// The oldest first.
+    order: VecDeque<Key>,
+}
 
 impl PictureCache {
-    /// The chunk, from memory or else from `read`.
-    pub(crate) fn get(&self, key: Key, read: impl FnOnce() -> Option<Bytes>) -> Option<Bytes> {
-        let kept = self.0.lock().iter().find(|it| it.0 == key).map(|it| it.1.clone());
-        kept.or_else(|| {
-            let (chunk, mut all) = (read()?, self.0.lock());
-            if all.len() == CHUNKS_MAX {
-                all.pop_front();
-            }
-            all.push_back((key, chunk.clone()));
-            Some(chunk)
+    /// The bytes of a chunk from `offset` on, from memory or else from `read`. If slow clients are reading
+    /// every cached chunk, returns only as many bytes as any connection may hold.
+    pub(crate) fn get(
+        &self,
+        key: Key,
+        offset: usize,
+        read: impl FnOnce() -> Option<Vec<u8>>,
+    ) -> Option<Bytes> {
+        let kept = self.0.lock().by_key.get(&key).cloned();
+        let (chunk, is_kept) = match kept {
+            Some(chunk) => (chunk, true),
+            None => self.keep(key, read()?.into()),
+        };
+        let rest = chunk.get(offset..).filter(|rest| !rest.is_empty())?;
+        Some(if is_kept {
+            Bytes::from_owner(chunk).slice(offset..)
+        } else {
+            Bytes::copy_from_slice(&rest[..rest.len().min(SMALL_BODY_BYTES)])
         })
+    }
+
+    /// Caches a chunk in place of the oldest that nobody is reading. Returns whether there was room.
+    fn keep(&self, key: Key, chunk: Arc<[u8]>) -> (Arc<[u8]>, bool) {
+        let Chunks { by_key, order } = &mut *self.0.lock();
+        if let Some(known) = by_key.get(&key) {
+            return (Arc::clone(known), true);
+        }
+        if order.len() == CHUNKS_MAX {
+            let unread = order.iter().position(|it| Arc::strong_count(&by_key[it]) == 1);
+            let Some(oldest) = unread.and_then(|at| order.remove(at)) else {
+                return (chunk, false);
+            };
+            by_key.remove(&oldest);
+        }
+        order.push_back(key);
+        by_key.insert(key, Arc::clone(&chunk));
+        (chunk, true)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Story: 700 unread requests from one address stopped all pictures.
+    #[test]
+    fn readers_share_a_chunk_and_nobody_waits_when_all_are_being_read() {
+        let cache = PictureCache::default();
+        let get = |picture: usize, offset| {
+            cache.get((ImageId::new(picture as u128), 0), offset, || Some(vec![7; 20_000])).unwrap()
+        };
+        let mut unread: Vec<_> = (0..CHUNKS_MAX).map(|picture| get(picture, 0)).collect();
+        assert_eq!(get(0, 0).as_ptr(), unread[0].as_ptr());
+        let parts = [0, SMALL_BODY_BYTES].map(|offset| get(CHUNKS_MAX, offset).len());
+        assert_eq!(parts, [SMALL_BODY_BYTES, 20_000 - SMALL_BODY_BYTES]);
+        unread.pop();
+        assert_eq!(get(CHUNKS_MAX, 0).len(), 20_000);
+        assert_eq!(cache.0.lock().by_key.len(), CHUNKS_MAX);
     }
 }

@@ -25,7 +25,7 @@ use serde::Serialize;
 
 use crate::caller::Caller;
 use crate::limit::client::ClientAddress;
-use crate::limit::rate::network;
+use crate::limit::key::network;
 use crate::problem::{Code, Problem};
 
 /// Proxies close connections that are silent for a minute, and some earlier.

@@ -26,8 +26,6 @@ pub(crate) struct ApiResponse {
     pub(crate) replayed: bool,
     /// Whether any cache may keep the response briefly.
     pub(crate) is_cacheable: bool,
-    /// The body is gzip.
-    pub(crate) is_gzip: bool,
     /// Instead of `body`, for streamed responses.
     pub(crate) stream: Option<Body>,
     /// The length of the stream, if it is known.
@@ -75,6 +73,27 @@ impl SharedResponse {
     }
 }
 
+/// A file that never changes while the program runs. It is hashed and compressed only once.
+pub(crate) struct StaticFile {
+    media: &'static str,
+    body: Content,
+    tag: Option<HeaderValue>,
+}
+
+impl StaticFile {
+    pub(crate) fn new(media: &'static str, body: impl Into<Content>) -> Self {
+        let body: Content = body.into();
+        let body = if body.is_static() { body } else { body.into_static() };
+        let tag = HeaderValue::try_from(format!("W/\"{:016x}\"", xxh3_64(body.plain()))).ok();
+        Self { media, body, tag }
+    }
+
+    pub(crate) fn to_response(&self, route: &Spec) -> ApiResponse {
+        let (body, known_tag) = (self.body.clone(), self.tag.clone());
+        ApiResponse { body, known_tag, ..ApiResponse::media(route, self.media, Bytes::new()) }
+    }
+}
+
 impl ApiResponse {
     /// A JSON response with the route's status.
     pub(crate) fn json<T: Serialize>(route: &Spec, body: &T) -> Result<Self, Problem> {
@@ -97,7 +116,6 @@ impl ApiResponse {
             revision: None,
             replayed: false,
             is_cacheable: route.is_cacheable,
-            is_gzip: false,
             stream: None,
             stream_bytes: None,
             immutable_tag: None,
@@ -105,11 +123,6 @@ impl ApiResponse {
             known_tag: None,
             polled: None,
         }
-    }
-
-    /// Like `media`, for a gzip-compressed body.
-    pub(crate) fn packed(route: &Spec, media: &'static str, gzip: &'static [u8]) -> Self {
-        Self { is_gzip: true, ..Self::media(route, media, Bytes::from_static(gzip)) }
     }
 
     /// The `ETag`. Stock changes without a new version, so a response that shows stock has a weak

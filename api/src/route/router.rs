@@ -42,7 +42,8 @@ pub(super) fn endpoints(all: &[&'static Route], app: Arc<App>) -> Endpoints {
         pipeline::unmatched(&app, request, Code::MethodNotAllowed).await
     };
     let router = router.fallback(unknown).method_not_allowed_fallback(wrong_method);
-    Endpoints { router: router.with_state(app), direct, specs: crate::route::specs() }
+    let router = router.with_state(Arc::clone(&app));
+    Endpoints { router, app: Some(app), direct, specs: crate::route::specs() }
 }
 
 /// Path parameters, or none if they are not UTF-8: such a path names nothing.

@@ -110,8 +110,12 @@ async fn accept_all(
                     let peer = peer.ip();
                     match tls() {
                         None => {
-                            let peer = slots.is_public().then_some(peer);
-                            tokio::spawn(connection::serve(stream, peer, slot, gate, stopping));
+                            let slots = Arc::clone(&slots);
+                            tokio::spawn(async move {
+                                slots.wait_for_turn(peer).await;
+                                let peer = slots.is_public().then_some(peer);
+                                connection::serve(stream, peer, slot, gate, stopping).await;
+                            });
                         }
                         Some(tls) => {
                             let (slots, gate) = (Arc::clone(&slots), gate.over_tls());
@@ -158,6 +162,7 @@ async fn encrypted(
     stopping: watch::Receiver<bool>,
     slots: Arc<Slots>,
 ) {
+    slots.wait_for_turn(peer).await;
     match tokio::time::timeout(HANDSHAKE_TIME, tls.accept(stream)).await {
         Ok(Ok(stream)) if stream.get_ref().1.alpn_protocol() == Some(b"h2") => {
             let another = move || slots.take(peer);

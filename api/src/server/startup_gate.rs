@@ -15,7 +15,8 @@ use crate::request::language;
 
 /// The paths that monitoring asks for.
 const LIVE: &str = "/livez";
-const HEALTH: [&str; 3] = [LIVE, "/readyz", "/metrics"];
+const READY: &str = "/readyz";
+const HEALTH: [&str; 3] = [LIVE, READY, "/metrics"];
 
 /// Takes requests from the moment its port is open, so that monitoring can tell a node that waits
 /// for its peers from one that hangs.
@@ -84,6 +85,11 @@ impl<R: Into<Endpoints>> From<R> for StartupGate {
 
 pub(crate) fn is_health(path: &str) -> bool {
     HEALTH.contains(&path)
+}
+
+/// Whether the path is that of a health check proper, which costs next to nothing. The metrics do not.
+pub(crate) fn is_probe(path: &str) -> bool {
+    path == LIVE || path == READY
 }
 
 /// The refusal of a node that is full or starting. A browser gets a self-contained page, which

@@ -4,10 +4,11 @@ use firstcome_api::ApiOptions;
 use firstcome_domain::command::{ImageAdd, ImageChunkPut};
 use firstcome_domain::image::{ChunkBytes, IMAGE_BYTES_MAX, ImageChunk, ImageFormat};
 use firstcome_domain::kernel::version::Level;
-use firstcome_domain::{Action, Actor, Command, ImageId, Role, UserId};
+use firstcome_domain::{Action, Actor, Command, ImageId, Role, UserId, View as _};
 use serde_json::{Value, json};
 
-use crate::site::{Ask, Site};
+use crate::site::{Ask, Reply, Site};
+use crate::support::shop::eventually;
 
 const IMAGES: &str = "/v1/admin/images";
 
@@ -29,6 +30,27 @@ const WEBP: &[u8] = b"RIFF\x12\0\0\0WEBPVP8L\x05\0\0\0\x2f\x02\x40\0\0\0";
 fn upload<'s>(site: &'s Site, file: &[u8]) -> Ask<'s> {
     // What curl sends with --data-binary.
     site.post(IMAGES).token(&site.operator()).raw("application/x-www-form-urlencoded", file.into())
+}
+
+/// The response at a URL, once the leader has made the picture's sizes or has given up.
+async fn settled(site: &Site, url: &str) -> Reply {
+    eventually(async || {
+        let reply = site.get(url).send().await;
+        let is_pending = reply.header("cache-control") == Some("public, max-age=1");
+        if is_pending { Err(format!("{url} is pending")) } else { Ok(reply) }
+    })
+    .await
+}
+
+/// A real PNG of 900 by 600 pixels with fine detail.
+fn photo() -> Vec<u8> {
+    let pixel = |x: u32, y: u32| {
+        let grain = (x * 900 + y).wrapping_pow(3).wrapping_mul(2_654_435_761) >> 27;
+        image::Rgb([x / 5, y / 4, 90].map(|it| (it + grain).to_le_bytes()[0]))
+    };
+    let mut file = std::io::Cursor::new(Vec::new());
+    image::RgbImage::from_fn(900, 600, pixel).write_to(&mut file, image::ImageFormat::Png).unwrap();
+    file.into_inner()
 }
 
 async fn listed(site: &Site, path: &str) -> Vec<Value> {
@@ -155,6 +177,7 @@ async fn a_small_size_is_served_in_place_of_its_picture_and_goes_with_it() {
         let reply = site.get(&format!("{url}?size=small")).send().await;
         assert!(reply.body == file && reply.header("cache-control") == Some(control), "{control}");
     };
+    settled(&site, &format!("{url}?size=small")).await;
     served(&large, "public, max-age=3600").await;
     assert_eq!(
         shrink(id, &large).await.is_problem(422, "validation_failed")["errors"][0]["code"],
@@ -217,4 +240,40 @@ async fn a_wrong_format_or_character_is_named() {
     let ask = site.ask("PATCH", "/v1/admin/shop").token(&site.admin()).header("if-match", "0");
     let wrong = crate::files::errors(&ask.json(&json!({ "name": "A\u{1b}B" })).send().await);
     assert!(wrong[0].1.ends_with("it has U+001B"), "a name has no lines: {wrong:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_stored_picture_gets_its_sizes_after_the_upgrade_and_they_go_with_it() {
+    let (site, photo) = (Site::start_at(Level::FOURTH, ApiOptions::default()).await, photo());
+    let image = upload(&site, &photo).send().await.is(201);
+    let (id, url) = (image["id"].as_str().unwrap(), image["url"].as_str().unwrap());
+    let sized = async |size| settled(&site, &format!("{url}?size={size}")).await;
+    assert!(sized("small").await.body == photo);
+
+    let finalize = site.post("/v1/cluster/upgrade/finalizations").token(&site.admin());
+    assert!(finalize.json(&json!({})).send().await.status < 300);
+    for (size, widths, bytes_max) in [
+        ("thumbnail", 120..=240, 3_500),
+        ("small", 500..=800, 46_000),
+        ("large", 900..=900, 240_000),
+    ] {
+        let reply = sized(size).await;
+        assert_eq!(reply.header("content-type"), Some("image/jpeg"));
+        assert_eq!(reply.header("cache-control"), Some("public, max-age=31536000, immutable"));
+        let width = image::load_from_memory(&reply.body).unwrap().width();
+        assert!(widths.contains(&width) && reply.body.len() <= bytes_max, "{size}: {width}");
+    }
+    assert!(site.get(url).send().await.body == photo);
+    assert_eq!(listed(&site, IMAGES).await.len(), 1);
+
+    // A program that uploads its own small size gets that one, however quick the leader was.
+    let own = site.post(&format!("{IMAGES}?small_of={id}")).token(&site.operator());
+    assert_eq!(own.raw("image/png", png(2, 900)).send().await.is(201)["bytes"], 900);
+    assert!(sized("small").await.body == png(2, 900));
+
+    let removed = site.ask("DELETE", &format!("{IMAGES}/{id}")).token(&site.operator());
+    assert!(removed.send().await.status < 300);
+    sized("thumbnail").await.is_problem(404, "not_found");
+    let chunks = site.node.read(|rows| rows.rows::<ImageChunk>((ImageId::new(0), 0), 1));
+    assert_eq!(chunks.unwrap(), []);
 }

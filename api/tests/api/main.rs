@@ -20,6 +20,7 @@ mod email_change;
 mod erasure;
 mod fault_scripts;
 mod files;
+mod floods;
 mod ignored_input;
 mod images;
 mod imports;

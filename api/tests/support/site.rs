@@ -20,6 +20,7 @@ use firstcome_services::key_rotation::KeyRotation;
 use firstcome_services::mail::{MailWorker, Mailer};
 use firstcome_services::order_archive::archive_orders;
 use firstcome_services::payment::{PaymentWorker, Reconciler};
+use firstcome_services::picture_sizes::make_picture_sizes;
 use firstcome_services::webhook::WebhookWorker;
 use firstcome_storage::{DataDir, Log, LogOptions, State, StateOptions};
 use firstcome_web::Faces;
@@ -228,6 +229,7 @@ impl Site {
         let webhooks = WebhookWorker::new(node.clone(), &keys, Arc::clone(&options.webhooks));
         let archive = archive_orders(node.clone());
         let countries = fill_countries(node.clone(), KeyLoader::new(node.clone(), &keys));
+        let pictures = make_picture_sizes(node.clone());
         let draws = DrawWorker::new(node.clone(), &keys, Arc::new(Beacon::without_relays()));
         let (feed, watched) = (Arc::clone(&options.sale_feed), node.clone());
         let workers = async move {
@@ -239,6 +241,7 @@ impl Site {
                 webhooks.run(),
                 archive,
                 countries,
+                pictures,
                 draws.run(),
                 feed.run(&watched)
             )

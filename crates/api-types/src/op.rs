@@ -324,6 +324,7 @@ operations! {
     #[since(Mailings: line_mails)]
     #[since(CodeLogin: code_login)]
     #[since(OrderListReveals: show_customers)]
+    #[since(MailCap: buyer_mails_per_day)]
     #[since(OtherShop: checkout, external_total)]
     update_settings(): Patch "/v1/admin/settings", settings::SettingsChange
         => settings::SettingsBody;

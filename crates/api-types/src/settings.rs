@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use firstcome_domain::settings::Settings;
 use firstcome_domain::settings::SettingsExtra;
+use firstcome_domain::settings::row::BUYER_MAILS_DEFAULT;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -40,6 +41,10 @@ pub struct SettingsBody {
     #[serde(default)]
     #[schema(required = true)]
     pub line_mails: bool,
+    /// Maximum number of mails a day that a buyer's own acts cause, apart from those about money.
+    #[serde(default = "buyer_mails_default")]
+    #[schema(required = true)]
+    pub buyer_mails_per_day: u32,
     /// Whether customers can sign in with a code from a mail.
     #[serde(default)]
     #[schema(required = true)]
@@ -105,6 +110,7 @@ impl SettingsBody {
             waitlist_cap: settings.waitlist_cap,
             limit_by: limit_by_words(settings.limit_by),
             line_mails: extra.line_mails,
+            buyer_mails_per_day: extra.buyer_mails_max(),
             code_login: extra.code_login,
             show_customers: extra.show_customers,
             checkout: if extra.is_checkout_external {
@@ -137,6 +143,10 @@ impl SettingsBody {
     }
 }
 
+const fn buyer_mails_default() -> u32 {
+    BUYER_MAILS_DEFAULT
+}
+
 const fn here() -> words::CheckoutPlace {
     words::CheckoutPlace::Here
 }
@@ -160,6 +170,7 @@ patch! {
         /// The account always counts.
         pub limit_by: Vec<Identity> as Vec<words::Identity>,
         pub line_mails: bool,
+        pub buyer_mails_per_day: u32,
         pub code_login: bool,
         pub show_customers: bool,
         pub checkout: words::CheckoutPlace,
@@ -193,14 +204,14 @@ impl SettingsChange {
         let Self { line_mails, code_login, show_customers, .. } = *self;
         let is_external = self.checkout.as_ref().map(|it| *it == words::CheckoutPlace::External);
         let adds_tax = self.external_total.as_ref().map(|it| *it == words::ExternalTotal::PlusTax);
-        line_mails.or(code_login).or(show_customers).or(is_external).or(adds_tax).map(|_| {
-            SettingsExtra {
-                is_checkout_external: is_external.unwrap_or(old.is_checkout_external),
-                adds_external_tax: adds_tax.unwrap_or(old.adds_external_tax),
-                line_mails: line_mails.unwrap_or(old.line_mails),
-                code_login: code_login.unwrap_or(old.code_login),
-                show_customers: show_customers.unwrap_or(old.show_customers),
-            }
+        let flags = line_mails.or(code_login).or(show_customers).or(is_external).or(adds_tax);
+        (flags.is_some() || self.buyer_mails_per_day.is_some()).then(|| SettingsExtra {
+            is_checkout_external: is_external.unwrap_or(old.is_checkout_external),
+            adds_external_tax: adds_tax.unwrap_or(old.adds_external_tax),
+            line_mails: line_mails.unwrap_or(old.line_mails),
+            code_login: code_login.unwrap_or(old.code_login),
+            show_customers: show_customers.unwrap_or(old.show_customers),
+            buyer_mails_per_day: self.buyer_mails_per_day.or(old.buyer_mails_per_day),
         })
     }
 

@@ -528,12 +528,12 @@ impl Settings {
 
     /// Threads of the Raft runtime: `runtime.raft_workers`, by default half as many as CPU cores.
     pub fn raft_workers(&self) -> usize {
-        workers(self.raft_workers)
+        workers(self.raft_workers, 2)
     }
 
-    /// Threads of the API runtime: `runtime.api_workers`, by default half as many as CPU cores.
+    /// Threads of the API runtime: `runtime.api_workers`, by default one for each CPU core.
     pub fn api_workers(&self) -> usize {
-        workers(self.api_workers)
+        workers(self.api_workers, 1)
     }
 
     /// `reads.default`
@@ -612,9 +612,10 @@ impl Settings {
 
 /// A number of threads, where 0 stands for half as many as CPU cores, rounded up. The two runtimes
 /// share the cores: with more threads than cores, wake-ups took a fifth of the CPU time of one node.
-fn workers(number: u64) -> usize {
+fn workers(number: u64, cores_per_thread: usize) -> usize {
     match count(number) {
-        0 => std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(2)),
+        0 => std::thread::available_parallelism()
+            .map_or(1, |cores| cores.get().div_ceil(cores_per_thread)),
         number => number,
     }
 }

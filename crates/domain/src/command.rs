@@ -27,8 +27,8 @@ pub use crate::draw::command::DrawThrow;
 pub use crate::effect::command::{Attempt, EffectReport, MailResend};
 pub use crate::email_code::command::{EmailCodeConfirm, EmailCodeRequest};
 pub use crate::extension::command::{ExtensionTarget, OrderExtend, OutageEnd};
-pub use crate::image::command::ImageShrink;
 pub use crate::image::command::{ImageAdd, ImageChunkPut, ImageRemove};
+pub use crate::image::command::{ImageResize, ImageShrink, ResizeStep};
 pub use crate::invitation::command::{InvitationCreate, InvitationRedeem};
 use crate::journal::receipt::ReceiptKey;
 pub use crate::kernel::actor::{Actor, Permission, Role, Scopes};
@@ -375,6 +375,7 @@ macro_rules! list_commands {
     243 LinkReport,
     250 AlarmReport,
     251 RestoreDeclare,
+    252 ImageResize,
     $($more)*
     } };
 }

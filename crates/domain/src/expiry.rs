@@ -1,18 +1,19 @@
 //! Garbage collection: a Tick drops expired sessions, API keys, e-mail codes, login failures,
-//! failed effects, ended waitlist entries and abandoned uploads.
+//! failed effects, counts of buyers' mails, ended waitlist entries and abandoned uploads.
 //!
 //! This only saves space: rules compare expiry times with log time themselves.
 
 use crate::api_key::row::{ApiKey, ApiKeysByEnd};
 use crate::draft::Draft;
 use crate::effect::row::EffectsFailed;
+use crate::effect::row::{BuyerMails, BuyerMailsByEnd};
 use crate::effect::rules as effect;
 use crate::email_code::issued::{IssuedCodes, IssuedCodesByEnd};
 use crate::email_code::row::{EmailCode, EmailCodeKey, EmailCodesByEnd};
 use crate::extension::lazy;
 use crate::extension::row::Extension;
 use crate::image::rules as image;
-use crate::kernel::id::{ApiKeyId, EffectId, SessionId, WaitlistEntryId};
+use crate::kernel::id::{ApiKeyId, EffectId, SessionId, UserId, WaitlistEntryId};
 use crate::kernel::row::Index;
 use crate::kernel::value::Millis;
 use crate::session::row::{Session, SessionsByEnd};
@@ -36,6 +37,7 @@ pub fn is_due(view: &impl View, now: Millis) -> bool {
         || !entries(view, now, 1).is_empty()
         || !lazy::over(view, 1).is_empty()
         || !failures(view, now, 1).is_empty()
+        || !buyer_mails(view, now, 1).is_empty()
         || image::abandoned(view, now).is_some()
 }
 
@@ -74,6 +76,13 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> usize {
         draft.delete::<LoginFailures>(slot);
         left = left.saturating_sub(1);
     }
+    for (end, user) in buyer_mails(draft.base(), now, left) {
+        // A timer that ran earlier in this Tick may have counted another mail.
+        if draft.get::<BuyerMails>(user).is_some_and(|it| it.counted_until.last() == Some(&end)) {
+            draft.delete::<BuyerMails>(user);
+        }
+        left = left.saturating_sub(1);
+    }
     left = left.saturating_sub(image::drop_abandoned(draft, left));
     room.saturating_sub(left)
 }
@@ -110,4 +119,8 @@ fn entries(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, Waitlist
 
 fn failures(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, u32)> {
     view.scan::<LoginFailuresByEnd>((FIRST, 0), (now, u32::MAX), limit)
+}
+
+fn buyer_mails(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, UserId)> {
+    view.scan::<BuyerMailsByEnd>((FIRST, UserId::new(0)), (now, UserId::new(u128::MAX)), limit)
 }

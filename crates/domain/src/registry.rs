@@ -22,12 +22,14 @@ use crate::draw::report::row::{
 };
 use crate::draw::row::{Draw, DrawLeaf, DrawsAwaited, Entrant};
 use crate::effect::queue::MailByPriority;
+use crate::effect::row::{BuyerMails, BuyerMailsByEnd};
 use crate::effect::row::{CallsByQueue, Effect, EffectsByNext, EffectsByTicket, EffectsFailed};
 use crate::email_code::issued::{IssuedCodes, IssuedCodesByEnd, IssuedCodesByMail};
 use crate::email_code::row::{EmailCode, EmailCodesByEnd};
 use crate::extension::row::Extension;
 use crate::image::row::{Image, ImageChunk, ImageUpload, ImagesByTicket, ProductsByImage};
 use crate::image::row::{ImagesBySmall, SmallImage};
+use crate::image::sizes::ImageSizes;
 use crate::invitation::row::Invitations;
 use crate::journal::row::{Journal, LedgerByPool, ReceiptsByScope, Retention};
 use crate::kernel::key::{Key, KeyPart};
@@ -151,6 +153,7 @@ pub const INDEXES: &[IndexDef] = &[
     IndexDef::of::<OrdersByConcern>(),
     IndexDef::of::<ReopenedOrders>(),
     IndexDef::of::<MessagesByTicket>(),
+    IndexDef::of::<BuyerMailsByEnd>(),
     #[cfg(feature = "next")]
     IndexDef::of::<crate::next::index::OrdersByTotal>(),
     #[cfg(feature = "next")]
@@ -287,7 +290,8 @@ rows! {
     Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
     MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawReport, DrawPlace, EarlyStatus,
     RemovedAhead, EntryRemoval, Revenue, SmallImage, Incidents, Connection, Invitations, Acme,
-    IssuedCodes, Labels, Reminder, Transaction, DrawActs, AlarmMails, RestorePurpose,
+    IssuedCodes, Labels, Reminder, Transaction, DrawActs, AlarmMails, RestorePurpose, ImageSizes,
+    BuyerMails,
     #[cfg(feature = "next")]
     OrderNote
 }

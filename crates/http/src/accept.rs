@@ -1,10 +1,7 @@
 //! Content negotiation: compression and conditional requests.
 
-use std::io::Write as _;
-
 use axum::response::Response;
 use bytes::Bytes;
-use flate2::write::GzDecoder;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 
 use crate::content::{Content, Encoding};
@@ -65,7 +62,7 @@ impl Accept {
     }
 
     /// Applies content negotiation to a read's response, and returns the body to send: empty if the
-    /// client has it, compressed if it is long. A body with a `Content-Encoding` is already gzip.
+    /// client has it, compressed if it is long.
     pub fn grant(&self, response: &mut Response, body: Content) -> Bytes {
         if self.is_unmodified(response) {
             return Bytes::new();
@@ -75,26 +72,12 @@ impl Accept {
             return body.into_plain();
         }
         headers.append(header::VARY, HeaderValue::from_static("accept-encoding"));
-        if headers.contains_key(header::CONTENT_ENCODING) {
-            if self.takes_gzip {
-                return body.into_plain();
-            }
-            headers.remove(header::CONTENT_ENCODING);
-            return unpacked(body.plain());
-        }
         let compressed =
             self.encoding().and_then(|encoding| Some((encoding, body.compressed(encoding)?)));
         let Some((encoding, compressed)) = compressed else { return body.into_plain() };
         headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static(encoding.word()));
         compressed
     }
-}
-
-/// Decompresses gzip.
-fn unpacked(body: &[u8]) -> Bytes {
-    let mut decoder = GzDecoder::new(Vec::new());
-    let written = decoder.write_all(body).and_then(|()| decoder.finish());
-    written.map(Bytes::from).unwrap_or_default()
 }
 
 /// Whether `If-None-Match` names a tag; weak ones count too (RFC 9110, 13.1.2).

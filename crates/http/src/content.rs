@@ -1,16 +1,19 @@
 //! The bytes of a response. Shared content is compressed only once, however many clients get it.
 
 use std::cell::RefCell;
-use std::io::Write as _;
+use std::io::{Read as _, Write as _};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use flate2::Compression;
+use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use zstd::bulk::Compressor;
 
 /// A fast level, to leave CPU time for purchases.
 const ZSTD_LEVEL: i32 = 1;
+/// For what is compressed only once. Higher levels would hold up the first request for a second.
+const ZSTD_LEVEL_STATIC: i32 = 9;
 
 thread_local! {
     /// Kept, because setting one up allocates and clears its tables.
@@ -32,14 +35,16 @@ impl Encoding {
         }
     }
 
-    fn compress(self, body: &[u8]) -> Option<Bytes> {
+    fn compress(self, body: &[u8], is_static: bool) -> Option<Bytes> {
         let compressed = match self {
+            Self::Zstd if is_static => zstd::bulk::compress(body, ZSTD_LEVEL_STATIC),
             Self::Zstd => ZSTD.with_borrow_mut(|kept| match kept {
                 Some(compressor) => compressor.compress(body),
                 None => kept.insert(Compressor::new(ZSTD_LEVEL)?).compress(body),
             }),
             Self::Gzip => {
-                let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+                let level = if is_static { Compression::default() } else { Compression::fast() };
+                let mut encoder = GzEncoder::new(Vec::new(), level);
                 encoder.write_all(body).and_then(|()| encoder.finish())
             }
         };
@@ -53,11 +58,12 @@ pub struct Content {
     plain: Bytes,
     /// The compressed forms, by [`Encoding`]. Only shared content caches them.
     compressed: Option<Arc<[OnceLock<Option<Bytes>>; 2]>>,
+    is_static: bool,
 }
 
 impl<T: Into<Bytes>> From<T> for Content {
     fn from(plain: T) -> Self {
-        Self { plain: plain.into(), compressed: None }
+        Self { plain: plain.into(), compressed: None, is_static: false }
     }
 }
 
@@ -66,6 +72,25 @@ impl Content {
     #[must_use]
     pub fn shared(self) -> Self {
         Self { compressed: Some(Arc::default()), ..self }
+    }
+
+    /// Like [`Self::shared`], for content that is kept as long as the program runs. It is compressed harder.
+    #[must_use]
+    pub fn into_static(self) -> Self {
+        Self { is_static: true, ..self.shared() }
+    }
+
+    /// Static content from a gzip file that is built into the program.
+    pub fn from_gzip(gzip: &'static [u8]) -> Self {
+        let mut plain = Vec::new();
+        GzDecoder::new(gzip).read_to_end(&mut plain).expect("a built-in file is intact");
+        let forms = [OnceLock::new(), OnceLock::from(Some(Bytes::from_static(gzip)))];
+        Self { plain: plain.into(), compressed: Some(Arc::new(forms)), is_static: true }
+    }
+
+    /// Whether it is kept as long as the program runs, so that sending it takes no further memory.
+    pub const fn is_static(&self) -> bool {
+        self.is_static
     }
 
     /// Its bytes, not compressed.
@@ -79,7 +104,7 @@ impl Content {
     }
 
     pub(crate) fn compressed(&self, encoding: Encoding) -> Option<Bytes> {
-        let compress = || encoding.compress(&self.plain);
+        let compress = || encoding.compress(&self.plain, self.is_static);
         match &self.compressed {
             Some(forms) => forms[encoding as usize].get_or_init(compress).clone(),
             None => compress(),

@@ -31,6 +31,7 @@ mod mailings;
 pub mod order_archive;
 pub mod outbound;
 pub mod payment;
+pub mod picture_sizes;
 pub mod sale_feed;
 mod start;
 pub mod webhook;

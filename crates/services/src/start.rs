@@ -23,6 +23,7 @@ use crate::mail::{MailWorker, Mailer};
 use crate::mailboxes::fill_mailboxes;
 use crate::order_archive::archive_orders;
 use crate::payment::{PaymentWorker, Providers, Reconciler};
+use crate::picture_sizes::make_picture_sizes;
 use crate::sale_feed::SaleFeed;
 use crate::webhook::{WebhookSender, WebhookWorker};
 use crate::workers::Workers;
@@ -110,6 +111,7 @@ impl Services {
             .spawn("countries", fill_countries(node.clone(), KeyLoader::new(node.clone(), keys)));
         workers
             .spawn("mailboxes", fill_mailboxes(node.clone(), KeyLoader::new(node.clone(), keys)));
+        workers.spawn("picture sizes", make_picture_sizes(node.clone()));
         workers.spawn("alarms", log_alarms(node.clone()));
         workers.spawn("audit head", log_audit_head(node.clone()));
         let watched = node.clone();

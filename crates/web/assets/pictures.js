@@ -1,19 +1,16 @@
-// The field for pictures: scales each file down and uploads it as soon as it is chosen, and moves and
-// removes pictures with buttons. Without this script, the files are sent with the form, as they are.
+// The field for pictures: uploads each file as soon as it is chosen, and moves and removes pictures with
+// buttons. A file that the node would refuse is shrunk or converted first. Without this script, the files
+// are sent with the form, as they are.
 
-// The longer side, in pixels: enough for a product page, or a logo, on a dense screen.
-const SIDE_MAX = { list: 1600, single: 800 };
 const BYTES_MAX = 2 * 1024 * 1024;
-// A PNG or WebP that is small enough already keeps its bytes.
-const UNTOUCHED_BYTES_MAX = 512 * 1024;
-// The small size, for phones and lists. A page with a logo and four pictures stays under 300 KB.
-const SMALL = { list: { side: 800, bytes: 52 * 1024 }, single: { side: 400, bytes: 20 * 1024 } };
+// The longer side of a file that has to be shrunk, in pixels: more than the largest size that pages show.
+const SIDE_MAX = 2000;
 
 /** @type {(selector: string, from: ParentNode) => HTMLInputElement} */
 const one = (selector, from) => /** @type {HTMLInputElement} */ (from.querySelector(selector));
 
-/** @type {(canvas: HTMLCanvasElement, type: string, quality?: number) => Promise<Blob>} */
-const encode = (canvas, type, quality = 0.86) => new Promise((done, fail) => canvas.toBlob((blob) => (blob ? done(blob) : fail()), type, quality));
+/** @type {(canvas: HTMLCanvasElement, type: string) => Promise<Blob>} */
+const encode = (canvas, type) => new Promise((done, fail) => canvas.toBlob((blob) => (blob ? done(blob) : fail()), type, 0.9));
 
 /** @param {HTMLCanvasElement} canvas */
 const contextOf = (canvas) => /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
@@ -36,47 +33,19 @@ function hasTransparency(canvas) {
   return false;
 }
 
-// PNG for drawings, which it keeps sharp and small; otherwise a lossy format that loses no transparency.
-/** @param {HTMLCanvasElement} canvas @param {string} type */
-async function smallest(canvas, type) {
-  if (type === "image/jpeg") return encode(canvas, type);
-  const lossless = await encode(canvas, "image/png");
-  if (lossless.size <= UNTOUCHED_BYTES_MAX) return lossless;
-  // A browser that cannot write WebP writes PNG.
-  return encode(canvas, hasTransparency(canvas) ? "image/webp" : "image/jpeg");
-}
-
-// A JPEG is always drawn anew. That turns it upright, and drops where and when it was taken.
-/** @param {File} file @param {number} sideMax */
-async function scaled(file, sideMax) {
-  if (!/^image\/(jpeg|png|webp|avif|hei[cf])$/.test(file.type)) return file;
+// The file itself if the node takes it, or else a copy that fits the upload limit. The node makes the sizes.
+/** @param {File} file */
+async function uploadable(file) {
+  const needsConversion = /^image\/(avif|hei[cf])$/.test(file.type);
+  const needsShrinking = /^image\/(jpeg|png|webp)$/.test(file.type) && file.size > BYTES_MAX;
+  if (!needsConversion && !needsShrinking) return file;
   const bitmap = await createImageBitmap(file);
   try {
-    let scale = Math.min(1, sideMax / Math.max(bitmap.width, bitmap.height));
-    if (scale === 1 && file.size <= UNTOUCHED_BYTES_MAX && /png|webp/.test(file.type)) return file;
-    for (; ; scale *= 0.8) {
-      const blob = await smallest(draw(bitmap, scale), file.type);
-      if (blob.size <= BYTES_MAX) return blob;
-    }
-  } finally {
-    bitmap.close();
-  }
-}
-
-// JPEG where it can be, because mails show this size too. A dense screen hides a lower quality better
-// than fewer pixels.
-/** @param {Blob} full @param {{ side: number, bytes: number }} most */
-async function smallSize(full, most) {
-  if (full.size <= most.bytes) return;
-  const bitmap = await createImageBitmap(full);
-  try {
-    for (let scale = Math.min(1, most.side / Math.max(bitmap.width, bitmap.height)); ; scale *= 0.85) {
+    for (let scale = Math.min(1, SIDE_MAX / Math.max(bitmap.width, bitmap.height)); ; scale *= 0.8) {
       const canvas = draw(bitmap, scale);
-      const type = hasTransparency(canvas) ? "image/webp" : "image/jpeg";
-      for (const quality of [0.8, 0.6, 0.4]) {
-        const blob = await encode(canvas, type, quality);
-        if (blob.size <= most.bytes) return blob;
-      }
+      // A browser that cannot write WebP writes PNG.
+      const blob = await encode(canvas, hasTransparency(canvas) ? "image/webp" : "image/jpeg");
+      if (blob.size <= BYTES_MAX) return blob;
     }
   } finally {
     bitmap.close();
@@ -86,7 +55,7 @@ async function smallSize(full, most) {
 /** @param {HTMLFieldSetElement} field */
 function enhance(field) {
   const { name, most, uploading, failed, unreadable, tooMany } = /** @type {Record<string, string>} */ (field.dataset);
-  const kind = /** @type {keyof typeof SIDE_MAX} */ (one(`[name="${name}.kind"]`, field).value);
+  const kind = one(`[name="${name}.kind"]`, field).value;
   const [list, input, refusals, status] = ["ol", "[type=file]", ".refusals", "[role=status]"].map((it) => one(it, field));
   /** @type {(text: string, file: File) => string} */
   const about = (text, file) => text.replace("{file}", () => file.name);
@@ -107,13 +76,11 @@ function enhance(field) {
   async function add(file) {
     if (kind === "list" && list.children.length >= Number(most)) return refuse(about(tooMany, file));
     status.textContent = about(uploading, file);
-    const blob = await scaled(file, SIDE_MAX[kind]).catch(() => {});
+    const blob = await uploadable(file).catch(() => {});
     if (!blob || blob.size > BYTES_MAX) return refuse(about(unreadable, file));
     const body = new FormData();
     body.set("uploaded.kind", kind);
     body.set("uploaded.files", blob, file.name);
-    const small = await smallSize(blob, SMALL[kind]).catch(() => {});
-    if (small) body.set("uploaded.small", small, file.name);
     const answer = await fetch(`/console/pictures/uploads/${kind}`, { method: "POST", body, signal: AbortSignal.timeout(180_000) });
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
     const row = page.querySelector(".pictures li");

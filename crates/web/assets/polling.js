@@ -1,7 +1,9 @@
 // Waiting quietly: the node names the seconds between two polls, and each page adds its own jitter.
 
-/** With jitter, this stays below a minute. */
-const SECONDS_MAX = 45;
+/** The longest pause after a failure, and on a node that has connections to spare. With jitter, it stays below a minute. */
+export const USUAL_SECONDS_MAX = 45;
+/** The longest pause that a node asks for when it is short of connections. */
+const SECONDS_MAX = 600;
 
 /**
  * Waits for about this long. A tab that is looked at again waits no longer.
@@ -27,4 +29,4 @@ export function rest(seconds) {
  * @param {number} before
  */
 export const nextInterval = (answer, before) =>
-  answer?.ok ? Number(answer.headers.get("x-poll-interval") ?? before) : Math.min(2 * before, SECONDS_MAX);
+  answer?.ok ? Number(answer.headers.get("x-poll-interval") ?? before) : Math.min(2 * before, USUAL_SECONDS_MAX);

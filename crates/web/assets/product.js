@@ -126,7 +126,10 @@ function showLocalTime(place) {
 
 /** @param {Element} slides */
 function showPicture(slides) {
-  const shown = Math.round(slides.scrollLeft / slides.clientWidth) || 0;
+  const position = slides.scrollLeft / slides.clientWidth || 0;
+  // Browsers load lazy pictures far beyond the edge, so later slides stay hidden until they come into view.
+  for (const at of [Math.floor(position), Math.ceil(position)]) slides.children[at]?.classList.add("wanted");
+  const shown = Math.round(position);
   all(".gallery a").forEach((link, at) => (link.ariaCurrent = at === shown ? "true" : null));
 }
 

@@ -2,7 +2,7 @@
 // the same.
 
 import { showCount } from "./header.js";
-import { nextInterval, rest } from "./polling.js";
+import { USUAL_SECONDS_MAX, nextInterval, rest } from "./polling.js";
 import { chosenSize, prepareProduct, showOwnCopy, showSize } from "./product.js";
 import { openSale, showSale } from "./sale.js";
 import { expect, fetchExpecting } from "./silence.js";
@@ -148,12 +148,12 @@ function showOrRenew(page, brief) {
 }
 
 // A page that was refused a stream reads the sale's line, which any cache may keep for a second. After 5 to
-// 10 minutes it asks for a stream again.
+// 10 minutes it asks for a stream again, unless the node is short of connections.
 async function poll(page, refused) {
   stopExpecting();
   const isCurrent = () => events === refused && !isSending;
   let seconds = Number(page.dataset.poll);
-  for (const end = performance.now() + 300_000 * (1 + Math.random()); performance.now() < end; ) {
+  for (const end = performance.now() + 300_000 * (1 + Math.random()); performance.now() < end || seconds > USUAL_SECONDS_MAX; ) {
     await rest(seconds);
     if (!isCurrent()) return;
     const answer = await fetch(`/v1/sales/${page.dataset.sale}/line?consistency=local`, { signal: AbortSignal.timeout(10_000) }).catch(() => {});

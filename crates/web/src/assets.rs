@@ -43,7 +43,7 @@ static HASH: LazyLock<u64> =
 
 /// Every new visitor asks for them, so each is compressed once.
 static CONTENTS: LazyLock<[Content; FILES.len()]> =
-    LazyLock::new(|| FILES.map(|(name, _, text)| content(name, text).shared()));
+    LazyLock::new(|| FILES.map(|(name, _, text)| content(name, text).into_static()));
 
 fn content(name: &str, text: &'static str) -> Content {
     if Some(&name) != SHOP_MODULES.last() {

@@ -77,6 +77,11 @@ const STORE: &[&str] = &[
 ];
 const CONSOLE: &[&str] = &["console"];
 
+/// The first path segments of all pages.
+pub fn folders() -> impl Iterator<Item = &'static str> {
+    [SHARED, STORE, CONSOLE].into_iter().flatten().copied()
+}
+
 /// Which pages a node serves.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Faces {

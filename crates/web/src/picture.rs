@@ -1,7 +1,7 @@
 //! Pictures, in the size that a screen needs.
 
 use firstcome_api_types::image;
-use firstcome_domain::ImageId;
+use firstcome_domain::{Feature, ImageId};
 use maud::{Markup, html};
 
 use crate::visit::Visit;
@@ -16,6 +16,20 @@ pub(super) fn small(url: &str) -> String {
     if uploaded_id(url).is_some() { format!("{url}?size=small") } else { url.to_owned() }
 }
 
+/// The URL of a picture's thumbnail, for a square of up to 80 CSS pixels.
+pub(super) fn thumbnail(v: &Visit, url: &str) -> String {
+    if has_sizes(v, url) { format!("{url}?size=thumbnail") } else { small(url) }
+}
+
+fn large(v: &Visit, url: &str) -> String {
+    if has_sizes(v, url) { format!("{url}?size=large") } else { url.to_owned() }
+}
+
+/// Below this feature level, the cluster may have nodes that refuse a request for the other sizes.
+fn has_sizes(v: &Visit, url: &str) -> bool {
+    v.shop.level.has(Feature::PictureSizes) && uploaded_id(url).is_some()
+}
+
 /// A photo that is `width` wide on a large screen. For phones, `sizes` is a quarter of the small
 /// size's width, so they pick that size at any pixel ratio. The real dimensions prevent layout
 /// shift while it loads.
@@ -24,7 +38,7 @@ pub(super) fn photo(v: &Visit, url: &str, alt: &str, width: &str, is_lazy: bool)
     let (wide, high) = id.and_then(|id| v.host.picture_size(id)).unwrap_or((800, 800));
     html! {
         img src=(url) alt=(alt) width=(wide) height=(high) loading=[is_lazy.then_some("lazy")]
-            srcset=[id.map(|_| format!("{} 800w, {url} 1600w", small(url)))]
+            srcset=[id.map(|_| format!("{} 800w, {} 1600w", small(url), large(v, url)))]
             sizes=[id.map(|_| format!("(max-width: 30rem) 200px, (max-height: 30rem) 200px, {width}"))];
     }
 }

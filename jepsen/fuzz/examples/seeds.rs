@@ -1010,6 +1010,8 @@ fn resealed(shop: &[u8]) -> std::io::Result<()> {
     write("resealed_with_rows_of_level_5", &|records| {
         let (alarm_mails, restore_purpose) = samples::level_5_rows();
         records.rows.extend([record(&alarm_mails), record(&restore_purpose)]);
+        let (image_sizes, buyer_mails) = samples::crowd_rows();
+        records.rows.extend([record(&image_sizes), record(&buyer_mails)]);
     })?;
     write("resealed_without_an_index", &|records| records.leave_out(OrdersByTicket::TABLE.0))?;
     write("resealed_with_an_unknown_index", &|records| {

@@ -9,6 +9,7 @@ use firstcome_domain::api_key::row::{ApiKeysByEnd, ApiKeysByTicket};
 use firstcome_domain::draw::report::row::DrawsPastEntrants;
 use firstcome_domain::draw::row::DrawsAwaited;
 use firstcome_domain::effect::queue::MailByPriority;
+use firstcome_domain::effect::row::BuyerMailsByEnd;
 use firstcome_domain::effect::row::{CallsByQueue, EffectsByNext, EffectsByTicket, EffectsFailed};
 use firstcome_domain::email_code::issued::{IssuedCodesByEnd, IssuedCodesByMail};
 use firstcome_domain::email_code::row::EmailCodesByEnd;
@@ -214,6 +215,7 @@ fn index_rows(view: &ReadView) -> Vec<(TableId, Key)> {
         OrdersByConcern,
         ReopenedOrders,
         MessagesByTicket,
+        BuyerMailsByEnd,
     )
 }
 

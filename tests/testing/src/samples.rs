@@ -18,6 +18,7 @@ use firstcome_domain::draw::report::row::{
     DrawPlace, DrawReport, DrawTerms, EarlyStatus, PlaceStatus, RemovedAhead, ReportState, Term,
     TermsChange, Units,
 };
+use firstcome_domain::effect::row::BuyerMails;
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::email_code::issued::{IssuedCode, IssuedCodes};
 use firstcome_domain::email_code::row::Sends;
@@ -27,7 +28,8 @@ use firstcome_domain::id::{
     AddressId, ApiKeyId, EffectId, EventId, ImageId, MessageId, OrderId, ProductId, RefundId,
     SaleId, SessionId, UserId, WaitlistEntryId, WebhookId,
 };
-use firstcome_domain::image::row::{ImageFormat, SmallImage};
+use firstcome_domain::image::row::{ChunkBytes, ImageChunk, ImageFormat, SmallImage};
+use firstcome_domain::image::sizes::{ImageSizes, Size, SizeFile};
 use firstcome_domain::invitation::{Guest, Invitation, Invitations};
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::kernel::identity::Pass;
@@ -1084,6 +1086,18 @@ pub fn level_5_rows() -> (AlarmMails, RestorePurpose) {
     (AlarmMails { all: vec![mailed], last_number: 252 }, RestorePurpose::Unstated)
 }
 
+/// The rows of feature level 5 that keep a crowd's pictures and mails small.
+pub fn crowd_rows() -> (ImageSizes, BuyerMails) {
+    let file = |size, id| {
+        let (id, format) = (ImageId::new(id), ImageFormat::Jpeg);
+        SizeFile { size, id, format, bytes: 261, width: 262, height: 263 }
+    };
+    let files = vec![file(Size::Thumbnail, 264), file(Size::Small, 265), file(Size::Large, 266)];
+    let (image, retry_at) = (ImageId::new(267), Some(Millis::new(268)));
+    let mails = BuyerMails { user: UserId::new(269), counted_until: vec![Millis::new(270)] };
+    (ImageSizes { image, attempts: 2, retry_at, files }, mails)
+}
+
 /// The commands, and the values of commands, that feature level 5 added.
 pub fn level_5_actions() -> Vec<Action> {
     let (service, sealed) = (Service::Backup, host_rows().0.sealed);
@@ -1097,5 +1111,12 @@ pub fn level_5_actions() -> Vec<Action> {
         Action::ConnectionRemove(ConnectionRemove { service, told: vec![] }),
     ];
     all.extend(purposes.map(|purpose| Action::RestoreDeclare(RestoreDeclare { purpose })));
+    let ImageSizes { image: id, files, .. } = crowd_rows().0;
+    let chunk = ImageChunk { image: ImageId::new(264), number: 1, bytes: ChunkBytes(vec![2, 3]) };
+    let steps = [ResizeStep::Begin, ResizeStep::Chunk(chunk), ResizeStep::Finish(files)];
+    all.extend(steps.map(|step| Action::ImageResize(ImageResize { id, step })));
+    let update = SettingsUpdate { if_version: 271, settings: Settings::default() };
+    let extra = SettingsExtra { buyer_mails_per_day: Some(272), ..SettingsExtra::default() };
+    all.push(Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }));
     all
 }

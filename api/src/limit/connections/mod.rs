@@ -1,23 +1,14 @@
 //! Admission of connections: how many may be open, in total and per client.
 //!
-//! An idle connection keeps its slot only until a new one needs it: then the one that has been idle
-//! longest is closed, as in nginx. If none is idle, a few spare slots remain for health checks.
-//! Event streams are never idle; [`crate::response::stream`] limits them to a share.
+//! A connection that is idle or stalled keeps its slot only until a new one needs it. The client that
+//! holds the most gives way first, and otherwise the connection that has been idle longest, as in nginx.
+//! If none can, a few spare slots remain for health checks. Event streams are never idle;
+//! [`crate::response::stream`] limits them to a share.
 
-/// Which requests a connection may make.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Scope {
-    Everything,
-    /// Health checks and metrics, on their own port.
-    HealthPort,
-    /// One request for a health check or metrics, on a spare slot.
-    OverLimit,
-}
-
+mod state;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,57 +21,88 @@ use prometheus_client::registry::Registry;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use crate::limit::rate::{RateLimits, network};
+use self::state::{Rest, Resting, State};
+use crate::limit::key::Client;
+use crate::limit::rate::RateLimits;
+use crate::limit::turns::Turns;
 
 /// Slots beyond the limit, for health checks and metrics.
 const SPARE_SLOTS: usize = 64;
-/// A client that has just had a response is likely to be sending its next request.
-const IDLE_MIN: Duration = Duration::from_millis(250);
 /// How long a node counts as full after a connection found no slot. Slots come and go all the time.
 const FULL_TIME: Duration = Duration::from_secs(1);
+/// Clients that poll without keeping a connection get as many handshakes in this time as the node has
+/// slots. A handshake costs as much as twelve polls, so they then cost about as much as the others.
+const RECONNECT_PERIOD: Duration = Duration::from_mins(5);
+/// The longest time until such a client's next poll.
+const RECONNECT_WAIT_MAX: Duration = Duration::from_mins(10);
 
-/// The open connections of a port.
-#[derive(Default, Debug)]
-pub struct Connections(Mutex<State>);
-
-#[derive(Default, Debug)]
-struct State {
-    open: usize,
-    spare: usize,
-    /// Open connections per network, for clients that are limited.
-    by_client: HashMap<IpAddr, usize>,
-    /// Idle connections, in the order in which they became idle.
-    idle: BTreeMap<u64, Idle>,
-    idle_by_client: BTreeSet<(IpAddr, u64)>,
-    last_idle: u64,
-    /// When a connection last found the node full.
-    full_at: Option<Instant>,
-    evictions: u64,
-    over_node_limit: u64,
-    over_address_limit: u64,
+/// Which requests a connection may make.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Scope {
+    Everything,
+    /// Health checks and metrics, on their own port.
+    HealthPort,
+    /// One request for a health check or metrics, on a spare slot.
+    OverLimit,
 }
 
-#[derive(Debug)]
-struct Idle {
-    since: Instant,
-    client: Option<IpAddr>,
-    eviction: Arc<Notify>,
+/// What a connection is doing.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Activity {
+    /// Closing it would cut off work that must not be lost.
+    Busy,
+    /// It waits for its next request, after this many.
+    Idle(u64),
+    /// It waits for a client that has stopped reading a response or sending a request head.
+    Stalled,
+}
+
+/// The open connections of a node's public ports, and the turns of their clients.
+#[derive(Default, Debug)]
+pub struct Connections {
+    state: Mutex<State>,
+    pub(crate) turns: Turns,
 }
 
 impl Connections {
     pub(crate) fn open(&self) -> usize {
-        self.0.lock().open
+        self.state.lock().open
     }
 
     /// Whether new connections are being refused, given that `max` may be open.
     pub(crate) fn is_full(&self, max: usize) -> bool {
-        let state = self.0.lock();
+        let state = self.state.lock();
         (state.open >= max && state.idle.is_empty())
             || state.full_at.is_some_and(|at| at.elapsed() < FULL_TIME)
     }
 
+    /// Closes the connection of this client that has been stalled longest, if it has one.
+    pub(super) fn close_stalled(&self, client: Client) {
+        let mut state = self.state.lock();
+        if let Some(number) = state.first_of(client, Rest::Stalled) {
+            state.evict(number);
+        }
+    }
+
+    /// Decides whether a client that has just polled must give up its connection, because more than nine
+    /// tenths of `max` are open. If so, returns how long it should wait before it connects again.
+    ///
+    /// Evicting the longest idle connection instead would always hit the client that polls next. These
+    /// clients get appointments one after the other, so the wait grows in step with their number.
+    pub(crate) fn book_reconnection(&self, max: usize) -> Option<Duration> {
+        let (mut state, now) = (self.state.lock(), Instant::now());
+        if state.open <= max - max / 10 {
+            return None;
+        }
+        let gap = RECONNECT_PERIOD / u32::try_from(max).unwrap_or(u32::MAX).max(1);
+        let after = state.next_poll_at.map_or(now, |at| at.max(now));
+        let at = (after + gap).min(now + RECONNECT_WAIT_MAX);
+        state.next_poll_at = Some(at);
+        Some(at - now)
+    }
+
     pub(crate) fn register_metrics(&self, max: usize, registry: &mut Registry) {
-        let state = self.0.lock();
+        let state = self.state.lock();
         let help = "Open client connections; each further HTTP/2 request counts as one";
         registry.register("connections", help, ConstGauge::new(state.open));
         registry.register("connections_max", "How many there may be", ConstGauge::new(max));
@@ -88,44 +110,17 @@ impl Connections {
         registry.register("connections_idle", help, ConstGauge::new(state.idle.len()));
         let help = "Idle connections that were closed to make room";
         registry.register("connections_evicted", help, ConstCounter::new(state.evictions));
+        let help = "Stalled connections that were closed to make room";
+        registry.register(
+            "connections_stalled_closed",
+            help,
+            ConstCounter::new(state.stalled_closed),
+        );
         let over = Family::<_, Counter>::default();
         over.get_or_create(&[("limit", "node")]).inc_by(state.over_node_limit);
         over.get_or_create(&[("limit", "address")]).inc_by(state.over_address_limit);
         let help = "Connections beyond a limit, which get nothing but health checks";
         registry.register("connections_refused", help, over);
-    }
-}
-
-impl State {
-    fn remove_idle(&mut self, number: u64) -> Option<Idle> {
-        let idle = self.idle.remove(&number)?;
-        if let Some(client) = idle.client {
-            self.idle_by_client.remove(&(client, number));
-        }
-        Some(idle)
-    }
-
-    fn release(&mut self, client: Option<IpAddr>) {
-        self.open = self.open.saturating_sub(1);
-        let Some(client) = client else { return };
-        match self.by_client.get_mut(&client) {
-            Some(count) if *count > 1 => *count -= 1,
-            _ => drop(self.by_client.remove(&client)),
-        }
-    }
-
-    /// Frees the slot of the connection that has been idle longest, of one client or of any.
-    fn evict(&mut self, client: Option<IpAddr>) -> Option<()> {
-        let oldest = match client {
-            Some(client) => self.idle_by_client.range((client, 0)..=(client, u64::MAX)).next()?.1,
-            None => *self.idle.first_key_value()?.0,
-        };
-        self.idle.get(&oldest).filter(|idle| idle.since.elapsed() >= IDLE_MIN)?;
-        let idle = self.remove_idle(oldest)?;
-        self.release(idle.client);
-        self.evictions += 1;
-        idle.eviction.notify_one();
-        Some(())
     }
 }
 
@@ -159,50 +154,61 @@ impl Slots {
         self.per_client.is_some()
     }
 
-    /// The network that a peer is counted under, and its limit. As with rate limits, trusted
-    /// proxies are exempt, and so are local clients unless `limits.loopback` is set.
-    fn client(&self, peer: IpAddr) -> Option<(IpAddr, usize)> {
-        let ((max, limits), peer) = (self.per_client.as_ref()?, peer.to_canonical());
-        (!limits.trusts(peer) && (limits.loopback || !peer.is_loopback()))
-            .then(|| (network(peer), *max))
+    /// The address that a peer is counted under. As with rate limits, trusted proxies are exempt, and
+    /// so are local clients unless `limits.loopback` is set.
+    fn counted(&self, peer: IpAddr) -> Option<IpAddr> {
+        let ((_, limits), peer) = (self.per_client.as_ref()?, peer.to_canonical());
+        (!limits.trusts(peer) && (limits.loopback || !peer.is_loopback())).then_some(peer)
+    }
+
+    /// How many slots a client may hold. A /48 gets half of all, or as many as one address if that is
+    /// more. Whatever the settings say, an eighth is left for other clients.
+    fn max_of(&self, client: Client) -> usize {
+        let of_address = self.per_client.as_ref().map_or(self.max, |(max, _)| *max);
+        let is_network = matches!(client, Client::Network(_));
+        let own = if is_network { of_address.max(self.max / 2) } else { of_address };
+        own.min(self.max - self.max / 8)
     }
 
     /// Takes a slot, if the limits allow it.
     pub(crate) fn take(&self, peer: IpAddr) -> Option<Slot> {
-        let client = self.client(peer);
-        let mut state = self.connections.0.lock();
-        if let Some((client, max)) = client
-            && state.by_client.get(&client).is_some_and(|count| *count >= max)
-            && state.evict(Some(client)).is_none()
-        {
-            state.over_address_limit += 1;
-            return None;
+        let address = self.counted(peer);
+        let mut state = self.connections.state.lock();
+        for client in state::clients(address) {
+            if state.held_by(client) >= self.max_of(client) && state.evict_own(client).is_none() {
+                state.over_address_limit += 1;
+                return None;
+            }
         }
-        if state.open >= self.max && state.evict(None).is_none() {
+        if state.open >= self.max && state.evict_any().is_none() {
             state.over_node_limit += 1;
             state.full_at = Some(Instant::now());
             return None;
         }
-        let client = client.map(|(client, _)| client);
-        state.open += 1;
-        if let Some(client) = client {
-            *state.by_client.entry(client).or_default() += 1;
-        }
-        Some(self.slot(self.scope, client))
+        state.hold(address);
+        Some(self.slot(self.scope, address))
     }
 
     /// Takes a spare slot beyond the limits, good for one health check.
     pub(crate) fn take_spare(&self) -> Option<Slot> {
-        let mut state = self.connections.0.lock();
+        let mut state = self.connections.state.lock();
         (state.spare < SPARE_SLOTS).then(|| {
             state.spare += 1;
             self.slot(Scope::OverLimit, None)
         })
     }
 
-    fn slot(&self, scope: Scope, client: Option<IpAddr>) -> Slot {
+    /// Counts a new connection against its client's share of CPU time, and waits if that is used up.
+    pub(crate) async fn wait_for_turn(&self, peer: IpAddr) {
+        let turns = &self.connections.turns;
+        if let Some(address) = self.counted(peer).filter(|it| turns.count_address(*it)) {
+            turns.wait_at(address).await;
+        }
+    }
+
+    fn slot(&self, scope: Scope, address: Option<IpAddr>) -> Slot {
         let (connections, eviction) = (Arc::clone(&self.connections), Arc::default());
-        Slot { connections, scope, client, eviction, status: Status::Busy }
+        Slot { connections, scope, address, eviction, activity: Some(Activity::Busy), number: None }
     }
 }
 
@@ -210,20 +216,12 @@ impl Slots {
 pub(crate) struct Slot {
     connections: Arc<Connections>,
     pub(crate) scope: Scope,
-    client: Option<IpAddr>,
+    address: Option<IpAddr>,
     eviction: Arc<Notify>,
-    status: Status,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Status {
-    Busy,
-    /// Listed under `number`, unless it has been evicted since.
-    Idle {
-        number: u64,
-        requests: u64,
-    },
-    Evicted,
+    /// `None` once the slot is known to be evicted.
+    activity: Option<Activity>,
+    /// Its number among the connections that may be closed, while it is one.
+    number: Option<u64>,
 }
 
 impl Slot {
@@ -232,41 +230,36 @@ impl Slot {
         Arc::clone(&self.eviction)
     }
 
-    /// Marks the connection as idle after this many requests, or as busy if `after` is `None`.
-    pub(crate) fn set_idle(&mut self, after: Option<u64>) {
-        let is_unchanged = match self.status {
-            Status::Busy => after.is_none() || self.scope == Scope::OverLimit,
-            Status::Idle { requests, .. } => after == Some(requests),
-            Status::Evicted => true,
+    /// Records what the connection is doing now.
+    pub(crate) fn set(&mut self, activity: Activity) {
+        if self.scope == Scope::OverLimit || self.activity.is_none_or(|it| it == activity) {
+            return;
+        }
+        let mut state = self.connections.state.lock();
+        if self.number.take().is_some_and(|number| state.remove_resting(number).is_none()) {
+            self.activity = None;
+            return;
+        }
+        self.activity = Some(activity);
+        let why = match activity {
+            Activity::Busy => return,
+            Activity::Idle(_) => Rest::Idle,
+            Activity::Stalled => Rest::Stalled,
         };
-        if is_unchanged {
-            return;
-        }
-        let mut state = self.connections.0.lock();
-        if let Status::Idle { number, .. } = self.status
-            && state.remove_idle(number).is_none()
-        {
-            self.status = Status::Evicted;
-            return;
-        }
-        self.status = after.map_or(Status::Busy, |requests| {
-            state.last_idle += 1;
-            let (number, client, eviction) = (state.last_idle, self.client, self.eviction());
-            state.idle.insert(number, Idle { since: Instant::now(), client, eviction });
-            state.idle_by_client.extend(client.map(|client| (client, number)));
-            Status::Idle { number, requests }
-        });
+        let (address, eviction) = (self.address, self.eviction());
+        self.number =
+            Some(state.add_resting(Resting { why, since: Instant::now(), address, eviction }));
     }
 }
 
 impl Drop for Slot {
     fn drop(&mut self) {
-        self.set_idle(None);
-        let mut state = self.connections.0.lock();
+        self.set(Activity::Busy);
+        let mut state = self.connections.state.lock();
         if self.scope == Scope::OverLimit {
             state.spare = state.spare.saturating_sub(1);
-        } else if self.status != Status::Evicted {
-            state.release(self.client);
+        } else if self.activity.is_some() {
+            state.release(self.address);
         }
     }
 }

@@ -3,6 +3,7 @@
 use futures_util::FutureExt as _;
 use tokio::time::advance;
 
+use super::state::{IDLE_MIN, LARGE};
 use super::*;
 use crate::ApiOptions;
 
@@ -54,18 +55,18 @@ async fn the_connection_that_has_been_idle_longest_gives_way() {
     let slots = slots(3, 3);
     let mut open = [(); 3].map(|()| take(&slots, "127.0.0.1").unwrap());
     for slot in &mut open {
-        slot.set_idle(Some(1));
+        slot.set(Activity::Idle(1));
     }
-    open[0].set_idle(None);
-    open[1].set_idle(Some(2));
+    open[0].set(Activity::Busy);
+    open[1].set(Activity::Idle(2));
     assert!(take(&slots, "127.0.0.1").is_none(), "they may be about to ask again");
     advance(IDLE_MIN).await;
     let new = take(&slots, "127.0.0.1").unwrap();
     assert_eq!(open.each_ref().map(is_evicted), [false, false, true]);
     // The evicted connection turns out to have had a request in flight.
-    open[2].set_idle(Some(2));
+    open[2].set(Activity::Idle(2));
     drop(open);
-    let state = slots.connections.0.lock();
+    let state = slots.connections.state.lock();
     assert_eq!((state.open, state.idle.len()), (1, 0), "a slot is released once");
     drop(state);
     drop(new);
@@ -76,13 +77,62 @@ async fn a_client_at_its_limit_replaces_its_own_idle_connection() {
     let slots = slots(10, 1);
     let mut open = ["192.0.2.1", "192.0.2.2"].map(|peer| take(&slots, peer).unwrap());
     for slot in &mut open {
-        slot.set_idle(Some(1));
+        slot.set(Activity::Idle(1));
     }
     advance(IDLE_MIN).await;
     let new = take(&slots, "192.0.2.2").unwrap();
     assert_eq!(open.each_ref().map(is_evicted), [false, true]);
     assert!(take(&slots, "192.0.2.2").is_none());
     drop((open, new));
-    let state = slots.connections.0.lock();
-    assert_eq!((state.open, state.by_client.len(), state.idle_by_client.len()), (0, 0, 0));
+    let state = slots.connections.state.lock();
+    assert_eq!((state.open, state.by_client.len(), state.resting_by_client.len()), (0, 0, 0));
+}
+
+/// Story: 110 connections from one /56 that read nothing got every buyer a 503.
+#[test]
+fn no_address_and_no_network_takes_all_slots() {
+    for (per_address, peer, held) in [(10, "2001:db8:1:N::1", 80), (1000, "192.0.2.1", 140)] {
+        let slots = slots(160, per_address);
+        let peers = (0..200).map(|number| peer.replace('N', &number.to_string()));
+        let taken: Vec<_> = peers.filter_map(|peer| take(&slots, &peer)).collect();
+        assert_eq!(taken.len(), held);
+        assert!(take(&slots, "2001:db8:2::1").is_some() && !slots.connections.is_full(160));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_full_node_closes_the_stalled_then_the_idle_connections_of_its_largest_holder() {
+    let slots = slots(2 * LARGE + 5, 1000);
+    let many =
+        |peer, count| -> Vec<_> { (0..count).map(|_| take(&slots, peer).unwrap()).collect() };
+    let (mut buyer, mut large) = (many("192.0.2.1", 2), many("192.0.2.2", LARGE));
+    let mut largest = many("2001:db8::1", LARGE + 3);
+    buyer[0].set(Activity::Idle(1));
+    buyer[1].set(Activity::Stalled);
+    large[0].set(Activity::Stalled);
+    largest[0].set(Activity::Idle(1));
+    largest[1].set(Activity::Stalled);
+    advance(IDLE_MIN).await;
+    let mut new = Vec::new();
+    for (number, next) in [&largest[1], &largest[0], &large[0], &buyer[0]].into_iter().enumerate() {
+        new.push(take(&slots, "192.0.2.3").unwrap());
+        assert!(is_evicted(next), "eviction {number}");
+    }
+    assert!(take(&slots, "192.0.2.3").is_none(), "busy ones and a slow buyer stay");
+    drop((buyer, large, largest, new));
+    let state = slots.connections.state.lock();
+    assert_eq!((state.open, state.by_client.len(), state.resting_by_client.len()), (0, 0, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_wait_of_pollers_without_a_connection_grows_with_their_number() {
+    let slots = slots(100, 100);
+    let mut open: Vec<_> = (0..90).map(|_| take(&slots, "127.0.0.1").unwrap()).collect();
+    let book = || slots.connections.book_reconnection(100).map(|wait| wait.as_secs());
+    assert_eq!(book(), None);
+    open.push(take(&slots, "127.0.0.1").unwrap());
+    let waits: Vec<_> = (0..300).map(|_| book().unwrap()).collect();
+    assert_eq!([waits[0], waits[32], waits[99], waits[199], waits[299]], [3, 99, 300, 600, 600]);
+    advance(RECONNECT_WAIT_MAX).await;
+    assert_eq!(book(), Some(3));
 }

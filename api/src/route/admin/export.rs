@@ -169,9 +169,14 @@ pub(super) async fn file<P: Send + 'static>(
             Ok(Some((part, (call, place, next.map(Some)))))
         };
         // An error aborts the response, so that a partial file is not mistaken for a complete one.
-        std::future::ready(step().inspect_err(|error: &io::Error| {
+        let part = step().inspect_err(|error: &io::Error| {
             tracing::error!(%error, "an export was cut off");
-        }))
+        });
+        // Pages without a match send nothing, so the socket alone would never make this task wait.
+        async move {
+            tokio::task::yield_now().await;
+            part
+        }
     });
     Ok(ApiResponse::stream(route, sheet::MEDIA, Body::from_stream(parts)).at(until))
 }

@@ -6,10 +6,10 @@ use firstcome_api_types::image::{self, ImageBody, ListedImageBody};
 use firstcome_api_types::op;
 use firstcome_domain::command::ImageShrink;
 use firstcome_domain::command::{ImageChunkPut, ImageRemove};
-use firstcome_domain::image::full_sizes;
 use firstcome_domain::image::{
     CHUNK_BYTES, ChunkBytes, IMAGE_BYTES_MAX, Image, ImageChunk, is_in_use,
 };
+use firstcome_domain::image::{file_of, full_sizes};
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::{Action, Done, ImageId, Outcome, View};
 use firstcome_input::location;
@@ -46,7 +46,7 @@ routes! {
         query: &[parameter(
             "small_of",
             Form::Id("image"),
-            "Makes it the small size of this picture, unless that has one. It is not listed.",
+            "Makes it the small size of this picture, in place of the one that the shop makes. The first such upload stays. It is not listed.",
         )],
         codes: &[NotReady, NotFound],
     } => upload;
@@ -137,11 +137,7 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
 /// Whether a picture contains a location. Release 0.2.0 stored uploads unchanged, so the bytes have
 /// to be checked.
 fn has_location(rows: &ReadView, image: &Image) -> bool {
-    let mut file = Vec::new();
-    for chunk in image.chunks().filter_map(|at| rows.get::<ImageChunk>((image.id, at))) {
-        file.extend_from_slice(&chunk.bytes.0);
-    }
-    location::removed(&file).is_some()
+    location::removed(&file_of(rows, image)).is_some()
 }
 
 async fn remove(call: Call) -> Result<ApiResponse, Problem> {

@@ -60,7 +60,8 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let extra = call.app.node.read(|rows| rows.get::<SettingsExtra>(()))?;
     let extra = change.extra(&extra.unwrap_or_default());
     change.apply(&mut settings);
-    if let Some(first) = settings.check().0.into_iter().next() {
+    let of_extra = extra.iter().flat_map(|it| it.check().0);
+    if let Some(first) = settings.check().0.into_iter().chain(of_extra).next() {
         return Err(Problem::invalid(first));
     }
     let update = SettingsUpdate { if_version, settings };

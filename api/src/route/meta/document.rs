@@ -6,15 +6,15 @@
 use std::fmt::Write as _;
 use std::sync::OnceLock;
 
-use bytes::Bytes;
 use firstcome_api_types::op;
+use firstcome_http::Content;
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 
 use crate::openapi;
 use crate::openapi::spec::Reads;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
-use crate::response::success::ApiResponse;
+use crate::response::success::{ApiResponse, StaticFile};
 use crate::route::table::routes;
 
 routes! {
@@ -44,40 +44,47 @@ const CSS: &str = "text/css; charset=utf-8";
 const JS: &str = "text/javascript; charset=utf-8";
 const TEXT: &str = "text/plain; charset=utf-8";
 
+/// Responds with a file that is made when it is first asked for.
+macro_rules! static_file {
+    ($call:ident, $media:expr, $body:expr) => {{
+        static FILE: OnceLock<StaticFile> = OnceLock::new();
+        Ok(FILE.get_or_init(|| StaticFile::new($media, $body)).to_response($call.route))
+    }};
+}
+
 async fn document(call: Call) -> Result<ApiResponse, Problem> {
-    static DOCUMENT: OnceLock<Bytes> = OnceLock::new();
-    let document = DOCUMENT.get_or_init(|| openapi::document(&call.app.specs).to_string().into());
-    Ok(ApiResponse::media(call.route, "application/json", document.clone()))
+    static_file!(call, "application/json", openapi::document(&call.app.specs).to_string())
 }
 
 async fn viewer(call: Call) -> Result<ApiResponse, Problem> {
-    let page = include_bytes!("assets/viewer.html");
-    Ok(ApiResponse::media(call.route, HTML, Bytes::from_static(page)))
+    static_file!(call, HTML, include_str!("assets/viewer.html"))
 }
 
 async fn file(call: Call) -> Result<ApiResponse, Problem> {
-    let plain = |media, text| Ok(ApiResponse::media(call.route, media, Bytes::from_static(text)));
-    let packed = |media, gzip| Ok(ApiResponse::packed(call.route, media, gzip));
     match call.path_id.as_str() {
-        "errors.css" => plain(CSS, include_bytes!("assets/errors.css")),
-        "viewer.js" => plain(JS, include_bytes!("assets/viewer.js")),
-        "swagger-ui.css" => packed(CSS, include_bytes!("assets/swagger-ui/swagger-ui.css.gz")),
+        "errors.css" => static_file!(call, CSS, include_str!("assets/errors.css")),
+        "viewer.js" => static_file!(call, JS, include_str!("assets/viewer.js")),
+        "swagger-ui.css" => {
+            let gzip = include_bytes!("assets/swagger-ui/swagger-ui.css.gz");
+            static_file!(call, CSS, Content::from_gzip(gzip))
+        }
         "swagger-ui-bundle.js" => {
-            packed(JS, include_bytes!("assets/swagger-ui/swagger-ui-bundle.js.gz"))
+            let gzip = include_bytes!("assets/swagger-ui/swagger-ui-bundle.js.gz");
+            static_file!(call, JS, Content::from_gzip(gzip))
         }
         "swagger-ui-bundle.js.LICENSE.txt" => {
-            let text = include_bytes!("assets/swagger-ui/swagger-ui-bundle.js.LICENSE.txt");
-            plain(TEXT, text)
+            static_file!(
+                call,
+                TEXT,
+                include_str!("assets/swagger-ui/swagger-ui-bundle.js.LICENSE.txt")
+            )
         }
         _ => Err(Problem::new(Code::NotFound)),
     }
 }
 
 async fn errors(call: Call) -> Result<ApiResponse, Problem> {
-    static PAGE: OnceLock<Bytes> = OnceLock::new();
-    let page = PAGE
-        .get_or_init(|| errors_page(include_str!("../../../../docs/reference/errors.md")).into());
-    Ok(ApiResponse::media(call.route, HTML, page.clone()))
+    static_file!(call, HTML, errors_page(include_str!("../../../../docs/reference/errors.md")))
 }
 
 /// The page of error codes. Each code is an anchor: the `type` of a problem document leads there.

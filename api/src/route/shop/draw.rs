@@ -21,8 +21,10 @@ use futures_util::{StreamExt as _, stream};
 
 use super::catalogue::{READ, is_staff, missing, visible};
 use crate::app::App;
+use crate::limit::budget::Holder;
 use crate::openapi::spec::{Form, Parameter, Spec, parameter};
 use crate::pipeline::call::{Call, Read};
+use crate::pipeline::standing;
 use crate::problem::{Code, Problem};
 use crate::request::fields;
 use crate::request::paging::ListName;
@@ -158,11 +160,12 @@ async fn file(call: Call) -> Result<ApiResponse, Problem> {
     let read = read_sale(&call, |view, sale| draw_of(view, &sale)).await?;
     let Draw { sale, entries, root, .. } = *read.value;
     let (app, place) = (Arc::clone(&call.app), call.app.streams.enter(call.caller, call.address)?);
+    let holder = standing::holder(call.caller);
     let chunks = stream::iter(0..entries.div_ceil(LEAVES_MAX)).then(move |number| {
         // The stream holds its slot until it is dropped.
         let _ = &place;
         let first = number * LEAVES_MAX;
-        chunk(Arc::clone(&app), sale, first..first.saturating_add(LEAVES_MAX).min(entries))
+        chunk(Arc::clone(&app), holder, sale, first..first.saturating_add(LEAVES_MAX).min(entries))
     });
     let file = ApiResponse::stream(call.route, TEXT, Body::from_stream(chunks));
     let (stream_bytes, immutable_tag) = (entries.checked_mul(LINE_BYTES), root.map(hex::encode));
@@ -170,12 +173,18 @@ async fn file(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 /// Reads lines of the file when the client is ready for them.
-async fn chunk(app: Arc<App>, sale: SaleId, indexes: Range<u32>) -> io::Result<Bytes> {
+async fn chunk(
+    app: Arc<App>,
+    holder: Holder,
+    sale: SaleId,
+    indexes: Range<u32>,
+) -> io::Result<Bytes> {
     // Yield, so that a fast client cannot starve buyers on this thread.
     tokio::task::yield_now().await;
+    let bytes = indexes.len() * LINE_BYTES as usize;
     let read = || {
         let rows = app.node.read(|view| rows(view, sale, indexes)).ok()?;
-        let mut text = Vec::with_capacity(rows.len() * LINE_BYTES as usize);
+        let mut text = Vec::with_capacity(bytes);
         for row in rows {
             let mut line = [b'\n'; LINE_BYTES as usize];
             hex::encode_to_slice(row.leaf, line.first_chunk_mut::<64>()?).ok()?;
@@ -183,7 +192,7 @@ async fn chunk(app: Arc<App>, sale: SaleId, indexes: Range<u32>) -> io::Result<B
         }
         Some(Bytes::from(text))
     };
-    let chunk = app.budgets.unsent_chunk(read).await;
+    let chunk = app.budgets.unsent_part(bytes, holder, read).await;
     chunk.ok_or_else(|| io::Error::other("the node has stopped, or is overloaded"))
 }
 

@@ -1,5 +1,6 @@
 //! Pictures, for anyone.
 
+use std::future::ready;
 use std::io;
 use std::sync::Arc;
 
@@ -7,10 +8,11 @@ use axum::body::Body;
 use bytes::Bytes;
 use firstcome_api_types::op;
 use firstcome_domain::image::row::SmallImage;
-use firstcome_domain::image::{Image, ImageChunk};
-use firstcome_domain::{ImageId, View as _};
+use firstcome_domain::image::sizes::{ImageSizes, Size};
+use firstcome_domain::image::{CHUNK_BYTES, Image, ImageChunk, ImageFormat};
+use firstcome_domain::{Feature, ImageId, Millis, View as _};
 use firstcome_storage::query::ReadView;
-use futures_util::{StreamExt as _, stream};
+use futures_util::stream;
 
 use crate::app::App;
 use crate::openapi::spec::{Form, Reads, parameter};
@@ -33,42 +35,75 @@ routes! {
         is_direct: true,
         query: &[parameter(
             "size",
-            Form::Words(&["small"]),
-            "`small`: its small size, or else the picture itself, which caches then keep for an hour.",
+            Form::Words(&["thumbnail", "small", "large"]),
+            "A smaller size: about 160, 800 or 1600 pixels. If the picture lacks it, you get the next larger file, which caches keep for an hour at most.",
         )],
     } => get;
 }
 
+/// The file that a request gets.
+struct Found {
+    /// The key of its chunks.
+    id: ImageId,
+    format: ImageFormat,
+    bytes: u32,
+    /// `None` if no better file for this URL can follow.
+    cache_control: Option<&'static str>,
+}
+
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let id: ImageId = call.id()?;
-    let wants_small = call.query.word("size", &[("small", ())])?.is_some();
-    let find = |rows: &ReadView| {
-        let small = wants_small.then(|| rows.get::<SmallImage>(id)).flatten();
-        rows.get::<Image>(small.map_or(id, |it| it.small))
-    };
-    let mut read = call.read(find).await?;
+    let sizes = [("thumbnail", Size::Thumbnail), ("small", Size::Small), ("large", Size::Large)];
+    let (size, now) = (call.query.word("size", &sizes)?, call.app.node.log_time());
+    let mut read = call.read(|rows| find(rows, id, size, now)).await?;
     if read.value.is_none() {
         // It may have just been uploaded through another node.
-        read = call.read_current(find).await?;
+        read = call.read_current(|rows| find(rows, id, size, now)).await?;
     }
-    let image = read.value.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
-    // Not immutable: a small version of the picture may still be added.
-    let cache_control = (wants_small && image.id == id).then_some("public, max-age=3600");
-    let id = image.id;
+    let Found { id, format, bytes, cache_control } =
+        read.value.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
     let app = Arc::clone(&call.app);
-    let chunks = stream::iter(image.chunks()).then(move |at| chunk(Arc::clone(&app), id, at));
-    let file =
-        ApiResponse::stream(call.route, image.format.media_type(), Body::from_stream(chunks));
-    let (stream_bytes, immutable_tag) = (Some(image.bytes), Some(id.to_string()));
+    // A part is read when the client is ready for it, so that a slow client never holds a whole picture.
+    let parts = stream::try_unfold(0, move |sent: usize| {
+        let next = (sent < bytes as usize).then(|| part(&app, id, sent)).transpose();
+        ready(next.map(|part| part.map(|part| (part.clone(), sent + part.len()))))
+    });
+    let file = ApiResponse::stream(call.route, format.media_type(), Body::from_stream(parts));
+    let (stream_bytes, immutable_tag) = (Some(bytes), Some(id.to_string()));
     Ok(ApiResponse { stream_bytes, immutable_tag, cache_control, ..file }.at(read.revision))
 }
 
-/// Reads a chunk when the client is ready for it, so that a slow client never holds a whole picture.
-async fn chunk(app: Arc<App>, image: ImageId, number: u8) -> io::Result<Bytes> {
-    let read = || {
-        let chunk = app.node.read(|rows| rows.get::<ImageChunk>((image, number))).ok()??;
-        Some(Bytes::from(Arc::unwrap_or_clone(chunk).bytes.0))
+/// The smallest file of a picture that has at least the wanted size. A small size that a client has
+/// uploaded takes the place of the one that the leader has made.
+fn find(rows: &ReadView, id: ImageId, wanted: Option<Size>, now: Millis) -> Option<Found> {
+    let Image { format, bytes, .. } = *rows.get::<Image>(id)?;
+    let Some(wanted) = wanted else {
+        return Some(Found { id, format, bytes, cache_control: None });
     };
-    let chunk = app.budgets.unsent_chunk(|| app.pictures.get((image, number), read)).await;
-    chunk.ok_or_else(|| io::Error::other("the picture was removed, or the node is overloaded"))
+    let sizes = rows.get::<ImageSizes>(id);
+    let uploaded = rows.get::<SmallImage>(id).and_then(|it| rows.get::<Image>(it.small));
+    let uploaded = uploaded.map(|it| (Size::Small, it.id, it.format, it.bytes));
+    let made =
+        sizes.iter().flat_map(|it| &it.files).map(|it| (it.size, it.id, it.format, it.bytes));
+    let best = uploaded.into_iter().chain(made).filter(|it| it.0 >= wanted).min_by_key(|it| it.0);
+    let is_pending = rows.level().has(Feature::PictureSizes)
+        && sizes.as_ref().is_none_or(|it| it.is_pending(now));
+    let cache_control = match best {
+        Some((size, ..)) if size == wanted => None,
+        _ if is_pending => Some("public, max-age=1"),
+        _ => Some("public, max-age=3600"),
+    };
+    let (id, format, bytes) = best.map_or((id, format, bytes), |it| (it.1, it.2, it.3));
+    Some(Found { id, format, bytes, cache_control })
+}
+
+/// The next bytes of a file, after the first `sent`.
+fn part(app: &App, file: ImageId, sent: usize) -> io::Result<Bytes> {
+    let key = (file, u8::try_from(sent / CHUNK_BYTES).map_err(io::Error::other)?);
+    let read = || {
+        let chunk = app.node.read(|rows| rows.get::<ImageChunk>(key)).ok()??;
+        Some(Arc::unwrap_or_clone(chunk).bytes.0)
+    };
+    let part = app.pictures.get(key, sent % CHUNK_BYTES, read);
+    part.ok_or_else(|| io::Error::other("the picture was removed"))
 }

@@ -5,7 +5,7 @@
 //! | request head, from its first byte | 5 s |
 //! | request body | 10 s ([`crate::request::body`]) |
 //! | handler | 15 s for most routes ([`crate::openapi::spec`]) |
-//! | a response that the client does not read | 30 s |
+//! | a response that the client does not read | 30 s, or 2 s if the node is full and the client holds the most |
 //! | between two requests | `admission.idle_timeout`, or until another connection needs the slot ([`crate::limit::connections`]) |
 //! | the connection | 1 hour, then it closes after a response; streams go on |
 //! | a body that nobody reads, after the response | 5 s; 16 MiB, or its `Content-Length` up to 256 MiB |
@@ -39,7 +39,9 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tokio::time::{Instant, MissedTickBehavior};
 
-use crate::limit::connections::{Scope, Slot};
+use crate::limit::connections::{Activity, Scope, Slot};
+use crate::pipeline::fair_share;
+use crate::pipeline::standing::Protected;
 use crate::problem::{Code, Problem};
 use crate::response::stream::MEDIA;
 use crate::server::startup_gate;
@@ -49,6 +51,8 @@ const HEAD_TIME: Duration = Duration::from_secs(5);
 /// A new connection that has sent nothing for this long counts as idle: browsers open some in advance.
 const UNUSED_TIME: Duration = Duration::from_secs(2);
 const WRITE_TIME: Duration = Duration::from_secs(30);
+/// A client that has neither read nor finished its request head for this long counts as stalled.
+const STALLED_TIME: Duration = Duration::from_secs(2);
 const LIFE_TIME: Duration = Duration::from_hours(1);
 const LINGER_TIME: Duration = Duration::from_secs(5);
 const LINGER_BYTES: usize = 16 * 1024 * 1024;
@@ -98,7 +102,7 @@ pub(crate) async fn serve(
     loop {
         let serving = poll_fn(|cx| {
             let served = connection.as_mut().poll(cx);
-            slot.set_idle(phase.idle_after());
+            slot.set(phase.activity());
             // A connection that only waits is never woken, so a crowd of them costs no CPU time.
             if served.is_pending() && phase.has_deadline() {
                 return look.poll_tick(cx).map(|_| None);
@@ -120,7 +124,11 @@ pub(crate) async fn serve(
                 // A request that has just arrived still gets its response. An event stream would
                 // never end by itself, so it is closed and its client reconnects to another node.
                 let served = poll_fn(|cx| Poll::Ready(connection.as_mut().poll(cx))).await;
-                if served.is_ready() || (is_stream() && event != Event::Evicted) {
+                let ends = match event {
+                    Event::Evicted => phase.activity() == Activity::Stalled,
+                    _ => is_stream(),
+                };
+                if served.is_ready() || ends {
                     return;
                 }
                 if event != Event::Stopping(false) {
@@ -169,6 +177,8 @@ struct Phase {
     is_open_ended: AtomicBool,
     /// The response is an event stream, which continues until one side closes.
     is_stream: AtomicBool,
+    /// It has carried a [`Protected`] request, so it never counts as stalled.
+    is_protected: AtomicBool,
     /// The client may still be sending a body that no handler reads.
     leaves_body: AtomicBool,
     /// How much of that body is drained.
@@ -187,6 +197,7 @@ impl Default for Phase {
             requests: AtomicU64::new(0),
             is_open_ended: AtomicBool::new(false),
             is_stream: AtomicBool::new(false),
+            is_protected: AtomicBool::new(false),
             leaves_body: AtomicBool::new(false),
             linger_bytes: AtomicUsize::new(LINGER_BYTES),
             closed_since: AtomicU64::new(0),
@@ -223,12 +234,19 @@ impl Phase {
         }
     }
 
-    /// The number of requests so far, if closing the connection now would cut nothing off.
-    fn idle_after(&self) -> Option<u64> {
-        let is_busy = self.in_flight.load(Ordering::Relaxed)
-            || self.is_open_ended.load(Ordering::Relaxed)
-            || self.has_deadline();
-        (!is_busy).then(|| self.requests.load(Ordering::Relaxed))
+    fn activity(&self) -> Activity {
+        let is_waiting = |since| self.is_over(since, STALLED_TIME);
+        if self.in_flight.load(Ordering::Relaxed) {
+            Activity::Busy
+        } else if !self.is_open_ended.load(Ordering::Relaxed) && !self.has_deadline() {
+            Activity::Idle(self.requests.load(Ordering::Relaxed))
+        } else if (is_waiting(&self.unread_since) || is_waiting(&self.head_since))
+            && !self.is_protected.load(Ordering::Relaxed)
+        {
+            Activity::Stalled
+        } else {
+            Activity::Busy
+        }
     }
 
     fn head_complete(&self) {
@@ -277,9 +295,12 @@ impl Requests {
             request.version() < Version::HTTP_2 && request.uri().path().ends_with("/events");
         let mut response = match (refused, self.gate.routes()) {
             (Some(refused), _) => refused,
-            (None, Some(routes)) => routes.respond(request.map(Body::new)).await,
+            (None, Some(routes)) => fair_share::respond(routes, request.map(Body::new)).await,
             (None, None) => self.gate.starting(&request),
         };
+        if response.extensions().get::<Protected>().is_some() {
+            phase.is_protected.store(true, Ordering::Relaxed);
+        }
         if self.gate.is_encrypted {
             // HSTS: for a year, browsers use only TLS for this host.
             let always = HeaderValue::from_static("max-age=31536000");

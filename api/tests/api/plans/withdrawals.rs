@@ -155,3 +155,27 @@ async fn an_order_keeps_the_function_and_a_wrong_statement_changes_nothing() {
         &json!({ "status": "paid", "withdrawals": [{ "effect": "refunded" }] }),
     );
 }
+
+/// Story: a buyer who repeated a withdrawal 50 times got 50 mails.
+#[tokio::test]
+async fn repeated_statements_stop_at_the_daily_limit_but_a_first_one_is_always_acknowledged() {
+    let shop = offering().await;
+    for wrong in [0, 1001] {
+        shop.set(json!({ "buyer_mails_per_day": wrong }))
+            .await
+            .is_problem(422, "validation_failed");
+    }
+    assert_eq!(
+        shop.set(json!({ "buyer_mails_per_day": 3 })).await.is(200)["buyer_mails_per_day"],
+        3
+    );
+    let (ann, custom) = (shop.person("ann").await, shop.lamp(json!({ "returnable": false })).await);
+    let one = [line_of(&custom, 1)];
+    let (first, second) = (ann.buy(&one).await, ann.buy(&one).await);
+    ann.mails().await;
+    for _ in 0..10 {
+        ann.act(&first, "/withdrawals", json!({ "name": "Ann" })).await.is(201);
+    }
+    assert_eq!(ann.mails().await.len(), 1 + 3);
+    assert_eq!(ann.withdraw(&second).await.0, "with_staff");
+}

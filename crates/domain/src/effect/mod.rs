@@ -5,6 +5,7 @@
 //! attempt changes nothing. A mail's id determines its `Message-ID`, and a payment determines the
 //! idempotency key at its provider, so duplicates can be recognised.
 
+pub(crate) mod cap;
 pub mod command;
 pub mod queue;
 mod resend;

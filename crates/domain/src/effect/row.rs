@@ -7,6 +7,7 @@ use crate::connection::row::Service;
 use crate::kernel::id::{EffectId, OrderId, PaymentId, RefundId, UserId, WaitlistEntryId};
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
+use crate::kernel::version::Versioned;
 use crate::mailing::row::MailingMail;
 use crate::order::row::Status;
 use crate::payment::row::{Call, CallKind, Provider};
@@ -267,6 +268,39 @@ impl Row for Effect {
         if let Work::Payment(call) = &self.work {
             let queue = PaymentCall::queue(call.provider, call.call.kind());
             rows.add::<CallsByQueue>((queue, self.next_at, self.id));
+        }
+    }
+}
+
+/// The mails that count against a buyer's daily limit.
+/// A Tick drops the row a day after the last one.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct BuyerMails {
+    /// The buyer.
+    pub user: UserId,
+    /// When each mail stops counting, the earliest first.
+    pub counted_until: Vec<Millis>,
+}
+
+indexes! {
+    /// Buyers with counted mails, by the instant at which the last one stops counting.
+    BuyerMailsByEnd(1130, "buyer_mails_by_end", IndexKind::Stored): (Millis, UserId);
+}
+
+impl Versioned for BuyerMails {}
+
+impl Row for BuyerMails {
+    const TABLE: TableId = TableId(136);
+    const NAME: &'static str = "buyer_mails";
+    type Key = UserId;
+
+    fn key(&self) -> UserId {
+        self.user
+    }
+
+    fn index(&self, rows: &mut IndexRows) {
+        if let Some(end) = self.counted_until.last() {
+            rows.add::<BuyerMailsByEnd>((*end, self.user));
         }
     }
 }

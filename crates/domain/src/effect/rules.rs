@@ -1,5 +1,6 @@
 //! Creating effects and recording the results.
 
+use super::cap::{self, Cap};
 use super::command::{Attempt, EffectReport};
 use super::queue::MailBlocker;
 use super::row::{AdminNotice, Effect, Mail, Notice, OrderNotice, PaymentCall, Work};
@@ -77,7 +78,7 @@ pub(crate) fn notify_of_order<V: View>(draft: &mut Draft<'_, V>, order: &Order) 
     // From the payment on, the other shop writes to the buyer.
     let is_elsewhere = order.is_external() && order.paid_at().is_some();
     if is_notifiable && !is_elsewhere {
-        notify_customer(draft, order.customer, Notice::Order { order: order.id, status });
+        notify_about(draft, order, Notice::Order { order: order.id, status });
     }
 }
 
@@ -88,13 +89,22 @@ pub(crate) fn notify_of_change<V: View>(
     change: OrderNotice,
 ) {
     if draft.level() >= Level::SECOND {
-        notify_customer(draft, order.customer, Notice::OrderChanged { order: order.id, change });
+        notify_about(draft, order, Notice::OrderChanged { order: order.id, change });
     }
 }
 
-/// Notifies a customer who has an account to write to.
+/// Sends a notice about an order to its customer. Only some notices count against their daily limit.
+fn notify_about<V: View>(draft: &mut Draft<'_, V>, order: &Order, notice: Notice) {
+    notify_within(draft, order.customer, notice, cap::of(order, notice));
+}
+
+/// Notifies a customer who has an account to write to, within their daily limit.
 pub(crate) fn notify_customer<V: View>(draft: &mut Draft<'_, V>, customer: UserId, notice: Notice) {
-    if !draft.is_quiet() && has_account(draft, customer) {
+    notify_within(draft, customer, notice, Cap::Counted);
+}
+
+fn notify_within<V: View>(draft: &mut Draft<'_, V>, customer: UserId, notice: Notice, cap: Cap) {
+    if !draft.is_quiet() && has_account(draft, customer) && cap::admit(draft, customer, cap) {
         notify(draft, customer, notice);
     }
 }

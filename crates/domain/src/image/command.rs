@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::row::{ImageChunk, ImageFormat};
+use super::sizes::SizeFile;
 use crate::kernel::id::ImageId;
 use crate::kernel::version::Versioned;
 
@@ -28,12 +29,12 @@ pub struct ImageAdd {
     pub height: u32,
 }
 
-/// The last step of an upload with `small_of`: adds a picture as the thumbnail of another.
+/// The last step of an upload with `small_of`: adds a picture as the small size of another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ImageShrink {
     /// The full-size picture.
     pub id: ImageId,
-    /// The thumbnail.
+    /// The small size.
     pub small: ImageAdd,
 }
 
@@ -44,6 +45,27 @@ pub struct ImageRemove {
     pub id: ImageId,
 }
 
+/// The leader reports its progress in making the sizes of a picture.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ImageResize {
+    /// The picture.
+    pub id: ImageId,
+    /// What the leader has to report.
+    pub step: ResizeStep,
+}
+
+/// The steps of one attempt to make sizes, in their order.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum ResizeStep {
+    /// The leader is about to decode the picture. This is refused unless an attempt is due.
+    Begin,
+    /// Stores one chunk of a size.
+    Chunk(ImageChunk),
+    /// These sizes are complete, the smallest first. The list is empty if none can be made.
+    Finish(Vec<SizeFile>),
+}
+
+impl Versioned for ImageResize {}
 impl Versioned for ImageChunkPut {}
 impl Versioned for ImageAdd {}
 impl Versioned for ImageShrink {}

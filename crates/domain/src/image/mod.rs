@@ -7,10 +7,12 @@
 //! Rules check sizes only. The node that receives the request checks the type and the hash.
 
 pub mod command;
+mod resize;
 pub mod row;
 pub(crate) mod rules;
+pub mod sizes;
 
 pub use row::{
     CHUNK_BYTES, ChunkBytes, IMAGE_BYTES_MAX, Image, ImageChunk, ImageFormat, ImageUpload,
 };
-pub use rules::{full_sizes, is_in_use};
+pub use rules::{file_of, full_sizes, is_in_use};

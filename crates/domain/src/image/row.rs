@@ -72,9 +72,14 @@ pub struct ImageUpload {
 impl Image {
     /// The numbers of its chunks.
     pub fn chunks(&self) -> Range<u8> {
-        let bytes = usize::try_from(self.bytes).unwrap_or(usize::MAX);
-        0..u8::try_from(bytes.div_ceil(CHUNK_BYTES)).unwrap_or(u8::MAX)
+        chunk_numbers(self.bytes)
     }
+}
+
+/// The numbers of the chunks of a file of this length.
+pub(super) fn chunk_numbers(bytes: u32) -> Range<u8> {
+    let bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
+    0..u8::try_from(bytes.div_ceil(CHUNK_BYTES)).unwrap_or(u8::MAX)
 }
 
 impl ImageFormat {
@@ -99,7 +104,7 @@ indexes! {
     ImagesByTicket(1113, "images_by_ticket", IndexKind::Stored): (Revision, ImageId);
     /// The products that show a picture, without their variants.
     ProductsByImage(1114, "products_by_image", IndexKind::Stored): (ImageId, ProductId);
-    /// Full-size pictures, by their thumbnail.
+    /// Full-size pictures, by their uploaded small size.
     ImagesBySmall(1124, "images_by_small", IndexKind::Stored): (ImageId, ImageId);
 }
 
@@ -142,12 +147,12 @@ impl Row for ImageUpload {
     }
 }
 
-/// Links a picture to its thumbnail, which is itself a picture.
+/// Links a picture to a small size that a client has uploaded, which is itself a picture.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SmallImage {
     /// The full-size picture.
     pub image: ImageId,
-    /// The thumbnail.
+    /// The small size.
     pub small: ImageId,
 }
 

@@ -3,7 +3,8 @@
 use super::command::ImageShrink;
 use super::command::{ImageAdd, ImageChunkPut, ImageRemove};
 use super::row::{CHUNK_BYTES, IMAGE_BYTES_MAX, Image, ImageChunk, ImageUpload, ProductsByImage};
-use super::row::{ImagesBySmall, SmallImage};
+use super::row::{ImagesBySmall, SmallImage, chunk_numbers};
+use super::sizes::ImageSizes;
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
@@ -64,7 +65,7 @@ impl Rule for ImageAdd {
             return Ok(Done::Image(*image));
         }
         let image = Image { id, format, bytes, width, height, created: draft.stamp() };
-        if !draft.get::<ImageUpload>(id).is_some_and(|upload| is_complete(&upload, &image)) {
+        if !draft.get::<ImageUpload>(id).is_some_and(|upload| is_complete(&upload, bytes)) {
             return Err(Refusal::ImageIncomplete);
         }
         draft.delete::<ImageUpload>(id);
@@ -73,7 +74,7 @@ impl Rule for ImageAdd {
     }
 }
 
-/// A picture's first thumbnail is never replaced, because caches keep it forever.
+/// A picture's first small size is never replaced, because caches keep it forever.
 impl Rule for ImageShrink {
     const SINCE: Level = Feature::SmallPictures.level();
 
@@ -125,20 +126,45 @@ fn delete<V: View>(draft: &mut Draft<'_, V>, image: &Image) {
     for number in image.chunks() {
         draft.delete::<ImageChunk>((image.id, number));
     }
+    delete_sizes(draft, image.id);
     draft.delete::<Image>(image.id);
 }
 
-/// Counts the pictures that use this one as their thumbnail, up to two.
+/// Deletes the sizes of a picture that is being removed.
+fn delete_sizes<V: View>(draft: &mut Draft<'_, V>, image: ImageId) {
+    if !draft.has(Feature::PictureSizes) {
+        return;
+    }
+    let Some(row) = draft.get::<ImageSizes>(image) else { return };
+    for file in &row.files {
+        for number in file.chunks() {
+            draft.delete::<ImageChunk>((file.id, number));
+        }
+    }
+    draft.delete::<ImageSizes>(image);
+}
+
+/// The whole file of a picture.
+pub fn file_of(view: &impl View, image: &Image) -> Vec<u8> {
+    let mut file = Vec::new();
+    for chunk in image.chunks().filter_map(|number| view.get::<ImageChunk>((image.id, number))) {
+        file.extend_from_slice(&chunk.bytes.0);
+    }
+    file
+}
+
+/// Counts the pictures that use this one as their small size, up to two.
 pub fn full_sizes(view: &impl View, id: ImageId) -> usize {
     view.scan::<ImagesBySmall>((id, ImageId::new(0)), (id, ImageId::new(u128::MAX)), 2).len()
 }
 
-fn is_complete(upload: &ImageUpload, image: &Image) -> bool {
+/// Whether the upload has every chunk of a file of this length.
+pub(super) fn is_complete(upload: &ImageUpload, bytes: u32) -> bool {
     let stored = upload.chunks.iter().fold(0_u32, |sum, (_, bytes)| sum.saturating_add(*bytes));
-    stored == image.bytes && upload.chunks.iter().map(|(number, _)| *number).eq(image.chunks())
+    stored == bytes && upload.chunks.iter().map(|(number, _)| *number).eq(chunk_numbers(bytes))
 }
 
-/// Whether a product shows the picture, or it is the shop's logo or a thumbnail.
+/// Whether a product shows the picture, or it is the shop's logo or a small size.
 pub fn is_in_use(view: &impl View, id: ImageId) -> bool {
     is_shown(view, id) || full_sizes(view, id) > 0
 }

@@ -90,7 +90,7 @@ features! {
     Revenue,
     /// Staff reveal the customers of a page of orders at once, and the console offers the courier's file.
     OrderListReveals,
-    /// A picture may have a thumbnail.
+    /// A client can upload a small size of a picture.
     SmallPictures,
     /// Staff sort the variants of a product.
     VariantOrder,
@@ -137,6 +137,10 @@ features! {
     BackupBucket,
     /// A restore records whether its result is the real shop or a copy.
     RestorePurpose,
+    /// The leader makes smaller sizes of every picture.
+    PictureSizes,
+    /// The mails that a buyer's own acts cause are limited per day.
+    MailCap,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::people;
 use super::row::{About, Content, Mailing, MailingMail, MailingQuota, Position, Recipient, Stage};
 use crate::draft::Draft;
+use crate::effect::cap::{self, Cap};
 use crate::effect::queue::{MailByPriority, Priority};
 use crate::effect::row::Notice;
 use crate::effect::rules::{has_account, notify};
@@ -159,6 +160,10 @@ impl Walk {
             return true;
         }
         let Some(mails) = self.mails.checked_sub(1) else { return false };
+        // A buyer can leave a draw and enter it again any number of times.
+        if self.mailing.content == Content::Entered && !cap::admit(draft, user, Cap::Counted) {
+            return true;
+        }
         if may_repeat {
             draft.put(Recipient { mailing, user, since });
         }

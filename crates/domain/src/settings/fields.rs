@@ -1,6 +1,8 @@
 //! The limits of the settings.
 
-use super::row::{DAY, HOUR, MINUTE, PAY_WITHIN_MS, SECOND, Settings, WAITLIST_CAP_MAX};
+use super::row::{
+    DAY, HOUR, MINUTE, PAY_WITHIN_MS, SECOND, Settings, SettingsExtra, WAITLIST_CAP_MAX,
+};
 use crate::field::{self, Errors};
 
 /// More than any order can cost: 2000 units at the highest price.
@@ -31,6 +33,13 @@ impl Settings {
             .range("/max_pending_orders", self.max_pending_orders, 1..=100)
             .range("/waitlist_cap", u64::from(self.waitlist_cap), 1..=u64::from(WAITLIST_CAP_MAX))
             .range("/refund_limit", self.refund_limit, 0..=TOTAL_MAX)
+    }
+}
+
+impl SettingsExtra {
+    /// The fields that are out of range.
+    pub fn check(&self) -> Errors {
+        field::check().range("/buyer_mails_per_day", self.buyer_mails_max(), 1..=1000)
     }
 }
 

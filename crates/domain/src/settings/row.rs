@@ -175,6 +175,19 @@ optional_fields! {
         /// Whether that shop may add tax to their totals.
         #[since(OtherShop)]
         pub adds_external_tax: bool,
+        /// How many mails a buyer's own acts may cause in a day; `None` for [`BUYER_MAILS_DEFAULT`].
+        #[since(MailCap)]
+        pub buyer_mails_per_day: Option<u32>,
+    }
+}
+
+/// The default of `buyer_mails_per_day`.
+pub const BUYER_MAILS_DEFAULT: u32 = 20;
+
+impl SettingsExtra {
+    /// The limit that `buyer_mails_per_day` or its default sets.
+    pub fn buyer_mails_max(&self) -> u32 {
+        self.buyer_mails_per_day.unwrap_or(BUYER_MAILS_DEFAULT)
     }
 }
 

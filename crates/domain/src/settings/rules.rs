@@ -47,6 +47,7 @@ impl Rule for SettingsExtraUpdate {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        self.extra.check().refuse()?;
         update(draft, &self.update, Some(self.extra.clone()), actor)
     }
 }

@@ -391,6 +391,7 @@ fn tick_reads_only_due_rows() {
         "waitlist_ended",
         "extensions",
         "login_failures_by_end",
+        "buyer_mails_by_end",
         "image_uploads",
     ];
     let retention = ["settings", "retention", "journal", "journal"];

@@ -212,6 +212,9 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     let (alarm_mails, restore_purpose) = firstcome_testing::samples::level_5_rows();
     memory.put(alarm_mails);
     memory.put(restore_purpose);
+    let (image_sizes, buyer_mails) = firstcome_testing::samples::crowd_rows();
+    memory.put(image_sizes);
+    memory.put(buyer_mails);
     memory.put(firstcome_testing::samples::issued_codes());
     let (labels, reminder, transaction) = firstcome_testing::samples::order_rows();
     memory.put(labels);

@@ -280,6 +280,7 @@ word-waitlist-promoted = Promoted from the waitlist
 word-pay_within_seconds = Time to pay
 word-pay_attempts = Payment attempts
 word-confirm_grace_seconds = Extra time while paying
+word-buyer_mails_per_day = Mails a day that a buyer can cause
 word-max_pending_orders = Unpaid orders per customer
 word-waitlist_cap = Places in a waitlist
 word-refund_limit = Refund limit of staff (minor units)

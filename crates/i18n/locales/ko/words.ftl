@@ -278,6 +278,7 @@ word-waitlist-promoted = 대기 순서 도래
 word-pay_within_seconds = 결제 기한
 word-pay_attempts = 결제 시도 횟수
 word-confirm_grace_seconds = 결제 중 연장 한도
+word-buyer_mails_per_day = 구매자 본인의 요청으로 발송되는 하루 메일 수
 word-max_pending_orders = 고객당 미결제 주문 수
 word-waitlist_cap = 대기열 길이
 word-refund_limit = 직원 환불 한도 (최소 화폐 단위)

@@ -34,7 +34,7 @@ pub(super) fn sale_rows(v: &Visit, sales: &[SaleBody], products: &[ProductBody])
         let is_draft = product.is_some_and(|it| it.draft);
         let numbers = sale.stock.numbers.unwrap_or_default();
         [
-            html! { a.pictured href={ "/console/sales/" (sale.id) } { (thumbnail(product)) (sale.title) } },
+            html! { a.pictured href={ "/console/sales/" (sale.id) } { (thumbnail(v, product)) (sale.title) } },
             html! { (super::sale::state(v, sale)) @if is_draft { " " (badge(v, "draft")) } },
             time(v, &sale.opens_at),
             cell(numbers.available),
@@ -66,7 +66,7 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
     let rows = products.data.iter().map(|it| {
         [
             html! {
-                a.pictured href={ "/console/products/" (it.id) } { (thumbnail(Some(it))) (it.name) }
+                a.pictured href={ "/console/products/" (it.id) } { (thumbnail(v, Some(it))) (it.name) }
                 @if !it.variants.is_empty() { " " small { (text!(v, "console-product-variants", count = it.variants.len())) } }
             },
             product::status(v, it),
@@ -88,8 +88,8 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "products"), &body))
 }
 
-fn thumbnail(product: Option<&ProductBody>) -> Markup {
-    let url = product.and_then(|it| it.image_url.as_deref()).map(picture::small);
+fn thumbnail(v: &Visit, product: Option<&ProductBody>) -> Markup {
+    let url = product.and_then(|it| it.image_url.as_deref()).map(|url| picture::thumbnail(v, url));
     html! { span.picture { @if let Some(url) = url { img src=(url) alt="" loading="lazy"; } } }
 }
 

@@ -12,6 +12,7 @@ use std::convert::Infallible;
 use std::net::IpAddr;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -29,8 +30,10 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
-use super::{LIFE_TIME, LINGER_TIME, Requests, UNUSED_TIME, WRITE_TIME, linger_bytes};
-use crate::limit::connections::Slot;
+use super::{
+    LIFE_TIME, LINGER_TIME, Requests, STALLED_TIME, UNUSED_TIME, WRITE_TIME, linger_bytes,
+};
+use crate::limit::connections::{Activity, Slot};
 use crate::problem::{Code, Problem};
 use crate::response::stream::MEDIA;
 use crate::server::startup_gate;
@@ -64,6 +67,7 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
 ) {
     let (peer, idle_timeout) = (Some(peer), gate.idle_timeout);
     let requests = Requests { gate, scope: slot.scope, peer, phase: Arc::default() };
+    let phase = Arc::clone(&requests.phase);
     let (eviction, born) = (slot.eviction(), Instant::now());
     let state = Mutex::new(State { slot: Some(slot), ..State::default() });
     let shared = Arc::new(Shared { state, changed: Notify::new() });
@@ -91,6 +95,9 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
             }
             _ = stopping.changed(), if told_at.is_none() => shared.state.lock().closes = true,
             () = eviction.notified() => {
+                if shared.state.lock().is_stalled() && !phase.is_protected.load(Ordering::Relaxed) {
+                    return;
+                }
                 told_at.get_or_insert_with(Instant::now);
                 connection.as_mut().graceful_shutdown();
                 let has_ended = tokio::time::timeout(EVICTED_TIME, connection.as_mut()).await.is_ok();
@@ -107,7 +114,9 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
             return;
         }
         let idle = (state.open == 0).then(|| state.ended_at.unwrap_or(born).elapsed());
-        if idle >= Some(UNUSED_TIME) {
+        if state.is_stalled() && !phase.is_protected.load(Ordering::Relaxed) {
+            state.report(Activity::Stalled);
+        } else if idle.is_none_or(|idle| idle >= UNUSED_TIME) {
             state.report_idleness();
         }
         let (closes, begun_at) = (state.closes, state.begun_at);
@@ -149,6 +158,7 @@ async fn answer(
         requests.respond(request).await?
     };
     exchange.is_answered = true;
+    exchange.shared.state.lock().unanswered -= 1;
     let (mut head, mut body) = response.into_parts();
     if head.headers.remove(CONNECTION).is_some()
         && !std::mem::replace(&mut exchange.shared.state.lock().closes, true)
@@ -190,6 +200,8 @@ struct State {
     requests: u64,
     /// Exchanges that have not ended.
     open: usize,
+    /// Those of them whose handlers are still working.
+    unanswered: usize,
     is_own_place_taken: bool,
     begun_at: Option<Instant>,
     ended_at: Option<Instant>,
@@ -197,6 +209,8 @@ struct State {
     canceled: u32,
     /// When each unsent part began to wait for the client, oldest first.
     unsent: BTreeMap<u64, Instant>,
+    /// When the client last took a part.
+    sent_at: Option<Instant>,
     /// The next check is a [`REST_PERIOD`] away.
     rests: bool,
     /// The connection is to be closed.
@@ -205,9 +219,21 @@ struct State {
 
 impl State {
     fn report_idleness(&mut self) {
+        self.report(if self.open == 0 { Activity::Idle(self.requests) } else { Activity::Busy });
+    }
+
+    fn report(&mut self, activity: Activity) {
         if let Some(slot) = &mut self.slot {
-            slot.set_idle((self.open == 0).then_some(self.requests));
+            slot.set(activity);
         }
+    }
+
+    /// Whether all that is left to do is to send responses, and the client has stopped taking them.
+    fn is_stalled(&self) -> bool {
+        let is_long_ago = |at: &Instant| at.elapsed() > STALLED_TIME;
+        self.unanswered == 0
+            && self.unsent.values().next().is_some_and(is_long_ago)
+            && self.sent_at.as_ref().is_none_or(is_long_ago)
     }
 }
 
@@ -232,6 +258,7 @@ impl Exchange {
     ) -> Self {
         let mut state = shared.state.lock();
         state.open += 1;
+        state.unanswered += 1;
         state.requests += 1;
         state.report_idleness();
         state.begun_at = Some(Instant::now());
@@ -251,6 +278,7 @@ impl Drop for Exchange {
     fn drop(&mut self) {
         let mut state = self.shared.state.lock();
         state.open -= 1;
+        state.unanswered -= usize::from(!self.is_answered);
         state.report_idleness();
         state.ended_at = Some(Instant::now());
         state.is_own_place_taken &= !matches!(self.place, SlotUse::Own);
@@ -359,6 +387,8 @@ impl AsRef<[u8]> for Part {
 
 impl Drop for Part {
     fn drop(&mut self) {
-        self.exchange.shared.state.lock().unsent.remove(&self.number);
+        let mut state = self.exchange.shared.state.lock();
+        state.unsent.remove(&self.number);
+        state.sent_at = Some(Instant::now());
     }
 }

@@ -309,6 +309,7 @@ fn has_worse_settings(base: &impl View, after: &impl View, sale: &Sale) -> bool 
     let SettingsExtra {
         line_mails: _,
         show_customers: _,
+        buyer_mails_per_day: _,
         code_login,
         is_checkout_external,
         adds_external_tax,

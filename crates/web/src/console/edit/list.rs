@@ -47,6 +47,7 @@ const SETTINGS: &[Field] = &[
     Field("waitlist_cap", Number),
     admission::SETTING,
     Field("line_mails", Flag),
+    Field("buyer_mails_per_day", Number),
     Field("ship_after_seconds", NumberOr("off")),
     Field("deliver_after_seconds", NumberOr("off")),
     Field("return_window_seconds", Number),

@@ -9,7 +9,6 @@
 //! NAME.kind                             list or single
 //! NAME.0.id, .alt, .position, .remove   a picture
 //! NAME.files                            new ones
-//! NAME.small                            from the script: the small size of its one file
 //! ```
 
 mod library;

@@ -54,9 +54,8 @@ pub(crate) async fn receive(v: &mut Visit) -> Result<(), PageError> {
         let mut refusals = Vec::new();
         let mut pictures = kept(v, &name, &mut refusals);
         let input = format!("{name}.files");
-        let mut small = files.iter().find(|file| file.name == format!("{name}.small"));
         for file in files.iter().filter(|file| file.name == input) {
-            refusals.extend(add(v, file, small.take(), &mut pictures).await.err());
+            refusals.extend(add(v, file, &mut pictures).await.err());
         }
         let (form, inner) = (v.form_mut(), format!("{name}."));
         form.retain(|key, _| !key.starts_with(&inner));
@@ -108,13 +107,8 @@ fn kept(v: &Visit, name: &str, refusals: &mut Vec<String>) -> Vec<Picture> {
     rows.into_iter().map(|(_, picture)| picture).collect()
 }
 
-/// Uploads a file with its small size and appends it, or says why not.
-async fn add(
-    v: &Visit,
-    part: &Part,
-    small: Option<&Part>,
-    pictures: &mut Vec<Picture>,
-) -> Result<(), String> {
+/// Uploads a file and appends it, or says why not.
+async fn add(v: &Visit, part: &Part, pictures: &mut Vec<Picture>) -> Result<(), String> {
     let name = part.file_name.as_deref().unwrap_or_default().replace(char::is_control, " ");
     let file = name.as_str();
     if pictures.len() >= IMAGES_MAX {
@@ -136,13 +130,6 @@ async fn add(
             }
             _ => text!(v, "pictures-failed", file = file),
         })?;
-    if let Some(small) = small
-        .and_then(|it| it.content.clone())
-        .filter(|_| v.shop.offers_field(op::upload_image::OPERATION, "small_of"))
-    {
-        // Errors are ignored: without the small size, pages use the full picture.
-        drop(v.send(op::upload_image(&ImageFile(small)).query("small_of", &id)).await);
-    }
     if pictures.iter().all(|picture| picture.id != id) {
         pictures.push(Picture { id, alt: None });
     }

@@ -1,4 +1,5 @@
 //! The pictures of a product, whole and side by side. Without script, the thumbnails are anchors.
+//! With it, a later slide loads only when the visitor moves to it.
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_i18n::text;
@@ -31,7 +32,7 @@ pub(in crate::store) fn of(v: &Visit, product: &ProductBody) -> Markup {
                 div.thumbnails {
                     @for (number, (url, _)) in (1_u32..).zip(&pictures) {
                         a href={ "#picture-" (number) } {
-                            img src=(picture::small(url)) alt=(text!(v, "gallery-show", number = number)) loading="lazy";
+                            img src=(picture::thumbnail(v, url)) alt=(text!(v, "gallery-show", number = number)) loading="lazy";
                         }
                     }
                 }

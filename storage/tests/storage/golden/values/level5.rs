@@ -2,7 +2,7 @@
 
 use firstcome_domain::connection::Service;
 use firstcome_domain::effect::row::AdminNotice;
-use firstcome_testing::samples::{level_5_actions, level_5_rows};
+use firstcome_testing::samples::{crowd_rows, level_5_actions, level_5_rows};
 
 use super::*;
 
@@ -13,6 +13,9 @@ pub(crate) fn all() -> Values {
     let (alarm_mails, restore_purpose) = level_5_rows();
     add_row(all, &alarm_mails);
     add_row(all, &restore_purpose);
+    let (image_sizes, buyer_mails) = crowd_rows();
+    add_row(all, &image_sizes);
+    add_row(all, &buyer_mails);
     let bucket = Notice::Admin(AdminNotice::ConnectionChanged(Service::Backup));
     for (position, notice) in
         [bucket, Notice::AlarmRaised(255), Notice::AlarmEnded(256)].into_iter().enumerate()

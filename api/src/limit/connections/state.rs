@@ -1,0 +1,152 @@
+//! Who holds a port's connections, and which of them give way to new ones.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::Notify;
+use tokio::time::Instant;
+
+use crate::limit::key::Client;
+
+/// A client that has just had a response is likely to be sending its next request.
+pub(super) const IDLE_MIN: Duration = Duration::from_millis(250);
+/// A network with this many connections is more than one browser, and gives way before all others.
+pub(super) const LARGE: usize = 16;
+/// How many of the largest holders are searched for a connection to close.
+const SEARCHED_MAX: usize = 8;
+
+/// Why a connection can be closed without cutting off work that a client is waiting for.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) enum Rest {
+    /// Its client has stopped reading or sending. These are closed first.
+    Stalled,
+    /// It is between two requests.
+    Idle,
+}
+
+/// A connection that may be closed.
+#[derive(Debug)]
+pub(super) struct Resting {
+    pub(super) why: Rest,
+    pub(super) since: Instant,
+    /// `None` for a client that is exempt from limits.
+    pub(super) address: Option<IpAddr>,
+    pub(super) eviction: Arc<Notify>,
+}
+
+#[derive(Default, Debug)]
+pub(super) struct State {
+    pub(super) open: usize,
+    pub(super) spare: usize,
+    /// Open connections by address, and by /48 too for IPv6.
+    pub(super) by_client: HashMap<Client, usize>,
+    /// The networks with at least [`LARGE`] connections, by that number.
+    large: BTreeSet<(usize, Client)>,
+    /// The connections that may be closed, numbered in the order in which they came to rest.
+    resting: BTreeMap<u64, Resting>,
+    pub(super) resting_by_client: BTreeSet<(Client, Rest, u64)>,
+    /// The numbers of those that are idle.
+    pub(super) idle: BTreeSet<u64>,
+    last_number: u64,
+    /// When a connection last found the node full.
+    pub(super) full_at: Option<Instant>,
+    /// The next instant that is free for the poll of a client without a connection.
+    pub(super) next_poll_at: Option<Instant>,
+    pub(super) evictions: u64,
+    pub(super) stalled_closed: u64,
+    pub(super) over_node_limit: u64,
+    pub(super) over_address_limit: u64,
+}
+
+/// The keys that the connections of an address count under.
+pub(super) fn clients(address: Option<IpAddr>) -> impl Iterator<Item = Client> {
+    address.map(Client::at).into_iter().chain(address.and_then(Client::network_of))
+}
+
+impl State {
+    pub(super) fn held_by(&self, client: Client) -> usize {
+        self.by_client.get(&client).copied().unwrap_or(0)
+    }
+
+    pub(super) fn hold(&mut self, address: Option<IpAddr>) {
+        self.count(address, |count| count + 1);
+    }
+
+    pub(super) fn release(&mut self, address: Option<IpAddr>) {
+        self.count(address, |count| count.saturating_sub(1));
+    }
+
+    fn count(&mut self, address: Option<IpAddr>, change: fn(usize) -> usize) {
+        self.open = change(self.open);
+        for client in clients(address) {
+            let before = self.held_by(client);
+            let after = change(before);
+            if after == 0 {
+                self.by_client.remove(&client);
+            } else {
+                self.by_client.insert(client, after);
+            }
+            if before.max(after) >= LARGE && Some(client) == address.map(Client::widest) {
+                self.large.remove(&(before, client));
+                self.large.extend((after >= LARGE).then_some((after, client)));
+            }
+        }
+    }
+
+    /// Lists a connection as one that may be closed, and returns its number.
+    pub(super) fn add_resting(&mut self, resting: Resting) -> u64 {
+        self.last_number += 1;
+        let (number, why) = (self.last_number, resting.why);
+        self.idle.extend((why == Rest::Idle).then_some(number));
+        self.resting_by_client.extend(clients(resting.address).map(|it| (it, why, number)));
+        self.resting.insert(number, resting);
+        number
+    }
+
+    /// `None` if the connection has been evicted.
+    pub(super) fn remove_resting(&mut self, number: u64) -> Option<Resting> {
+        let resting = self.resting.remove(&number)?;
+        self.idle.remove(&number);
+        for client in clients(resting.address) {
+            self.resting_by_client.remove(&(client, resting.why, number));
+        }
+        Some(resting)
+    }
+
+    /// The connection of a client to close first, among those that rest for `up_to` or a worse reason.
+    pub(super) fn first_of(&self, client: Client, up_to: Rest) -> Option<u64> {
+        let own = (client, Rest::Stalled, 0)..=(client, up_to, u64::MAX);
+        self.resting_by_client.range(own).next().map(|(.., number)| *number)
+    }
+
+    /// Frees a slot of a client that is at its own limit.
+    pub(super) fn evict_own(&mut self, client: Client) -> Option<()> {
+        self.evict(self.first_of(client, Rest::Idle).filter(|it| self.has_rested(*it))?)
+    }
+
+    /// Frees a slot of a full node: one of the largest holder's, or else the one that was idle longest.
+    pub(super) fn evict_any(&mut self) -> Option<()> {
+        let mut largest = self.large.iter().rev().take(SEARCHED_MAX);
+        let of_largest = largest.find_map(|(_, client)| self.first_of(*client, Rest::Idle));
+        let longest_idle = || self.idle.first().copied().filter(|it| self.has_rested(*it));
+        self.evict(of_largest.or_else(longest_idle)?)
+    }
+
+    fn has_rested(&self, number: u64) -> bool {
+        let resting = self.resting.get(&number);
+        resting.is_some_and(|it| it.why == Rest::Stalled || it.since.elapsed() >= IDLE_MIN)
+    }
+
+    pub(super) fn evict(&mut self, number: u64) -> Option<()> {
+        let resting = self.remove_resting(number)?;
+        self.release(resting.address);
+        match resting.why {
+            Rest::Idle => self.evictions += 1,
+            Rest::Stalled => self.stalled_closed += 1,
+        }
+        resting.eviction.notify_one();
+        Some(())
+    }
+}

@@ -1,0 +1,58 @@
+//! Who counts as one client.
+
+use std::net::{IpAddr, Ipv6Addr};
+
+use firstcome_domain::throttle::Device;
+use firstcome_domain::value::EmailIndex;
+use firstcome_domain::{ApiKeyId, UserId};
+
+use crate::caller::Caller;
+
+/// The key that a limit counts requests under.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(crate) enum Client {
+    /// The address of a [`network`].
+    Address(IpAddr),
+    /// The first 48 bits of IPv6 addresses.
+    Network([u16; 3]),
+    Account(UserId),
+    ApiKey(ApiKeyId),
+    /// The first half of the hash of an e-mail address (which need not have an account), and
+    /// whether the device is known.
+    Email(u128, bool),
+}
+
+impl Client {
+    pub(super) fn at(address: IpAddr) -> Self {
+        Self::Address(network(address))
+    }
+
+    /// The /48 of an IPv6 address; `None` for IPv4.
+    pub(super) fn network_of(address: IpAddr) -> Option<Self> {
+        let IpAddr::V6(address) = address.to_canonical() else { return None };
+        address.segments().first_chunk().copied().map(Self::Network)
+    }
+
+    /// All addresses that one person may control: an IPv4 address, or an IPv6 /48.
+    pub(crate) fn widest(address: IpAddr) -> Self {
+        Self::network_of(address).unwrap_or_else(|| Self::at(address))
+    }
+
+    pub(super) fn of(caller: Caller) -> Self {
+        caller.key.map_or(Self::Account(caller.id), |key| Self::ApiKey(key.id))
+    }
+
+    pub(super) fn email(email: EmailIndex, device: Device) -> Self {
+        Self::Email(email.head(), device == Device::Known)
+    }
+}
+
+/// The network that counts as one client: an IPv4 address, or the /64 of an IPv6 address.
+pub(crate) fn network(address: IpAddr) -> IpAddr {
+    match address.to_canonical() {
+        IpAddr::V6(address) => {
+            IpAddr::V6(Ipv6Addr::from_bits(address.to_bits() & !u128::from(u64::MAX)))
+        }
+        address @ IpAddr::V4(_) => address,
+    }
+}

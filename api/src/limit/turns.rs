@@ -1,0 +1,114 @@
+//! Fair queueing of CPU time: a client that sends more than its share takes turns with everybody else.
+//!
+//! Everything that is ready to run waits in one queue, so a thousand requests of one client would stand
+//! in front of the next buyer. Beyond its share, a client may start only a few requests in each round of
+//! the scheduler. Nothing is refused, and on an otherwise idle node the rounds are quick.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use firstcome_domain::UserId;
+
+use crate::limit::key::Client;
+use crate::limit::pool::Shares;
+use crate::limit::rate::{Limit, Rate};
+
+/// The requests and new connections that a client starts without waiting: several first views.
+const SHARE: Rate = Rate::new(100, Duration::from_secs(1));
+/// The share of an IPv6 /48, as a multiple of that of a /64.
+const NETWORK_FACTOR: u32 = 4;
+/// How much of one client's traffic load shedding sees. That is too little to look like a crowd, so that
+/// no single client can get other visitors refused.
+const AS_LOAD: Rate = Rate::new(4, Duration::from_millis(40));
+/// What a client beyond its share starts in one round of the scheduler.
+const PER_ROUND: usize = 4;
+
+/// The turns of one node's clients.
+pub(crate) struct Turns {
+    share: Option<Limit>,
+    as_load: Option<Limit>,
+    lanes: Shares,
+}
+
+impl Default for Turns {
+    fn default() -> Self {
+        Self {
+            share: Limit::by_address("share", SHARE, NETWORK_FACTOR),
+            as_load: Limit::by_address("load", AS_LOAD, 1),
+            lanes: Shares::new(PER_ROUND),
+        }
+    }
+}
+
+impl std::fmt::Debug for Turns {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Turns")
+    }
+}
+
+impl Turns {
+    /// Counts a request or a new connection. Returns whether its address or network is beyond its share.
+    pub(crate) fn count_address(&self, address: IpAddr) -> bool {
+        self.share.as_ref().is_some_and(|it| it.check_address(address).is_over())
+    }
+
+    /// Counts a request. Returns whether the account is beyond its share.
+    pub(crate) fn count_account(&self, user: UserId) -> bool {
+        self.share.as_ref().is_some_and(|it| it.check(Client::Account(user)).is_over())
+    }
+
+    /// Whether load shedding should count this request of a client.
+    pub(crate) fn is_load(&self, client: Client) -> bool {
+        self.as_load.as_ref().is_none_or(|it| !it.check(client).is_over())
+    }
+
+    /// Waits for the turn of an address. An IPv6 client first waits among its own requests, so that it
+    /// cannot stand in front of the other clients of its network.
+    pub(crate) async fn wait_at(&self, address: IpAddr) {
+        let _own = self.lanes.take(Client::at(address), 1).await;
+        let _network = match Client::network_of(address) {
+            Some(network) => Some(self.lanes.take(network, 1).await),
+            None => None,
+        };
+        // A yield ends once the tasks that are ready have run, and the sockets were polled.
+        tokio::task::yield_now().await;
+    }
+
+    /// Waits for the turn of an account.
+    pub(crate) async fn wait_as(&self, user: UserId) {
+        let _own = self.lanes.take(Client::Account(user), 1).await;
+        tokio::task::yield_now().await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::Ipv6Addr;
+    use std::sync::Arc;
+
+    use parking_lot::Mutex;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_flood_from_many_addresses_of_one_network_does_not_stand_in_front_of_a_buyer() {
+        let (turns, served) = (Arc::new(Turns::default()), Arc::new(Mutex::new(Vec::new())));
+        let in_network = |number| IpAddr::from(Ipv6Addr::new(0x2001, 0xdb8, 1, number, 0, 0, 0, 1));
+        let mut numbers = 0..u16::MAX;
+        assert!(numbers.any(|number| turns.count_address(in_network(number))));
+        let buyer = IpAddr::from([192, 0, 2, 1]);
+        assert!(!turns.count_address(buyer));
+
+        let mut tasks = tokio::task::JoinSet::new();
+        for address in (0..1000).map(in_network).chain([buyer]) {
+            let (turns, served) = (Arc::clone(&turns), Arc::clone(&served));
+            tasks.spawn(async move {
+                turns.wait_at(address).await;
+                served.lock().push(address);
+            });
+        }
+        tasks.join_all().await;
+        let place = served.lock().iter().position(|it| *it == buyer).unwrap();
+        assert!(place < 100, "{place} requests went first");
+    }
+}

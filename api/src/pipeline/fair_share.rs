@@ -1,0 +1,40 @@
+//! Counts every request from outside against its client, before it is routed. So the rule also covers
+//! pages, static files, unknown paths and routes that do not exist yet.
+
+use axum::body::Body;
+use axum::response::Response;
+use firstcome_http::PeerAddress;
+use http::Request;
+
+use super::direct::Endpoints;
+use super::{priority, standing};
+use crate::limit::budget::Budget;
+use crate::limit::key::Client;
+use crate::server::startup_gate;
+
+/// Responds to a request from outside, after it has waited for its client's turn.
+pub(crate) async fn respond(endpoints: &Endpoints, request: Request<Body>) -> Response {
+    let counted = endpoints.app.as_deref().and_then(|app| {
+        let peer = *request.extensions().get::<PeerAddress>()?;
+        let address = app.options.limits.counted(peer, request.headers(), Budget::PublicRead)?;
+        (!address.is_shared).then_some((app, address.ip))
+    });
+    let Some((app, address)) = counted else { return endpoints.respond(request).await };
+    let (turns, network) = (&app.options.connections.turns, Client::widest(address));
+    let is_load = if startup_gate::is_probe(request.uri().path()) {
+        false
+    } else if !turns.count_address(address) {
+        turns.is_load(network)
+    } else if let Some(user) = priority::account_of(app, request.headers()) {
+        // Thousands of buyers can share the address of a mobile carrier.
+        if turns.count_account(user) {
+            turns.wait_as(user).await;
+        }
+        turns.is_load(Client::Account(user))
+    } else {
+        turns.wait_at(address).await;
+        false
+    };
+    // Boxed, because this future is large and would be copied by each one that wraps it.
+    standing::run(network, is_load, Box::pin(endpoints.respond(request))).await
+}

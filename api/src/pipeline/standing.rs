@@ -1,0 +1,65 @@
+//! What the limits know of the running request. It belongs to the task, so the API calls of a page find it
+//! too, and no client can send it.
+
+use std::cell::Cell;
+
+use axum::response::Response;
+
+use crate::app::App;
+use crate::caller::Caller;
+use crate::limit::budget::Holder;
+use crate::limit::key::Client;
+
+tokio::task_local! {
+    static CURRENT: Standing;
+}
+
+/// A request has one only if its client is not exempt from limits.
+struct Standing {
+    network: Client,
+    is_load: bool,
+    is_protected: Cell<bool>,
+}
+
+/// Marks the response to a purchase, a winner, staff, a payment provider or a witness of a draw. Its
+/// connection is not closed to make room, however slowly the client reads.
+#[derive(Clone, Copy)]
+pub(crate) struct Protected;
+
+/// Runs a request of this network.
+pub(super) async fn run(
+    network: Client,
+    is_load: bool,
+    request: impl Future<Output = Response>,
+) -> Response {
+    let standing = Standing { network, is_load, is_protected: Cell::new(false) };
+    let responding = async {
+        let mut response = request.await;
+        if CURRENT.with(|it| it.is_protected.get()) {
+            response.extensions_mut().insert(Protected);
+        }
+        response
+    };
+    CURRENT.scope(standing, responding).await
+}
+
+/// Makes the response to the running request [`Protected`].
+pub(super) fn protect() {
+    CURRENT.try_with(|it| it.is_protected.set(true)).ok();
+}
+
+/// Who holds the slots and the memory that the running request takes.
+pub(crate) fn holder(caller: Option<Caller>) -> Holder {
+    let network = CURRENT.try_with(|it| it.network).ok();
+    Holder {
+        network: network.filter(|_| !caller.is_some_and(Caller::is_staff)),
+        has_token: caller.is_some(),
+    }
+}
+
+/// Counts the running request for load shedding, unless it is part of one client's burst or flood.
+pub(super) fn count_load(app: &App) {
+    if CURRENT.try_with(|it| it.is_load).unwrap_or(true) {
+        app.options.shedder.count();
+    }
+}

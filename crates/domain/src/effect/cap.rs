@@ -1,0 +1,92 @@
+//! The daily limit on the mails that a buyer's own acts cause, so that nothing a buyer repeats can use
+//! up the shop's mail quota. A mail beyond the limit is dropped.
+//!
+//! Turns, money that has moved and whatever staff cause are always mailed. Codes and security notices
+//! have limits of their own.
+
+use super::row::{BuyerMails, Notice, OrderNotice};
+use crate::draft::Draft;
+use crate::kernel::feature::Feature;
+use crate::kernel::id::UserId;
+use crate::order::row::{Order, Status};
+use crate::settings::row::SettingsExtra;
+use crate::view::View;
+
+const DAY_MS: i64 = 24 * 3_600_000;
+/// The law wants a withdrawal acknowledged, so an order's first one may exceed the limit by this much. It
+/// cannot be exempt for an unpaid order, because a buyer can place any number of those.
+const WITHDRAWALS_BEYOND: u32 = 80;
+
+/// How the limit applies to a mail.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Cap {
+    Exempt,
+    Counted,
+    /// Counted, but sent up to [`WITHDRAWALS_BEYOND`] mails beyond the limit.
+    Lenient,
+}
+
+/// Counts one mail to a buyer. Returns `false` if they have reached the limit, so that it must be dropped.
+pub(crate) fn admit<V: View>(draft: &mut Draft<'_, V>, user: UserId, cap: Cap) -> bool {
+    if cap == Cap::Exempt || !draft.has(Feature::MailCap) || draft.is_staff_act_on(user) {
+        return true;
+    }
+    let limit = draft.get::<SettingsExtra>(()).unwrap_or_default().buyer_mails_max();
+    let limit = limit.saturating_add(if cap == Cap::Lenient { WITHDRAWALS_BEYOND } else { 0 });
+    let (row, now) = (draft.get::<BuyerMails>(user), draft.now());
+    let earlier = row.iter().flat_map(|it| &it.counted_until).copied();
+    let mut counted_until: Vec<_> = earlier.filter(|until| now < *until).collect();
+    let has_room = u32::try_from(counted_until.len()).is_ok_and(|count| count < limit);
+    if has_room {
+        counted_until.push(now.plus(DAY_MS));
+        draft.put(BuyerMails { user, counted_until });
+    }
+    has_room
+}
+
+/// A notice about an order counts if its buyer can cause it again and again without paying anything.
+pub(super) fn of(order: &Order, notice: Notice) -> Cap {
+    let is_unpaid = order.total == 0 || order.paid_at().is_none();
+    let is_counted = if let Notice::OrderChanged { change, .. } = notice {
+        if change == OrderNotice::Withdrawn(0) && is_unpaid {
+            return Cap::Lenient;
+        }
+        is_change_counted(order, change)
+    } else {
+        match order.status {
+            Status::PaymentPending | Status::PaymentFailed | Status::Expired => true,
+            Status::Paid | Status::Canceled | Status::ReturnRequested | Status::Returned => {
+                is_unpaid
+            }
+            Status::Shipping | Status::Delivered | Status::Confirmed => false,
+        }
+    };
+    if is_counted { Cap::Counted } else { Cap::Exempt }
+}
+
+fn is_change_counted(order: &Order, change: OrderNotice) -> bool {
+    match change {
+        OrderNotice::AddressChanged
+        | OrderNotice::AddressWanted
+        | OrderNotice::TotalChanged
+        | OrderNotice::Reminder
+        | OrderNotice::ReturnRequested(_) => true,
+        OrderNotice::Withdrawn(position) => {
+            let statement = order.extra.withdrawals.get(usize::from(position));
+            position > 0 && statement.is_none_or(|it| it.refund == 0)
+        }
+        // Money has moved.
+        OrderNotice::Refund(_)
+        | OrderNotice::RefundFailed(_)
+        | OrderNotice::LateTransfer(_)
+        | OrderNotice::PaidLate
+        // Only staff can cause these.
+        | OrderNotice::Extended
+        | OrderNotice::Reinstated
+        | OrderNotice::TrackingChanged
+        | OrderNotice::ReturnRejected
+        | OrderNotice::Exchanged
+        | OrderNotice::UnitsRemoved
+        | OrderNotice::WithdrawalRejected(_) => false,
+    }
+}

@@ -1,0 +1,60 @@
+//! The steps in which the leader adds the sizes of a picture.
+//!
+//! The leader records each attempt before it decodes anything. A picture that crashes the decoder's
+//! process therefore does so twice at most, and is then served as it is.
+
+use super::command::{ImageChunkPut, ImageResize, ResizeStep};
+use super::row::{Image, ImageUpload};
+use super::rules::is_complete;
+use super::sizes::{ImageSizes, RETRY_AFTER_MS};
+use crate::draft::Draft;
+use crate::field;
+use crate::kernel::actor::Actor;
+use crate::kernel::feature::Feature;
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Kind, Refusal};
+use crate::permission::Needs;
+use crate::rule::Rule;
+use crate::view::View;
+
+impl Rule for ImageResize {
+    const SINCE: Level = Feature::PictureSizes.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Node
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        let (image, now) = (self.id, draft.now());
+        draft.get::<Image>(image).ok_or(Refusal::NotFound(Kind::Image))?;
+        let row = draft.get::<ImageSizes>(image);
+        let begun = row.as_deref().filter(|it| it.retry_at.is_some());
+        match (&self.step, begun) {
+            (ResizeStep::Begin, _) => {
+                field::require(row.as_ref().is_none_or(|it| it.may_retry(now)), "/id", "invalid")?;
+                let attempts = row.map_or(1, |it| it.attempts.saturating_add(1));
+                let retry_at = Some(now.plus(RETRY_AFTER_MS));
+                draft.put(ImageSizes { image, attempts, retry_at, files: Vec::new() });
+            }
+            // A late chunk would start an upload whose expiry deletes the chunks of a finished size.
+            (ResizeStep::Chunk(_) | ResizeStep::Finish(_), None) => {}
+            (ResizeStep::Chunk(chunk), Some(_)) => {
+                ImageChunkPut { chunk: chunk.clone() }.decide(draft, actor)?;
+            }
+            (ResizeStep::Finish(files), Some(begun)) => {
+                field::require(files.is_sorted_by(|a, b| a.size < b.size), "/step", "invalid")?;
+                for file in files {
+                    let upload = draft.get::<ImageUpload>(file.id);
+                    if !upload.is_some_and(|it| is_complete(&it, file.bytes)) {
+                        return Err(Refusal::ImageIncomplete);
+                    }
+                }
+                for file in files {
+                    draft.delete::<ImageUpload>(file.id);
+                }
+                draft.put(ImageSizes { retry_at: None, files: files.clone(), ..*begun });
+            }
+        }
+        Ok(Done::Accepted)
+    }
+}

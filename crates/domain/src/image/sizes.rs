@@ -1,0 +1,89 @@
+//! The smaller sizes that the leader makes of a picture. The file of a size is stored in chunks like a
+//! picture, but has no picture's row: it is not listed, and is removed with its picture.
+
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+
+use super::row::{ImageFormat, chunk_numbers};
+use crate::kernel::id::ImageId;
+use crate::kernel::row::{Row, TableId};
+use crate::kernel::value::Millis;
+use crate::kernel::version::Versioned;
+
+/// The second attempt is for a leader that died for another reason while it worked on the picture.
+const ATTEMPTS_MAX: u8 = 2;
+/// The time between two attempts: 3 minutes, enough for a node that crashed to be back.
+pub const RETRY_AFTER_MS: i64 = 3 * 60 * 1000;
+
+/// What a size is for, from the smallest to the largest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub enum Size {
+    /// The strip below a gallery, and rows of tables.
+    Thumbnail,
+    /// Phones, lists and mails.
+    Small,
+    /// A product's page on a large screen.
+    Large,
+}
+
+/// The file of one size.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SizeFile {
+    /// Which size it is.
+    pub size: Size,
+    /// The key of its chunks: a hash of the file and of its picture's id.
+    pub id: ImageId,
+    /// Its format.
+    pub format: ImageFormat,
+    /// Its length.
+    pub bytes: u32,
+    /// In pixels, after the picture was turned upright.
+    pub width: u32,
+    /// In pixels, after the picture was turned upright.
+    pub height: u32,
+}
+
+/// The sizes of one picture, from the first attempt to make them.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ImageSizes {
+    /// The picture.
+    pub image: ImageId,
+    /// How many attempts have begun.
+    pub attempts: u8,
+    /// When the latest attempt counts as failed; `None` once an attempt has finished.
+    pub retry_at: Option<Millis>,
+    /// The smallest first. A size is missing if the next larger file is small enough already.
+    pub files: Vec<SizeFile>,
+}
+
+impl SizeFile {
+    /// The numbers of its chunks.
+    pub fn chunks(&self) -> Range<u8> {
+        chunk_numbers(self.bytes)
+    }
+}
+
+impl ImageSizes {
+    /// Whether another attempt may begin now.
+    pub fn may_retry(&self, now: Millis) -> bool {
+        self.attempts < ATTEMPTS_MAX && self.retry_at.is_some_and(|at| at <= now)
+    }
+
+    /// Whether sizes may still be added: an attempt is running, or another one will follow.
+    pub fn is_pending(&self, now: Millis) -> bool {
+        self.retry_at.is_some_and(|at| now < at || self.attempts < ATTEMPTS_MAX)
+    }
+}
+
+impl Versioned for ImageSizes {}
+
+impl Row for ImageSizes {
+    const TABLE: TableId = TableId(135);
+    const NAME: &'static str = "image_sizes";
+    type Key = ImageId;
+
+    fn key(&self) -> ImageId {
+        self.image
+    }
+}

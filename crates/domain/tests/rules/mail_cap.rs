@@ -1,0 +1,103 @@
+//! The daily limit on the mails that a buyer's own acts cause.
+
+use firstcome_domain::command::*;
+use firstcome_domain::effect::Effect;
+use firstcome_domain::effect::row::BuyerMails;
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::settings::SettingsExtra;
+use firstcome_domain::user::User;
+use firstcome_domain::{Actor, Role};
+
+use crate::shop::*;
+
+const HOUR: i64 = 60 * MINUTE;
+
+struct Buyer {
+    shop: Shop,
+    actor: Actor,
+    orders: u128,
+}
+
+impl Buyer {
+    fn at(level: Level) -> Self {
+        let mut shop = Shop::at(level).and_product();
+        shop.sign_up(1);
+        let id = shop.memory.all::<User>().next().unwrap().id;
+        Self { shop, actor: Actor::User { id, role: Role::Customer }, orders: 0 }
+    }
+
+    fn mails(&self) -> usize {
+        self.shop.memory.all::<Effect>().filter(|it| it.priority().is_some()).count()
+    }
+
+    fn order(&mut self) -> u128 {
+        self.orders += 1;
+        self.shop.done(self.actor, order_of(self.orders, &[(P, 1)]));
+        self.orders
+    }
+
+    /// Places this many orders, which `by` cancels. Returns how many mails that has queued.
+    fn cancelled(&mut self, count: usize, by: Actor) -> usize {
+        let before = self.mails();
+        for _ in 0..count {
+            let id = oid(self.order());
+            self.shop.done(by, Action::OrderCancel(OrderCancel { id }));
+        }
+        self.mails() - before
+    }
+}
+
+/// Story: a buyer who repeated one act 50 times got 50 mails, and could use up the relay's quota.
+#[test]
+fn a_buyer_causes_twenty_mails_in_any_day() {
+    let mut buyer = Buyer::at(Level::FIFTH);
+    assert_eq!(buyer.cancelled(5, buyer.actor), 5);
+    buyer.shop.now += 23 * HOUR;
+    assert_eq!(buyer.cancelled(50, buyer.actor), 15);
+    buyer.shop.now += 2 * HOUR;
+    assert_eq!(buyer.cancelled(50, buyer.actor), 5);
+    buyer.shop.now += 25 * HOUR;
+    buyer.shop.tick();
+    assert_eq!(buyer.shop.memory.all::<BuyerMails>().count(), 0);
+
+    let mut buyer = Buyer::at(Level::FOURTH);
+    assert_eq!(buyer.cancelled(30, buyer.actor), 30, "release 0.4.0 has no limit");
+}
+
+#[test]
+fn expiry_counts_but_money_and_the_acts_of_staff_are_always_mailed() {
+    let mut buyer = Buyer::at(Level::FIFTH);
+    buyer
+        .shop
+        .memory
+        .put(SettingsExtra { buyer_mails_per_day: Some(2), ..SettingsExtra::default() });
+    let before = buyer.mails();
+    for _ in 0..4 {
+        buyer.order();
+        buyer.shop.now += HOUR;
+        buyer.shop.tick();
+    }
+    assert_eq!(buyer.mails() - before, 2);
+    assert_eq!(buyer.cancelled(3, STAFF), 3);
+    let (before, id) = (buyer.mails(), buyer.order());
+    buyer.shop.pay(id);
+    buyer.shop.done(buyer.actor, Action::OrderCancel(OrderCancel { id: oid(id) }));
+    assert_eq!(buyer.mails() - before, 2, "the payment and its refund");
+}
+
+/// Story: every withdrawal from a new unpaid order was that order's first, so each one was mailed.
+#[test]
+fn withdrawals_from_unpaid_orders_are_acknowledged_beyond_the_limit_but_not_without_end() {
+    let mut buyer = Buyer::at(Level::FIFTH);
+    let mut row = firstcome_domain::shop::Shop::default();
+    row.profile.withdrawal = true;
+    buyer.shop.memory.put(row);
+    assert_eq!(buyer.cancelled(25, buyer.actor), 20);
+    let before = buyer.mails();
+    for _ in 0..100 {
+        let withdraw =
+            OrderWithdraw { id: oid(buyer.order()), name: data_key(1), lines: Vec::new() };
+        buyer.shop.done(buyer.actor, Action::OrderWithdraw(withdraw));
+    }
+    assert_eq!(buyer.mails() - before, 80);
+}

@@ -1,0 +1,79 @@
+//! The attempts of the leader to make the sizes of a picture.
+
+use firstcome_domain::command::*;
+use firstcome_domain::image::sizes::{ImageSizes, RETRY_AFTER_MS, Size, SizeFile};
+use firstcome_domain::image::{ChunkBytes, ImageChunk, ImageFormat, ImageUpload};
+use firstcome_domain::{Actor, ImageId, Millis};
+
+use crate::shop::*;
+
+const PICTURE: ImageId = ImageId::new(1);
+const FILE: SizeFile = SizeFile {
+    size: Size::Small,
+    id: ImageId::new(2),
+    format: ImageFormat::Jpeg,
+    bytes: 3,
+    width: 4,
+    height: 5,
+};
+
+fn chunk(image: ImageId) -> ImageChunk {
+    ImageChunk { image, number: 0, bytes: ChunkBytes(vec![7; 3]) }
+}
+
+fn step(step: ResizeStep) -> Action {
+    Action::ImageResize(ImageResize { id: PICTURE, step })
+}
+
+fn with_picture() -> Shop {
+    let mut shop = Shop::empty();
+    shop.done(STAFF, Action::ImageChunkPut(ImageChunkPut { chunk: chunk(PICTURE) }));
+    let add = ImageAdd { id: PICTURE, format: ImageFormat::Png, bytes: 3, width: 9, height: 9 };
+    shop.done(STAFF, Action::ImageAdd(add));
+    shop
+}
+
+fn sizes(shop: &Shop) -> ImageSizes {
+    shop.memory.all::<ImageSizes>().next().unwrap().clone()
+}
+
+#[test]
+fn a_picture_that_kills_its_leader_is_tried_once_more_and_not_at_once() {
+    let mut shop = with_picture();
+    shop.refused(ADMIN, step(ResizeStep::Begin));
+    for _attempt in 0..2 {
+        shop.done(Actor::Node, step(ResizeStep::Begin));
+        shop.refused(Actor::Node, step(ResizeStep::Begin));
+        assert!(sizes(&shop).is_pending(Millis::new(shop.now)));
+        shop.now += RETRY_AFTER_MS;
+    }
+    shop.refused(Actor::Node, step(ResizeStep::Begin));
+    assert!(!sizes(&shop).is_pending(Millis::new(shop.now)));
+}
+
+#[test]
+fn a_size_needs_its_chunks_keeps_them_and_goes_with_its_picture() {
+    let mut shop = with_picture();
+    shop.done(Actor::Node, step(ResizeStep::Begin));
+    shop.refused(Actor::Node, step(ResizeStep::Finish(vec![FILE])));
+    // The second time is a former leader's late copy.
+    for _ in 0..2 {
+        shop.done(Actor::Node, step(ResizeStep::Chunk(chunk(FILE.id))));
+        shop.done(Actor::Node, step(ResizeStep::Finish(vec![FILE])));
+    }
+    shop.now += 2 * RETRY_AFTER_MS;
+    shop.tick();
+    shop.refused(Actor::Node, step(ResizeStep::Begin));
+    let counts = |shop: &Shop| {
+        let memory = &shop.memory;
+        [
+            memory.all::<ImageChunk>().count(),
+            memory.all::<ImageUpload>().count(),
+            memory.all::<ImageSizes>().count(),
+        ]
+    };
+    assert_eq!((sizes(&shop).files, counts(&shop)), (vec![FILE], [2, 0, 1]));
+    shop.done(STAFF, Action::ImageRemove(ImageRemove { id: PICTURE }));
+    assert_eq!(counts(&shop), [0, 0, 0]);
+    shop.refused(Actor::Node, step(ResizeStep::Begin));
+}

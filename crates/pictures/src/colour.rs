@@ -1,0 +1,60 @@
+//! Finds out which colours a browser shows for a picture's samples, and converts them to sRGB.
+
+use std::io::Cursor;
+use std::sync::Arc;
+
+use image::ImageFormat;
+use moxcms::{
+    ColorProfile, DataColorSpace, Layout, ToneReprCurve, Transform8BitExecutor, TransformOptions,
+    curve_from_gamma,
+};
+
+use crate::Error;
+
+/// The values of a PNG's `gAMA` chunk that stand for sRGB.
+const SRGB_GAMMA: std::ops::Range<f32> = 0.44..0.47;
+
+/// The transform for a file with this embedded profile; `None` if its samples are sRGB already.
+pub(crate) fn to_srgb(
+    (file, format): (&[u8], ImageFormat),
+    embedded: Option<&[u8]>,
+    layout: Layout,
+) -> Result<Option<Arc<Transform8BitExecutor>>, Error> {
+    // Browsers ignore a profile that is damaged, or that is for another colour space than the samples.
+    let embedded = embedded.and_then(|bytes| ColorProfile::new_from_slice(bytes).ok());
+    let is_cmyk = format == ImageFormat::Jpeg && has_four_components(file);
+    let profile = match embedded {
+        // The decoder converts CMYK to RGB by a formula, and not by the profile.
+        Some(it) if it.color_space == DataColorSpace::Cmyk && is_cmyk => {
+            return Err(Error::Colours);
+        }
+        Some(it) if it.color_space == DataColorSpace::Rgb && !is_cmyk => Some(it),
+        Some(it) if it.color_space == DataColorSpace::Gray => it.gray_trc.map(srgb_with_curve),
+        _ if format == ImageFormat::Png => gamma_curve(file).map(srgb_with_curve),
+        _ => None,
+    };
+    let (srgb, options) = (ColorProfile::new_srgb(), TransformOptions::default());
+    let transform = profile.map(|it| it.create_transform_8bit(layout, &srgb, layout, options));
+    transform.transpose().map_err(|_| Error::Colours)
+}
+
+fn has_four_components(jpeg: &[u8]) -> bool {
+    let mut decoder = zune_jpeg::JpegDecoder::new(Cursor::new(jpeg));
+    decoder.decode_headers().is_ok() && decoder.info().is_some_and(|it| it.components == 4)
+}
+
+/// Asks the `png` crate itself, because `image` reports no gamma for any file.
+fn gamma_curve(file: &[u8]) -> Option<ToneReprCurve> {
+    let reader = png::Decoder::new(Cursor::new(file)).read_info().ok()?;
+    let gamma = reader.info().gamma()?.into_value();
+    (gamma > 0.0 && !SRGB_GAMMA.contains(&gamma)).then(|| curve_from_gamma(gamma.recip()))
+}
+
+fn srgb_with_curve(curve: ToneReprCurve) -> ColorProfile {
+    let mut profile = ColorProfile::new_srgb();
+    profile.cicp = None;
+    profile.red_trc = Some(curve.clone());
+    profile.green_trc = Some(curve.clone());
+    profile.blue_trc = Some(curve);
+    profile
+}

@@ -1,0 +1,146 @@
+//! Makes the smaller sizes of a picture: upright, in sRGB, with its transparency and without its metadata.
+//!
+//! [`make_sizes`] takes up to seconds of a core, so call it on a thread of its own.
+
+mod colour;
+mod encode;
+mod source;
+#[cfg(test)]
+mod tests;
+
+use std::cell::Cell;
+use std::panic::{UnwindSafe, catch_unwind};
+
+use firstcome_domain::image::ImageFormat;
+use firstcome_domain::image::sizes::Size;
+
+use crate::source::Source;
+
+/// The limits of one size.
+struct Target {
+    size: Size,
+    longer_side: u32,
+    shorter_side: u32,
+    bytes: usize,
+}
+
+/// The largest first. One small size and eight thumbnails, which is a phone's first view of a product,
+/// stay below 80 kB. Pages crop a thumbnail to a square, so its shorter side is what counts.
+const TARGETS: [Target; 3] = [
+    Target { size: Size::Large, longer_side: 1600, shorter_side: 1600, bytes: 240_000 },
+    Target { size: Size::Small, longer_side: 800, shorter_side: 800, bytes: 46_000 },
+    Target { size: Size::Thumbnail, longer_side: 320, shorter_side: 160, bytes: 3_500 },
+];
+
+/// How often a picture is scaled down by a fifth more, if no quality fits the limit on bytes.
+const SHRINKS_MAX: usize = 6;
+
+thread_local! {
+    static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
+}
+
+/// The file of one size.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Made {
+    /// Which size it is.
+    pub size: Size,
+    /// Its format.
+    pub format: ImageFormat,
+    /// In pixels.
+    pub width: u32,
+    /// In pixels.
+    pub height: u32,
+    /// Its content.
+    pub file: Vec<u8>,
+}
+
+/// Why a picture gets no sizes.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// Decoding it would take too much memory.
+    #[error("it has too many pixels to be decoded")]
+    TooLarge,
+    /// A size would show only the first frame.
+    #[error("it is animated")]
+    Animated,
+    /// A size would have other colours than browsers show for the picture.
+    #[error("its colour profile cannot be converted to sRGB")]
+    Colours,
+    /// A library has refused the picture.
+    #[error("it cannot be processed: {0}")]
+    Library(Box<dyn std::error::Error + Send + Sync>),
+    /// A library has panicked.
+    #[error("the decoder has panicked")]
+    Panicked,
+}
+
+impl Error {
+    fn library(error: impl std::error::Error + Send + Sync + 'static) -> Self {
+        Self::Library(Box::new(error))
+    }
+}
+
+/// Makes the sizes of a JPEG, PNG or WebP file, the smallest first. A size is left out if the next
+/// larger file is within its limit on bytes, or would be hardly larger.
+pub fn make_sizes(file: &[u8]) -> Result<Vec<Made>, Error> {
+    catching_panics(|| {
+        let (source, mut sizes) = (Source::decode(file, &TARGETS[0])?, Vec::new());
+        let mut larger_bytes = if source.is_original_usable { file.len() } else { usize::MAX };
+        for target in &TARGETS {
+            if larger_bytes <= target.bytes {
+                continue;
+            }
+            let made = make(&source, target)?;
+            if made.file.len() < larger_bytes - larger_bytes / 10 {
+                larger_bytes = made.file.len();
+                sizes.insert(0, made);
+            }
+        }
+        Ok(sizes)
+    })
+}
+
+/// Whether [`make_sizes`] will catch a panic of this thread, so that it need not end the process.
+pub fn panic_is_caught() -> bool {
+    IS_CATCHING.get()
+}
+
+fn catching_panics<T>(work: impl FnOnce() -> Result<T, Error> + UnwindSafe) -> Result<T, Error> {
+    IS_CATCHING.set(true);
+    let result = catch_unwind(work);
+    IS_CATCHING.set(false);
+    result.unwrap_or(Err(Error::Panicked))
+}
+
+/// Lowers the quality first and the pixels second, because a dense screen hides the former better.
+fn make(source: &Source, target: &Target) -> Result<Made, Error> {
+    // No pure-Rust encoder of a lossy format with transparency is mature, so such files need more room.
+    let bytes_max = if source.is_transparent() { 2 * target.bytes } else { target.bytes };
+    let (mut width, mut height) = target.fit(source.dimensions());
+    let mut shrinks = 0;
+    loop {
+        let pixels = source.scaled(width, height)?;
+        let (format, file) = encode::best_within(&pixels, source.is_lossless, bytes_max)?;
+        if file.len() <= bytes_max || shrinks == SHRINKS_MAX {
+            return Ok(Made { size: target.size, format, width, height, file });
+        }
+        (width, height) = ((width * 4).div_ceil(5), (height * 4).div_ceil(5));
+        shrinks += 1;
+    }
+}
+
+impl Target {
+    /// The largest width and height within this target that keep the proportions. Nothing is enlarged.
+    fn fit(&self, (width, height): (u32, u32)) -> (u32, u32) {
+        let limits =
+            [(self.longer_side, width.max(height)), (self.shorter_side, width.min(height))];
+        let scale = |side: u32| {
+            let scaled = limits.map(|(limit, actual)| {
+                let actual = u64::from(actual.max(1));
+                (u64::from(side) * u64::from(limit) + actual / 2) / actual
+            });
+            u32::try_from(scaled[0].min(scaled[1])).unwrap_or(side).min(side).max(1)
+        };
+        (scale(width), scale(height))
+    }
+}

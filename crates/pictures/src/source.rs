@@ -1,0 +1,129 @@
+//! Decodes a picture within a limit on memory, and scales it.
+
+use std::io::Cursor;
+use std::sync::Arc;
+
+use image::codecs::png::PngDecoder;
+use image::codecs::webp::WebPDecoder;
+use image::imageops::FilterType;
+use image::metadata::Orientation;
+use image::{
+    DynamicImage, GenericImageView as _, ImageDecoder as _, ImageFormat, ImageReader, Limits,
+};
+use moxcms::{Layout, Transform8BitExecutor};
+
+use crate::encode::OPAQUE_FROM;
+use crate::{Error, Target, colour};
+
+const PIXELS_MAX: u64 = 32_000_000;
+/// The most memory for the decoded pixels. Some decoders need twice as much again while they work.
+const DECODED_BYTES_MAX: u64 = 128 << 20;
+
+/// A decoded picture, upright and no larger than the largest size.
+pub(crate) struct Source {
+    /// RGB, or RGBA with premultiplied alpha, so that scaling cannot reveal the colours of invisible pixels.
+    pixels: DynamicImage,
+    /// Converts from the picture's colour profile, if it has one.
+    to_srgb: Option<Arc<Transform8BitExecutor>>,
+    /// Whether the file is a PNG, which is often a drawing that JPEG would blur.
+    pub(crate) is_lossless: bool,
+    /// Whether the file can stand in for a size. Browsers ignore the orientation of a WebP file.
+    pub(crate) is_original_usable: bool,
+}
+
+impl Source {
+    pub(crate) fn decode(file: &[u8], largest: &Target) -> Result<Self, Error> {
+        let format = image::guess_format(file).map_err(Error::library)?;
+        let mut limits = Limits::default();
+        limits.max_alloc = Some(DECODED_BYTES_MAX);
+        if is_animated(file, format, limits.clone()).map_err(Error::library)? {
+            return Err(Error::Animated);
+        }
+        let mut reader = ImageReader::with_format(Cursor::new(file), format);
+        reader.limits(limits);
+        let mut decoder = reader.into_decoder().map_err(Error::library)?;
+        let (width, height) = decoder.dimensions();
+        if u64::from(width) * u64::from(height) > PIXELS_MAX
+            || decoder.total_bytes() > DECODED_BYTES_MAX
+        {
+            return Err(Error::TooLarge);
+        }
+        // Browsers ignore metadata that is damaged, and show the picture all the same.
+        let orientation = decoder.orientation().unwrap_or(Orientation::NoTransforms);
+        let profile = decoder.icc_profile().ok().flatten();
+
+        let whole = premultiplied(DynamicImage::from_decoder(decoder).map_err(Error::library)?);
+        let mut pixels = scale(&whole, largest.fit((width, height)));
+        drop(whole);
+        pixels.apply_orientation(orientation);
+        let layout = if pixels.has_alpha() { Layout::Rgba } else { Layout::Rgb };
+        let to_srgb = colour::to_srgb((file, format), profile.as_deref(), layout)?;
+        let is_original_usable =
+            format != ImageFormat::WebP || orientation == Orientation::NoTransforms;
+        Ok(Self { pixels, to_srgb, is_lossless: format == ImageFormat::Png, is_original_usable })
+    }
+
+    pub(crate) fn dimensions(&self) -> (u32, u32) {
+        self.pixels.dimensions()
+    }
+
+    pub(crate) fn is_transparent(&self) -> bool {
+        self.pixels.has_alpha()
+    }
+
+    /// The picture at this size, in sRGB, and with ordinary alpha if it is transparent.
+    pub(crate) fn scaled(&self, width: u32, height: u32) -> Result<DynamicImage, Error> {
+        let mut scaled = scale(&self.pixels, (width, height));
+        if let DynamicImage::ImageRgba8(rgba) = &mut scaled {
+            for pixel in rgba.pixels_mut() {
+                let alpha = u16::from(pixel[3]);
+                for colour in &mut pixel.0[..3] {
+                    let plain = (u16::from(*colour) * 255 + alpha / 2).checked_div(alpha);
+                    *colour = u8::try_from(plain.unwrap_or(0)).unwrap_or(u8::MAX);
+                }
+            }
+        }
+        let samples: &mut [u8] = match &mut scaled {
+            DynamicImage::ImageRgba8(rgba) => rgba,
+            DynamicImage::ImageRgb8(rgb) => rgb,
+            _ => &mut [],
+        };
+        if let Some(transform) = &self.to_srgb {
+            let original = samples.to_vec();
+            transform.transform(&original, samples).map_err(Error::library)?;
+        }
+        Ok(scaled)
+    }
+}
+
+fn is_animated(file: &[u8], format: ImageFormat, limits: Limits) -> image::ImageResult<bool> {
+    match format {
+        ImageFormat::Png => PngDecoder::with_limits(Cursor::new(file), limits)?.is_apng(),
+        ImageFormat::WebP => Ok(WebPDecoder::new(Cursor::new(file))?.has_animation()),
+        _ => Ok(false),
+    }
+}
+
+/// Converts to RGB, or to premultiplied RGBA if any pixel is visibly transparent.
+fn premultiplied(picture: DynamicImage) -> DynamicImage {
+    if !picture.has_alpha() {
+        return picture.into_rgb8().into();
+    }
+    let (mut rgba, mut is_opaque) = (picture.into_rgba8(), true);
+    for pixel in rgba.pixels_mut().filter(|it| it[3] < u8::MAX) {
+        is_opaque &= pixel[3] >= OPAQUE_FROM;
+        let alpha = u16::from(pixel[3]);
+        for colour in &mut pixel.0[..3] {
+            *colour = u8::try_from((u16::from(*colour) * alpha + 127) / 255).unwrap_or(u8::MAX);
+        }
+    }
+    let picture = DynamicImage::from(rgba);
+    if is_opaque { picture.into_rgb8().into() } else { picture }
+}
+
+/// The sharp filter needs much memory and time for a large picture, so a box filter goes first.
+fn scale(picture: &DynamicImage, (width, height): (u32, u32)) -> DynamicImage {
+    let is_far_larger = picture.width() > 2 * width && picture.height() > 2 * height;
+    let reduced = is_far_larger.then(|| picture.thumbnail_exact(2 * width, 2 * height));
+    reduced.as_ref().unwrap_or(picture).resize_exact(width, height, FilterType::CatmullRom)
+}

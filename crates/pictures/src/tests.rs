@@ -1,0 +1,188 @@
+//! Generated pictures go in, and the sizes are decoded again.
+
+use image::codecs::jpeg::JpegEncoder;
+use image::codecs::png::PngEncoder;
+use image::codecs::webp::WebPEncoder;
+use image::{DynamicImage, ImageEncoder as _, Rgba, RgbaImage};
+use moxcms::ColorProfile;
+
+use super::*;
+
+const RED: [u8; 4] = [200, 60, 40, 255];
+const BLUE: [u8; 4] = [40, 60, 200, 255];
+/// Exif with one entry: orientation 6, which is a quarter turn clockwise.
+const QUARTER_TURN: &[u8] = b"MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0\x06\0\0\0\0\0\0";
+
+/// A picture with one colour on the left and one on the right, and grain that makes its file large.
+fn halves(width: u32, height: u32, left: [u8; 4], right: [u8; 4]) -> DynamicImage {
+    let mut seed = 1_u32;
+    let pixel = |x, _| {
+        let mut pixel = if x < width / 2 { left } else { right };
+        for colour in &mut pixel[..3] {
+            seed = seed.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+            *colour = colour.saturating_add(seed.to_be_bytes()[0] % 41).saturating_sub(20);
+        }
+        Rgba(pixel)
+    };
+    RgbaImage::from_fn(width, height, pixel).into()
+}
+
+fn jpeg(picture: &DynamicImage, prepare: impl FnOnce(&mut JpegEncoder<&mut Vec<u8>>)) -> Vec<u8> {
+    let mut file = Vec::new();
+    let mut encoder = JpegEncoder::new_with_quality(&mut file, 90);
+    prepare(&mut encoder);
+    picture.to_rgb8().write_with_encoder(encoder).unwrap();
+    file
+}
+
+/// The mean of 8 by 8 pixels at this position, which is given in percent of the width and height.
+fn colour_at(made: &Made, x: u32, y: u32) -> [u32; 4] {
+    let pixels = image::load_from_memory(&made.file).unwrap().into_rgba8();
+    assert_eq!(pixels.dimensions(), (made.width, made.height));
+    let (x, y) = (made.width * x / 100, made.height * y / 100);
+    let sum = |channel| (0..64).map(|n| u32::from(pixels[(x + n % 8, y + n / 8)][channel])).sum();
+    [0, 1, 2, 3].map(|channel| -> u32 { sum(channel) }).map(|sum| sum / 64)
+}
+
+#[track_caller]
+fn assert_close(actual: [u32; 4], expected: [u8; 4]) {
+    let is_close = actual.iter().zip(expected).all(|(a, b)| a.abs_diff(b.into()) <= 7);
+    assert!(is_close, "{actual:?} is not {expected:?}");
+}
+
+#[test]
+fn a_photo_gets_three_sizes_within_their_limits() {
+    let sizes = make_sizes(&jpeg(&halves(1800, 1200, RED, BLUE), |_| ())).unwrap();
+    let shapes: Vec<_> = sizes.iter().map(|it| (it.size, it.width, it.height)).collect();
+    let expected =
+        [(Size::Thumbnail, 240, 160), (Size::Small, 800, 534), (Size::Large, 1600, 1067)];
+    assert_eq!(shapes, expected);
+    for (made, target) in sizes.iter().zip(TARGETS.iter().rev()) {
+        assert!(made.format == ImageFormat::Jpeg && made.file.len() <= target.bytes);
+        assert_close(colour_at(made, 20, 50), RED);
+        assert_close(colour_at(made, 80, 50), BLUE);
+    }
+}
+
+#[test]
+fn a_photo_that_the_camera_stored_on_its_side_is_turned_upright() {
+    let file =
+        jpeg(&halves(600, 400, RED, BLUE), |it| it.set_exif_metadata(QUARTER_TURN.into()).unwrap());
+    let sizes = make_sizes(&file).unwrap();
+    assert_eq!(sizes.len(), 2);
+    for made in sizes {
+        assert!(made.width < made.height);
+        assert_close(colour_at(&made, 50, 20), RED);
+        assert_close(colour_at(&made, 50, 80), BLUE);
+    }
+}
+
+#[test]
+fn colours_of_a_wide_profile_are_converted() {
+    let profile = ColorProfile::new_display_p3().encode().unwrap();
+    let file = jpeg(&halves(600, 400, RED, BLUE), |it| it.set_icc_profile(profile).unwrap());
+    // Worked out with the matrices of CSS Color 4.
+    assert_close(colour_at(&make_sizes(&file).unwrap()[0], 20, 50), [217, 42, 23, 255]);
+}
+
+/// Story: Chromium showed the original on its side, above its upright thumbnail.
+#[test]
+fn a_turned_webp_gets_a_large_size_however_small_it_is() {
+    let mut file = Vec::new();
+    let mut encoder = WebPEncoder::new_lossless(&mut file);
+    encoder.set_exif_metadata(QUARTER_TURN.into()).unwrap();
+    halves(30, 20, RED, BLUE).write_with_encoder(encoder).unwrap();
+    let large = make_sizes(&file).unwrap().pop().unwrap();
+    assert_eq!((large.size, large.width, large.height), (Size::Large, 20, 30));
+}
+
+/// Story: such sizes were far darker than their originals. A linear 50 is 122 in sRGB.
+#[test]
+fn the_tone_curve_of_a_grey_profile_or_of_a_png_is_applied() {
+    let dark = halves(600, 400, [50, 50, 50, 255], BLUE).into_luma8();
+    let (mut with_gamma, mut with_profile) = (Vec::new(), Vec::new());
+    let mut encoder = png::Encoder::new(&mut with_gamma, 600, 400);
+    encoder.set_source_gamma(png::ScaledFloat::new(1.0));
+    encoder.write_header().unwrap().write_image_data(&dark).unwrap();
+    let mut encoder = JpegEncoder::new_with_quality(&mut with_profile, 90);
+    encoder.set_icc_profile(ColorProfile::new_gray_with_gamma(1.0).encode().unwrap()).unwrap();
+    dark.write_with_encoder(encoder).unwrap();
+    for file in [with_gamma, with_profile] {
+        assert_close(colour_at(&make_sizes(&file).unwrap()[0], 20, 50), [122, 122, 122, 255]);
+    }
+}
+
+#[test]
+fn an_rgb_profile_in_a_cmyk_file_is_ignored() {
+    let picture = halves(600, 400, RED, BLUE).into_rgb8();
+    let inks = picture.pixels().flat_map(|it| [255 - it[0], 255 - it[1], 255 - it[2], 0]);
+    let mut file = Vec::new();
+    let mut encoder = jpeg_encoder::Encoder::new(&mut file, 90);
+    encoder.add_icc_profile(&ColorProfile::new_display_p3().encode().unwrap()).unwrap();
+    encoder.encode(&inks.collect::<Vec<_>>(), 600, 400, jpeg_encoder::ColorType::Cmyk).unwrap();
+    assert_close(colour_at(&make_sizes(&file).unwrap()[0], 20, 50), RED);
+}
+
+#[test]
+fn a_photo_that_is_almost_opaque_becomes_a_jpeg() {
+    let mut file = Vec::new();
+    halves(600, 400, RED, [40, 60, 200, 254])
+        .write_with_encoder(PngEncoder::new(&mut file))
+        .unwrap();
+    assert!(make_sizes(&file).unwrap().iter().all(|it| it.format == ImageFormat::Jpeg));
+}
+
+#[test]
+fn transparency_is_kept_and_hidden_colours_do_not_show() {
+    let picture = halves(600, 400, RED, [0, 255, 0, 0]);
+    let (mut png, mut webp) = (Vec::new(), Vec::new());
+    picture.write_with_encoder(PngEncoder::new(&mut png)).unwrap();
+    picture.write_with_encoder(WebPEncoder::new_lossless(&mut webp)).unwrap();
+    for file in [png, webp] {
+        let sizes = make_sizes(&file).unwrap();
+        assert_eq!([sizes[0].size, sizes[1].size], [Size::Thumbnail, Size::Small]);
+        for made in sizes {
+            assert_close(colour_at(&made, 20, 50), RED);
+            assert_eq!([colour_at(&made, 20, 50)[3], colour_at(&made, 80, 50)[3]], [255, 0]);
+            let pixels = image::load_from_memory(&made.file).unwrap().into_rgba8();
+            assert!(pixels.pixels().all(|it| it[3] < 32 || it[1] < 110), "a green fringe");
+        }
+    }
+}
+
+#[test]
+fn a_tiny_file_needs_no_size_and_a_thin_one_keeps_a_pixel() {
+    assert_eq!(make_sizes(&jpeg(&halves(40, 30, RED, BLUE), |_| ())).unwrap(), []);
+    let sizes = make_sizes(&jpeg(&halves(9000, 1, RED, BLUE), |_| ())).unwrap();
+    assert_eq!((sizes[0].width, sizes[0].height), (320, 1));
+}
+
+#[test]
+fn pictures_that_cannot_be_reduced_faithfully_are_refused() {
+    let png = |side, is_animated| {
+        let mut file = Vec::new();
+        let mut encoder = png::Encoder::new(&mut file, side, side);
+        if is_animated {
+            encoder.set_animated(1, 0).unwrap();
+        }
+        let mut writer = encoder.write_header().unwrap();
+        if is_animated {
+            writer.write_image_data(&[0]).unwrap();
+        } else {
+            writer.write_chunk(png::chunk::IDAT, &[0x78, 0x9c, 0xff, 0xff]).unwrap();
+        }
+        drop(writer);
+        file
+    };
+    assert!(matches!(make_sizes(&png(9000, false)), Err(Error::TooLarge)));
+    assert!(matches!(make_sizes(&png(9, false)), Err(Error::Library(_))));
+    assert!(matches!(make_sizes(&png(1, true)), Err(Error::Animated)));
+    assert!(matches!(make_sizes(b"no picture"), Err(Error::Library(_))));
+}
+
+#[test]
+fn a_panic_becomes_an_error() {
+    let result = catching_panics::<()>(|| panic!("caught: {}", panic_is_caught()));
+    assert!(matches!(result, Err(Error::Panicked)) && !panic_is_caught());
+    assert!(catching_panics(|| Ok(panic_is_caught())).unwrap());
+}

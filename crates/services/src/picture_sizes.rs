@@ -1,0 +1,138 @@
+//! The leader makes the smaller sizes of every picture, one picture at a time, in the order of upload.
+//!
+//! Decoding runs on a thread of its own, at a low priority. The rules count attempts, so that a picture
+//! which crashes the process cannot do so on each leader in turn.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::command::{ImageResize, ResizeStep};
+use firstcome_domain::image::row::ImagesByTicket;
+use firstcome_domain::image::sizes::{ImageSizes, SizeFile};
+use firstcome_domain::image::{CHUNK_BYTES, ChunkBytes, Image, ImageChunk, file_of, full_sizes};
+use firstcome_domain::{Action, Actor, Command, Feature, ImageId, Outcome, Revision, View as _};
+use firstcome_pictures::{Made, make_sizes};
+use firstcome_raft::Node;
+use sha2::{Digest as _, Sha256};
+use tokio::sync::oneshot;
+use tokio::time::{Instant, sleep, timeout};
+
+/// How often the leader looks for new pictures.
+const PERIOD: Duration = Duration::from_millis(250);
+/// How often it goes through all pictures again, while an attempt at one of them is unfinished.
+const RESCAN_PERIOD: Duration = Duration::from_secs(30);
+/// How many pictures are examined between two yields.
+const BATCH: usize = 256;
+/// After this time a picture is given up. A large photo takes about a second of an idle core.
+const DECODE_TIME: Duration = Duration::from_mins(2);
+/// How long a step is repeated while the cluster has no leader, or takes no writes.
+const REPORT_TIME: Duration = Duration::from_secs(30);
+/// Gives the decoder a tenth of the CPU time that a competing request gets.
+#[cfg(target_os = "linux")]
+const NICENESS: i32 = 10;
+
+/// Makes sizes while the node leads. Never returns.
+pub async fn make_picture_sizes(node: Node) {
+    let (mut from, mut rescan_at) = (Revision::default(), None);
+    loop {
+        if rescan_at.take_if(|at| *at <= Instant::now()).is_some() {
+            from = Revision::default();
+        }
+        let (first, last) =
+            ((from, ImageId::new(0)), (Revision::new(u64::MAX), ImageId::new(u128::MAX)));
+        let may_work = || node.is_leader() && node.level().has(Feature::PictureSizes);
+        let batch =
+            may_work().then(|| node.read(|rows| rows.scan::<ImagesByTicket>(first, last, BATCH)));
+        let batch = batch.and_then(Result::ok).unwrap_or_default();
+        if batch.is_empty() {
+            node.pause(PERIOD, |rows| !rows.scan::<ImagesByTicket>(first, last, 1).is_empty())
+                .await;
+        }
+        // A log entry adds at most one picture, so its revision is enough to continue from.
+        for (revision, id) in batch.into_iter().take_while(|_| may_work()) {
+            if !settle(&node, id).await {
+                rescan_at.get_or_insert(Instant::now() + RESCAN_PERIOD);
+            }
+            from = Revision::new(revision.get() + 1);
+        }
+        tokio::task::yield_now().await;
+    }
+}
+
+/// Makes the sizes of one picture if an attempt is due. Returns whether nothing is left to do for it.
+async fn settle(node: &Node, id: ImageId) -> bool {
+    let read = node.read(|rows| {
+        let image = rows.get::<Image>(id).filter(|_| full_sizes(rows, id) == 0);
+        image.map(|image| (image, rows.get::<ImageSizes>(id)))
+    });
+    match read {
+        Err(_) => false,
+        Ok(None) => true,
+        Ok(Some((_, Some(sizes)))) if !sizes.may_retry(node.log_time()) => {
+            !sizes.is_pending(node.log_time())
+        }
+        Ok(Some((image, _))) => attempt(node, image).await.is_some(),
+    }
+}
+
+/// `None` if the attempt was not recorded as finished.
+async fn attempt(node: &Node, image: Arc<Image>) -> Option<()> {
+    let id = image.id;
+    report(node, id, ResizeStep::Begin).await?;
+    let (done, mut result) = oneshot::channel();
+    let reader = node.clone();
+    let decoder = std::thread::Builder::new().name("pictures".to_owned()).spawn(move || {
+        #[cfg(target_os = "linux")]
+        if let Err(error) = rustix::process::nice(NICENESS) {
+            tracing::debug!(%error, "pictures are decoded at the usual priority");
+        }
+        let file = reader.read(|rows| file_of(rows, &image));
+        drop((reader, done.send(file.map(|file| make_sizes(&file)))));
+    });
+    decoder.ok()?;
+    let Ok(made) = timeout(DECODE_TIME, &mut result).await else {
+        tracing::warn!(picture = %id, "a picture is served as it is: decoding it takes too long");
+        let reported = report(node, id, ResizeStep::Finish(Vec::new())).await;
+        // A thread cannot be stopped, and a second one beside it would double the memory.
+        drop(result.await);
+        return reported;
+    };
+    let made = made.ok()?.ok()?.unwrap_or_else(|why| {
+        tracing::warn!(picture = %id, "a picture is served as it is: {why}");
+        Vec::new()
+    });
+    let mut files = Vec::new();
+    for size in made {
+        files.push(store(node, id, size).await?);
+    }
+    report(node, id, ResizeStep::Finish(files)).await
+}
+
+/// Stores the chunks of one size, one log entry after the other.
+async fn store(node: &Node, picture: ImageId, made: Made) -> Option<SizeFile> {
+    let Made { size, format, width, height, file } = made;
+    let hash = Sha256::new_with_prefix(picture.to_string()).chain_update(&file).finalize();
+    let id = ImageId::new(u128::from_be_bytes(*hash.first_chunk()?));
+    for (number, bytes) in (0..=u8::MAX).zip(file.chunks(CHUNK_BYTES)) {
+        let chunk = ImageChunk { image: id, number, bytes: ChunkBytes(bytes.to_vec()) };
+        report(node, picture, ResizeStep::Chunk(chunk)).await?;
+    }
+    Some(SizeFile { size, id, format, bytes: file.len().try_into().ok()?, width, height })
+}
+
+/// Proposes a step, and repeats it through a change of leader. `None` if it was not accepted.
+async fn report(node: &Node, id: ImageId, step: ResizeStep) -> Option<()> {
+    let action = Action::ImageResize(ImageResize { id, step });
+    let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+    let deadline = Instant::now() + REPORT_TIME;
+    loop {
+        match node.propose(&command).await {
+            Ok(reply) => return matches!(reply.outcome, Outcome::Done(_)).then_some(()),
+            Err(_) if Instant::now() < deadline => sleep(PERIOD).await,
+            Err(failure) => {
+                tracing::warn!(picture = %id, %failure, "the sizes of a picture were not stored");
+                return None;
+            }
+        }
+    }
+}
