@@ -240,7 +240,8 @@ impl Budgets {
         registry.register("budget_refusals", help, refusals);
     }
 
-    /// Waits briefly for memory for a request body of up to `bytes`.
+    /// Reserves memory for a request body of up to `bytes`, and fails with 503 if none becomes free within a
+    /// second. A small body needs no reservation.
     pub(crate) async fn room(&self, bytes: usize, holder: Holder) -> Result<Permit, Problem> {
         if bytes <= SMALL_BODY_BYTES {
             return Ok(None);

@@ -232,7 +232,7 @@ impl Limit {
         }
     }
 
-    /// Takes back what [`Self::check_address`] counted.
+    /// Gives one request back to the limits of an address and of its /48.
     fn refund_address(&self, address: IpAddr) {
         self.refund(Client::at(address));
         if let Some((limit, network)) = self.of_network.as_ref().zip(Client::network_of(address)) {

@@ -30,8 +30,9 @@ struct Chunks {
 }
 
 impl PictureCache {
-    /// The bytes of a chunk from `offset` on, from memory or else from `read`. If slow clients are reading
-    /// every cached chunk, returns only as many bytes as any connection may hold.
+    /// Returns the bytes of a chunk from `offset` on, and calls `read` if the chunk is not cached. If the cache
+    /// is full and every chunk in it is being sent, returns a copy of at most 16 KiB instead, so that a slow
+    /// client holds little memory. The caller then asks again for the rest.
     pub(crate) fn get(
         &self,
         key: Key,

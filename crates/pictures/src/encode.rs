@@ -16,7 +16,8 @@ const PALETTE_SAMPLING: i32 = 10;
 /// approximates 255.
 pub(crate) const OPAQUE_FROM: u8 = 248;
 
-/// The best file within `bytes_max`, or else the smallest that was tried. `pixels` are RGB or RGBA.
+/// Encodes RGB or RGBA pixels at the highest quality whose file fits into `bytes_max`. If none fits, returns
+/// the file of the lowest quality, which is then too large.
 pub(crate) fn best_within(
     pixels: &DynamicImage,
     prefers_lossless: bool,

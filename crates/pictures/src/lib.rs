@@ -24,8 +24,9 @@ struct Target {
     bytes: usize,
 }
 
-/// The largest first. One small size and eight thumbnails, which is a phone's first view of a product,
-/// stay below 80 kB. Pages crop a thumbnail to a square, so its shorter side is what counts.
+/// The limits of all sizes, the largest first. A phone's first view of a product has one small size and up to
+/// eight thumbnails, which together stay below 80 kB.
+/// Pages crop a thumbnail to a square, so its shorter side is what counts.
 const TARGETS: [Target; 3] = [
     Target { size: Size::Large, longer_side: 1600, shorter_side: 1600, bytes: 240_000 },
     Target { size: Size::Small, longer_side: 800, shorter_side: 800, bytes: 46_000 },

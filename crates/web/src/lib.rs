@@ -77,7 +77,7 @@ const STORE: &[&str] = &[
 ];
 const CONSOLE: &[&str] = &["console"];
 
-/// The first path segments of all pages.
+/// The first segment of every path that pages are served under, such as `sales` or `console`.
 pub fn folders() -> impl Iterator<Item = &'static str> {
     [SHARED, STORE, CONSOLE].into_iter().flatten().copied()
 }

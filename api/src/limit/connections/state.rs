@@ -115,7 +115,8 @@ impl State {
         Some(resting)
     }
 
-    /// The connection of a client to close first, among those that rest for `up_to` or a worse reason.
+    /// The number of the client's connection to close first: the one that has been stalled longest, or else
+    /// the one that has been idle longest. With `up_to` set to [`Rest::Stalled`], idle ones are left out.
     pub(super) fn first_of(&self, client: Client, up_to: Rest) -> Option<u64> {
         let own = (client, Rest::Stalled, 0)..=(client, up_to, u64::MAX);
         self.resting_by_client.range(own).next().map(|(.., number)| *number)
