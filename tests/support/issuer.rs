@@ -64,7 +64,7 @@ impl<'d> Shop<'d> {
         let deadline = Instant::now() + NOTICED_MAX;
         while self.orders(token).status != 200 {
             assert!(Instant::now() < deadline, "the key is not used after {NOTICED_MAX:?}");
-            std::thread::yield_now();
+            std::thread::sleep(Duration::from_millis(20));
         }
     }
 

@@ -138,11 +138,11 @@ where
     }
 }
 
-/// Uses a key set that was fetched, and keeps it for the next start.
+/// Stores a fetched key set for the next start, and then uses it. In this order, a token that was accepted
+/// once is still accepted after a crash.
 fn take(issuer: &Issuer, kept: &KeyCache, bytes: &[u8]) -> Result<(), KeySetError> {
     let ring = IssuerKeys::parse_jwks(bytes, &issuer.options.algorithms)?;
     tracing::debug!(issuer = issuer.options.issuer, keys = ring.key_count(), "fetched keys");
-    issuer.replace(ring);
     if let Err(error) = kept.save(bytes) {
         let file = kept.file.display();
         tracing::warn!(
@@ -150,6 +150,7 @@ fn take(issuer: &Issuer, kept: &KeyCache, bytes: &[u8]) -> Result<(), KeySetErro
             "cannot keep fetched keys in {file}: {error}"
         );
     }
+    issuer.replace(ring);
     Ok(())
 }
 
