@@ -120,8 +120,7 @@ async function fourPhotosAreLightOnAPhone({ cluster, sessions, screenshots }) {
   assert.equal(later.length, 2, "only the slide that was asked for is loaded");
   for (const url of later) {
     const [width] = await measured(phone, url);
-    // These photos are almost pure noise, which needs fewer pixels to fit the limit on bytes.
-    assert(width >= 300 && width <= 800, `${url} is ${width} px wide`);
+    assert(width >= 390 && width <= 800, `${url} is ${width} px wide`);
   }
   await phone.close();
 }

@@ -9,7 +9,7 @@ use png::{ColorType, Compression};
 use crate::Error;
 
 /// The JPEG qualities that are tried, in this order.
-const QUALITIES: [u8; 3] = [82, 65, 48];
+const QUALITIES: [u8; 4] = [82, 65, 48, 36];
 /// The quantizer learns from every tenth pixel, which its author recommends.
 const PALETTE_SAMPLING: i32 = 10;
 /// An alpha from this value on counts as opaque. Editors leave such pixels behind, and the quantizer only

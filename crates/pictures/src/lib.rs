@@ -33,7 +33,7 @@ const TARGETS: [Target; 3] = [
     Target { size: Size::Thumbnail, longer_side: 320, shorter_side: 160, bytes: 3_500 },
 ];
 
-/// How often a picture is scaled down by a fifth more, if no quality fits the limit on bytes.
+/// How often a picture is scaled down further, if no quality fits the limit on bytes.
 const SHRINKS_MAX: usize = 6;
 
 thread_local! {
@@ -125,7 +125,10 @@ fn make(source: &Source, target: &Target) -> Result<Made, Error> {
         if file.len() <= bytes_max || shrinks == SHRINKS_MAX {
             return Ok(Made { size: target.size, format, width, height, file });
         }
-        (width, height) = ((width * 4).div_ceil(5), (height * 4).div_ceil(5));
+        // A file's size is roughly proportional to its pixels. Aiming a little lower saves another round.
+        let percent = (8_500 * bytes_max / file.len()).isqrt().max(50);
+        let percent = u32::try_from(percent).map_err(Error::library)?;
+        (width, height) = ((width * percent).div_ceil(100), (height * percent).div_ceil(100));
         shrinks += 1;
     }
 }

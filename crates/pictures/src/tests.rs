@@ -65,6 +65,18 @@ fn a_photo_gets_three_sizes_within_their_limits() {
 }
 
 #[test]
+fn a_detailed_photo_loses_few_more_pixels_than_it_must() {
+    let block = |x: u32, y: u32| {
+        let [red, green, blue, _] =
+            (x / 3 * 997 + y / 3).wrapping_pow(3).wrapping_mul(2_654_435_761).to_be_bytes();
+        Rgba([red, green, blue, 255])
+    };
+    let sizes = make_sizes(&jpeg(&RgbaImage::from_fn(600, 800, block).into(), |_| ())).unwrap();
+    let small = sizes.iter().find(|it| it.size == Size::Small).unwrap();
+    assert!(small.width < 600 && (37_000..=46_000).contains(&small.file.len()), "{}", small.width);
+}
+
+#[test]
 fn a_photo_that_the_camera_stored_on_its_side_is_turned_upright() {
     let file =
         jpeg(&halves(600, 400, RED, BLUE), |it| it.set_exif_metadata(QUARTER_TURN.into()).unwrap());

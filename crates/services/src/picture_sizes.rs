@@ -23,8 +23,9 @@ const PERIOD: Duration = Duration::from_millis(250);
 const RESCAN_PERIOD: Duration = Duration::from_secs(30);
 /// How many pictures are examined between two yields.
 const BATCH: usize = 256;
-/// After this time a picture is given up. A large photo takes about a second of an idle core.
-const DECODE_TIME: Duration = Duration::from_mins(2);
+/// After this time a picture is given up for good. A large photo takes a few seconds of an idle core, but
+/// in a rush the decoder gets only a small fraction of one.
+const DECODE_TIME: Duration = Duration::from_mins(20);
 /// How long a step is repeated while the cluster has no leader, or takes no writes.
 const REPORT_TIME: Duration = Duration::from_secs(30);
 /// Gives the decoder a tenth of the CPU time that a competing request gets.
