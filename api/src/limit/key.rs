@@ -28,7 +28,7 @@ impl Client {
     }
 
     /// The /48 of an IPv6 address; `None` for IPv4.
-    pub(super) fn network_of(address: IpAddr) -> Option<Self> {
+    pub(crate) fn network_of(address: IpAddr) -> Option<Self> {
         let IpAddr::V6(address) = address.to_canonical() else { return None };
         address.segments().first_chunk().copied().map(Self::Network)
     }

@@ -25,7 +25,7 @@ use serde::Serialize;
 
 use crate::caller::Caller;
 use crate::limit::client::ClientAddress;
-use crate::limit::key::network;
+use crate::limit::key::{self, network};
 use crate::problem::{Code, Problem};
 
 /// Proxies close connections that are silent for a minute, and some earlier.
@@ -48,12 +48,15 @@ enum Client {
     Anonymous(IpAddr),
     /// All watchers at an address. They share its connection limit with its buyers.
     Address(IpAddr),
+    /// All watchers in an IPv6 /48, which has a connection limit too.
+    Network(key::Client),
 }
 
 /// The open streams of a node.
 pub(crate) struct Streams {
     open: Arc<Mutex<Open>>,
     address_max: usize,
+    network_max: usize,
 }
 
 struct Open {
@@ -87,7 +90,10 @@ impl Streams {
         let share = |max: usize| Share { open: 0, max, refusals: 0 };
         let (watchers, staff) = (share(connections / 2), share(connections.div_ceil(10)));
         let open = Open { watchers, staff, by_client: HashMap::new() };
-        Self { open: Arc::new(Mutex::new(open)), address_max: connections_ip.div_ceil(2) }
+        // Watchers get half of the connections that their address or their /48 may have.
+        let address_max = connections_ip.div_ceil(2);
+        let network_max = address_max.max(connections / 4);
+        Self { open: Arc::new(Mutex::new(open)), address_max, network_max }
     }
 
     /// Takes a slot for a client. Local clients have no per-client limit, and those behind a bare
@@ -107,6 +113,8 @@ impl Streams {
             });
             let watcher = own.filter(|_| !is_staff);
             limits.extend(watcher.map(|own| (Client::Address(own), self.address_max)));
+            let wider = watcher.and_then(key::Client::network_of);
+            limits.extend(wider.map(|wider| (Client::Network(wider), self.network_max)));
         }
         let later = |problem: Problem| problem.retry_after(rand::random_range(RETRY_SECONDS));
         let mut open = self.open.lock();
@@ -253,6 +261,16 @@ mod tests {
         };
         let open: Vec<_> = (0..6).map_while(|id| enter(id).ok()).collect();
         assert_eq!(open.len(), 3);
+    }
+
+    /// Story: streams from twelve /64 networks took all connections of their /48, and its buyers got 503.
+    #[test]
+    fn the_watchers_of_a_whole_ipv6_site_do_so_too() {
+        let streams = Streams::new(100, 6);
+        let enter = |site, id| streams.enter(None, Some(at(&format!("2001:db8:{site}:{id}::1"))));
+        let open: Vec<_> = (0..60).map_while(|id| enter(1, id).ok()).collect();
+        assert_eq!(open.len(), 25);
+        assert!(enter(2, 0).is_ok());
     }
 
     #[test]
