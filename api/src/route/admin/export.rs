@@ -23,7 +23,7 @@ use firstcome_domain::user::User;
 use firstcome_domain::{Action, Feature, Millis, Permission, Revision, View as _};
 use firstcome_secrets::seal::seal_reason;
 use firstcome_storage::query::{Direction, OrderCursor};
-use futures_util::stream;
+use futures_util::{Stream, StreamExt as _, stream};
 
 use super::audit::{REASON_CHARS_MAX, customer_of};
 use super::import::options;
@@ -169,16 +169,20 @@ pub(super) async fn file<P: Send + 'static>(
             Ok(Some((part, (call, place, next.map(Some)))))
         };
         // An error aborts the response, so that a partial file is not mistaken for a complete one.
-        let part = step().inspect_err(|error: &io::Error| {
+        std::future::ready(step().inspect_err(|error: &io::Error| {
             tracing::error!(%error, "an export was cut off");
-        });
-        // Pages without a match send nothing, so the socket alone would never make this task wait.
-        async move {
-            tokio::task::yield_now().await;
-            part
-        }
+        }))
     });
-    Ok(ApiResponse::stream(route, sheet::MEDIA, Body::from_stream(parts)).at(until))
+    Ok(ApiResponse::stream(route, sheet::MEDIA, Body::from_stream(yielding(parts))).at(until))
+}
+
+/// Lets other requests run after each part. Pages without a match send nothing, so the socket alone would
+/// never make an export wait.
+fn yielding<S: Stream>(parts: S) -> impl Stream<Item = S::Item> {
+    parts.then(|part| async {
+        tokio::task::yield_now().await;
+        part
+    })
 }
 
 /// The response has begun, so an error can only end it.
@@ -412,4 +416,17 @@ async fn ledger(call: Call) -> Result<ApiResponse, Problem> {
         Ok(page.next.filter(|next| next.revision <= until))
     })
     .await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn another_request_runs_while_an_export_finds_nothing() {
+        let other = tokio::spawn(std::future::ready(()));
+        let empty_pages = yielding(stream::repeat(Bytes::new()).take(3));
+        assert_eq!(empty_pages.count().await, 3);
+        assert!(other.is_finished());
+    }
 }

@@ -169,3 +169,18 @@ async fn a_connection_gives_way_when_it_is_idle_and_not_while_it_streams() {
     assert!(server.slots.take(peer).is_some());
     assert_eq!(server.ends().await, 0);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_connection_gives_way_once_its_client_has_stopped_reading() {
+    let (server, mut client) = connect().await;
+    let same_client = IpAddr::from([192, 0, 2, 1]);
+    let mut response = client.send_request(ask("/long")).await.unwrap();
+    for _ in 0..5 {
+        sleep(Duration::from_secs(1)).await;
+        response.frame().await.unwrap().unwrap();
+        assert!(server.slots.take(same_client).is_none(), "a slow reader keeps its slot");
+    }
+    sleep(STALLED_TIME + 2 * LOOK_PERIOD).await;
+    assert!(server.slots.take(same_client).is_some());
+    assert_eq!(server.ends().await, 0);
+}
