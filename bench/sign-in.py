@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Measures sign-ins by code against password logins on one node, with an SMTP server that answers at once.
 
-    bench/sign-in.py target/release/firstcome [--rounds 5] [--seconds 5]
+    bench/sign-in.py target/release/firstcome [--rounds 5] [--seconds 5] [--crowd 600]
 
 A sign-in is complete: the request, the mail, and the login that creates the account. A password login
 is one request, for an account that exists. The two take turns. Needs Linux. Exits with 1 if the ratio of
-the medians is below 10.
+the medians is below 10. With `--crowd`, each round also has that many accounts log in with a password at the
+same instant, and retry when `Retry-After` tells them to.
 """
 import argparse
 import asyncio
@@ -26,6 +27,7 @@ from mail_node import Node, start
 TARGET = 10
 PASSWORD = "a lamp for the benchmark"
 CODE = re.compile(rb"\r\n(\d{8}|\d{6})\r\n")
+RETRY_AFTER = re.compile(rb"retry-after: (\d+)")
 LENGTH = re.compile(rb"content-length: (\d+)")
 
 # The codes that buyers wait for, by address.
@@ -71,7 +73,8 @@ class Buyer:
             if not head.startswith(b"HTTP/1.1 503"):
                 assert head.startswith(b"HTTP/1.1 2"), (path, head, response)
                 return response
-            await asyncio.sleep(0.05)
+            wait = RETRY_AFTER.search(head)
+            await asyncio.sleep(int(wait[1]) if wait else 1)
 
     async def code(self, path: str, email: str) -> str:
         mail: asyncio.Future[str] = asyncio.Future()
@@ -128,21 +131,26 @@ async def measure(node: Node, work: Callable[[Buyer, int], Awaitable[None]], buy
 async def compare(node: Node, mail: socket.socket, args: argparse.Namespace) -> float:
     # Enough to keep every thread that hashes busy; more would only queue.
     logins = 2 * (os.cpu_count() or 1)
-    by_password, by_code = [], []
+    by_password, by_code, in_crowd = [], [], []
     async with await asyncio.get_running_loop().create_server(Smtp, sock=mail):
-        await measure(node, Buyer.sign_up, logins, 0)
+        await measure(node, Buyer.sign_up, max(logins, args.crowd), 0)
         for _ in range(args.rounds):
             by_password.append(await measure(node, Buyer.log_in, logins, args.seconds))
             by_code.append(await measure(node, Buyer.sign_in, args.buyers, args.seconds))
+            if args.crowd:
+                in_crowd.append(await measure(node, Buyer.log_in, args.crowd, 0))
     medians = []
-    for name, rounds in ("password logins", by_password), ("sign-ins by code", by_code):
+    rows = [("password logins", by_password), ("sign-ins by code", by_code)]
+    if in_crowd:
+        rows.append((f"{args.crowd} password logins at once", in_crowd))
+    for name, rounds in rows:
         middle, rates = Round(*map(median, zip(*rounds, strict=True))), [it.per_second for it in rounds]
         print(
             f"{name}: {middle.per_second:.1f}/s ({min(rates):.1f} to {max(rates):.1f}), {middle.node_cpu_ms:.2f} ms"
             f" of the node's CPU time each; load and mail server used {middle.own_cores:.2f} cores"
         )
         medians.append(middle)
-    password, code = medians
+    password, code, *_ = medians
     ratio = code.per_second / password.per_second
     print(f"ratio: {ratio:.1f} in rate (target: {TARGET}), {password.node_cpu_ms / code.node_cpu_ms:.1f} in CPU time")
     return ratio
@@ -154,6 +162,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=float, default=5, help="of each kind in a round (5)")
     parser.add_argument("--buyers", type=int, default=128, help="who sign in by code at once (128)")
+    parser.add_argument("--crowd", type=int, default=0, help="accounts that log in with a password at once")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of the node")
     args = parser.parse_args()
     with (

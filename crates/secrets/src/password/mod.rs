@@ -5,6 +5,7 @@
 //! often (`common.txt`), the name of the shop, and the part of the address before the `@`.
 
 pub mod pool;
+mod retry;
 
 use std::cmp::Ordering;
 

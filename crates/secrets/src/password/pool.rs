@@ -2,16 +2,19 @@
 //! logins use at most half of the cores, and purchases come first there too.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use std::{fmt, thread};
 
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{self, PasswordHasher as _, PasswordVerifier as _};
 use argon2::{ARGON2ID_IDENT, Algorithm, Argon2, Params, Version};
+use parking_lot::Mutex;
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
 use rand::TryRng as _;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+
+use super::retry::Retries;
 
 const MEMORY_KIB: u32 = 19_456;
 const PASSES: u32 = 2;
@@ -27,8 +30,6 @@ const NICENESS: i32 = 5;
 const QUEUE: usize = 64;
 /// The longest wait in the queue.
 const WAIT_MAX: Duration = Duration::from_secs(1);
-/// A refused client retries after 1 to this many seconds, so that retries are spread out.
-const RETRY_SECONDS_MAX: u32 = 5;
 
 /// What a password is verified against when there is no account: salt and hash of zeros, with the
 /// current parameters, so it costs as much as a real hash.
@@ -66,6 +67,7 @@ pub struct PasswordPool {
     places: Arc<Semaphore>,
     /// One permit for each password that is being hashed.
     slots: Arc<Semaphore>,
+    retries: Mutex<Retries>,
 }
 
 impl Default for PasswordPool {
@@ -82,6 +84,7 @@ impl PasswordPool {
             size: slots,
             places: Arc::new(Semaphore::new(slots + QUEUE)),
             slots: Arc::new(Semaphore::new(slots)),
+            retries: Mutex::default(),
         }
     }
 
@@ -125,7 +128,7 @@ impl PasswordPool {
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, HashError> {
         let (place, slot) = self.enter().await?;
-        let (done, result) = oneshot::channel();
+        let ((done, result), began) = (oneshot::channel(), Instant::now());
         // A dedicated thread, because a thread cannot raise its priority again once it is lowered.
         let running = thread::Builder::new().name("password".to_owned()).spawn(move || {
             give_way();
@@ -134,10 +137,13 @@ impl PasswordPool {
             drop(done.send(worked));
         });
         running.map_err(|error| internal(&error))?;
-        result.await.map_err(|failed| internal(&failed))
+        let worked = result.await.map_err(|failed| internal(&failed))?;
+        self.retries.lock().record(began.elapsed(), self.size);
+        Ok(worked)
     }
 
     async fn enter(&self) -> Result<(OwnedSemaphorePermit, OwnedSemaphorePermit), HashError> {
+        let busy = || HashError::Busy { retry_after_seconds: self.retries.lock().book() };
         let place = Arc::clone(&self.places).try_acquire_owned().map_err(|_| busy())?;
         let slot = Arc::clone(&self.slots).acquire_owned();
         match tokio::time::timeout(WAIT_MAX, slot).await {
@@ -154,10 +160,6 @@ fn give_way() {
     if let Err(error) = rustix::process::nice(NICENESS) {
         tracing::debug!(%error, "passwords are hashed at the usual priority");
     }
-}
-
-fn busy() -> HashError {
-    HashError::Busy { retry_after_seconds: rand::random_range(1..=RETRY_SECONDS_MAX) }
 }
 
 fn internal(error: &impl fmt::Display) -> HashError {
@@ -312,7 +314,7 @@ mod tests {
             waits.insert(retry_after_seconds);
         }
         assert_eq!(start.elapsed(), Duration::ZERO, "a full queue is refused at once");
-        assert!(waits.len() > 1 && waits.range(1..=RETRY_SECONDS_MAX).count() == waits.len());
+        assert!(waits.into_iter().eq(1..=3), "retries are spread out");
         for waited in waiting {
             assert!(matches!(waited.await.unwrap(), Err(HashError::Busy { .. })));
         }

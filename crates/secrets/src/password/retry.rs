@@ -1,0 +1,66 @@
+//! When a client whose password found the pool busy should try again.
+//!
+//! With a random wait, the last clients of a crowd stay away while the pool is already idle. So refused
+//! clients get appointments one after the other, at the rate at which the pool works. When the next few
+//! seconds are booked, the others wait for a random time, which keeps the wait short during a flood.
+
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+/// The longest wait.
+pub(super) const SECONDS_MAX: u32 = 5;
+
+/// The appointments of one pool.
+#[derive(Debug)]
+pub(super) struct Retries {
+    /// The average time between two finished hashes while every slot is in use.
+    gap: Duration,
+    /// The latest appointment.
+    booked_until: Option<Instant>,
+}
+
+impl Default for Retries {
+    fn default() -> Self {
+        Self { gap: Duration::from_millis(30), booked_until: None }
+    }
+}
+
+impl Retries {
+    /// Records how long one hash took in a pool with this many slots.
+    pub(super) fn record(&mut self, took: Duration, slots: usize) {
+        self.gap = (7 * self.gap + took / u32::try_from(slots).unwrap_or(u32::MAX)) / 8;
+    }
+
+    /// Books an appointment, and returns the seconds until then.
+    pub(super) fn book(&mut self) -> u32 {
+        let now = Instant::now();
+        let wait = self.booked_until.map_or(Duration::ZERO, |at| at.saturating_duration_since(now));
+        match u32::try_from(wait.as_secs() + 1).ok().filter(|it| *it <= SECONDS_MAX) {
+            Some(seconds) => {
+                self.booked_until = Some(now + wait + self.gap);
+                seconds
+            }
+            None => rand::random_range(1..=SECONDS_MAX),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn each_second_gets_as_many_retries_as_the_pool_can_hash() {
+        let mut retries = Retries::default();
+        (0..200).for_each(|_| retries.record(Duration::from_millis(1010), 2));
+        assert_eq!([(); 10].map(|()| retries.book()), [1, 1, 2, 2, 3, 3, 4, 4, 5, 5]);
+        let in_a_flood: BTreeSet<_> = (0..1000).map(|_| retries.book()).collect();
+        assert_eq!(in_a_flood, (1..=SECONDS_MAX).collect());
+
+        tokio::time::advance(Duration::from_secs(6)).await;
+        assert_eq!(retries.book(), 1, "a flood leaves no backlog behind");
+    }
+}
