@@ -32,6 +32,13 @@ const ALIKE: [(&str, &str); 2] = [
     ("en-GB", "en-150 en-AT en-BE en-CH en-DE en-DK en-FI en-IE en-KE en-NG en-NL en-SE en-ZA"),
 ];
 
+/// The language of each locale without its region. Most texts of a regional locale come from there, so a
+/// page needs it dozens of times.
+static BASES: LazyLock<Vec<Locale>> = LazyLock::new(|| {
+    let base = |it: Locale| it.tag().split_once('-').and_then(|(base, _)| Locale::from_tag(base));
+    Locale::all().map(|it| base(it).unwrap_or(it)).collect()
+});
+
 /// A language that the catalogue has, or a region of one.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Locale(usize);
@@ -47,7 +54,9 @@ impl Locale {
 
     /// The language with this tag, or else with its longest prefix (RFC 4647): `ko-KR` finds `ko`.
     pub fn from_tag(tag: &str) -> Option<Self> {
-        let is_alike = |it: &&(&str, &str)| it.1.split(' ').any(|it| it.eq_ignore_ascii_case(tag));
+        let is_alike = |it: &&(&str, &str)| {
+            tag.contains('-') && it.1.split(' ').any(|it| it.eq_ignore_ascii_case(tag))
+        };
         let tag = ALIKE.iter().find(is_alike).map_or(tag, |it| it.0);
         let mut prefixes = iter::successors(Some(tag), |tag| Some(tag.rsplit_once('-')?.0));
         prefixes.find_map(|tag| Self::all().find(|locale| locale.tag().eq_ignore_ascii_case(tag)))
@@ -56,7 +65,7 @@ impl Locale {
     /// The language without its region.
     #[must_use]
     pub fn base(self) -> Self {
-        self.tag().split_once('-').and_then(|(base, _)| Self::from_tag(base)).unwrap_or(self)
+        BASES[self.0]
     }
 
     /// Its position in [`Locale::all`], for tables with one entry per language.
