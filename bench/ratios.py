@@ -168,18 +168,19 @@ def postgres() -> Iterator[list[str]]:
         return subprocess.run([programs / program, *arguments], user=user, check=True, capture_output=True, text=True).stdout
 
     with contextlib.ExitStack() as stack:
-        primary = ["-h", str(here / "p0"), "-U", "postgres"]
-        for name in "p0", "p1", "p2":
+        primary = ["-h", str(here), "-U", "postgres"]
+        # The sockets stay outside the data folders, because a standby would copy the primary's lock file.
+        for port, name in enumerate(["p0", "p1", "p2"], 5432):
             if name == "p0":
                 run("initdb", "-D", name, "-U", "postgres", "--no-sync")
             else:
                 run("pg_basebackup", "-D", name, "-R", "--checkpoint=fast", "--no-sync", *primary)
-            flags = f"-h '' -k {here / name} -c synchronous_standby_names='ANY 1 (*)'"
+            flags = f"-h '' -k {here} -p {port} -c synchronous_standby_names='ANY 1 (*)'"
             run("pg_ctl", "start", "-D", name, "-l", f"{name}.log", "-o", flags)
             stack.callback(run, "pg_ctl", "stop", "-D", name, "-m", "immediate")
         standbys = "select count(*) from pg_stat_replication where sync_state = 'quorum'"
         require(lambda: run("psql", *primary, "-Atc", standbys).strip() == "2", "the standbys of PostgreSQL sync")
-        yield [str(here / "p0")]
+        yield [str(here)]
 
 
 @contextlib.contextmanager
