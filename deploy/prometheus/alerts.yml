@@ -152,7 +152,7 @@ groups:
           runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/sell/payments.md#refunds
 
       - alert: FirstcomeAlarm
-        expr: firstcome_alarm{name=~"cloned|https_closed|hash_mismatch|link_blocked|link_mtu|restart_loop|snapshot_stuck|cert_renewal|cert_expiring|cert_unusable|cert_untrusted"} == 1
+        expr: firstcome_alarm{name=~"cloned|https_closed|name_unreachable|hash_mismatch|link_blocked|link_mtu|restart_loop|snapshot_stuck|cert_renewal|cert_expiring|cert_unusable|cert_untrusted"} == 1
         for: 1m
         labels: {severity: ticket}
         annotations:

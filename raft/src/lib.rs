@@ -57,10 +57,10 @@ pub use membership::clone_check::cluster_at;
 pub use network::certificate::NodeCertificate;
 #[doc(hidden)]
 pub use network::fuzz;
-pub use network::guest::GuestRequest;
+pub use network::invited::JoinCall;
 pub use network::listener::bind;
-pub use network::stream::ask_as_guest;
-pub use network::tls::{GuestKey, MemberKey, PeerKeys};
+pub use network::stream::call_with_invitation;
+pub use network::tls::{InvitationKey, MemberKey, PeerKeys};
 pub use node::Node;
 #[cfg(simulation)]
 pub use node::observe;

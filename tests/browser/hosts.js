@@ -201,9 +201,9 @@ async function authorityIsDown(world) {
   }
   await serving(world);
 
+  // The new authority does not know the account, so the shop makes another.
   // Certificates that last 30 s are renewed unasked, and a failure then raises the alarm at once.
   world.pebble = await startPebble(30);
-  await host.refuses("firstcome certs renew", /accountDoesNotExist/);
   await host.run("firstcome certs renew");
   const serial = async () => (await host.get("/livez", world.pebble.root)).serialNumber;
   const first = await until("the new certificate", serial);

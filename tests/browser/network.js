@@ -93,10 +93,10 @@ class Host {
 
 let dns;
 
-/** Makes these hosts the only addresses of shop.example. */
-async function pointNameAt(hosts) {
+/** Makes these hosts the only addresses of shop.example. `others` has the hosts of further names. */
+async function pointNameAt(hosts, others = {}) {
   if (dns?.kill()) await once(dns, "exit");
-  const records = hosts.map(({ address }) => `--host-record=shop.example,${address}`);
+  const records = Object.entries({ "shop.example": hosts, ...others }).flatMap(([name, all]) => all.map(({ address }) => `--host-record=${name},${address}`));
   dns = spawn("dnsmasq", [..."-k -C /dev/null -R -h -z --pid-file --local=/example/ -a".split(" "), OUTSIDE, ...records], { stdio: "inherit" });
   await until("DNS answers", () => sh("getent hosts shop.example"));
 }
@@ -142,4 +142,4 @@ async function expose(port) {
   return server.address().port;
 }
 
-module.exports = { OUTSIDE, bootHosts, enterNamespaces, expose, pointNameAt, sh, startHosts, startPebble };
+module.exports = { OUTSIDE, bootHosts, enterNamespaces, expose, outsideTls, pointNameAt, sh, startHosts, startPebble };

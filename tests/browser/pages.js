@@ -26,7 +26,7 @@ const shop = (paths) => [
 const staff = (paths) => [
   ["today", "/console"],
   ...["sales", "products", "api-keys"].map((name) => [name, `/console/${name}`, unfold]),
-  ...["orders", "outbox", "webhooks", "users", "audit", "settings", "cluster", "connections"].map((name) => [name, `/console/${name}`]),
+  ...["orders", "outbox", "webhooks", "users", "audit", "settings", "cluster", "names", "connections"].map((name) => [name, `/console/${name}`]),
   ...["sale", "product", "order"].map((name) => [name, `/console${paths[name]}`]),
   ["ledger", `${paths.drop}/ledger`],
   ["edit", `/console${paths.product}/edit`],

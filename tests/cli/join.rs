@@ -152,9 +152,110 @@ fn a_token_lets_one_host_join_and_each_mistake_gets_its_remedy() {
     shop.ok("clock advance 1h");
     shop.refuses(&own_host(), late, "has expired");
     let (code, printed) = typed(here, &shop.init.replace("localhost", "shop.localhost"), "");
-    assert!(code == 1 && printed.contains("set up with another --url"), "{printed}");
+    assert!(
+        code == 1 && printed.contains("run `sudo firstcome name use shop.localhost`"),
+        "{printed}"
+    );
     let (code, printed) = typed(here, "join --dir a", late);
     assert!(code == 1 && printed.contains("has founded a shop"), "{printed}");
+}
+
+#[test]
+fn a_revoked_token_is_refused_and_an_uninstalled_host_can_join_again() {
+    let shop = Shop::start();
+    let (here, host) = (shop.here.path(), own_host());
+    let invite = || serde_json::from_str::<Value>(&shop.ok("cluster invite --json")).expect("JSON");
+    let [revoked, first, second] = [(); 3].map(|()| invite());
+    let [id, token] = ["id", "token"].map(|field| revoked[field].as_str().expect(field));
+    shop.ok(&format!("invitation revoke {id}"));
+    shop.refuses(&host, token, "was revoked");
+    let (code, printed) = typed(here, &format!("invitation revoke {id} {}", shop.remote), "");
+    assert!(code == 1 && printed.contains("no such invitation"), "{printed}");
+
+    let line = format!("join --json --dir c --address {host}");
+    let join = |invitation: &Value, voters: &str| {
+        let (code, printed) = typed(here, &line, invitation["token"].as_str().expect("a token"));
+        assert_eq!(code, 0, "{printed}");
+        let written: Value = serde_json::from_str(&ok(here, &line)).expect("JSON");
+        let node =
+            Started::run(here, written["start_command"].as_str().expect("a command"), "c.log");
+        until("it votes", || ok(here, &line).contains(voters).then_some(()));
+        node
+    };
+    let _removed = join(&first, "\"voters\":[\"n1\",\"n2\"]");
+    let listed = shop.ok("invitation list");
+    assert!(listed.contains(" n2\n") && !listed.contains(id), "{listed}");
+
+    for answer in ["", "no\n"] {
+        let (code, printed) = typed(here, "uninstall --dir c --purge", answer);
+        assert!(
+            code == 1 && printed.contains("n2 leaves the shop") && printed.contains("--yes"),
+            "{printed}"
+        );
+    }
+    assert_eq!(typed(here, "uninstall --dir c", "y\n").0, 0);
+    assert!(!shop.ok("cluster members").contains("n2"));
+    let files = ["cluster.toml", "payments.stripe.secret", "master.key", "data/n2"];
+    let existing = || files.map(|file| here.join("c").join(file).exists());
+    assert_eq!(existing(), [false, false, true, true]);
+
+    let _again = join(&second, "\"voters\":[\"n1\",\"n3\"]");
+    fs::write(here.join("c/notes.txt"), "not ours").expect("a file");
+    ok(here, "uninstall --dir c --purge --yes");
+    assert_eq!((existing(), here.join("c/notes.txt").exists()), ([false; 4], true));
+    let (code, printed) = typed(here, "uninstall --dir c --purge --yes", "");
+    assert!(code == 1 && printed.contains("nothing to uninstall"), "{printed}");
+}
+
+#[test]
+fn a_wrong_name_is_refused_and_other_settings_are_only_advice() {
+    let mut shop = Shop::start();
+    let here = shop.here.path().to_owned();
+    let run = |shop: &Shop, line: &str| typed(&here, &format!("{line} {}", shop.remote), "");
+    until("the list exists", || {
+        run(&shop, "name remove localhost").1.contains("is the shop's address").then_some(())
+    });
+    for (line, words) in [
+        ("name add 203.0.113.1", "not an IP address"),
+        ("name use *.localhost", "wildcards"),
+        ("name add shop.localhost/de", "one DNS name"),
+        ("name use typo.localhost", "does not lead to this shop"),
+        ("name remove other.localhost", "Its names are localhost"),
+    ] {
+        let (code, printed) = run(&shop, line);
+        assert!(code == 1 && printed.contains(words), "{line}: {code} {printed}");
+    }
+    // The authority cannot be used, so the name stays listed without a certificate, and is not the address.
+    let (code, printed) = run(&shop, "name use new.localhost --force");
+    assert!(code == 1 && printed.contains("new.localhost has no certificate"), "{printed}");
+
+    shop.node = None;
+    shop.start += " --set tls.acme.name=edited.localhost";
+    shop.run();
+    let names = || {
+        let list: Value = serde_json::from_str(&shop.ok("name list --json")).expect("JSON");
+        list["data"]
+            .as_array()
+            .expect("a list")
+            .iter()
+            .map(|it| it["name"].to_string())
+            .collect::<String>()
+    };
+    assert!(
+        names().starts_with("\"localhost\"") && names().ends_with("\"new.localhost\""),
+        "{}",
+        names()
+    );
+    let (_, advice) = run(&shop, "doctor");
+    assert!(
+        advice.contains("address is localhost, but tls.acme.name has edited.localhost on n1"),
+        "{advice}"
+    );
+    shop.ok("name remove NEW.localhost.");
+    assert!(
+        !names().contains("new.localhost")
+            && shop.ok("audit list --json").contains("remove new.localhost")
+    );
 }
 
 #[test]

@@ -12,6 +12,7 @@ use firstcome_services::certificate::Certificates;
 use firstcome_services::issuer::Issuers;
 use firstcome_services::load_shedding::LoadShedder;
 use firstcome_services::mail::{MailOptions, Mailer};
+use firstcome_services::names::Site;
 use firstcome_services::payment::Providers;
 use firstcome_services::sale_feed::SaleFeed;
 use firstcome_services::webhook::WebhookSender;
@@ -79,11 +80,11 @@ pub struct ApiOptions {
     /// The cluster's connections to providers and relay.
     pub outside: Option<Arc<connection::Connections>>,
     /// Whether new hosts can use an invitation at this node's peer port.
-    pub takes_guests: bool,
+    pub admits_hosts: bool,
     /// Whether browsers reach this node without a proxy.
     pub serves_browsers: bool,
-    /// `tls.acme.name`
-    pub acme_name: Option<String>,
+    /// The shop's names.
+    pub site: Arc<Site>,
     /// Stored as the `url` of the shop's profile when the setup link creates the first admin.
     pub setup_url: Option<String>,
     /// The default country for an address that names none.
@@ -139,9 +140,9 @@ impl Default for ApiOptions {
             cors: Origins::default(),
             payments: Arc::default(),
             outside: None,
-            takes_guests: false,
+            admits_hosts: false,
             serves_browsers: false,
-            acme_name: None,
+            site: Arc::default(),
             setup_url: None,
             country: Country::default(),
             mail: MailOptions::default(),

@@ -194,13 +194,17 @@ impl Host for NodeHost {
         ShopDefaults { name, country: options.country, provider_rates: rates.collect() }
     }
 
+    fn redirect_from(&self, host: &str) -> Option<String> {
+        self.app.options.site.redirect_from(host)
+    }
+
     fn peer_metrics<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Bytes>> {
         Box::pin(async move {
             let url = &WebUrl::parse(url)?;
             let tls = if url.is_encrypted { TLS.as_ref() } else { None };
             // A certificate from ACME has the shop's name, and not that of a member.
-            let name = self.app.options.acme_name.as_deref();
-            let mut connection = Connection::open_as(url, name, tls).await.ok()?;
+            let name = self.app.options.site.address();
+            let mut connection = Connection::open_as(url, name.as_deref(), tls).await.ok()?;
             let response = connection.send(url, Request::default()).await.ok();
             let body = response.filter(|response| response.status().is_success())?.into_body();
             Some(Limited::new(body, METRICS_BYTES_MAX).collect().await.ok()?.to_bytes())

@@ -2,6 +2,7 @@
 //!
 //! [`crate::limit::connections`] decides which connections are admitted.
 
+mod challenge;
 pub(crate) mod connection;
 mod plain_http;
 pub(crate) mod startup_gate;
@@ -52,16 +53,13 @@ pub async fn serve_https(
     shutdown: impl Future<Output = ()> + Send,
 ) -> io::Result<()> {
     let tls = || options.certificates.browser_acceptor();
-    accept_boxed(listener, gate.of_api(&options), options.slots(), &tls, Box::pin(shutdown)).await
+    let gate = gate.of_api(&options).with_challenges(Arc::clone(&options.site));
+    accept_boxed(listener, gate, options.slots(), &tls, Box::pin(shutdown)).await
 }
 
-/// Answers ACME challenges, and redirects all other requests to the shop at this URL. Never returns.
-pub async fn serve_http(
-    listener: TcpListener,
-    shop: String,
-    options: ApiOptions,
-) -> io::Result<()> {
-    let gate = plain_http::router(shop, Arc::clone(&options.certificates)).into();
+/// Answers ACME challenges, and redirects all other requests to the shop. Never returns.
+pub async fn serve_http(listener: TcpListener, options: ApiOptions) -> io::Result<()> {
+    let gate = plain_http::router(Arc::clone(&options.site)).into();
     accept_boxed(listener, gate, options.slots(), &|| None, Box::pin(std::future::pending())).await
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use axum::body::Body;
 use firstcome_i18n::{Locale, text};
+use firstcome_services::names::Site;
 use http::{HeaderValue, Method, Request, Response, StatusCode, header};
 
 use crate::app::options::{ApiOptions, IDLE_TIME};
@@ -12,6 +13,7 @@ use crate::limit::local_proxy::LocalProxies;
 use crate::pipeline::direct::Endpoints;
 use crate::problem::{Code, Problem};
 use crate::request::language;
+use crate::server::challenge;
 
 /// The paths that monitoring asks for.
 const LIVE: &str = "/livez";
@@ -28,6 +30,8 @@ pub struct StartupGate {
     pub(crate) idle_timeout: Duration,
     /// `None` if proxy detection is off.
     pub(crate) local_proxies: Option<Arc<LocalProxies>>,
+    /// Set on the port for browsers, which also answers ACME challenges.
+    site: Option<Arc<Site>>,
 }
 
 struct Inner {
@@ -39,7 +43,13 @@ impl StartupGate {
     /// A closed gate. `waits_for` says what the node is waiting for.
     pub fn new(waits_for: impl Fn() -> String + Send + Sync + 'static) -> Self {
         let inner = Arc::new(Inner { routes: OnceLock::new(), waits_for: Box::new(waits_for) });
-        Self { inner, is_encrypted: false, idle_timeout: IDLE_TIME, local_proxies: None }
+        Self {
+            inner,
+            is_encrypted: false,
+            idle_timeout: IDLE_TIME,
+            local_proxies: None,
+            site: None,
+        }
     }
 
     /// This gate, configured for the API port.
@@ -47,6 +57,15 @@ impl StartupGate {
         let local_proxies =
             options.limits.detect_proxies.then(|| Arc::clone(&options.local_proxies));
         Self { idle_timeout: options.idle_timeout, local_proxies, ..self }
+    }
+
+    pub(crate) fn with_challenges(self, site: Arc<Site>) -> Self {
+        Self { site: Some(site), ..self }
+    }
+
+    /// The answer to an ACME challenge, if this port gives them and the path is that of one.
+    pub(crate) fn challenge(&self, path: &str) -> Option<Response<Body>> {
+        challenge::respond(path, self.site.as_ref()?)
     }
 
     pub(crate) fn over_tls(self) -> Self {

@@ -227,7 +227,7 @@ async fn admins_hear_of_new_payment_instructions() {
 async fn no_login_changes_a_connection_or_invites_and_the_master_key_does_in_production() {
     let site = Site::start_with(ApiOptions {
         production: true,
-        takes_guests: true,
+        admits_hosts: true,
         ..ApiOptions::default()
     })
     .await;
@@ -244,6 +244,18 @@ async fn no_login_changes_a_connection_or_invites_and_the_master_key_does_in_pro
         assert_eq!(ask(&site.admin()).await.status, status);
     }
     site.get(PATH).token(access(&session)).send().await.is(200);
+
+    // This node orders no certificates, so the master key gets as far as that refusal.
+    for (method, path, body) in [
+        ("POST", "/v1/cluster/names", json!({ "name": "new.example" })),
+        ("POST", "/v1/cluster/names/new.example/promotions", json!({})),
+        ("DELETE", "/v1/cluster/names/new.example", json!({})),
+    ] {
+        let ask = async |token: &str| site.ask(method, path).token(token).json(&body).send().await;
+        ask(access(&session)).await.is_problem(403, "permission_denied");
+        ask(&site.admin()).await.is_problem(409, "cluster_change_rejected");
+    }
+    site.get("/v1/cluster/names").token(access(&session)).send().await.is(200);
 }
 
 #[tokio::test]

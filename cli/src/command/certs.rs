@@ -53,7 +53,11 @@ enum Verb {
     Status(Remote),
     /// Have every member read its files now, and show the result.
     Reload(Remote),
-    /// Order a new certificate for tls.acme.name now, and wait for the result.
+    /// Order a new certificate for each of the shop's names now, and wait for the result.
+    #[command(after_help = "\
+The shop renews its certificates by itself, so this is needed only after a repair or a revocation.
+Every run orders new ones, even if the authority has asked to wait. Let's Encrypt issues at most
+five certificates a week for one name, and then refuses for more than a day.")]
     Renew(Remote),
 }
 
@@ -106,35 +110,59 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         }
         Verb::Status(remote) => ask(&remote, op::get_certificates(), format).await,
         Verb::Reload(remote) => ask(&remote, op::reload_certificates(), format).await,
-        Verb::Renew(remote) => renew(&remote.operator_client()?, format).await,
+        Verb::Renew(remote) => renew(&remote, format).await,
     }
 }
 
-async fn renew(client: &Client, format: Format) -> anyhow::Result<Exit> {
-    client.send_ok(op::renew_certificate()).await?;
-    let acme = await_order(client).await?;
+async fn renew(remote: &Remote, format: Format) -> anyhow::Result<Exit> {
+    let client = || remote.operator_client();
+    client()?.send_ok(op::renew_certificate()).await?;
+    let first = await_order(&client, None).await?;
     if format.is_json() {
-        output::json(&json!(acme));
+        output::json(&json!(first));
     } else {
-        output::write(&own_certificate(&acme));
+        output::write(&own_certificate(&first));
+        for other in client()?.get(op::get_certificates()).await?.other_names {
+            // An order that waits for its addresses may do so for minutes, and says so already.
+            let is_waiting = other.expires_at.is_none() && other.problem.is_some();
+            let other =
+                if is_waiting { other } else { await_order(&client, Some(&other.name)).await? };
+            output::write(&own_certificate(&other));
+        }
     }
-    Ok(if acme.problem.is_none() { Exit::Done } else { Exit::Refused })
+    Ok(if first.problem.is_none() { Exit::Done } else { Exit::Refused })
 }
 
-/// Waits until no order is under way, and says meanwhile what it waits for.
-pub(super) async fn await_order(client: &Client) -> anyhow::Result<AcmeBody> {
+/// Waits until no order is under way for this name, or else for the shop's first one, and says meanwhile what
+/// it waits for. That may outlast a token, so `client` makes a new one.
+pub(super) async fn await_order(
+    client: &impl Fn() -> anyhow::Result<Client>,
+    name: Option<&str>,
+) -> anyhow::Result<AcmeBody> {
     let (since, mut said) = (Instant::now(), None);
     while since.elapsed() < ORDER_TIME {
         // The node may be restarting.
-        match client.get(op::get_certificates()).await.ok().and_then(|all| all.acme) {
-            Some(acme) if !acme.ordering => return Ok(acme),
-            Some(AcmeBody { problem: Some(problem), expires_at: None, .. })
-                if said.as_ref() != Some(&problem) && !output::is_json() =>
+        if let Ok(all) = client()?.get(op::get_certificates()).await {
+            match all
+                .acme
+                .into_iter()
+                .chain(all.other_names)
+                .find(|it| name.is_none_or(|name| name == it.name))
             {
-                output::note(&format!("Waiting: {problem}"));
-                said = Some(problem);
+                Some(acme) if !acme.ordering => return Ok(acme),
+                Some(AcmeBody { problem: Some(problem), expires_at: None, .. })
+                    if said.as_ref() != Some(&problem) && !output::is_json() =>
+                {
+                    output::note(&format!("Waiting: {problem}"));
+                    said = Some(problem);
+                }
+                Some(_) => {}
+                None => {
+                    return Err(
+                        ExitError::new(Exit::Refused, "the name was removed meanwhile").into()
+                    );
+                }
             }
-            _ => {}
         }
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
@@ -174,11 +202,13 @@ async fn ask(
 ) -> anyhow::Result<Exit> {
     let response = remote.operator_client()?.send(request).await?;
     let all: Option<CertificatesBody> = response.parse_success()?;
-    let (members, acme) = all.map(|it| (it.members, it.acme)).unwrap_or_default();
+    let split =
+        |it: CertificatesBody| (it.members, it.acme.into_iter().chain(it.other_names).collect());
+    let (members, acme): (_, Vec<AcmeBody>) = all.map(split).unwrap_or_default();
     let problems: String = members.iter().map(problems).collect();
-    let own = acme.as_ref().map(own_certificate).unwrap_or_default();
+    let own: String = acme.iter().map(own_certificate).collect();
     let exit = print(&response, format, |_: &Value| certificates(&members) + &problems + &own)?;
-    Ok(if problems.is_empty() && acme.is_none_or(|it| it.problem.is_none()) {
+    Ok(if problems.is_empty() && acme.iter().all(|it| it.problem.is_none()) {
         exit
     } else {
         Exit::Refused

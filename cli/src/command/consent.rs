@@ -2,6 +2,7 @@
 
 use std::io::{self, IsTerminal as _};
 
+use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output;
 
 #[derive(clap::Args)]
@@ -17,9 +18,32 @@ pub(super) struct Consent {
 impl Consent {
     /// Fails if the user at the terminal does not agree.
     pub(super) fn confirm(&self, question: &str) -> anyhow::Result<()> {
-        if self.yes || !io::stdin().is_terminal() {
-            return Ok(());
-        }
-        output::confirm(question)
+        confirm(self.yes, question)
     }
+}
+
+/// Asks a question on a terminal, unless `--yes` was given.
+pub(super) fn confirm(is_given: bool, question: &str) -> anyhow::Result<()> {
+    if is_given || !io::stdin().is_terminal() {
+        return Ok(());
+    }
+    output::confirm(question)
+}
+
+/// Asks a question that must be answered, even without a terminal, unless `--yes` was given.
+pub(super) fn insist(is_given: bool, question: &str) -> anyhow::Result<()> {
+    if is_given {
+        return Ok(());
+    }
+    output::confirm(question).map_err(|error| {
+        if io::stdin().is_terminal() {
+            return error;
+        }
+        output::note("");
+        ExitError::new(
+            Exit::Refused,
+            "nothing was changed: pass --yes to go ahead without a terminal",
+        )
+        .into()
+    })
 }

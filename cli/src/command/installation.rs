@@ -13,7 +13,7 @@ use firstcome_terminal::credentials;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output;
 
-use crate::host::place::Place;
+use crate::host::paths::InstallPaths;
 use crate::host::settings::SettingsFile;
 use crate::host::token::Token;
 use crate::host::unit;
@@ -23,26 +23,26 @@ pub(super) const PAUSE: Duration = Duration::from_millis(250);
 /// How long a node may take to answer after it was started.
 const START_TIME: Duration = Duration::from_secs(30);
 /// A new node may have to fetch all data first.
-const READY_TIME: Duration = Duration::from_mins(10);
+pub(super) const READY_TIME: Duration = Duration::from_mins(10);
 /// Longer than `RestartSec` of the unit: before that, systemd may still show an earlier failure.
 const RESTART_TIME: Duration = Duration::from_secs(4);
 const RESPONSE_TIME: Duration = Duration::from_secs(15);
-/// Longer than either command waits.
+/// Longer than any of the commands waits.
 const TOKEN_SECONDS: u64 = 3600;
 
 /// With this many hosts, any one may fail.
 const HOSTS: usize = 3;
 
-/// Reads new settings as their node will, before any file is in place, and returns them.
+/// Reads new settings as their node will, before any file is in paths, and returns them.
 pub(super) fn check(text: &str, settings: &SettingsFile) -> anyhow::Result<Config> {
     let draft = tempfile::tempdir()?;
-    let place = Place::new(Some(draft.path()))?;
-    place.write_files(settings, &credentials::generate()?)?;
+    let paths = InstallPaths::new(Some(draft.path()))?;
+    paths.write_files(settings, &credentials::generate()?)?;
     let mut config = Config::default();
     let checked =
-        config.read_text(&place.settings_file(), text).and_then(|()| node::check(&config));
+        config.read_text(&paths.settings_file(), text).and_then(|()| node::check(&config));
     checked.map_err(|error| {
-        let message = error.message.replace(&format!("{}/", place.dir().display()), "");
+        let message = error.message.replace(&format!("{}/", paths.dir().display()), "");
         ExitError::new(error.exit, format!("{message}; nothing was written"))
     })?;
     Ok(config)
@@ -50,7 +50,7 @@ pub(super) fn check(text: &str, settings: &SettingsFile) -> anyhow::Result<Confi
 
 /// Fails if a host that is set up already has another address.
 pub(super) fn require_address(
-    place: &Place,
+    paths: &InstallPaths,
     config: &Config,
     address: IpAddr,
 ) -> Result<(), ExitError> {
@@ -58,17 +58,20 @@ pub(super) fn require_address(
     if peer.is_some_and(|it| it.ip() == address) {
         return Ok(());
     }
-    Err(set_up_otherwise(place, "--address", "cluster.nodes"))
+    let message = format!(
+        "this host is set up with another --address: to change it, edit cluster.nodes in {}, restart the \
+         node, and run this again",
+        paths.settings_file().display()
+    );
+    Err(ExitError::new(Exit::Refused, message))
 }
 
-/// The refusal of a flag that contradicts the settings of a host.
-pub(super) fn set_up_otherwise(place: &Place, flag: &str, keys: &str) -> ExitError {
-    let message = format!(
-        "this host is set up with another {flag}: to change it, edit {keys} in {}, restart the node, and \
-         run this again",
-        place.settings_file().display()
-    );
-    ExitError::new(Exit::Refused, message)
+/// A client of this host's node, with a token of the master key.
+pub(super) fn local_client(paths: &InstallPaths, config: &Config) -> anyhow::Result<Client> {
+    let keys = credentials::derive(&credentials::load(&paths.key_file())?)?;
+    let token = keys.mint(credentials::fresh_user(), Role::Admin, TOKEN_SECONDS);
+    let url = format!("http://{}", config.settings.api_listen().replace("[::]", "127.0.0.1"));
+    Client::new(&url, Some(token), RESPONSE_TIME)
 }
 
 /// The node of this host, once it answers.
@@ -97,20 +100,17 @@ impl Started {
 
 /// Starts the node, or says how to, and waits until `is_done`. `None` if nobody has started it.
 pub(super) async fn start(
-    place: &Place,
+    paths: &InstallPaths,
     config: &Config,
     is_done: impl Fn(&InstallationBody) -> bool,
 ) -> anyhow::Result<Option<Started>> {
-    let (settings, master) = (&config.settings, credentials::load(&place.key_file())?);
-    let token =
-        credentials::derive(&master)?.mint(credentials::fresh_user(), Role::Admin, TOKEN_SECONDS);
-    let url = format!("http://{}", settings.api_listen().replace("[::]", "127.0.0.1"));
-    let (client, name) = (Client::new(&url, Some(token), RESPONSE_TIME)?, settings.node_name());
+    let (client, name) = (local_client(paths, config)?, config.settings.node_name());
+    let master = credentials::load(&paths.key_file())?;
     let is_live = async || client.send_ok(op::live()).await.is_ok();
-    if place.has_systemd() {
+    if paths.has_systemd() {
         unit::start(name)?;
     } else if !is_live().await {
-        let command = place.start_command()?;
+        let command = paths.start_command()?;
         say(&format!("Start the node with this command, in another terminal:\n\n  {command}\n"));
     }
     let (since, mut has_said) = (Instant::now(), false);
@@ -127,12 +127,12 @@ pub(super) async fn start(
                 format!("{name} is not ready. Repair this, and repeat the command:\n{why}");
             Err(ExitError::new(Exit::Unavailable, message).into())
         };
-        if !is_live && !place.has_systemd() && (output::is_json() || waited > START_TIME) {
+        if !is_live && !paths.has_systemd() && (output::is_json() || waited > START_TIME) {
             say("When it runs, repeat this command to finish.");
             return Ok(None);
         }
         if !is_live
-            && place.has_systemd()
+            && paths.has_systemd()
             && waited > RESTART_TIME
             && let Some(log) = unit::failure(name)
         {

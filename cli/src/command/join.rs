@@ -2,7 +2,7 @@
 
 use std::io::{self, ErrorKind, IsTerminal as _};
 use std::net::IpAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
@@ -11,8 +11,10 @@ use firstcome_api_types::host::InstallationBody;
 use firstcome_api_types::words::MemberRole;
 use firstcome_config::Config;
 use firstcome_input::secret;
-use firstcome_raft::ask_as_guest;
+use firstcome_raft::call_with_invitation;
 use firstcome_secrets::keys::{MasterKey, random_key};
+use firstcome_services::join::{JoinError, JoinRequest, JoinResponse};
+use firstcome_storage::DataDir;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format};
 use serde_json::json;
@@ -21,8 +23,7 @@ use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
 use super::installation::{self, PAUSE};
-use crate::host::exchange::{JoinError, JoinRequest, Welcome};
-use crate::host::place::Place;
+use crate::host::paths::InstallPaths;
 use crate::host::settings::{
     API_PORT, OwnNode, PEER_PORT, SettingsFile, listening_at, parse_address,
 };
@@ -71,12 +72,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             "other users can see arguments: run `firstcome join`, and paste the token when asked";
         return Err(ExitError::new(Exit::Usage, why).into());
     }
-    let place = Place::new(args.dir.as_deref())?;
-    let config = match place.installed()? {
-        Some(config) if permit::is_in_use(&config.settings.data_dir())? => {
-            resume(&place, &args, config)?
-        }
-        lost => install(&place, &args, lost.as_ref()).await?,
+    let paths = InstallPaths::new(args.dir.as_deref())?;
+    let config = match paths.installed()? {
+        Some(config) if is_member(&config.settings.data_dir())? => resume(&paths, &args, config)?,
+        lost => install(&paths, &args, lost.as_ref()).await?,
     };
     let name = config.settings.node_name();
     let voters = |all: &InstallationBody| {
@@ -84,10 +83,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         voters.map(|it| it.name.clone()).collect::<Vec<_>>()
     };
     let started =
-        installation::start(&place, &config, |all| voters(all).iter().any(|it| it == name)).await?;
+        installation::start(&paths, &config, |all| voters(all).iter().any(|it| it == name)).await?;
     let voters = started.map(|it| voters(&it.installation));
     if format.is_json() {
-        let command = place.start_command()?;
+        let command = paths.start_command()?;
         output::json(
             &json!({"object": "host", "node": name, "start_command": command, "voters": voters}),
         );
@@ -105,22 +104,27 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-fn resume(place: &Place, args: &Args, config: Config) -> Result<Config, ExitError> {
+/// Whether the node of this directory is a member, or about to become one. If not, the host joins anew.
+fn is_member(data_dir: &Path) -> anyhow::Result<bool> {
+    Ok(permit::is_in_use(data_dir)? && !DataDir::is_removed(data_dir))
+}
+
+fn resume(paths: &InstallPaths, args: &Args, config: Config) -> Result<Config, ExitError> {
     let settings = &config.settings;
     if settings.nodes.len() <= 1 {
         let why = format!(
             "this host has founded a shop, and joins no other: run `join` on a new host. To give that shop \
-             up, stop its node, and move its settings and {} away",
+             up, run `sudo firstcome uninstall`, and move {} away",
             settings.data_dir().display()
         );
         return Err(ExitError::new(Exit::Refused, why));
     }
     if let Some(address) = args.address {
-        installation::require_address(place, &config, address)?;
+        installation::require_address(paths, &config, address)?;
     }
     let chosen = |port, usual| Some(port).filter(|port| *port != usual);
     let ports = (chosen(args.port, API_PORT), chosen(args.peer_port, PEER_PORT));
-    place.require_unchanged(&config, &own_settings(args)?, ports)?;
+    paths.require_unchanged(&config, &own_settings(args)?, ports)?;
     let name = settings.node_name();
     output::note(&format!("This host is set up as {name} already, so no token is needed."));
     Ok(config)
@@ -133,28 +137,32 @@ fn own_settings(args: &Args) -> Result<SettingsFile, ExitError> {
     SettingsFile::of(&own, |_| None)
 }
 
-/// `lost` has the settings of a node here that has lost its data.
-async fn install(place: &Place, args: &Args, lost: Option<&Config>) -> anyhow::Result<Config> {
-    place.require_no_data()?;
+/// `lost` has the settings of a node here that has lost its data, or was removed.
+async fn install(
+    paths: &InstallPaths,
+    args: &Args,
+    lost: Option<&Config>,
+) -> anyhow::Result<Config> {
+    paths.require_no_data()?;
     let (own, token) = (own_settings(args)?, read_token()?);
-    if let Some(lost) = lost.filter(|_| place.has_systemd()) {
+    if let Some(lost) = lost.filter(|_| paths.has_systemd()) {
         unit::stop(lost.settings.node_name())?;
     }
     let (_echoing, mut request) = listen(args).await?;
 
     // Written first, so that this host can repeat a request whose reply was lost.
-    let (secret_file, is_new) = (place.dir().join("join.secret"), !place.dir().exists());
+    let (secret_file, is_new) = (paths.dir().join("join.secret"), !paths.dir().exists());
     let earlier = std::fs::read_to_string(&secret_file).ok();
     request.secret = earlier.clone().unwrap_or(hex::encode(random_key()?));
-    place.write_private(&secret_file, &request.secret)?;
+    paths.write_private(&secret_file, &request.secret)?;
     let mut may_be_used = earlier.is_some();
-    let welcome = ask(&token, &request, &mut may_be_used).await.inspect_err(|_| {
+    let response = ask(&token, &request, &mut may_be_used).await.inspect_err(|_| {
         if !may_be_used && std::fs::remove_file(&secret_file).is_ok() && is_new {
-            drop(std::fs::remove_dir(place.dir()));
+            drop(std::fs::remove_dir(paths.dir()));
         }
     })?;
 
-    let Welcome { name, address, members, master_key, ports, settings, warnings } = welcome;
+    let JoinResponse { name, address, members, master_key, ports, settings, warnings } = response;
     let node = OwnNode {
         name: &name,
         address,
@@ -162,11 +170,11 @@ async fn install(place: &Place, args: &Args, lost: Option<&Config>) -> anyhow::R
         peer_port: args.peer_port,
         browsers: ports,
     };
-    let settings = own.over(settings).with_backups(&place.backup_dir());
+    let settings = own.over(settings).with_backups(&paths.backup_dir());
     let master = MasterKey::parse(&master_key)?;
-    let text = settings.text(&node, &members, &place.data);
+    let text = settings.text(&node, &members, &paths.data);
     let config = installation::check(&text, &settings)?;
-    place.install(
+    paths.install(
         (&text, &config),
         &settings,
         &master,
@@ -220,16 +228,16 @@ async fn ask(
     token: &Token,
     request: &JoinRequest,
     may_be_used: &mut bool,
-) -> Result<Welcome, ExitError> {
+) -> Result<JoinResponse<SettingsFile>, ExitError> {
     let (line, key, since) = (json!(request).to_string(), token.key(), Instant::now());
     loop {
         let (mut failures, mut is_worth_waiting) = (Vec::new(), false);
         for peer in &token.peers {
-            let why = match ask_as_guest(peer, (&key, token.member), &line)
+            let why = match call_with_invitation(peer, (&key, token.member), &line)
                 .await
                 .map(|it| serde_json::from_str(&it))
             {
-                Ok(Ok(Ok(welcome))) => return Ok(welcome),
+                Ok(Ok(Ok(response))) => return Ok(response),
                 Ok(Ok(Err(JoinError::Refused(why)))) => {
                     return Err(ExitError::new(Exit::Refused, why));
                 }

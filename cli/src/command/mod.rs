@@ -28,6 +28,7 @@ mod import;
 mod init;
 mod inspect;
 mod installation;
+mod invitation;
 mod join;
 mod keys;
 mod login;
@@ -36,6 +37,7 @@ mod mail;
 mod man;
 mod member;
 mod message;
+mod name;
 mod node;
 mod order;
 mod payment;
@@ -52,6 +54,7 @@ mod settings;
 mod shop;
 mod time;
 mod token;
+mod uninstall;
 pub(crate) mod unused;
 mod upgrade;
 mod verify;
@@ -103,6 +106,12 @@ enum Command {
     Init(init::Args),
     /// Add this host to a shop, with a token.
     Join(join::Args),
+    /// List and revoke the invitations with which hosts join.
+    Invitation(invitation::Args),
+    /// Take this host out of its shop, and remove the service.
+    Uninstall(uninstall::Args),
+    /// List the shop's names, add one, or change its address.
+    Name(name::Args),
     /// Set the payment providers and the mail relay of all nodes.
     Connection(connection::Args),
     /// Run a node.
@@ -180,7 +189,7 @@ enum Command {
     Alarm(alarm::Args),
     /// Check a draw, compare the data of all nodes, or check that of a stopped one.
     Verify(verify::Args),
-    /// Show and finalize a rolling upgrade.
+    /// Install a new release on this host, and finalize the upgrade.
     Upgrade(upgrade::Args),
     /// Collect what a bug report needs.
     Debug(debug::Args),
@@ -221,6 +230,9 @@ impl Cli {
         match self.command {
             Command::Init(args) => init::run(args, format),
             Command::Join(args) => wait(join::run(args, format)),
+            Command::Invitation(args) => wait(invitation::run(args, format)),
+            Command::Uninstall(args) => wait(uninstall::run(args, format)),
+            Command::Name(args) => wait(name::run(args, format)),
             Command::Connection(args) => wait(connection::run(args, format)),
             Command::Serve(args) => serve::run(&args, json),
             Command::Keys(args) => wait(keys::run(args, format)),

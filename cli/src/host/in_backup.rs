@@ -5,9 +5,10 @@
 
 use firstcome_config::Config;
 use firstcome_raft::BackupAttachment;
+use firstcome_services::names::BrowserPorts;
 use serde::{Deserialize, Serialize};
 
-use super::settings::{BrowserPorts, SettingsFile};
+use super::settings::{SettingsFile, browser_ports};
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct SavedHost {
@@ -21,7 +22,7 @@ impl SavedHost {
         let settings = SettingsFile::shared(config).inspect_err(|why| {
             tracing::warn!("backups will lack the settings of this host: {}", why.message);
         });
-        let saved = Self { settings: settings.ok()?, ports: BrowserPorts::of(&config.settings) };
+        let saved = Self { settings: settings.ok()?, ports: browser_ports(&config.settings) };
         Some(BackupAttachment(serde_json::to_vec(&saved).ok()?.into()))
     }
 }

@@ -3,12 +3,15 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_config::settings::Settings;
 use firstcome_config::value::quote;
 use firstcome_config::{Config, EffectiveSetting};
 use firstcome_input::secret;
+use firstcome_services::join::SettingsSource;
+use firstcome_services::names::{BrowserPorts, Site};
 use firstcome_terminal::exit::ExitError;
 use serde::{Deserialize, Serialize};
 
@@ -39,18 +42,10 @@ pub(crate) struct SettingsFile {
     pub(crate) files: BTreeMap<String, String>,
 }
 
-/// Where nodes serve browsers.
-#[derive(Clone, Copy, Serialize, Deserialize)]
-pub(crate) struct BrowserPorts {
-    pub(crate) https: u16,
-    pub(crate) http: Option<u16>,
-}
-
-impl BrowserPorts {
-    pub(crate) fn of(settings: &Settings) -> Option<Self> {
-        let port = |address: Option<&str>| address?.rsplit_once(':')?.1.parse().ok();
-        Some(Self { https: port(settings.https_listen())?, http: port(settings.http_listen()) })
-    }
+/// Where a node with these settings serves browsers.
+pub(crate) fn browser_ports(settings: &Settings) -> Option<BrowserPorts> {
+    let port = |address: Option<&str>| address?.rsplit_once(':')?.1.parse().ok();
+    Some(BrowserPorts { https: port(settings.https_listen())?, http: port(settings.http_listen()) })
 }
 
 /// The node of this host.
@@ -116,6 +111,26 @@ impl SettingsFile {
             _ => !is_own(key),
         });
         Ok(all)
+    }
+
+    /// Reads the shared settings for each host that joins. They name the shop's current address.
+    pub(crate) fn for_joining_hosts(config: Config, site: Arc<Site>) -> SettingsSource {
+        Box::new(move || {
+            let mut all = Self::shared(&config).map_err(|why| why.message)?;
+            if let Some((name, url)) = site.address().zip(site.url()) {
+                all.rename(&name, &url);
+            }
+            serde_json::to_value(all).map_err(|why| why.to_string())
+        })
+    }
+
+    /// Replaces the shop's name and URL, where these settings have them.
+    pub(crate) fn rename(&mut self, name: &str, url: &str) {
+        for (key, value) in [("tls.acme.name", name), ("setup.url", url)] {
+            if self.get(key).is_some_and(|it| !it.is_empty()) {
+                self.set(key, value);
+            }
+        }
     }
 
     /// Keeps only the settings with these keys, and their files.

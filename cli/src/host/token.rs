@@ -7,7 +7,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use firstcome_api_types::host::{InvitationBody, NewInvitation};
 use firstcome_api_types::op;
-use firstcome_raft::{GuestKey, MemberKey};
+use firstcome_raft::{InvitationKey, MemberKey};
 use firstcome_secrets::keys::{MasterKey, random_key};
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::ExitError;
@@ -25,24 +25,24 @@ pub(crate) struct Token {
 }
 
 impl Token {
-    /// Invites one host, and returns its token with the time of its expiry. The cluster learns only
+    /// Invites one host, and returns its token with the invitation. The cluster learns only
     /// the public key that the secret gives.
     pub(crate) async fn invite(
         client: &Client,
         master: &MasterKey,
-    ) -> anyhow::Result<(Self, String)> {
+    ) -> anyhow::Result<(Self, InvitationBody)> {
         let secret = random_key()?;
-        let public_key = hex::encode(GuestKey::new(&secret).public());
-        let InvitationBody { peers, key_version, expires_at, .. } =
-            client.get(op::create_invitation(&NewInvitation { public_key })).await?;
+        let public_key = hex::encode(InvitationKey::new(&secret).public());
+        let invitation = client.get(op::create_invitation(&NewInvitation { public_key })).await?;
+        let (peers, key_version) = (invitation.peers.clone(), invitation.key_version);
         let member = master.peer_keys().member_key(key_version).ok_or_else(|| {
             ExitError::config(format!("the master key file lacks version {key_version}"))
         })?;
-        Ok((Self { secret, member, peers }, expires_at))
+        Ok((Self { secret, member, peers }, invitation))
     }
 
-    pub(crate) fn key(&self) -> GuestKey {
-        GuestKey::new(&self.secret)
+    pub(crate) fn key(&self) -> InvitationKey {
+        InvitationKey::new(&self.secret)
     }
 
     fn read(text: &str) -> Option<Self> {

@@ -14,7 +14,7 @@ pub(crate) const FILE: &str = "/etc/systemd/system/firstcome@.service";
 pub(crate) fn text(program: &str, settings: &Path, writable: &[PathBuf]) -> anyhow::Result<String> {
     let (program, settings) = (quoted(program), settings.display());
     let start = format!("ExecStart={program} serve --config {settings} --node %i --form-once");
-    let mut paths = vec!["&".to_owned(), format!("BindReadOnlyPaths={program}")];
+    let mut paths = vec!["&".to_owned()];
     paths.extend(writable.iter().map(|it| format!("BindPaths={}", quoted(&it.to_string_lossy()))));
     let mut unit = Template::unit();
     unit.replace("ExecStart=", &start)?
@@ -22,10 +22,35 @@ pub(crate) fn text(program: &str, settings: &Path, writable: &[PathBuf]) -> anyh
         .replace("CapabilityBoundingSet=", "CapabilityBoundingSet=CAP_NET_BIND_SERVICE")?
         .replace("AmbientCapabilities=", "AmbientCapabilities=CAP_NET_BIND_SERVICE")?
         .replace("PrivateUsers=", "PrivateUsers=false")?
-        // The program may be in a home directory.
+        // Unlike `true`, this lets BindPaths name a directory for backups below /home.
         .replace("ProtectHome=", "ProtectHome=tmpfs")?
         .remove(&["Environment="])?;
     Ok(unit.into_text())
+}
+
+/// The program that a unit starts.
+pub(crate) fn program_in(text: &str) -> Option<&str> {
+    let command = text.lines().rev().find_map(|line| line.trim().strip_prefix("ExecStart="))?;
+    match command.strip_prefix('"') {
+        Some(rest) => rest.split('"').next(),
+        None => command.split_whitespace().next(),
+    }
+}
+
+/// A `new` unit, with the directories and variables that an operator has added to the `old` one.
+pub(crate) fn with_additions(new: &str, old: &str) -> String {
+    const ADDABLE: [&str; 5] =
+        ["BindPaths=", "BindReadOnlyPaths=", "ReadWritePaths=", "Environment=", "EnvironmentFile="];
+    // Release 0.4.0 made its program visible to the service in this way.
+    let of_program = format!("BindReadOnlyPaths={}", quoted(program_in(old).unwrap_or_default()));
+    let is_added = |line: &&str| {
+        ADDABLE.iter().any(|key| line.starts_with(key))
+            && *line != of_program
+            && !new.lines().any(|it| it == *line)
+    };
+    let added: String =
+        old.lines().map(str::trim).filter(is_added).flat_map(|line| [line, "\n"]).collect();
+    new.replacen("\n[Install]", &format!("{added}\n[Install]"), 1)
 }
 
 pub(crate) fn is_systemd_running() -> bool {
@@ -40,6 +65,36 @@ pub(crate) fn start(name: &str) -> anyhow::Result<()> {
 
 pub(crate) fn stop(name: &str) -> anyhow::Result<()> {
     run("systemctl", &["disable", "--now", &format!("firstcome@{name}")]).map(drop)
+}
+
+/// Stops a node in order, and starts it from the unit as that is now. It does not wait until the node is ready.
+pub(crate) fn restart(name: &str) -> anyhow::Result<()> {
+    let unit = format!("firstcome@{name}");
+    run("systemctl", &["stop", &unit])?;
+    // Otherwise an earlier failure would be taken for one of this start. This fails if there was none.
+    drop(run("systemctl", &["reset-failed", &unit]));
+    start(name)
+}
+
+/// The program of the node's process, if it runs. The path works even if that file was replaced.
+pub(crate) fn running_program(name: &str) -> Option<PathBuf> {
+    let pid = run(
+        "systemctl",
+        &["show", "--value", "--property", "MainPID", &format!("firstcome@{name}")],
+    )
+    .ok()?;
+    Some(PathBuf::from(format!("/proc/{pid}/exe"))).filter(|it| it.exists())
+}
+
+/// The exit code of the node's last process.
+pub(crate) fn exit_code(name: &str) -> Option<i32> {
+    run(
+        "systemctl",
+        &["show", "--value", "--property", "ExecMainStatus", &format!("firstcome@{name}")],
+    )
+    .ok()?
+    .parse()
+    .ok()
 }
 
 /// The end of the node's log if it has stopped for good, or systemd keeps restarting it.
@@ -62,4 +117,26 @@ pub(crate) fn run(program: &str, arguments: &[&str]) -> anyhow::Result<String> {
     }
     let message = format!("`{program} {}` has failed: {}", arguments.join(" "), text(&ran.stderr));
     Err(ExitError::new(Exit::Io, message).into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_unit_keeps_what_an_operator_has_added_but_not_the_old_program() {
+        let new = text(
+            "/usr/local/bin/firstcome",
+            Path::new("/etc/firstcome/cluster.toml"),
+            &["/mnt/a".into()],
+        )
+        .unwrap();
+        let old = "[Service]\nExecStart=\"/root/my build/firstcome\" serve\nBindReadOnlyPaths=\"/root/my build/firstcome\"\n\
+                   BindPaths=/mnt/a\n BindPaths=/mnt/b\nUser=root\n";
+        assert_eq!(program_in(old), Some("/root/my build/firstcome"));
+        let merged = with_additions(&new, old);
+        assert_eq!(merged, new.replace("UMask=0077\n", "UMask=0077\nBindPaths=/mnt/b\n"));
+        assert_eq!(with_additions(&new, &merged), merged);
+        assert_eq!(program_in(&merged), Some("/usr/local/bin/firstcome"));
+    }
 }

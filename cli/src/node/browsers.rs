@@ -101,12 +101,11 @@ impl Browsers {
 
     /// Why the port is closed although the node can sell.
     fn describe_fault(&self, listen_error: Option<&str>) -> String {
-        let (port, name) =
-            (self.address.port(), self.options.acme_name.as_deref().unwrap_or_default());
+        let (port, name) = (self.address.port(), self.options.site.address().unwrap_or_default());
         listen_error.map_or_else(
             || {
                 format!(
-                    "tls.acme.name is {name}, which has no certificate, so port {port} is closed"
+                    "the shop's name is {name}, which has no certificate, so port {port} is closed"
                 )
             },
             |error| format!("port {port} cannot be opened: {error}"),

@@ -6,7 +6,6 @@
 
 mod announce;
 mod browsers;
-mod guests;
 mod listen;
 mod master_key;
 pub(crate) mod permit;
@@ -27,17 +26,16 @@ use anyhow::Context as _;
 use firstcome_api::ApiOptions;
 use firstcome_api::StartupGate;
 use firstcome_config::Config;
-use firstcome_config::settings::Settings;
 use firstcome_raft::{JoinOptions, Node, Options};
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_services::application::Shop;
+use firstcome_services::join::JoinServer;
 use firstcome_storage::DataDir;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::{credentials, rfc3339};
 
 use self::announce::{announce, welcome};
 use self::browsers::Browsers;
-use self::guests::Reception;
 use self::listen::{Addresses, Server, listen};
 pub(crate) use self::listen::{bind, check_ports};
 use self::master_key::{development_key, shared_key};
@@ -46,6 +44,7 @@ use self::runtimes::Runtimes;
 pub(crate) use self::signals::Signals;
 use self::signals::exit_with_parent;
 use crate::host::in_backup::SavedHost;
+use crate::host::settings::{SettingsFile, browser_ports};
 
 /// Builders' clocks may differ by this much: a day.
 const CLOCK_SLACK_MS: i64 = 24 * 60 * 60 * 1000;
@@ -125,19 +124,22 @@ async fn serve(
         setup::raft_options(launch, config, (api_address, addresses.peer), shared_key.as_ref());
     let mut peer_keys = options.peer_keys.with_certificate(services.certificates.of_node());
     // A new host could not be given certificate files.
-    let guests_key =
+    let offered_key =
         shared_key.clone().filter(|_| addresses.peer.is_some() && services.certificates.is_empty());
-    let (takes_guests, started) = (guests_key.is_some(), Arc::new(OnceLock::new()));
-    if let Some(master) = guests_key {
-        let reception = Reception { config: config.clone(), master, node: Arc::clone(&started) };
-        peer_keys = peer_keys.with_guests(reception.start());
+    let (admits_hosts, started) = (offered_key.is_some(), Arc::new(OnceLock::new()));
+    let mut workers = services.start_early();
+    if let Some(master) = offered_key {
+        let shared = SettingsFile::for_joining_hosts(config.clone(), Arc::clone(&services.site));
+        let (ports, node) = (browser_ports(settings), Arc::clone(&started));
+        let server = JoinServer { master, ports, settings: shared, node };
+        peer_keys = peer_keys.with_join_calls(server.start(&mut workers));
     }
     let is_joining = join.is_some();
     let options = Options {
         join,
         peer_keys,
         // `init --from` sets a host up as `join` does, so it can use the settings of the same hosts.
-        backup_attachment: takes_guests.then(|| SavedHost::attachment(config)).flatten(),
+        backup_attachment: admits_hosts.then(|| SavedHost::attachment(config)).flatten(),
         idle_threads: Some(runtimes.idle_threads.clone()),
         certificates: Some(services.certificates.clone()),
         ..options
@@ -147,12 +149,11 @@ async fn serve(
     announce(config, api_address, options.peer_listen, &data_dir);
 
     // Health checks get answers from now on.
-    let api = ApiOptions { takes_guests, ..setup::api_options(launch, config, &services) };
-    let mut workers = services.start_early();
+    let api = ApiOptions { admits_hosts, ..setup::api_options(launch, config, &services) };
     let starting = options.starting.clone();
     let waits_for = move || starting.reason();
     let gate = StartupGate::new(waits_for.clone());
-    open_side_ports(settings, &addresses, &gate, &api)?;
+    open_side_ports(&addresses, &gate, &api)?;
     let server = Server::spawn(|shutdown| {
         firstcome_api::serve(listener, gate.clone(), api.clone(), shutdown)
     });
@@ -197,7 +198,6 @@ async fn serve(
 /// Opens the ports for health checks and challenges. The port for browsers is only tested
 /// here, and opens later.
 fn open_side_ports(
-    settings: &Settings,
     addresses: &Addresses,
     gate: &StartupGate,
     api: &ApiOptions,
@@ -206,9 +206,9 @@ fn open_side_ports(
         let listener = listen("node.listen.ops", address)?;
         tokio::spawn(firstcome_api::serve_health(listener, gate.clone(), pending()));
     }
-    if let Some((address, shop)) = addresses.http.zip(settings.shop_url()) {
+    if let Some(address) = addresses.http {
         let listener = listen("node.listen.http", address)?;
-        tokio::spawn(firstcome_api::serve_http(listener, shop.to_string(), api.clone()));
+        tokio::spawn(firstcome_api::serve_http(listener, api.clone()));
     }
     addresses.https.map_or(Ok(()), |address| listen(browsers::SETTING, address).map(drop))
 }

@@ -67,7 +67,7 @@ impl Running {
                 let exit = Exit::of_code(code);
                 if exit == Exit::Removed {
                     // As somebody asked.
-                    tracing::info!(code, "stopped: {reason}");
+                    tracing::info!(code, advice = exit.advice(), "stopped: {reason}");
                     server.drain(LEAVE_LIMIT).await;
                 } else {
                     tracing::error!(code, advice = exit.advice(), "node failed: {reason}");

@@ -14,12 +14,13 @@ use firstcome_services::beacon::Beacon;
 use firstcome_services::certificate::Certificates;
 use firstcome_services::issuer::Issuers;
 use firstcome_services::mail::Mailer;
+use firstcome_services::names::{Site, SiteOptions};
 use firstcome_services::payment::Providers;
 use firstcome_services::webhook::WebhookSender;
 use firstcome_terminal::exit::ExitError;
 
 use super::Launch;
-use crate::host::settings::BrowserPorts;
+use crate::host::settings::browser_ports;
 
 /// The services, once the files that the settings name have been read.
 pub(super) fn services(settings: &Settings) -> Result<Services, ExitError> {
@@ -31,9 +32,16 @@ pub(super) fn services(settings: &Settings) -> Result<Services, ExitError> {
         .map_err(|error| ExitError::config(with_causes(error)))?;
     let certificates = Certificates::load(settings.peer_certificate(), settings.certificate());
     let own_api = settings.own_entry().map(|own| own.api.as_str());
-    let http_port = BrowserPorts::of(settings).and_then(|it| it.http).unwrap_or_default();
+    let url = settings.shop_url();
+    let site = SiteOptions {
+        name: Some(settings.acme().name.clone()).filter(|name| !name.is_empty()),
+        url: url.as_ref().map(ToString::to_string),
+        url_port: url.as_ref().map(|it| it.port),
+        url_host: url.map(|it| it.host),
+        ports: browser_ports(settings),
+    };
     Ok(Services {
-        acme: settings.acme().authority(http_port).map_err(ExitError::config)?,
+        acme: settings.acme().authority().map_err(ExitError::config)?,
         issuers: Arc::new(issuers),
         mailer: Arc::new(mailer),
         payments: Arc::new(payments),
@@ -43,6 +51,7 @@ pub(super) fn services(settings: &Settings) -> Result<Services, ExitError> {
         beacon: Arc::new(Beacon::new(settings.beacon().clone())),
         sale_feed: Arc::default(),
         shedder: Arc::default(),
+        site: Arc::new(Site::new(site)),
     })
 }
 
@@ -71,7 +80,7 @@ pub(super) fn api_options(launch: Launch, config: &Config, services: &Services) 
         cors: settings.cors().clone(),
         payments: Arc::clone(&services.payments),
         serves_browsers: settings.https_listen().is_some(),
-        acme_name: Some(settings.acme().name.clone()).filter(|name| !name.is_empty()),
+        site: Arc::clone(&services.site),
         setup_url: settings.setup_url().map(|url| url.to_string()),
         webhooks: Arc::clone(&services.webhooks),
         beacon_chain: settings.beacon().chain(),

@@ -13,9 +13,12 @@ pub struct CertificatesBody {
     #[schema(example = "certificates")]
     pub object: Cow<'static, str>,
     pub members: Vec<MemberCertificates>,
-    /// The shop's own certificate; left out without `tls.acme.name`.
+    /// The certificate of the shop's first name; left out without `tls.acme.name`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub acme: Option<AcmeBody>,
+    /// The certificates of the shop's other names; left out if it has none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_names: Vec<AcmeBody>,
 }
 
 /// The certificate that the cluster orders by ACME.

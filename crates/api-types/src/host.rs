@@ -27,6 +27,10 @@ pub struct InvitationBody {
     /// Always `invitation`.
     #[schema(example = "invitation")]
     pub object: Cow<'static, str>,
+    /// For listing and revoking it.
+    #[serde(default)]
+    #[schema(example = "inv_3d4017c3e843895a")]
+    pub id: String,
     /// The peer addresses of the members.
     #[schema(example = json!(["203.0.113.1:7410"]))]
     pub peers: Vec<String>,
@@ -34,6 +38,21 @@ pub struct InvitationBody {
     pub key_version: u32,
     #[schema(format = DateTime)]
     pub expires_at: String,
+}
+
+/// An invitation that has not expired. It does not contain the token, which the cluster never sees.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct ListedInvitation {
+    /// Always `invitation`.
+    #[schema(example = "invitation")]
+    pub object: Cow<'static, str>,
+    #[schema(example = "inv_3d4017c3e843895a")]
+    pub id: String,
+    #[schema(format = DateTime)]
+    pub expires_at: String,
+    /// The node of the host that has used it, or `null`.
+    #[schema(example = "n2")]
+    pub used_by: Option<String>,
 }
 
 /// How far the shop is set up, as the responding node has applied it.

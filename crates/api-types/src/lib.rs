@@ -51,6 +51,7 @@ pub mod me;
 pub mod membership;
 pub mod message;
 pub mod money;
+pub mod name;
 pub mod op;
 pub mod operation;
 pub mod order;

@@ -11,10 +11,10 @@ use crate::list::List;
 use crate::{
     access_code, address, api_key, audit, auth, certificate, checkout_test, cluster, connection,
     diagnosis, draw, effect, empty, event, extension, file, health, host, image, import, keyring,
-    ledger, me, membership, message, money, operations, order, order_archive, outcome, payment,
-    payment_method, product, reconciliation, refund, revenue, sale, sale_totals, second_factor,
-    session, settings, setup, shop, stock, time, upgrade, user, waitlist, webhook, wishlist,
-    withdrawal,
+    ledger, me, membership, message, money, name, operations, order, order_archive, outcome,
+    payment, payment_method, product, reconciliation, refund, revenue, sale, sale_totals,
+    second_factor, session, settings, setup, shop, stock, time, upgrade, user, waitlist, webhook,
+    wishlist, withdrawal,
 };
 
 operations! {
@@ -370,6 +370,18 @@ operations! {
     get_installation(): Get "/v1/cluster/installation" => host::InstallationBody;
     #[since(Invitations)]
     create_invitation(): Post "/v1/cluster/invitations", host::NewInvitation => host::InvitationBody;
+    #[since(RevokedInvitations)]
+    list_invitations(): Get "/v1/cluster/invitations" => List<host::ListedInvitation>;
+    #[since(RevokedInvitations)]
+    revoke_invitation(id): Delete "/v1/cluster/invitations/{id}";
+    #[since(Names)]
+    list_names(): Get "/v1/cluster/names" => List<name::NameBody>;
+    #[since(Names)]
+    add_name(): Post "/v1/cluster/names", name::NewName => name::NameBody;
+    #[since(Names)]
+    use_name(name): Post "/v1/cluster/names/{name}/promotions" => name::NameBody;
+    #[since(Names)]
+    remove_name(name): Delete "/v1/cluster/names/{name}";
     get_checklist(): Get "/v1/admin/checklist" => diagnosis::ChecklistBody;
     send_test_mail(): Post "/v1/admin/mail-tests", diagnosis::MailTestRequest
         => diagnosis::MailTestBody;

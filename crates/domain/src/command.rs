@@ -29,7 +29,7 @@ pub use crate::email_code::command::{EmailCodeConfirm, EmailCodeRequest};
 pub use crate::extension::command::{ExtensionTarget, OrderExtend, OutageEnd};
 pub use crate::image::command::{ImageAdd, ImageChunkPut, ImageRemove};
 pub use crate::image::command::{ImageResize, ImageShrink, ResizeStep};
-pub use crate::invitation::command::{InvitationCreate, InvitationRedeem};
+pub use crate::invitation::command::{InvitationCreate, InvitationRedeem, InvitationRevoke};
 use crate::journal::receipt::ReceiptKey;
 pub use crate::kernel::actor::{Actor, Permission, Role, Scopes};
 use crate::kernel::extra::OptionalFields as _;
@@ -80,6 +80,7 @@ pub use crate::session::command::{
 };
 pub use crate::settings::command::{SettingsExtraUpdate, SettingsUpdate};
 pub use crate::shop::command::ShopUpdate;
+pub use crate::shop_name::command::{FailureCause, NameChange, NameReport, OrderStep};
 pub use crate::sign_in::command::{SignIn, SignInCode, SignInConfirm, SignInRequest};
 pub use crate::stock::command::{Adjustment, StockAdjust};
 pub use crate::sweep::Tick;
@@ -376,6 +377,9 @@ macro_rules! list_commands {
     250 AlarmReport,
     251 RestoreDeclare,
     252 ImageResize,
+    253 NameChange,
+    254 NameReport,
+    255 InvitationRevoke,
     $($more)*
     } };
 }

@@ -38,7 +38,8 @@
 //! | wishlist, item | what a customer keeps for later; one target of it with a quantity |
 //! | master key, keyring | the secret that is in the nodes' key files, in versions; the cluster's record of those versions, and its own wrapped keys |
 //! | connection | how the cluster reaches a payment provider or the mail relay |
-//! | invitation, guest | what lets one new host join; that host |
+//! | invitation | what lets one new host join |
+//! | name, address of the shop | a name in DNS under which the shop is served; the first of them |
 //! | sealed | encrypted and authenticated before proposing; rules only copy sealed values |
 //! | waitlist, entry | the queue behind a sold-out pool, which buyers and the API also call its line; one customer's place in it |
 //! | draw, leaf, place | the shuffle of those who entered before the opening; an entry's hash in the draw's list; the entry's position after the shuffle |
@@ -110,6 +111,7 @@ pub mod second_factor;
 pub mod session;
 pub mod settings;
 pub mod shop;
+pub mod shop_name;
 pub mod sign_in;
 pub mod stock;
 pub mod test_clock;

@@ -66,6 +66,7 @@ use crate::settings::row::SettingsExtra;
 use crate::shop::FormerSeller;
 use crate::shop::row::Shop;
 use crate::shop::terms::Terms;
+use crate::shop_name::row::ShopNames;
 use crate::stock::row::{Pool, Usage};
 use crate::test_clock::row::TestClock;
 use crate::throttle::row::{LoginFailures, LoginFailuresByEnd};
@@ -291,7 +292,7 @@ rows! {
     MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawReport, DrawPlace, EarlyStatus,
     RemovedAhead, EntryRemoval, Revenue, SmallImage, Incidents, Connection, Invitations, Acme,
     IssuedCodes, Labels, Reminder, Transaction, DrawActs, AlarmMails, RestorePurpose, ImageSizes,
-    BuyerMails,
+    BuyerMails, ShopNames,
     #[cfg(feature = "next")]
     OrderNote
 }

@@ -65,6 +65,8 @@ pub trait Host: Send + Sync {
     fn picture_size(&self, id: ImageId) -> Option<(u32, u32)>;
     /// What the node's configuration says of the shop.
     fn defaults(&self) -> ShopDefaults;
+    /// The URL of the shop's address, if this `Host` header has one of the shop's other names.
+    fn redirect_from(&self, host: &str) -> Option<String>;
     /// Fetches the metrics of another node.
     fn peer_metrics<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Bytes>>;
     /// The public chain of drand.

@@ -7,7 +7,7 @@ use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
 
-use crate::acme::{AcmeWorker, Authority};
+use crate::acme::{Authority, keep_certificates};
 use crate::alarm::{OutageMail, log_alarms, mail_alarms};
 use crate::audit_head::log_audit_head;
 use crate::backup::Backups;
@@ -21,6 +21,7 @@ use crate::key_rotation::KeyRotation;
 use crate::load_shedding::LoadShedder;
 use crate::mail::{MailWorker, Mailer};
 use crate::mailboxes::fill_mailboxes;
+use crate::names::{Site, watch_names};
 use crate::order_archive::archive_orders;
 use crate::payment::{PaymentWorker, Providers, Reconciler};
 use crate::picture_sizes::make_picture_sizes;
@@ -49,6 +50,8 @@ pub struct Services {
     pub sale_feed: Arc<SaleFeed>,
     /// Refuses anonymous reads under load.
     pub shedder: Arc<LoadShedder>,
+    /// The shop's names.
+    pub site: Arc<Site>,
     /// Delivers events.
     pub webhooks: Arc<WebhookSender>,
 }
@@ -85,11 +88,13 @@ impl Services {
         let connections = Arc::new(connections);
         let followed = Arc::clone(&connections);
         workers.spawn("connections", async move { followed.run().await });
+        for (key, value) in self.site.described_settings() {
+            node.describe_setting(&key, Some(value));
+        }
+        workers.spawn("names", watch_names(Arc::clone(&self.site), node.clone()));
         if let Some(authority) = self.acme {
-            workers.spawn(
-                "acme",
-                AcmeWorker::new(node.clone(), keys, authority, self.certificates).run(),
-            );
+            let served = (self.site, self.certificates);
+            workers.spawn("acme", keep_certificates(node.clone(), keys, authority, served));
         }
         workers.spawn("alarm mail", mail_alarms(node.clone(), Arc::clone(&mailer)));
         let keyring = KeyLoader::new(node.clone(), keys);

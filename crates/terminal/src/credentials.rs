@@ -3,7 +3,7 @@
 use std::error::Error as _;
 use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -25,16 +25,33 @@ pub(crate) const KEY_VARIABLE: &str = "FIRSTCOME_MASTER_KEY";
 /// Reads a key file. The error names the file and says what to do.
 pub fn load(file: &Path) -> Result<MasterKey, ExitError> {
     MasterKey::load(file).map_err(|error| {
-        let file = file.display();
+        let (advice_on_owner, file) = (advice_on_owner(file, &error), file.display());
         let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
         // A new key is no remedy for a file that only has to be saved again, or made private.
         let is_repairable = match &error {
             KeyError::Io { source, .. } => source.kind() == ErrorKind::InvalidData,
             other => matches!(other, KeyError::Copied { .. } | KeyError::ReadableByOthers { .. }),
         };
-        let advice =
+        let other =
             if is_repairable { "" } else { "; `firstcome keys init FILE` creates a new one" };
+        let advice = advice_on_owner.as_deref().unwrap_or(other);
         ExitError::config(format!("master key {file}: {error}{cause}{advice}"))
+    })
+}
+
+/// The remedy for a key file that belongs to another user, as one that root has copied in does.
+fn advice_on_owner(file: &Path, error: &KeyError) -> Option<String> {
+    let user = rustix::process::geteuid();
+    let is_denied = matches!(error, KeyError::Io { source, .. } if source.kind() == ErrorKind::PermissionDenied);
+    let is_foreign = matches!(error, KeyError::ReadableByOthers { .. })
+        && !user.is_root()
+        && file.metadata().is_ok_and(|it| it.uid() != user.as_raw());
+    (is_denied || is_foreign).then(|| {
+        let file = file.display();
+        format!(
+            "; the file must belong to the user that reads it. For the service, run `sudo chown firstcome: \
+             {file}` and `sudo chmod 600 {file}`, and restart it; run other commands with sudo"
+        )
     })
 }
 

@@ -48,9 +48,15 @@ impl Exit {
     /// What the operator should do next, if the error message alone does not say it. See
     /// docs/operate/failures.md.
     pub fn advice(self) -> Option<&'static str> {
-        (self == Self::Corrupt).then_some(
-            "do not restart this node: keep the data directory as evidence and replace the node",
-        )
+        match self {
+            Self::Corrupt => Some(
+                "do not restart this node: keep the data directory as evidence and replace the node",
+            ),
+            Self::Removed => Some(
+                "to use this host again, run `sudo firstcome join` with a new token; to clear it, `sudo firstcome uninstall`",
+            ),
+            _ => None,
+        }
     }
 
     fn of_cause(cause: &(dyn std::error::Error + 'static)) -> Option<Self> {

@@ -26,6 +26,7 @@ mod layout;
 mod markdown;
 mod multipart;
 mod order_lines;
+mod other_name;
 mod outcome;
 mod page;
 mod page_cache;
@@ -135,6 +136,9 @@ async fn unknown(pages: Arc<Pages>, request: Request<Body>) -> Response {
     let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
     if !is_browser || !is_read || request.uri().path().split('/').nth(1) == Some("v1") {
         return pages.host.call(request).await;
+    }
+    if let Some(redirect) = other_name::redirect(&*pages.host, &request) {
+        return redirect;
     }
     let accept = Accept::of(request.method(), request.headers());
     match Visit::from_request(&pages, request).await {

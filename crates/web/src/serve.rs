@@ -14,8 +14,8 @@ use crate::page::Page;
 use crate::store::loser;
 use crate::visit::Visit;
 use crate::{
-    Pages, assets, auth, console, intent, language, layout, response, retry_form, sealed_form,
-    setup, store, url,
+    Pages, assets, auth, console, intent, language, layout, other_name, response, retry_form,
+    sealed_form, setup, store, url,
 };
 
 /// The longest that a page waits for the API.
@@ -27,6 +27,9 @@ pub(super) async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body
     let accept = Accept::of(request.method(), request.headers());
     if request.uri().path().starts_with("/assets/") {
         return assets::response(request.uri().path(), &accept);
+    }
+    if let Some(redirect) = other_name::redirect(&*pages.host, &request) {
+        return redirect;
     }
     let visit = match Visit::from_request(&pages, request).await {
         Ok(visit) => visit,

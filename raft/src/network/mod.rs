@@ -12,9 +12,9 @@ pub(crate) mod client;
 pub(crate) mod frame;
 #[doc(hidden)]
 pub mod fuzz;
-pub(crate) mod guest;
 pub(crate) mod handshake;
 pub(crate) mod incompatible;
+pub(crate) mod invited;
 pub(crate) mod listener;
 pub(crate) mod pool;
 pub(crate) mod protocol;

@@ -204,7 +204,7 @@ pub(crate) enum Request {
         vitals: Vitals,
         padding: Bytes,
     },
-    /// See [`crate::Node::describe_settings`].
+    /// See [`crate::Node::describe_setting`].
     Settings,
     /// See [`crate::Member::conditions`].
     Conditions,

@@ -10,10 +10,10 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio_rustls::TlsStream;
 
 use super::frame::Frame;
-use super::guest;
+use super::invited;
 use super::protocol::PROTOCOL_OLDEST;
 use super::socket::TcpStream;
-use super::tls::{Authenticated, GuestKey, MemberKey, PeerKeys};
+use super::tls::{Authenticated, InvitationKey, MemberKey, PeerKeys};
 
 /// 16 MiB: an append of 4096 entries of 4 KiB.
 pub(crate) const FRAME_BYTES_MAX: usize = 16 << 20;
@@ -41,20 +41,20 @@ async fn dial(address: &str, limit: Duration) -> io::Result<TcpStream> {
     Ok(stream)
 }
 
-/// Sends a line to a member as a guest, and returns its reply. The error is `NotConnected` if nothing
+/// Sends a line to a member as a joining host, and returns its reply. The error is `NotConnected` if nothing
 /// answers there, and `PermissionDenied` if the other end does not show the members' key.
-pub async fn ask_as_guest(
+pub async fn call_with_invitation(
     address: &str,
-    (own, member): (&GuestKey, MemberKey),
+    (own, member): (&InvitationKey, MemberKey),
     line: &str,
 ) -> io::Result<String> {
     let limit = Duration::from_secs(5);
     let socket = dial(address, limit).await;
     let socket = socket.map_err(|error| io::Error::new(io::ErrorKind::NotConnected, error))?;
-    guest::ask(own.connect(socket, member, limit).await?, line).await
+    invited::ask(own.connect(socket, member, limit).await?, line).await
 }
 
-/// Authenticates the other end of an accepted connection; `None` if it was a guest.
+/// Authenticates the other end of an accepted connection; `None` if it was a joining host.
 pub(crate) async fn accept(
     socket: TcpStream,
     keys: &PeerKeys,

@@ -6,7 +6,7 @@
 //! key files, and removed from them, one node after the other.
 //!
 //! A node that has the master key may speak for any node: [`crate::network::protocol::Hello`] says for which.
-//! With a [`NodeCertificate`], it can speak only for itself. A [guest](super::guest) puts `guest.` in
+//! With a [`NodeCertificate`], it can speak only for itself. A [joining host](super::invited) puts `guest.` in
 //! front of the server name.
 
 use std::collections::BTreeMap;
@@ -32,8 +32,8 @@ use tokio::sync::mpsc;
 use tokio_rustls::{LazyConfigAcceptor, TlsConnector, TlsStream, rustls};
 
 use super::certificate::{self, NodeCertificate, explain};
-use super::guest::{self, GuestRequest};
 use super::incompatible::Incompatibility;
+use super::invited::{self, JoinCall};
 use super::socket::TcpStream;
 
 /// What precedes the 32 secret bytes of an Ed25519 key in PKCS #8 (RFC 8410, section 7).
@@ -42,8 +42,8 @@ const PKCS8_HEAD: [u8; 16] =
 
 /// What precedes the 32 bytes of an Ed25519 public key (RFC 8410, section 4).
 const PUBLIC_HEAD: [u8; 12] = [0x30, 0x2a, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 3, 0x21, 0];
-/// How the server name of a guest begins.
-const GUEST: &str = "guest.";
+/// How the server name of a joining host begins.
+const JOINING_PREFIX: &str = "guest.";
 
 /// A connection, and the node id in the certificate of its other end, if that showed one.
 pub(super) type Authenticated = (TlsStream<TcpStream>, Option<u64>);
@@ -57,7 +57,7 @@ pub struct PeerKeys {
     pairs: Arc<BTreeMap<u32, Arc<CertifiedKey>>>,
     server: Arc<ServerConfig>,
     certificate: Option<Arc<NodeCertificate>>,
-    guests: Option<(Arc<ServerConfig>, mpsc::Sender<GuestRequest>)>,
+    join_calls: Option<(Arc<ServerConfig>, mpsc::Sender<JoinCall>)>,
 }
 
 /// The public key that all members show for one version of the master key.
@@ -69,10 +69,10 @@ pub struct MemberKey {
     pub public: [u8; 32],
 }
 
-/// The key pair of a guest.
-pub struct GuestKey(Arc<CertifiedKey>);
+/// The key pair of a joining host.
+pub struct InvitationKey(Arc<CertifiedKey>);
 
-impl GuestKey {
+impl InvitationKey {
     /// The pair of 32 secret bytes.
     pub fn new(secret: &[u8; 32]) -> Self {
         Self(key_pair(secret))
@@ -93,7 +93,7 @@ impl GuestKey {
         let expected = CertificateDer::from([&PUBLIC_HEAD[..], &member.public].concat());
         let provider = Arc::new(aws_lc_rs::default_provider());
         let connector = TlsConnector::from(Arc::new(client(&provider, &self.0, vec![expected])));
-        let handshake = connector.connect(server_name(GUEST, member.version), socket);
+        let handshake = connector.connect(server_name(JOINING_PREFIX, member.version), socket);
         within(limit, handshake).await.map(Into::into).map_err(|error| match refusal(&error) {
             Some(_) => io::Error::new(io::ErrorKind::PermissionDenied, error),
             None => error,
@@ -130,16 +130,16 @@ impl PeerKeys {
             server: Arc::new(server(&provider, &keys, "", Some(pinned))),
             pairs: Arc::new(keys),
             certificate: None,
-            guests: None,
+            join_calls: None,
         }
     }
 
-    /// Lets guests call, and sends their requests there.
+    /// Lets joining hosts call, and sends their requests there.
     #[must_use]
-    pub fn with_guests(self, requests: mpsc::Sender<GuestRequest>) -> Self {
+    pub fn with_join_calls(self, requests: mpsc::Sender<JoinCall>) -> Self {
         let provider = Arc::new(aws_lc_rs::default_provider());
-        let config = Arc::new(server(&provider, &self.pairs, GUEST, None));
-        Self { guests: Some((config, requests)), ..self }
+        let config = Arc::new(server(&provider, &self.pairs, JOINING_PREFIX, None));
+        Self { join_calls: Some((config, requests)), ..self }
     }
 
     /// The public key of one version.
@@ -211,7 +211,7 @@ impl PeerKeys {
         .into())
     }
 
-    /// Authenticates both ends of an accepted connection within `limit`. A guest is served here, and
+    /// Authenticates both ends of an accepted connection within `limit`. A joining host is served here, and
     /// yields `None`.
     pub(super) async fn accept(
         &self,
@@ -224,11 +224,13 @@ impl PeerKeys {
         let left = deadline.duration_since(tokio::time::Instant::now());
         let finish =
             async |config| within(left, begun.into_stream(config)).await.map(TlsStream::from);
-        if let Some((config, requests)) = self.guests.as_ref().filter(|_| name.starts_with(GUEST)) {
+        if let Some((config, requests)) =
+            self.join_calls.as_ref().filter(|_| name.starts_with(JOINING_PREFIX))
+        {
             let stream = finish(Arc::clone(config)).await?;
             let key = stream.get_ref().1.peer_certificates().and_then(public_key);
-            let key = key.ok_or_else(|| io::Error::other("a guest's key is not Ed25519"))?;
-            return guest::serve(stream, key, requests).await.map(|()| None);
+            let key = key.ok_or_else(|| io::Error::other("a joining host's key is not Ed25519"))?;
+            return invited::serve(stream, key, requests).await.map(|()| None);
         }
         match &self.certificate {
             Some(own) if name == NodeCertificate::DOMAIN || self.connectors.is_empty() => {
@@ -330,7 +332,7 @@ impl ResolvesServerCert for KeyResolver {
 /// Accepts these public keys, and nothing else.
 #[derive(Debug)]
 struct PinnedKeys {
-    /// `None` for guests, whose keys are judged later. They still have to prove them.
+    /// `None` for joining hosts, whose keys are judged later. They still have to prove them.
     keys: Option<Vec<CertificateDer<'static>>>,
     provider: Arc<CryptoProvider>,
 }

@@ -379,6 +379,11 @@ impl Node {
         self.core.leadership.leader_within(span).is_some()
     }
 
+    /// Whether this node has had evidence of a quorum within `span`, even if it knows no leader right now.
+    pub fn had_quorum_within(&self, span: Duration) -> bool {
+        self.core.leadership.since_quorum_contact().is_some_and(|since| since < span)
+    }
+
     /// Whether this node knows a leader, or learns of one before `limit` has passed.
     pub async fn finds_leader_within(&self, limit: Duration) -> bool {
         self.core.leadership.wait_leader(limit).await.is_some()
@@ -447,9 +452,13 @@ impl Node {
         Box::pin(standing::others_may_serve(&self.core))
     }
 
-    /// Describes settings that all members should share, in words without secrets.
-    pub fn describe_settings(&self, settings: BTreeMap<String, String>) {
-        *self.core.health.settings.lock() = settings;
+    /// Describes a setting that all members should share, in words without secrets. `None` means unset.
+    pub fn describe_setting(&self, name: &str, description: Option<String>) {
+        let mut all = self.core.health.settings.lock();
+        match description {
+            Some(description) => all.insert(name.to_owned(), description),
+            None => all.remove(name),
+        };
     }
 
     /// What each member that answers has described, by its name.

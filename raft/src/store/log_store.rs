@@ -13,7 +13,6 @@ use bytes::Bytes;
 use firstcome_storage::codec::DecodeError;
 use firstcome_storage::log::{Entry, Mark};
 use firstcome_storage::{Error, Log, codec};
-use futures_util::{Stream, StreamExt as _, stream};
 use openraft::storage::{IOFlushed, LogState, RaftLogStorage};
 use openraft::{OptionalSend, RaftLogReader};
 use serde::de::DeserializeOwned;
@@ -23,7 +22,7 @@ use crate::format::type_config::TypeConfig;
 use crate::format::{entry, stored, types};
 use crate::interface::fatal::FatalErrorSlot;
 use crate::store::counters::Counters;
-use crate::store::state_machine::{APPLY_BYTES_MAX, block_in_place};
+use crate::store::state_machine::block_in_place;
 
 /// A huge payload must not stall the link.
 const READ_BYTES_MAX: usize = 4 << 20;
@@ -98,22 +97,6 @@ impl RaftLogReader<TypeConfig> for LogStore {
     ) -> io::Result<Vec<entry::Entry>> {
         let (start, end) = self.indexes(&range);
         self.entries(start, end, usize::MAX)
-    }
-
-    /// What apply reads: one part at a time, however far it is behind.
-    async fn entries_stream<R: RangeBounds<u64> + Clone + Debug + OptionalSend>(
-        &mut self,
-        range: R,
-    ) -> impl Stream<Item = io::Result<entry::Entry>> + OptionalSend {
-        let (start, end) = self.indexes(&range);
-        let mut part = Vec::new().into_iter();
-        stream::iter(start..end).map(move |index| {
-            if part.len() == 0 {
-                part = self.entries(index, end, APPLY_BYTES_MAX)?.into_iter();
-            }
-            let entry = part.next().filter(|entry| entry.log_id.index == index);
-            entry.ok_or_else(|| io::Error::other(format!("log entry {index} is missing")))
-        })
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<types::Vote>> {
@@ -207,10 +190,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 #[cfg(test)]
 mod tests {
     use firstcome_storage::{DataDir, LogOptions};
-    use openraft::entry::RaftEntry as _;
 
     use super::*;
-    use crate::format::types::{LeaderId, LogId, Payload};
     use crate::interface::fatal::exit;
     use crate::node::stub;
 
@@ -228,28 +209,6 @@ mod tests {
         let mut store = LogStore::new(log, fatal.clone(), Arc::default());
         assert!(store.try_get_log_entries(0..1).await.is_err());
         fatal.first().expect("the node ends")
-    }
-
-    #[tokio::test]
-    async fn apply_reads_in_parts_and_never_skips_an_entry() {
-        let folder = tempfile::tempdir().unwrap();
-        let log = log(&folder);
-        let entry = |index| {
-            let log_id = LogId { leader_id: LeaderId { term: 1, node_id: 1 }, index };
-            let proposal = types::Proposal { now: 0, command: vec![0; APPLY_BYTES_MAX / 3].into() };
-            let bytes = entry::Entry::new(log_id, Payload::Normal(proposal)).bytes().clone();
-            Entry { index, bytes }
-        };
-        log.append((0..10).map(entry).collect(), Box::new(|_| ()));
-        let mut store = LogStore::new(log.clone(), FatalErrorSlot::default(), Arc::default());
-        let all = store.entries_stream(1..9).await.map(|entry| entry.unwrap().log_id.index);
-        assert_eq!(all.collect::<Vec<_>>().await, [1, 2, 3, 4, 5, 6, 7, 8]);
-
-        let mut entries = std::pin::pin!(store.entries_stream(0..10).await);
-        entries.next().await.unwrap().unwrap();
-        log.purge(Mark { index: 7, bytes: Bytes::new() }, Box::new(|_| ()));
-        let read_ahead = entries.take_while(|it| std::future::ready(it.is_ok())).count().await;
-        assert!(read_ahead <= 2, "{read_ahead}");
     }
 
     /// Story: openraft kept only the text, and the node exited as if by a bug (70).

@@ -170,6 +170,12 @@ impl DataDir {
         Self::is_vacant_on(&*disk::system(), path)
     }
 
+    /// Whether the directory has the data of a node that knows that it was removed from its cluster. It does
+    /// not take the lock.
+    pub fn is_removed(path: &Path) -> bool {
+        read_identity(&*disk::system(), path).is_ok_and(|it| it.state == IdentityState::Removed)
+    }
+
     /// [`DataDir::is_vacant`] on any disk.
     pub fn is_vacant_on(disk: &dyn Disk, path: &Path) -> Result<bool, Error> {
         let Some(names) = disk.list(path).map_err(|error| Error::io(path, error))? else {

@@ -30,7 +30,7 @@ use firstcome_domain::id::{
 };
 use firstcome_domain::image::row::{ChunkBytes, ImageChunk, ImageFormat, SmallImage};
 use firstcome_domain::image::sizes::{ImageSizes, Size, SizeFile};
-use firstcome_domain::invitation::{Guest, Invitation, Invitations};
+use firstcome_domain::invitation::{Invitation, Invitations, JoiningHost};
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::keyring::{ClusterKey, Purpose};
@@ -53,6 +53,9 @@ use firstcome_domain::sale::{Admission, AdmissionChanges, Disclosure};
 use firstcome_domain::second_factor::Credentials;
 use firstcome_domain::settings::{Settings, SettingsExtra};
 use firstcome_domain::shop::{Pages, Profile, Seller, ShippingRule};
+use firstcome_domain::shop_name::{
+    ChangeKind, ListedName, NameFault, ReachedAddress, RecordedChange, ShopNames,
+};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user;
@@ -887,8 +890,8 @@ pub fn incidents() -> Incidents {
 pub fn host_rows() -> (Connection, Invitations, Acme) {
     let (sealed, at) = (|byte| Sealed(vec![byte; 60]), Millis::new);
     let (service, row) = (Service::Toss, RowStamp::default());
-    let guest = Some(Guest { id: [172; 32], number: 173 });
-    let invitation = Invitation { key: [174; 32], expires_at: at(175), guest };
+    let host = Some(JoiningHost { id: [172; 32], number: 173 });
+    let invitation = Invitation { key: [174; 32], expires_at: at(175), host };
     let directory = "https://acme.example/dir".to_owned();
     let account = AcmeAccount {
         directory: directory.clone(),
@@ -940,7 +943,7 @@ pub fn level_4_actions() -> Vec<Action> {
         Action::InvitationCreate(InvitationCreate { key: [186; 32] }),
         Action::InvitationRedeem(InvitationRedeem {
             key: [187; 32],
-            guest: [188; 32],
+            host: [188; 32],
             address,
             numbers_used: 189,
         }),
@@ -1098,6 +1101,56 @@ pub fn crowd_rows() -> (ImageSizes, BuyerMails) {
     (ImageSizes { image, attempts: 2, retry_at, files }, mails)
 }
 
+/// The shop's names, which feature level 5 added.
+pub fn shop_names() -> ShopNames {
+    let entry = ListedName {
+        name: "shop.example".into(),
+        certificate: host_rows().2.certificate,
+        next_at: Millis::new(280),
+        failures: 281,
+        refusals: 282,
+        unfinished: 283,
+        problem: Some("no response".into()),
+        awaits_addresses: true,
+    };
+    ShopNames {
+        all: vec![entry],
+        reached: vec![ReachedAddress { node: 284, address: "203.0.113.2".into() }],
+        fault: Some(NameFault { problem: "no address".into(), is_confirmed: true }),
+        changes: vec![RecordedChange {
+            number: 285,
+            kind: ChangeKind::Use,
+            name: "shop.example".into(),
+        }],
+    }
+}
+
+/// The commands about names and invitations that feature level 5 added.
+fn name_actions() -> Vec<Action> {
+    let name = || "shop.example".to_owned();
+    let causes = [
+        FailureCause::NotConnected,
+        FailureCause::Refused,
+        FailureCause::RefusedWhileUnreachable,
+        FailureCause::RetryAfter(286),
+    ];
+    let steps = [OrderStep::Waiting("no address".into()), OrderStep::Begun]
+        .into_iter()
+        .chain(host_rows().2.certificate.map(OrderStep::Issued))
+        .chain(causes.map(|cause| OrderStep::Failed { problem: "no response".into(), cause }));
+    let reports = steps.map(|step| NameReport::Order { name: name(), step }).chain([
+        NameReport::Created { name: name(), has_www: true },
+        NameReport::Reached { node: 287, addresses: vec!["203.0.113.2".into()] },
+        NameReport::Fault(shop_names().fault),
+    ]);
+    let changes = [ChangeKind::Add, ChangeKind::Use, ChangeKind::Remove].map(|kind| {
+        let default_url = Some("https://shop.example".into());
+        Action::NameChange(NameChange { kind, name: name(), default_url })
+    });
+    let revoke = Action::InvitationRevoke(InvitationRevoke { key: [189; 32] });
+    reports.map(Action::NameReport).chain(changes).chain([revoke]).collect()
+}
+
 /// The commands, and the values of commands, that feature level 5 added.
 pub fn level_5_actions() -> Vec<Action> {
     let (service, sealed) = (Service::Backup, host_rows().0.sealed);
@@ -1118,5 +1171,6 @@ pub fn level_5_actions() -> Vec<Action> {
     let update = SettingsUpdate { if_version: 271, settings: Settings::default() };
     let extra = SettingsExtra { buyer_mails_per_day: Some(272), ..SettingsExtra::default() };
     all.push(Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }));
+    all.extend(name_actions());
     all
 }

@@ -31,7 +31,7 @@ routes! {
     /// Has every member read its certificates again. Open connections stay.
     reload_certificates { status: 200, master_key: MasterKey::InOutages, codes: &[] } => reload;
 
-    /// Has the leader order a new certificate by ACME now. `GET /v1/cluster/certs` shows the result.
+    /// Has the leader order a new certificate for each of the shop's names now. `GET /v1/cluster/certs` shows the result.
     renew_certificate { status: 202, master_key: MasterKey::Accepted } => renew;
 }
 
@@ -56,21 +56,30 @@ fn member_certificates(Member { id, name, report, refusal, .. }: Member) -> Memb
 
 fn show(call: &Call, cluster: ClusterStatus) -> Result<ApiResponse, Problem> {
     let members = cluster.members.into_iter().map(member_certificates).collect();
-    let acme = acme_status(call)?;
+    let mut all = acme_statuses(call)?.into_iter();
+    let (acme, other_names) = (all.next(), all.collect());
     ApiResponse::json(
         call.route,
-        &CertificatesBody { object: "certificates".into(), members, acme },
+        &CertificatesBody { object: "certificates".into(), members, acme, other_names },
     )
 }
 
+/// The certificate of the shop's first name.
 pub(super) fn acme_status(call: &Call) -> Result<Option<AcmeBody>, Problem> {
-    let Some(name) = &call.app.options.acme_name else { return Ok(None) };
-    Ok(Some(call.read_applied(|rows| acme::status(rows, name, call.now()))?.value))
+    Ok(acme_statuses(call)?.into_iter().next())
+}
+
+fn acme_statuses(call: &Call) -> Result<Vec<AcmeBody>, Problem> {
+    let read = call.read_applied(|rows| {
+        let names = call.app.options.site.names(rows).unwrap_or_default();
+        names.all.iter().map(|entry| acme::status(rows, entry, call.now())).collect()
+    });
+    Ok(read?.value)
 }
 
 async fn renew(call: Call) -> Result<ApiResponse, Problem> {
     let EmptyBody {} = call.json()?;
-    if call.app.options.acme_name.is_none() {
+    if !call.app.options.site.orders_certificates() {
         return Err(rejected("this node orders no certificate: set tls.acme.name".to_owned()));
     }
     let reply = call.propose(Action::CertificateRenew(CertificateRenew)).await?;

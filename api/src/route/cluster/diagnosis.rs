@@ -5,7 +5,7 @@
 use firstcome_api_types::diagnosis::{DiagnosisBody, DumpBody};
 use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
-use firstcome_services::{advice, alarm, connection};
+use firstcome_services::{advice, alarm, connection, names};
 
 use super::{READ, checklist, short_list};
 use crate::openapi::spec::MasterKey;
@@ -25,7 +25,7 @@ routes! {
     /// `limit` is sent.
     list_alarms => alarms;
 
-    /// Checks the cluster, and returns what fails with its remedy.
+    /// Checks the cluster, probes the shop's names, and returns what fails with its remedy.
     get_diagnosis => diagnosis;
 
     /// Returns what a bug report needs from this node: no secrets and no rows.
@@ -38,10 +38,20 @@ async fn alarms(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn diagnosis(call: Call) -> Result<ApiResponse, Problem> {
-    let cluster = call.app.node.poll_members().await;
+    let (node, options) = (&call.app.node, &call.app.options);
+    let (cluster, differences, findings, on_names) = tokio::join!(
+        node.poll_members(),
+        connection::differences(node),
+        Box::pin(names::check_now(&options.site, node)),
+        Box::pin(names::advice(&options.site, node)),
+    );
+    let mut alarms = alarm::raised(node, &cluster, call.now());
     let mut advice = advice::on_cluster(&cluster);
-    advice.extend(connection::differences(&call.app.node).await);
-    let options = &call.app.options;
+    if let Some(findings) = findings {
+        alarm::apply_probe(&mut alarms, node, &findings);
+        advice.extend(findings.advice);
+    }
+    advice.extend(on_names.into_iter().chain(differences));
     advice.extend(options.local_proxies.advice(&options.limits.trusted_proxies));
     let is_production = options.production;
     advice.extend(call.read_applied(|rows| advice::on_shop(rows, is_production))?.value);
@@ -51,7 +61,7 @@ async fn diagnosis(call: Call) -> Result<ApiResponse, Problem> {
     let body = DiagnosisBody {
         object: "diagnosis".into(),
         quorum: quorum_body(cluster.quorum()),
-        alarms: alarm::raised(&call.app.node, &cluster, call.now()),
+        alarms,
         advice,
         checklist,
         links: cluster.links().map(link_body).collect(),

@@ -1,19 +1,24 @@
 //! What `firstcome init` and `firstcome join` need: invitations, and how far the shop is set up.
 
-use firstcome_api_types::host::{InstallationBody, InvitationBody, NewInvitation};
+use firstcome_api_types::host::{
+    InstallationBody, InvitationBody, ListedInvitation, NewInvitation,
+};
 use firstcome_api_types::{op, rfc3339};
-use firstcome_domain::command::InvitationCreate;
-use firstcome_domain::invitation::Invitations;
-use firstcome_domain::{Action, View as _};
+use firstcome_domain::command::{InvitationCreate, InvitationRevoke};
+use firstcome_domain::invitation::{Invitation, Invitations, JoiningHost};
+use firstcome_domain::{Action, Millis, View as _};
 use firstcome_services::application::has_admin;
+use firstcome_storage::query::ReadView;
 
-use super::{CHANGE, READ, certs, rejected};
-use crate::openapi::spec::{MasterKey, Reads};
+use super::{CHANGE, READ, certs, rejected, short_list};
+use crate::openapi::spec::{Form, IfMatch, MasterKey, Parameter, Reads, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::cluster::member_body;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
+
+const ID: Parameter = parameter("id", Form::Pattern("^inv_[0-9a-f]{16}$"), "ID of the invitation.");
 
 routes! {
     with { reads: Reads::None, master_key: MasterKey::Accepted, ..READ }
@@ -27,6 +32,16 @@ routes! {
     /// Lets the holder of a key pair fetch the master key and join, once, within an hour. Needs a
     /// token of the master key: otherwise a stolen session could obtain that key.
     create_invitation => invite;
+
+    with { master_key: MasterKey::Accepted, ..READ }
+
+    /// Lists the invitations that have not expired, the oldest first, on one page unless `limit` is sent.
+    list_invitations => list;
+
+    with { master_key: MasterKey::Accepted, ..CHANGE }
+
+    /// Makes an invitation's token useless. A host that has joined with it stays a member.
+    revoke_invitation { names: &[ID], if_match: IfMatch::Unused, status: 204, codes: &[NoQuorum] } => revoke;
 }
 
 async fn installation(call: Call) -> Result<ApiResponse, Problem> {
@@ -47,7 +62,7 @@ async fn invite(call: Call) -> Result<ApiResponse, Problem> {
     let key = hex::decode(public_key).ok().and_then(|key| key.try_into().ok());
     let key =
         key.ok_or_else(|| Problem::field("/public_key", "invalid", "must be 64 hex digits"))?;
-    if !call.app.options.takes_guests {
+    if !call.app.options.admits_hosts {
         let why = "a token needs a node with a peer port and without certificate files: add the \
                    member with `firstcome cluster join` (docs/operate/members.md)";
         return Err(rejected(why.to_owned()));
@@ -59,9 +74,37 @@ async fn invite(call: Call) -> Result<ApiResponse, Problem> {
     let members = call.app.node.cluster(true).await?.members;
     let body = InvitationBody {
         object: "invitation".into(),
+        id: made.id(),
         peers: members.into_iter().map(|member| member.peer).collect(),
         key_version: call.ring()?.active,
         expires_at: rfc3339::format(made.expires_at),
     };
     Ok(call.wrote(&body, &reply)?.located("/v1/cluster".to_owned()))
+}
+
+/// The invitations that have not expired.
+fn unexpired(rows: &ReadView, now: Millis) -> Vec<Invitation> {
+    let row = rows.get::<Invitations>(()).unwrap_or_default();
+    row.all.iter().filter(|it| now < it.expires_at).cloned().collect()
+}
+
+async fn list(call: Call) -> Result<ApiResponse, Problem> {
+    let read = call.read(|rows| unexpired(rows, call.now())).await?;
+    let body = |it: &Invitation| ListedInvitation {
+        object: "invitation".into(),
+        id: it.id(),
+        expires_at: rfc3339::format(it.expires_at),
+        used_by: it.host.map(JoiningHost::name),
+    };
+    short_list(&call, &read.value.iter().map(body).collect::<Vec<_>>(), read.revision.get())
+}
+
+async fn revoke(call: Call) -> Result<ApiResponse, Problem> {
+    call.app.linearize().await?;
+    let all = call.read_applied(|rows| unexpired(rows, call.now()))?.value;
+    let found = all.iter().find(|it| it.id().eq_ignore_ascii_case(&call.path_id));
+    let missing =
+        || Problem::new(Code::NotFound).detail("There is no such invitation, or it has expired.");
+    let revoke = InvitationRevoke { key: found.ok_or_else(missing)?.key };
+    call.wrote(&(), &call.propose(Action::InvitationRevoke(revoke)).await?)
 }

@@ -1,4 +1,6 @@
 //! Membership changes, and their effect on the quorum.
+//!
+//! Those that `upgrade install` and `uninstall` make accept the master key, so that root needs no login.
 
 use std::num::NonZeroU64;
 
@@ -11,7 +13,7 @@ use firstcome_domain::command::ClusterRequest;
 use firstcome_raft::{MemberRole, MembershipChange};
 
 use super::{CHANGE, READ, record, rejected};
-use crate::openapi::spec::{Form, Parameter, Reads, parameter};
+use crate::openapi::spec::{Form, MasterKey, Parameter, Reads, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -32,7 +34,7 @@ routes! {
     with { names: &[MEMBER], ..CHANGE }
 
     /// Removes a member. Its ID is never used again.
-    remove_member { status: 204 } => remove;
+    remove_member { status: 204, master_key: MasterKey::Accepted } => remove;
 
     /// Makes a learner that is in sync a voter.
     promote_member => promote;
@@ -44,10 +46,10 @@ routes! {
     replace_member { body_optional: false } => replace;
 
     /// Prepares a member for a stop: it fails `/readyz` and hands leadership over.
-    drain_member => drain;
+    drain_member { master_key: MasterKey::Accepted } => drain;
 
     /// Makes a drained member ready again.
-    undrain_member { status: 204 } => undrain;
+    undrain_member { status: 204, master_key: MasterKey::Accepted } => undrain;
 
     /// Changes where a member is reached. It has to answer there already.
     move_member { body_optional: false } => relocate;

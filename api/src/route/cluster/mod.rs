@@ -7,6 +7,7 @@ mod connection;
 mod diagnosis;
 mod host;
 mod member;
+mod name;
 mod restored;
 mod setup;
 mod test_clock;
@@ -45,6 +46,7 @@ pub(super) static TABLES: &[&[Route]] = &[
     diagnosis::ROUTES,
     host::ROUTES,
     member::ROUTES,
+    name::ROUTES,
     restored::ROUTES,
     setup::ROUTES,
     test_clock::ROUTES,

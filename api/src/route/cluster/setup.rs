@@ -70,13 +70,18 @@ async fn require_usable(call: &Call, token: &str) -> Result<(), Problem> {
     if has_admin { Err(Problem::new(Code::AdminExists)) } else { Ok(()) }
 }
 
-/// Copies the configured URL into the shop's profile, unless the profile has one.
+/// Copies `setup.url`, or the address that has replaced it, into the shop's profile, unless the profile has one.
 async fn adopt_url(call: &Call, actor: Actor) -> Result<(), Problem> {
-    let Some(url) = &call.app.options.setup_url else { return Ok(()) };
+    let options = &call.app.options;
+    let Some(url) =
+        options.setup_url.as_ref().and(options.site.url()).or_else(|| options.setup_url.clone())
+    else {
+        return Ok(());
+    };
     let read = call.read_applied(|rows| (rows.level() >= Level::SECOND).then(|| rows.shop()))?;
     let Some(shop) = read.value.filter(|shop| shop.profile.url.is_none()) else { return Ok(()) };
     let mut update = ShopUpdate { if_version: shop.row.version, profile: shop.profile.clone() };
-    update.profile.url = Some(url.clone());
+    update.profile.url = Some(url);
     match call.propose_as(actor, &[], Action::ShopUpdate(update)).await {
         // The form was submitted twice, and the other request set the URL.
         Err(problem) if problem.code() == Code::VersionMismatch => Ok(()),

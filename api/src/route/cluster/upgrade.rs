@@ -9,7 +9,7 @@ use firstcome_domain::kernel::version::RELEASE;
 use firstcome_raft::ClusterStatus;
 
 use super::{CHANGE, READ, rejected};
-use crate::openapi::spec::Reads;
+use crate::openapi::spec::{MasterKey, Reads};
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::response::cluster::member_body;
@@ -17,12 +17,12 @@ use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
 routes! {
-    with { ..READ }
+    with { master_key: MasterKey::Accepted, ..READ }
 
     /// Returns the feature level, the release of each member, and what blocks a finalization.
     get_upgrade { reads: Reads::None, codes: &[NoQuorum] } => status;
 
-    with { ..CHANGE }
+    with { master_key: MasterKey::Accepted, ..CHANGE }
 
     /// Raises the feature level to the highest one. Earlier releases cannot run afterwards.
     finalize_upgrade => finalize;

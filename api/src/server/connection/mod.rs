@@ -281,7 +281,7 @@ impl Requests {
     {
         let phase = &self.phase;
         phase.head_complete();
-        let refused = self.refuse(&request);
+        let early = self.refuse(&request).or_else(|| self.gate.challenge(request.uri().path()));
         if let Some(ip) = self.peer {
             let proxies = self.gate.local_proxies.as_ref();
             let bare_proxy = proxies.map_or(BareProxy::No, |it| it.observe(ip, &request));
@@ -293,8 +293,8 @@ impl Requests {
         // Only HTTP/1.1 closes the connection after a stream: HTTP/2 shares it with other requests.
         let wants_stream =
             request.version() < Version::HTTP_2 && request.uri().path().ends_with("/events");
-        let mut response = match (refused, self.gate.routes()) {
-            (Some(refused), _) => refused,
+        let mut response = match (early, self.gate.routes()) {
+            (Some(early), _) => early,
             (None, Some(routes)) => fair_share::respond(routes, request.map(Body::new)).await,
             (None, None) => self.gate.starting(&request),
         };

@@ -9,7 +9,7 @@ use firstcome_domain::kernel::version::{Level, RELEASE};
 use firstcome_domain::restore::RestorePurpose;
 use firstcome_domain::{Action, Actor, Command, Feature, Role, View as _};
 use firstcome_raft::{Peer, Restore, next_node_id};
-use firstcome_services::after_restore::{AfterRestore, Revocations, Revoked};
+use firstcome_services::after_restore::{AfterRestore, Revocations, Revoked, use_name};
 use firstcome_services::application::has_admin;
 use firstcome_storage::query::ReadView;
 use firstcome_storage::state::Applied;
@@ -69,6 +69,8 @@ pub(crate) enum Connections {
 
 /// The operator's choices for a restore.
 pub(crate) struct Choices {
+    /// The name that becomes the shop's address, in place of the one in the backup.
+    pub(crate) address: Option<String>,
     pub(crate) connections: Option<Connections>,
     pub(crate) no_reapply: bool,
     /// Whether to finalize the upgrade to this release as part of the restore.
@@ -107,6 +109,7 @@ pub(super) fn run(args: &RestoreArgs, json: bool) -> anyhow::Result<Exit> {
         no_reapply: args.no_reapply,
         finalizes: false,
         takes_node_id: true,
+        address: None,
     };
     let finish = |restore| choices.finish(restore, &source, &own, node_id);
     source.restore(&dir, (node_id, &own.name), finish)?.show(&dir, &own, json);
@@ -137,6 +140,9 @@ impl Choices {
                 return vec![raise_level(rows.level())];
             }
             let mut commands = after.next(rows);
+            if commands.is_empty() {
+                commands.extend(self.address.as_ref().and_then(|name| use_name(rows, name)));
+            }
             if commands.is_empty() {
                 commands = revocations.next(rows, source.key_file.keys(), member);
             }

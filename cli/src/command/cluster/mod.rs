@@ -4,6 +4,7 @@ mod start;
 mod status;
 
 use clap::Subcommand;
+use firstcome_api_types::host::InvitationBody;
 use firstcome_api_types::membership::{LeaderTransferBody, NewAddress, NewMember, Transfer};
 use firstcome_api_types::op;
 use firstcome_domain::Role;
@@ -134,16 +135,18 @@ pub(crate) fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 
 async fn invite(remote: Remote, format: Format) -> anyhow::Result<Exit> {
     let master = remote.master_key()?;
-    let (token, expires_at) = Token::invite(&remote.client_of_key(Role::Admin)?, &master).await?;
+    let (token, InvitationBody { id, expires_at, .. }) =
+        Token::invite(&remote.client_of_key(Role::Admin)?, &master).await?;
     if format.is_json() {
         output::json(
-            &json!({"object": "invitation", "token": token.to_string(), "expires_at": expires_at}),
+            &json!({"object": "invitation", "id": id, "token": token.to_string(), "expires_at": expires_at}),
         );
     } else {
         output::line(&token.to_string());
-        output::note(
-            "Within an hour, run `sudo firstcome join` on the new host. The token yields the master key.",
-        );
+        output::note(&format!(
+            "Within an hour, run `sudo firstcome join` on the new host. The token yields the master key; \
+             `sudo firstcome invitation revoke {id}` makes it useless."
+        ));
     }
     Ok(Exit::Done)
 }

@@ -2,11 +2,14 @@
 
 use std::net::IpAddr;
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 use firstcome_api_types::certificate::AcmeBody;
+use firstcome_api_types::name::NameBody;
 use firstcome_api_types::op;
 use firstcome_config::{Config, ShopUrl};
 use firstcome_domain::Millis;
+use firstcome_services::names::{BrowserPorts, addresses_of};
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format};
@@ -16,9 +19,12 @@ use serde_json::json;
 use super::{Answers, settings, usage};
 use crate::command::certs::await_order;
 use crate::command::installation::{self, Started, say};
-use crate::host::place::Place;
-use crate::host::settings::{API_PORT, BrowserPorts, OwnNode, PEER_PORT};
+use crate::host::paths::InstallPaths;
+use crate::host::settings::{API_PORT, OwnNode, PEER_PORT};
 use crate::node::{self, permit};
+
+/// How long the hosts get to open their ports for browsers, once there is a certificate.
+const OPEN_TIME: Duration = Duration::from_secs(20);
 
 pub(super) async fn run(
     dir: Option<&Path>,
@@ -27,29 +33,36 @@ pub(super) async fn run(
     format: Format,
 ) -> anyhow::Result<Exit> {
     let url = checked_url(answers)?;
-    let place = Place::new(dir)?;
-    let config = match place.installed()? {
-        Some(config) => resume(&place, config, (url, address), answers)?,
-        None => install(&place, address, url, answers).await?,
+    let paths = InstallPaths::new(dir)?;
+    let config = match paths.installed()? {
+        Some(config) => resume(&paths, config, (url, address), answers).await?,
+        None => install(&paths, address, url, answers).await?,
     };
-    let key = place.key_file();
+    let key = paths.key_file();
     say(&format!(
         "Copy {} to a safe place elsewhere: without it, neither data nor backups can be read.\n",
         key.display()
     ));
     let mut result = json!({
         "object": "host", "node": config.settings.node_name(), "url": url.to_string(),
-        "master_key_file": key, "start_command": place.start_command()?, "tokens": [],
+        "master_key_file": key, "start_command": paths.start_command()?, "tokens": [],
         "setup_url": null,
     });
-    if let Some(started) = installation::start(&place, &config, |_| true).await? {
+    if let Some(started) = installation::start(&paths, &config, |_| true).await? {
         let tokens = started.invite_hosts().await?;
         let Started { client, master, installation } = started;
+        // The shop may have been renamed since the first run.
+        let url = &installation
+            .acme
+            .as_ref()
+            .map_or_else(|| url.clone(), |it| ShopUrl { host: it.name.clone(), ..url.clone() });
+        result["url"] = json!(url.to_string());
         // A program needs the tokens before the other hosts can answer for the certificate.
-        if let Some(acme) =
-            installation.acme.filter(|it| it.expires_at.is_none() && !format.is_json())
-        {
-            await_certificate(&client, &acme).await?;
+        if let Some(acme) = installation.acme.filter(|_| !format.is_json()) {
+            if acme.expires_at.is_none() {
+                await_certificate(&|| installation::local_client(&paths, &config), &acme).await?;
+            }
+            await_names(&client).await?;
         }
         let (keys, now) = (credentials::derive(&master)?, Millis::new(rfc3339::now_ms()));
         let token = firstcome_api::mint_setup_token(&keys, &installation.cluster_uuid, now);
@@ -95,42 +108,49 @@ pub(super) fn require_terms(answers: &Answers) -> Result<(), ExitError> {
 }
 
 /// The settings of an earlier run, if its job can be finished.
-fn resume(
-    place: &Place,
+async fn resume(
+    paths: &InstallPaths,
     config: Config,
     (url, address): (&ShopUrl, IpAddr),
     answers: &Answers,
 ) -> anyhow::Result<Config> {
-    if config.settings.shop_url().as_ref() != Some(url) {
-        return Err(
-            installation::set_up_otherwise(place, "--url", "setup.url and tls.acme.name").into()
-        );
+    let configured = config.settings.shop_url();
+    if configured.as_ref() != Some(url) {
+        let installation =
+            installation::local_client(paths, &config)?.get(op::get_installation()).await;
+        let is_renamed =
+            installation.ok().and_then(|it| it.acme).is_some_and(|it| it.name == url.host);
+        if !is_renamed || configured.is_none_or(|it| it.port != url.port) {
+            let why = format!(
+                "this host is set up with another --url: to rename the shop, run `sudo firstcome name use {}`",
+                url.host
+            );
+            return Err(ExitError::new(Exit::Refused, why).into());
+        }
     }
-    installation::require_address(place, &config, address)?;
+    installation::require_address(paths, &config, address)?;
     if !permit::is_in_use(&config.settings.data_dir())? {
         let why = "this host has lost its data, and does not found a second shop. Run `sudo firstcome \
                    cluster invite` on another host, and `sudo firstcome join` here. If there is no \
                    other, restore a backup with `firstcome init --from`: docs/runbook/shop-lost.md";
         return Err(ExitError::new(Exit::Identity, why).into());
     }
-    place.require_unchanged(
-        &config,
-        &settings::of_flags(answers)?,
-        (answers.port, answers.peer_port),
-    )?;
-    output::note(&format!("{} exists, and stays as it is.", place.settings_file().display()));
+    let mut wanted = settings::of_flags(answers)?;
+    wanted.retain(|key| key != "setup.url");
+    paths.require_unchanged(&config, &wanted, (answers.port, answers.peer_port))?;
+    output::note(&format!("{} exists, and stays as it is.", paths.settings_file().display()));
     Ok(config)
 }
 
 async fn install(
-    place: &Place,
+    paths: &InstallPaths,
     address: IpAddr,
     url: &ShopUrl,
     answers: &Answers,
 ) -> anyhow::Result<Config> {
-    place.require_no_data()?;
+    paths.require_no_data()?;
     let settings = settings::of_flags(answers)?.over(settings::of_any_host(url)?);
-    let settings = settings.with_backups(&place.backup_dir());
+    let settings = settings.with_backups(&paths.backup_dir());
     let own = OwnNode {
         name: "n1",
         address,
@@ -138,13 +158,13 @@ async fn install(
         peer_port: answers.peer_port.unwrap_or(PEER_PORT),
         browsers: Some(BrowserPorts { https: url.port, http: Some(80) }),
     };
-    let (text, key) = (settings.text(&own, &[], &place.data), place.key_file());
+    let (text, key) = (settings.text(&own, &[], &paths.data), paths.key_file());
     // The key of an interrupted run, or of the package, may have been copied already.
     let master = if key.exists() { credentials::load(&key)? } else { credentials::generate()? };
     let config = installation::check(&text, &settings)?;
     node::check_ports(&config.settings).await?;
     check_records(&url.host, address).await?;
-    place.install(
+    paths.install(
         (&text, &config),
         &settings,
         &master,
@@ -154,8 +174,7 @@ async fn install(
 }
 
 async fn check_records(name: &str, address: IpAddr) -> Result<(), ExitError> {
-    let found = tokio::net::lookup_host((name, 0)).await.into_iter().flatten();
-    let found: Vec<IpAddr> = found.map(|it| it.ip()).collect();
+    let found = addresses_of(name, &[address]).await;
     let Some(other) = found.first() else {
         return Err(ExitError::config(format!(
             "{name} has no address: add a DNS record for {address}, and one for each further host; \
@@ -171,15 +190,18 @@ async fn check_records(name: &str, address: IpAddr) -> Result<(), ExitError> {
     Ok(())
 }
 
-async fn await_certificate(client: &Client, acme: &AcmeBody) -> anyhow::Result<()> {
+async fn await_certificate(
+    client: &impl Fn() -> anyhow::Result<Client>,
+    acme: &AcmeBody,
+) -> anyhow::Result<()> {
     if !acme.ordering {
-        client.send_ok(op::renew_certificate()).await?;
+        client()?.send_ok(op::renew_certificate()).await?;
     }
     output::line(&format!(
         "The certificate is ordered once every address of {} answers.",
         acme.name
     ));
-    let acme = await_order(client).await?;
+    let acme = await_order(client, None).await?;
     if acme.expires_at.is_some() {
         output::line("The shop has its certificate.\n");
         return Ok(());
@@ -188,4 +210,41 @@ async fn await_certificate(client: &Client, acme: &AcmeBody) -> anyhow::Result<(
     let message =
         format!("there is no certificate yet: {why}\n  repair that, and run this command again");
     Err(ExitError::new(Exit::Refused, message).into())
+}
+
+/// Waits until browsers can reach the shop's address. A problem of another name, such as `www.`, is only a
+/// warning.
+async fn await_names(client: &Client) -> anyhow::Result<()> {
+    // Port 80 shows that this host can reach the address, so browsers will fail at the other port too.
+    let is_closed = |name: &NameBody| {
+        name.addresses
+            .iter()
+            .any(|it| it.http == "shop" && it.https.as_ref().is_some_and(|it| it != "shop"))
+    };
+    let since = Instant::now();
+    let names = loop {
+        // A shop that an earlier release has set up has no list of names until its upgrade is finalized.
+        let Ok(names) = client.get(op::list_names()).await else { return Ok(()) };
+        if since.elapsed() > OPEN_TIME
+            || !names.data.iter().any(|it| is_closed(it) || it.certificate.ordering)
+        {
+            break names.data;
+        }
+        tokio::time::sleep(installation::PAUSE).await;
+    };
+    for it in &names {
+        let (name, problem) = (&it.name, it.problem.as_ref().or(it.certificate.problem.as_ref()));
+        match problem {
+            Some(problem) if it.primary && is_closed(it) => {
+                let message = format!(
+                    "browsers cannot reach {name}: {problem}\n  open that port, and run this command again"
+                );
+                return Err(ExitError::new(Exit::Refused, message).into());
+            }
+            Some(problem) => output::note(&format!("warning: {name}: {problem}")),
+            None if !it.primary => output::line(&format!("{name} redirects to the shop.\n")),
+            None => {}
+        }
+    }
+    Ok(())
 }

@@ -2,6 +2,9 @@
 //!
 //! The time of the next attempt is replicated, so neither a restart nor a new leader orders sooner
 //! than the authority's rate limits allow.
+//!
+//! From feature level 5 on, this row keeps only the account, and each of the shop's
+//! [names](crate::shop_name) has its own certificate and schedule.
 
 pub mod command;
 pub mod row;

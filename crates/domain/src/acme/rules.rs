@@ -10,6 +10,7 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
+use crate::shop_name::row::ShopNames;
 use crate::view::View;
 
 /// The wait after a first failure. Let's Encrypt allows five failed validations an hour.
@@ -85,6 +86,12 @@ impl Rule for CertificateRenew {
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let row = Acme { next_at: draft.now(), is_paused: false, ..stored(draft) };
         draft.put(row);
+        if let Some(mut names) = draft.get::<ShopNames>(()).as_deref().cloned() {
+            for entry in &mut names.all {
+                entry.next_at = draft.now();
+            }
+            draft.put(names);
+        }
         Ok(Done::Noted("certificate".to_owned()))
     }
 }

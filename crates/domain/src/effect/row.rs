@@ -136,6 +136,8 @@ pub enum AdminNotice {
     PaymentInstructionsChanged,
     /// A host has used an invitation, and its node has this number in its name.
     HostJoined(u64),
+    /// The shop's names were changed, by the change with this number. From level 5 on.
+    NameChanged(u64),
 }
 
 /// What a customer is told of an order, other than its next status.

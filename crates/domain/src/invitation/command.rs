@@ -1,4 +1,4 @@
-//! Making and using an invitation.
+//! Making, using and revoking an invitation.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,13 +16,22 @@ pub struct InvitationCreate {
 pub struct InvitationRedeem {
     /// The public key that it has shown.
     pub key: [u8; 32],
-    /// See [`Guest::id`](super::row::Guest::id).
-    pub guest: [u8; 32],
+    /// See [`JoiningHost::id`](super::row::JoiningHost::id).
+    #[serde(rename = "guest")]
+    pub host: [u8; 32],
     /// Its peer address, for the audit log.
     pub address: String,
     /// The highest number that a member has, as its id or in its name.
     pub numbers_used: u64,
 }
 
+/// `DELETE /v1/cluster/invitations/{id}`
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct InvitationRevoke {
+    /// The public key of the invitation.
+    pub key: [u8; 32],
+}
+
 impl Versioned for InvitationCreate {}
 impl Versioned for InvitationRedeem {}
+impl Versioned for InvitationRevoke {}

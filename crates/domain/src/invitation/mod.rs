@@ -6,4 +6,4 @@ pub mod command;
 pub mod row;
 mod rules;
 
-pub use row::{Guest, Invitation, Invitations};
+pub use row::{Invitation, Invitations, JoiningHost};

@@ -14,7 +14,7 @@ pub const INVITATION_LIFE_MS: i64 = 3_600_000;
 pub struct Invitations {
     /// Oldest first.
     pub all: Vec<Invitation>,
-    /// The highest number that a guest was given.
+    /// The highest number that a joining host was given.
     pub last_number: u64,
 }
 
@@ -26,19 +26,28 @@ pub struct Invitation {
     /// When it stops working.
     pub expires_at: Millis,
     /// Who has used it.
-    pub guest: Option<Guest>,
+    #[serde(rename = "guest")]
+    pub host: Option<JoiningHost>,
 }
 
 /// A host that has used an invitation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Guest {
+pub struct JoiningHost {
     /// The hash of a secret that only this host has. With it, the host may ask again.
     pub id: [u8; 32],
     /// The number in the name of its node.
     pub number: u64,
 }
 
-impl Guest {
+impl Invitation {
+    /// What operators call it: `inv_` and the first 8 bytes of its key, in hex.
+    pub fn id(&self) -> String {
+        let start = self.key.first_chunk().copied().unwrap_or_default();
+        format!("inv_{:016x}", u64::from_be_bytes(start))
+    }
+}
+
+impl JoiningHost {
     /// The name of its node.
     pub fn name(self) -> String {
         format!("n{}", self.number)

@@ -1,7 +1,7 @@
 //! An invitation works for an hour, and for one host.
 
-use super::command::{InvitationCreate, InvitationRedeem};
-use super::row::{Guest, INVITATION_LIFE_MS, Invitation, Invitations};
+use super::command::{InvitationCreate, InvitationRedeem, InvitationRevoke};
+use super::row::{INVITATION_LIFE_MS, Invitation, Invitations, JoiningHost};
 use crate::draft::Draft;
 use crate::effect::row::AdminNotice;
 use crate::effect::rules::notify_admins;
@@ -35,7 +35,7 @@ impl Rule for InvitationCreate {
                 row.all.remove(0);
             }
             let expires_at = now.plus(INVITATION_LIFE_MS);
-            row.all.push(Invitation { key: self.key, expires_at, guest: None });
+            row.all.push(Invitation { key: self.key, expires_at, host: None });
             draft.put(row);
         }
         Ok(Done::Noted("invitation".to_owned()))
@@ -53,21 +53,37 @@ impl Rule for InvitationRedeem {
         field::text("/address", &self.address, ADDRESS_CHARS_MAX)?;
         let mut row = stored(draft);
         let found = row.find(&self.key, draft.now()).ok_or(Refusal::NotFound(Kind::Invitation))?;
-        let guest = match found.guest {
-            Some(guest) if guest.id == self.guest => guest,
+        let host = match found.host {
+            Some(host) if host.id == self.host => host,
             Some(_) => return Err(Refusal::IdInUse),
             None => {
                 row.last_number = row.last_number.max(self.numbers_used).saturating_add(1);
-                let guest = Guest { id: self.guest, number: row.last_number };
+                let host = JoiningHost { id: self.host, number: row.last_number };
                 for invitation in row.all.iter_mut().filter(|it| it.key == self.key) {
-                    invitation.guest = Some(guest);
+                    invitation.host = Some(host);
                 }
                 draft.put(row);
-                notify_admins(draft, AdminNotice::HostJoined(guest.number), &[]);
-                guest
+                notify_admins(draft, AdminNotice::HostJoined(host.number), &[]);
+                host
             }
         };
-        Ok(Done::Noted(format!("{} at {}", guest.name(), self.address)))
+        Ok(Done::Noted(format!("{} at {}", host.name(), self.address)))
+    }
+}
+
+impl Rule for InvitationRevoke {
+    const SINCE: Level = Feature::RevokedInvitations.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::ClusterAdmin)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let mut row = stored(draft);
+        let id = row.find(&self.key, draft.now()).ok_or(Refusal::NotFound(Kind::Invitation))?.id();
+        row.all.retain(|it| it.key != self.key);
+        draft.put(row);
+        Ok(Done::Noted(id))
     }
 }
 

@@ -141,6 +141,10 @@ features! {
     PictureSizes,
     /// The mails that a buyer's own acts cause are limited per day.
     MailCap,
+    /// The shop has a list of names, each with its own certificate.
+    Names,
+    /// An invitation can be revoked.
+    RevokedInvitations,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

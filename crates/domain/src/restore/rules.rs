@@ -15,6 +15,7 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
+use crate::shop_name::row::ShopNames;
 use crate::view::View;
 use crate::waitlist::promotion;
 
@@ -48,6 +49,10 @@ impl Rule for CredentialsDrop {
         }
         if let Some(row) = draft.get::<Acme>(()) {
             draft.put(Acme { account: None, is_paused: !self.keeps_connections, ..(*row).clone() });
+        }
+        if let Some(row) = draft.get::<ShopNames>(()) {
+            // What the lost hosts could reach says nothing about the new ones.
+            draft.put(ShopNames { reached: Vec::new(), fault: None, ..(*row).clone() });
         }
         if self.keeps_connections {
             return Ok(Done::Noted("connections kept".to_owned()));

@@ -27,7 +27,7 @@ const APART: &str = "ProductCreate VariantCreate SaleCreate SaleVariantAdd Featu
     EffectsRelease MailResend OrderReveal OrdersReveal UserReveal ClockAdvance ReconciliationRequest WebhookCreate \
     WebhookUpdate WebhookRemove WebhookRotate WebhookTest WebhookReplay AddressExport ImageChunkPut ImageAdd \
     ImageRemove ImageShrink AccessCodesAdd AccessCodesRevoke MessageSend MessageStop ConnectionSet ConnectionRemove \
-    InvitationCreate CertificateRenew AdminBootstrap CredentialsDrop EffectsHold SecondFactorReset SecondFactorRestore";
+    InvitationCreate InvitationRevoke CertificateRenew AdminBootstrap CredentialsDrop EffectsHold SecondFactorReset SecondFactorRestore";
 
 /// These change only an order's payment, or how it is listed for staff.
 const OF_MONEY: &str = "PaymentLook RefundRetry SaleRefundRetry PaymentReview OrdersAcknowledge";
@@ -279,6 +279,14 @@ fn every_command_of_staff_is_classified() {
     tried.before_the_opening();
     tried.while_winners_pay();
     tried.after_shipping();
+
+    let mut drop = drawn();
+    let name = "shop.example".to_owned();
+    drop.shop.done(Actor::Node, Action::NameReport(NameReport::Created { name, has_www: false }));
+    let (name, default_url) = ("new.example".to_owned(), Some("https://new.example".to_owned()));
+    let rename =
+        NameChange { kind: firstcome_domain::shop_name::ChangeKind::Use, name, default_url };
+    tried.is(&mut drop, Action::NameChange(rename), "");
 
     let mut drop = collecting();
     let ticket = product(&drop, |it| it.extra.is_final_sale = Some(true));

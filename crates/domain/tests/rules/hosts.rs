@@ -17,11 +17,11 @@ const fn invite(key: u8) -> Action {
     Action::InvitationCreate(InvitationCreate { key: [key; 32] })
 }
 
-fn redeem(key: u8, guest: u8) -> Action {
+fn redeem(key: u8, host: u8) -> Action {
     let address = "203.0.113.2:7410".to_owned();
     Action::InvitationRedeem(InvitationRedeem {
         key: [key; 32],
-        guest: [guest; 32],
+        host: [host; 32],
         address,
         numbers_used: 1,
     })
@@ -59,6 +59,25 @@ fn an_invitation_is_for_one_host_and_one_hour() {
     shop.now += 1;
     assert_eq!(shop.code(Actor::Node, redeem(1, 1)), "not_found");
     assert_eq!(shop.code(Actor::Node, redeem(3, 3)), "not_found");
+}
+
+#[test]
+fn a_revoked_invitation_admits_nobody_and_leaves_the_others() {
+    let mut shop = Shop::empty();
+    let revoke = |key| Action::InvitationRevoke(InvitationRevoke { key: [key; 32] });
+    for key in 1..=3 {
+        shop.done(ADMIN, invite(key));
+    }
+    shop.done(Actor::Node, redeem(2, 2));
+    assert_eq!(shop.code(STAFF, revoke(1)), "permission_denied");
+    assert_eq!(shop.done(ADMIN, revoke(1)), Done::Noted("inv_0101010101010101".to_owned()));
+    assert_eq!(shop.code(ADMIN, revoke(1)), "not_found");
+    // The host that has used it cannot fetch the master key again either.
+    shop.done(ADMIN, revoke(2));
+    for key in 1..=2 {
+        assert_eq!(shop.code(Actor::Node, redeem(key, key)), "not_found");
+    }
+    shop.done(Actor::Node, redeem(3, 3));
 }
 
 #[test]

@@ -25,6 +25,7 @@ mod mail_cap;
 mod mailings;
 mod mixed;
 mod model;
+mod names;
 mod order_archive;
 mod other_shop;
 mod payment_facts;

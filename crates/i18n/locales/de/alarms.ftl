@@ -15,6 +15,7 @@ alarm-cloned = Dieser Rechner ist die Kopie eines laufenden Servers
 alarm-no_quorum = Ein Knoten hat keinen Leader und kann nicht verkaufen
 alarm-hash_mismatch = Die Knoten haben unterschiedliche Daten
 alarm-restored = Der Shop ist nach einer Wiederherstellung geschlossen
+alarm-name_unreachable = Eine Domain des Shops führt nicht zu ihm
 alarm-https_closed = Browser können sich nicht verbinden
 alarm-member_down = Ein Knoten ist ausgefallen
 alarm-link_blocked = Eine Verbindung zwischen Knoten ist blockiert

@@ -15,6 +15,7 @@ alarm-cloned = This machine is a copy of a running host
 alarm-no_quorum = A node has no leader and cannot sell
 alarm-hash_mismatch = The nodes hold different data
 alarm-restored = The shop is closed after a restore
+alarm-name_unreachable = A name of the shop does not lead to it
 alarm-https_closed = Browsers cannot connect
 alarm-member_down = A node is down
 alarm-link_blocked = A connection between nodes is blocked

@@ -80,6 +80,16 @@ console-alarms-see-all = { $count ->
     [one] See what to do
    *[other] See all { $count } alarms, and what to do
 }
+console-names-intro = The shop answers under these names, and has a certificate for each. A change needs the master key, so run its command on one of the hosts.
+console-names-none = This shop does not order its own certificates, so its names are set in its proxy or its certificate files.
+console-names-primary = This is the shop’s address.
+console-names-redirects = Its pages redirect to the shop’s address.
+console-names-records = DNS records
+console-names-no-certificate = It has no certificate yet.
+console-names-add = To add a name:
+console-names-use = To change the shop’s address:
+console-names-remove = To remove a name:
+console-cluster-revoke = The token of an invitation yields the master key. To make one useless:
 console-connections-intro = Payment providers, the mail relay and the bucket for backups are set once for all nodes. A change needs the master key, so run its command on one of the shop’s hosts.
 console-connections-smtp = Mail relay
 console-connections-backup = Bucket for backups

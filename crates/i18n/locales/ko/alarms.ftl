@@ -15,6 +15,7 @@ alarm-cloned = 이 머신은 실행 중인 호스트의 복제본입니다
 alarm-no_quorum = 노드에 리더가 없어 판매할 수 없습니다
 alarm-hash_mismatch = 노드마다 데이터가 다릅니다
 alarm-restored = 복원 후 상점이 닫혀 있습니다
+alarm-name_unreachable = 상점의 도메인이 상점으로 연결되지 않습니다
 alarm-https_closed = 브라우저가 접속할 수 없습니다
 alarm-member_down = 노드가 중단되었습니다
 alarm-link_blocked = 노드 간 연결이 차단되었습니다

@@ -77,6 +77,16 @@ console-checklist-accounts-alone = 한도가 계정만 기준으로 적용되어
 
 console-cluster-alarms = 경보
 console-alarms-see-all = 경보 { $count }건과 조치 방법 보기
+console-names-intro = 상점은 이 도메인들로 응답하며, 도메인마다 인증서가 있습니다. 변경하려면 마스터 키가 필요하므로 호스트 중 하나에서 명령을 실행하세요.
+console-names-none = 이 상점은 인증서를 직접 발급받지 않으므로, 도메인은 프록시나 인증서 파일에서 설정합니다.
+console-names-primary = 상점의 주소입니다.
+console-names-redirects = 이 도메인의 페이지는 상점 주소로 이동합니다.
+console-names-records = DNS 레코드
+console-names-no-certificate = 아직 인증서가 없습니다.
+console-names-add = 도메인 추가:
+console-names-use = 상점 주소 변경:
+console-names-remove = 도메인 삭제:
+console-cluster-revoke = 초대 토큰으로는 마스터 키를 받을 수 있습니다. 초대를 취소하려면:
 console-connections-intro = 결제사, 메일 릴레이, 백업 버킷은 모든 노드에 한 번만 설정합니다. 변경에는 마스터 키가 필요하므로 상점의 호스트에서 명령을 실행하세요.
 console-connections-smtp = 메일 릴레이
 console-connections-backup = 백업 버킷

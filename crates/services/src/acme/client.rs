@@ -1,49 +1,78 @@
 //! The calls to the authority: `instant-acme`, over our own HTTP client.
 
 use std::error::Error as StdError;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
+use firstcome_domain::command::FailureCause;
 use futures_util::future::BoxFuture;
-use http::{Request, Response};
+use http::header::RETRY_AFTER;
+use http::{HeaderMap, Request, Response, StatusCode};
 use http_body_util::{BodyExt as _, Full, Limited};
 use instant_acme::{
     Account, AccountBuilder, AuthorizationStatus, BodyWrapper, BytesResponse, ChallengeType, Error,
-    HttpClient, Identifier, NewAccount, NewOrder, Order, OrderStatus, RetryPolicy,
+    HttpClient, Identifier, NewAccount, NewOrder, Order, OrderStatus, Problem, RetryPolicy,
 };
 use tokio_rustls::TlsConnector;
 use zeroize::Zeroizing;
 
-use crate::outbound::{Connection, WebUrl};
+use crate::outbound::{self, Connection, WebUrl};
 
 const REQUEST_TIME: Duration = Duration::from_secs(20);
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
 /// A validation may try a silent address first.
 const POLLING: RetryPolicy = RetryPolicy::new().backoff(1.3).timeout(Duration::from_secs(90));
 
+/// An authority that is busy is called again within the same order, if it asks for at most this wait.
+const SHORT_WAIT: Duration = Duration::from_secs(20);
+const SHORT_WAITS_MAX: u32 = 3;
+
 /// Why an order has failed.
 pub(super) struct OrderError {
     pub(super) problem: String,
+    pub(super) cause: FailureCause,
     /// The authority does not know the account, or has closed it.
     pub(super) drops_account: bool,
 }
 
+/// A failure that is noticed below `instant-acme`, which would hide its cause.
+#[derive(Debug, thiserror::Error)]
+#[error("{problem}")]
+struct CallError {
+    problem: String,
+    cause: FailureCause,
+}
+
 impl From<Error> for OrderError {
     fn from(error: Error) -> Self {
-        let Error::Api(problem) = error else { return error.to_string().into() };
-        let kind = problem.r#type.unwrap_or_default();
-        let kind = kind.rsplit(':').next().unwrap_or_default();
-        Self {
-            problem: format!("the authority says: {} ({kind})", problem.detail.unwrap_or_default()),
-            drops_account: kind == "accountDoesNotExist",
+        match error {
+            Error::Api(problem) => {
+                let drops_account = kind_of(&problem) == "accountDoesNotExist";
+                Self { drops_account, ..describe(&problem).into() }
+            }
+            Error::Other(other) => match other.downcast::<CallError>() {
+                Ok(call) => Self { problem: call.problem, cause: call.cause, drops_account: false },
+                Err(other) => other.to_string().into(),
+            },
+            other => other.to_string().into(),
         }
     }
 }
 
 impl From<String> for OrderError {
     fn from(problem: String) -> Self {
-        Self { problem, drops_account: false }
+        Self { problem, cause: FailureCause::Refused, drops_account: false }
     }
+}
+
+/// The last part of a problem's type, such as `rateLimited`.
+fn kind_of(problem: &Problem) -> &str {
+    problem.r#type.as_deref().and_then(|it| it.rsplit(':').next()).unwrap_or_default()
+}
+
+fn describe(problem: &Problem) -> String {
+    let detail = problem.detail.as_deref().unwrap_or_default();
+    format!("the authority says: {detail} ({})", kind_of(problem))
 }
 
 /// Talks to an authority.
@@ -74,7 +103,14 @@ impl Client {
         let credentials = serde_json::from_slice(credentials).map_err(Error::from)?;
         let account = self.builder().from_credentials(credentials).await?;
         let names = [Identifier::Dns(name.to_owned())];
-        let mut order = account.new_order(&NewOrder::new(&names)).await?;
+        let mut order = account.new_order(&NewOrder::new(&names)).await.map_err(|error| {
+            // Only here does `unauthorized` mean a deactivated account (RFC 8555, 7.3.6). Later it means a
+            // wrong answer to a challenge.
+            let is_closed =
+                matches!(&error, Error::Api(problem) if kind_of(problem) == "unauthorized");
+            let error = OrderError::from(error);
+            OrderError { drops_account: error.drops_account || is_closed, ..error }
+        })?;
         let mut authorizations = order.authorizations();
         while let Some(mut authorization) = authorizations.next().await.transpose()? {
             if authorization.status == AuthorizationStatus::Pending {
@@ -88,13 +124,14 @@ impl Client {
         }
         match order.poll_ready(&POLLING).await {
             Ok(OrderStatus::Ready) => {}
+            Err(error @ Error::Other(_)) => return Err(later(error)),
             other => {
                 let general = other.err().unwrap_or(Error::Str("the order is invalid"));
                 return Err(failed_challenge(&mut order).await.unwrap_or(general).into());
             }
         }
-        let key = Zeroizing::new(order.finalize().await?);
-        let chain = order.poll_certificate(&POLLING).await?;
+        let key = Zeroizing::new(order.finalize().await.map_err(later)?);
+        let chain = order.poll_certificate(&POLLING).await.map_err(later)?;
         Ok(format!("{chain}\n{}", *key).into())
     }
 
@@ -102,20 +139,78 @@ impl Client {
         Account::builder_with_http(Box::new(self.clone()))
     }
 
-    async fn exchange(
+    /// Sends a request, and repeats it if the authority is busy for a moment. It may then refuse the old
+    /// nonce, and `instant-acme` repeats the request with a new one.
+    async fn call(
         self,
         request: Request<BodyWrapper<Bytes>>,
-    ) -> Result<BytesResponse, Box<dyn StdError + Send + Sync>> {
+    ) -> Result<Response<Bytes>, CallError> {
         let (head, body) = request.into_parts();
-        let url = WebUrl::parse(&head.uri.to_string()).filter(|url| url.is_encrypted);
+        let body = body.collect().await.map(|it| it.to_bytes()).unwrap_or_default();
+        let host = head.uri.host().unwrap_or_default();
+        let mut waits = 0;
+        loop {
+            let request = Request::from_parts(head.clone(), Full::new(body.clone()));
+            let exchanged = tokio::time::timeout(REQUEST_TIME, self.exchange(request)).await;
+            let response = exchanged
+                .unwrap_or_else(|_| Err("no response in time".into()))
+                .map_err(|why| CallError {
+                    problem: format!("cannot call {host}: {why}"),
+                    cause: FailureCause::NotConnected,
+                })?;
+            let status = response.status();
+            if status != StatusCode::TOO_MANY_REQUESTS && !status.is_server_error() {
+                return Ok(response);
+            }
+            let wait = requested_wait(response.headers());
+            if let Some(wait) = wait.filter(|it| *it <= SHORT_WAIT && waits < SHORT_WAITS_MAX) {
+                waits += 1;
+                tokio::time::sleep(wait).await;
+                continue;
+            }
+            // A proxy in front of the authority sends no problem document.
+            let problem = serde_json::from_slice::<Problem>(response.body())
+                .ok()
+                .filter(|it| it.r#type.is_some());
+            let problem = problem
+                .map_or_else(|| format!("{host} responds with {status}"), |it| describe(&it));
+            // If short waits have not helped, the usual schedule applies, whose waits grow.
+            let cause = wait.filter(|it| *it > SHORT_WAIT).map_or(FailureCause::Refused, |it| {
+                FailureCause::RetryAfter(it.as_millis().try_into().unwrap_or(i64::MAX))
+            });
+            return Err(CallError { problem, cause });
+        }
+    }
+
+    async fn exchange(
+        &self,
+        request: Request<Full<Bytes>>,
+    ) -> Result<Response<Bytes>, Box<dyn StdError + Send + Sync>> {
+        let url = WebUrl::parse(&request.uri().to_string()).filter(|url| url.is_encrypted);
         let url = url.ok_or("it is not an https URL")?;
-        let request = Request::from_parts(head, Full::new(body.collect().await?.to_bytes()));
         // The operator has chosen the authority, so any address is allowed.
         let mut connection = Connection::open(&url, Some(&self.0), |_| true).await?;
         let (head, body) = connection.send(&url, request).await?.into_parts();
         let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await?.to_bytes();
-        Ok(Response::from_parts(head, Full::new(body)).into())
+        Ok(Response::from_parts(head, body))
     }
+}
+
+/// The error of a call after the challenge was started. Even if that call was lost, the order may have
+/// counted against the authority's limits, so it must not be repeated within seconds.
+fn later(error: Error) -> OrderError {
+    let error = OrderError::from(error);
+    let cause =
+        if error.cause == FailureCause::NotConnected { FailureCause::Refused } else { error.cause };
+    OrderError { cause, ..error }
+}
+
+/// The wait in `Retry-After`, which is a number of seconds or a date.
+fn requested_wait(headers: &HeaderMap) -> Option<Duration> {
+    outbound::retry_after(headers).or_else(|| {
+        let date = httpdate::parse_http_date(headers.get(RETRY_AFTER)?.to_str().ok()?).ok()?;
+        Some(date.duration_since(SystemTime::now()).unwrap_or_default())
+    })
 }
 
 /// What the authority saw when it asked for the answer. The order itself may not say.
@@ -131,11 +226,11 @@ impl HttpClient for Client {
         &self,
         request: Request<BodyWrapper<Bytes>>,
     ) -> BoxFuture<'static, Result<BytesResponse, Error>> {
-        let (client, host) = (self.clone(), request.uri().host().unwrap_or_default().to_owned());
+        let client = self.clone();
         Box::pin(async move {
-            let exchanged = tokio::time::timeout(REQUEST_TIME, client.exchange(request)).await;
-            let exchanged = exchanged.unwrap_or_else(|_| Err("no response in time".into()));
-            exchanged.map_err(|why| Error::Other(format!("cannot call {host}: {why}").into()))
+            let response =
+                client.call(request).await.map_err(|error| Error::Other(error.into()))?;
+            Ok(response.map(Full::new).into())
         })
     }
 }

@@ -13,7 +13,7 @@ use crate::outbound::{self, WebUrl};
 /// Where the shop's certificate comes from.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct AcmeOptions {
-    /// The name to certify; empty if the cluster orders no certificate.
+    /// The shop's first name; empty if the cluster orders no certificate.
     pub name: String,
     /// The directory of the authority.
     pub url: String,
@@ -46,13 +46,12 @@ impl AcmeOptions {
         (!is_encrypted).then_some(("tls.acme.url", "use the https URL of an ACME directory"))
     }
 
-    /// Reads what calls to the authority need; `None` if ACME is off. `http_port` is where this node
-    /// answers challenges.
-    pub fn authority(&self, http_port: u16) -> Result<Option<Authority>, String> {
+    /// Reads what calls to the authority need; `None` if ACME is off.
+    pub fn authority(&self) -> Result<Option<Authority>, String> {
         if self.name.is_empty() {
             return Ok(None);
         }
-        Ok(Some(Authority { options: self.clone(), tls: self.connector()?, http_port }))
+        Ok(Some(Authority { directory: self.url.clone(), tls: self.connector()? }))
     }
 
     fn connector(&self) -> Result<TlsConnector, String> {
@@ -72,13 +71,12 @@ impl AcmeOptions {
 /// The settings, ready for use.
 #[derive(Clone)]
 pub struct Authority {
-    pub(super) options: AcmeOptions,
+    pub(super) directory: String,
     pub(super) tls: TlsConnector,
-    pub(super) http_port: u16,
 }
 
 impl std::fmt::Debug for Authority {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        self.options.fmt(f)
+        self.directory.fmt(f)
     }
 }

@@ -6,14 +6,15 @@ mod second_factors;
 use firstcome_domain::acme::Acme;
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{
-    AcmeReport, ApiKeyRevoke, CredentialsDrop, EffectsHold, ProductSetStatus, RestoreDeclare,
-    RestoreSource, SalePause, SessionClose, WebhookUpdate,
+    AcmeReport, ApiKeyRevoke, CredentialsDrop, EffectsHold, NameChange, ProductSetStatus,
+    RestoreDeclare, RestoreSource, SalePause, SessionClose, WebhookUpdate,
 };
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::product::Product;
 use firstcome_domain::restore::{RestorePurpose, Restored};
 use firstcome_domain::sale::Sale;
 use firstcome_domain::session::Session;
+use firstcome_domain::shop_name::{ChangeKind, ShopNames};
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::webhook::Webhook;
 use firstcome_domain::{
@@ -27,6 +28,14 @@ pub use self::revocations::{Revocations, Revoked};
 
 /// How many rows are looked at in one step.
 const STEP_ROWS: usize = 256;
+
+/// The command that makes a name the address of a restored shop. `None` if it is already, or if the shop has
+/// no list of names, so that its settings decide.
+pub fn use_name(rows: &ReadView, name: &str) -> Option<Command> {
+    let is_needed = rows.get::<ShopNames>(())?.all.first()?.name != name;
+    let change = NameChange { kind: ChangeKind::Use, name: name.to_owned(), default_url: None };
+    is_needed.then(|| by_staff(Action::NameChange(change)))
+}
 
 const STAFF: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
 

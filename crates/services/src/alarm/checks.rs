@@ -14,7 +14,8 @@ use firstcome_storage::query::ReadView;
 
 use super::{HTTPS_CLOSED, RESTART_LOOP_STARTS, network};
 use crate::backup::BACKUP_FAILED;
-use crate::{acme, draws, mail, payment};
+use crate::names::NAME_UNREACHABLE;
+use crate::{acme, draws, mail, names, payment};
 
 /// How long before it expires a certificate raises an alarm: 14 days.
 const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
@@ -30,6 +31,9 @@ const MAINTENANCE_TIME: Duration = Duration::from_mins(30);
 const UPGRADE_TIME: Duration = Duration::from_hours(1);
 /// The manual advises watching a new release for a day before finalizing the upgrade.
 const TRIAL_TIME: Duration = Duration::from_hours(48);
+
+const NAME_REMEDY: &str = "Correct or remove that DNS record, or open the port";
+const NAME_PAGE: &str = "docs/runbook/name-unreachable.md";
 
 pub(super) struct Check {
     pub(super) name: &'static str,
@@ -136,6 +140,21 @@ pub(super) const CHECKS: &[Check] = &[
         remedy: "Lower the MTU to what the path carries",
         page: "docs/runbook/network.md",
         mail_after: RESTART_TIME,
+    },
+    Check {
+        name: NAME_UNREACHABLE,
+        test: Test::Rows(|rows, _| names::fault(rows, true)),
+        remedy: NAME_REMEDY,
+        page: NAME_PAGE,
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: NAME_UNREACHABLE,
+        // A member that is down or drained may be the cause, and that has an alarm of its own.
+        test: Test::Rows(|rows, _| names::fault(rows, false)),
+        remedy: NAME_REMEDY,
+        page: NAME_PAGE,
+        mail_after: UPGRADE_TIME,
     },
     Check {
         name: "leader_changes",

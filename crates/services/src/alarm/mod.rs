@@ -26,6 +26,7 @@ use prometheus_client::registry::Registry;
 use self::checks::{CHECKS, Check, RowsTest, Test};
 pub(crate) use self::notifier::mail_alarms;
 pub(crate) use self::outage::OutageMail;
+use crate::names::{self, Findings, NAME_UNREACHABLE};
 
 /// This many starts in a short time, with no orderly stop between them, are a loop.
 pub const RESTART_LOOP_STARTS: usize = 3;
@@ -73,6 +74,23 @@ fn one_line(text: &str) -> String {
 /// The alarms of the cluster, and of the members that were asked.
 pub fn raised(node: &Node, cluster: &ClusterStatus, now: Millis) -> Vec<Alarm> {
     find(node, cluster, now).iter().map(Raised::to_alarm).collect()
+}
+
+/// Brings the alarm `name_unreachable` in line with a probe that this node has just made. Its result may
+/// not be stored yet, and without a leader it cannot be.
+pub fn apply_probe(alarms: &mut Vec<Alarm>, node: &Node, findings: &Findings) {
+    let is_confirmed = node.read(|rows| names::fault(rows, true)).is_ok_and(|it| it.is_some());
+    // The leader may see a fault that this node cannot, such as a firewall in front of this very host.
+    if findings.fault.is_none() && is_confirmed {
+        return;
+    }
+    alarms.retain(|it| it.name != NAME_UNREACHABLE);
+    let rank = |name: &str| CHECKS.iter().position(|it| it.name == name);
+    let check = CHECKS.iter().find(|it| it.name == NAME_UNREACHABLE);
+    if let Some((check, detail)) = check.zip(findings.fault.clone()) {
+        alarms.push(Raised { check, node: None, detail }.to_alarm());
+        alarms.sort_by_key(|it| rank(&it.name));
+    }
 }
 
 fn find(node: &Node, cluster: &ClusterStatus, now: Millis) -> Vec<Raised> {

@@ -15,7 +15,9 @@ use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::danger::ClientCertVerifier;
-use rustls::server::{NoServerSessionStorage, ParsedCertificate, WebPkiClientVerifier};
+use rustls::server::{
+    NoServerSessionStorage, ParsedCertificate, ResolvesServerCert, WebPkiClientVerifier,
+};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{RootCertStore, ServerConfig};
 use sha2::{Digest as _, Sha256};
@@ -107,47 +109,62 @@ pub(super) struct ApiCertificate {
     der: CertificateDer<'static>,
 }
 
+/// The TLS settings of a port that serves HTTP.
+pub(super) fn server_config(
+    certificates: Arc<dyn ResolvesServerCert>,
+    clients: Arc<dyn ClientCertVerifier>,
+) -> Result<Arc<ServerConfig>, String> {
+    let checks_clients = clients.offer_client_auth();
+    let mut config = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
+        .with_safe_default_protocol_versions()
+        .expect("the provider has the default versions")
+        .with_client_cert_verifier(clients)
+        .with_cert_resolver(certificates);
+    config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+    if checks_clients {
+        // A resumed session shows no certificate, so it would outlast one that has expired.
+        config.session_storage = Arc::new(NoServerSessionStorage {});
+        config.send_tls13_tickets = 0;
+    } else {
+        // Stateless session tickets, because the default session cache is far too small for a
+        // crowd. A browser needs one, for its one connection.
+        config.ticketer = aws_lc_rs::Ticketer::new()
+            .map_err(|error| format!("tls.api: cannot make a key for session tickets: {error}"))?;
+        config.send_tls13_tickets = 1;
+    }
+    Ok(Arc::new(config))
+}
+
+/// Whether a client that asks for this name or IP address accepts the certificate.
+fn covers(der: &CertificateDer<'_>, host: &str) -> bool {
+    let (parsed, name) = (ParsedCertificate::try_from(der), ServerName::try_from(host));
+    parsed
+        .ok()
+        .zip(name.ok())
+        .is_some_and(|(parsed, name)| verify_server_name(&parsed, &name).is_ok())
+}
+
 impl ApiCertificate {
     fn new(
         own: &Entry,
         key: CertifiedKey,
         clients: Arc<dyn ClientCertVerifier>,
     ) -> Result<Self, String> {
-        let checks_clients = clients.offer_client_auth();
-        let mut config =
-            ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
-                .with_safe_default_protocol_versions()
-                .expect("the provider has the default versions")
-                .with_client_cert_verifier(clients)
-                .with_cert_resolver(Arc::new(SingleCertAndKey::from(key)));
-        config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        if checks_clients {
-            // A resumed session shows no certificate, so it would outlast one that has expired.
-            config.session_storage = Arc::new(NoServerSessionStorage {});
-            config.send_tls13_tickets = 0;
-        } else {
-            // Stateless session tickets, because the default session cache is far too small for a
-            // crowd. A browser needs one, for its one connection.
-            config.ticketer = aws_lc_rs::Ticketer::new().map_err(|error| {
-                format!("tls.api: cannot make a key for session tickets: {error}")
-            })?;
-            config.send_tls13_tickets = 1;
-        }
-        Ok(Self { config: Arc::new(config), der: own.der.clone() })
+        let config = server_config(Arc::new(SingleCertAndKey::from(key)), clients)?;
+        Ok(Self { config, der: own.der.clone() })
     }
 
     /// Whether a client that asks for this name or IP address accepts it.
     pub(super) fn is_valid_for(&self, host: &str) -> bool {
-        let parsed = ParsedCertificate::try_from(&self.der).ok();
-        let pair = parsed.zip(ServerName::try_from(host).ok());
-        pair.is_some_and(|(parsed, name)| verify_server_name(&parsed, &name).is_ok())
+        covers(&self.der, host)
     }
 }
 
 /// A certificate that an authority has issued by ACME, ready to be served.
 #[derive(Debug)]
 pub(crate) struct Issued {
-    pub(super) certificate: ApiCertificate,
+    pub(super) name: String,
+    pub(super) key: Arc<CertifiedKey>,
     pub(super) info: CertificateInfo,
     begins_at: Millis,
 }
@@ -161,11 +178,15 @@ impl Issued {
         let chain = entries.iter().map(|it| it.der.clone()).collect();
         let key = CertifiedKey::from_der(chain, key, &aws_lc_rs::default_provider());
         let (own, key) = (entries.swap_remove(0), key.map_err(|why| unusable(&why))?);
-        let certificate = ApiCertificate::new(&own, key, WebPkiClientVerifier::no_client_auth())?;
-        if !certificate.is_valid_for(name) {
+        if !covers(&own.der, name) {
             return Err(unusable(&format!("it is not for {name}")));
         }
-        Ok(Self { certificate, info: own.info, begins_at: own.begins_at })
+        Ok(Self {
+            name: name.to_owned(),
+            key: Arc::new(key),
+            info: own.info,
+            begins_at: own.begins_at,
+        })
     }
 
     /// The start and the end of its validity.

@@ -3,6 +3,7 @@
 //! Unusable files change nothing in a running node, because the certificate may have been replaced
 //! before its key, or the reverse. The node's report gives the reason until they are usable.
 
+mod by_name;
 mod files;
 
 use std::os::unix::fs::MetadataExt as _;
@@ -19,6 +20,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use tokio_rustls::TlsAcceptor;
 
+use self::by_name::BrowserCertificates;
 use self::files::ApiCertificate;
 pub(crate) use self::files::Issued;
 pub use self::files::{TlsFiles, certificate_validity};
@@ -37,9 +39,8 @@ type ChangedAt = Vec<Option<(i64, i64)>>;
 pub struct Certificates {
     peers: Option<(TlsFiles, Arc<NodeCertificate>)>,
     api: Option<(TlsFiles, RwLock<ApiCertificate>)>,
-    /// What the cluster has ordered by ACME, and the thumbprint of its account there.
-    issued: RwLock<Option<Issued>>,
-    thumbprint: RwLock<Option<String>>,
+    /// What the cluster has ordered by ACME.
+    issued: RwLock<Option<BrowserCertificates>>,
     /// The host of this member's REST address.
     host: Option<String>,
     /// The change times of the files just before they were last read. Locked while reading.
@@ -107,23 +108,16 @@ impl Certificates {
 
     /// The TLS acceptor for the next browser; `None` until there is a certificate.
     pub fn browser_acceptor(&self) -> Option<TlsAcceptor> {
-        let issued = self.issued.read().as_ref().map(|it| Arc::clone(&it.certificate.config));
+        let issued = self.issued.read().as_ref().map(|it| Arc::clone(&it.config));
         issued.map(Into::into).or_else(|| self.acceptor())
     }
 
-    /// Shows this certificate to browsers from now on. Open connections stay.
-    pub(crate) fn serve(&self, issued: Issued) {
-        tracing::info!(fingerprint = issued.info.fingerprint, "browsers get a new certificate");
-        *self.issued.write() = Some(issued);
-    }
-
-    /// What the answer to an ACME challenge ends in.
-    pub fn thumbprint(&self) -> Option<String> {
-        self.thumbprint.read().clone()
-    }
-
-    pub(crate) fn set_thumbprint(&self, thumbprint: Option<String>) {
-        *self.thumbprint.write() = thumbprint;
+    /// Shows these certificates to browsers from now on. Open connections stay.
+    pub(crate) fn serve(&self, all: Vec<Issued>) -> Result<(), String> {
+        let fingerprints: Vec<_> = all.iter().map(|it| it.info.fingerprint.as_str()).collect();
+        tracing::info!(fingerprint = fingerprints.join(" "), "browsers get a new certificate");
+        *self.issued.write() = Some(BrowserCertificates::new(all)?);
+        Ok(())
     }
 
     fn files(&self) -> impl Iterator<Item = &TlsFiles> {
@@ -162,7 +156,7 @@ impl Certificates {
 impl CertificateStore for Certificates {
     fn report(&self) -> TlsReport {
         let mut report = self.report.lock().clone();
-        report.certificates.extend(self.issued.read().as_ref().map(|it| it.info.clone()));
+        report.certificates.extend(self.issued.read().iter().flat_map(|it| it.infos.clone()));
         // Reported only for the shared certificate: any other may be meant for the shop's name
         // alone.
         if let Some((host, true)) = self.missing_host() {

@@ -129,14 +129,13 @@ impl Connections {
 
     /// Lets other members compare their connections with those of this node.
     fn describe(&self) {
-        let described = Service::ALL.into_iter().filter_map(|service| {
-            let text = match self.in_use(service)? {
+        for service in Service::ALL {
+            let text = self.in_use(service).map(|used| match used {
                 (Source::File, summary) => format!("cluster.toml ({summary})"),
                 (Source::Cluster, _) => "the cluster's connection".to_owned(),
-            };
-            Some((service.as_str().to_owned(), text))
-        });
-        self.node.describe_settings(described.collect());
+            });
+            self.node.describe_setting(service.as_str(), text);
+        }
     }
 
     /// A connection as this node uses it.

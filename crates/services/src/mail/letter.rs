@@ -6,6 +6,7 @@
 use std::fmt;
 
 use firstcome_domain::effect::row::AdminNotice;
+use firstcome_domain::shop_name::ChangeKind;
 use firstcome_domain::value::Language;
 use serde::{Deserialize, Serialize};
 
@@ -49,6 +50,8 @@ pub enum Template {
     UsePassword,
     /// Something happened that every admin must know of.
     Admin(AdminNotice),
+    /// One of the shop's names was added, made its address, or removed.
+    NameChanged { kind: ChangeKind, name: String },
 }
 
 impl Template {
@@ -65,7 +68,7 @@ impl Template {
             Self::SecondFactorGuessed => "second_factor_guessed",
             Self::SignInCode { .. } => "sign_in_code",
             Self::UsePassword => "use_password",
-            Self::Admin(_) => "admin",
+            Self::Admin(_) | Self::NameChanged { .. } => "admin",
         }
     }
 }

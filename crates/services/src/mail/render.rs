@@ -3,6 +3,7 @@
 //! A mail is a subject and a list of blocks. A new kind of mail is an arm in [`content`].
 
 use firstcome_domain::effect::row::AdminNotice;
+use firstcome_domain::shop_name::ChangeKind;
 use firstcome_i18n::{Args, Locale};
 
 use super::block::Block;
@@ -33,6 +34,7 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
         Template::Admin(AdminNotice::HostJoined(number)) => {
             variables.set("name", format!("n{number}"));
         }
+        Template::NameChanged { name, .. } => variables.set("name", name.as_str()),
         _ => {}
     }
     let message = |id: &str| locale.format(id, Some(&variables));
@@ -87,6 +89,13 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
         Template::Admin(AdminNotice::HostJoined(_)) => {
             ("mail-joined-subject", vec![text("mail-joined-body"), text("mail-key-outro")])
         }
+        Template::NameChanged { kind, .. } => {
+            ("mail-names-subject", vec![text(name_change(*kind)), text("mail-key-outro")])
+        }
+        // So many changes have followed that the row no longer has this one.
+        Template::Admin(AdminNotice::NameChanged(_)) => {
+            ("mail-names-subject", vec![text("mail-key-outro")])
+        }
         Template::Admin(AdminNotice::PaymentInstructionsChanged) => {
             ("mail-instructions-subject", vec![text("mail-instructions-body")])
         }
@@ -97,10 +106,21 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
     (message(subject), body)
 }
 
+const fn name_change(kind: ChangeKind) -> &'static str {
+    match kind {
+        ChangeKind::Add => "mail-names-added",
+        ChangeKind::Use => "mail-names-used",
+        ChangeKind::Remove => "mail-names-removed",
+    }
+}
+
 /// The page that a mail ends with, and the label of its button.
 const fn page_of(template: &Template) -> Option<(&'static str, Page)> {
     match template {
-        Template::PasswordReset { .. } | Template::SignInCode { .. } | Template::Admin(_) => None,
+        Template::PasswordReset { .. }
+        | Template::SignInCode { .. }
+        | Template::Admin(_)
+        | Template::NameChanged { .. } => None,
         Template::SignUpCode { .. } | Template::EmailChangeCode { .. } | Template::EmailChanged => {
             Some(("mail-link-home", Page::Home))
         }

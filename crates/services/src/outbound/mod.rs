@@ -6,6 +6,7 @@
 mod address;
 pub mod breaker;
 pub(crate) mod check;
+pub(crate) mod unverified;
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
@@ -29,6 +30,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 pub use self::address::is_public;
 
+const USER_AGENT: &str = concat!("firstcome/", env!("CARGO_PKG_VERSION"));
 /// Bytes of the head of a response.
 const HEAD_BYTES_MAX: usize = 16 << 10;
 
@@ -226,7 +228,7 @@ impl Connection {
         let host = HeaderValue::try_from(&url.authority);
         let host = host.map_err(|error| ConnectError::Connect(std::io::Error::other(error)))?;
         request.headers_mut().insert(header::HOST, host);
-        request.headers_mut().insert(header::USER_AGENT, HeaderValue::from_static("firstcome"));
+        request.headers_mut().insert(header::USER_AGENT, HeaderValue::from_static(USER_AGENT));
         self.sender.ready().await?;
         Ok(self.sender.send_request(request).await?)
     }

@@ -28,6 +28,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let upkeep = cluster.members.iter().map(|it| {
         [cell(&it.name), at(it.backup_at.as_deref()), at(it.certificate_expires_at.as_deref())]
     });
+    let invitations = invitations(v).await;
     let body = html! {
         section data-live {
             dl.figures {
@@ -46,11 +47,30 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
             (member_table(v, &cluster, &cluster.members))
         }
         div.steps { (action::button(v, "cluster/members")) }
+        (invitations)
         h2 { (text!(v, "console-cluster-backups-and-certificates")) }
         section data-live { (table(v, ["node", "newest_backup", "certificate_expires"], upkeep)) }
         p.hint { (text!(v, "console-cluster-backup-hint")) }
     };
     Ok(titled(&word(v, "cluster"), &body))
+}
+
+/// The invitations that have not expired; nothing if there are none, or the cluster cannot list them yet.
+async fn invitations(v: &Visit) -> Markup {
+    let listed = if v.offers(op::list_invitations::OPERATION) {
+        v.send(op::list_invitations().local()).await.ok()
+    } else {
+        None
+    };
+    let all = listed.map(|it| it.data).unwrap_or_default();
+    let rows = all.iter().map(|it| {
+        [html! { samp { (it.id) } }, time(v, &it.expires_at), or_dash(it.used_by.as_ref())]
+    });
+    html! { @if !all.is_empty() {
+        h2 { (word(v, "invitations")) }
+        (table(v, ["invitation", "valid_until", "used_by"], rows))
+        p.hint { (text!(v, "console-cluster-revoke")) " " code { "sudo firstcome invitation revoke ID" } }
+    } }
 }
 
 /// Asks all members. Without a leader, when the page matters most, it falls back to this node's view.

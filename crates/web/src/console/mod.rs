@@ -34,6 +34,7 @@ mod ledger;
 mod local_time;
 mod member;
 mod message;
+mod names;
 mod navigation;
 mod new_drop;
 mod new_sale;
@@ -119,6 +120,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (true, ["exports", what]) => export::download(v, what).await,
         (true, ["imports", what]) => import::submit(v, what).await,
         (false, ["payments"]) => payments::list(v).await,
+        (false, ["names"]) => names::show(v).await,
         (false, ["connections"]) => connections::show(v).await,
         (false, ["outbox"]) => outbox::show(v).await,
         (false, ["webhooks"]) => outbox::webhooks(v).await,

@@ -12,7 +12,10 @@ use crate::words::word;
 const SECTIONS: [(Option<&str>, &[&str]); 3] = [
     (None, &["today", "orders", "sales", "products", "payments", "messages", "files"]),
     (Some("setup"), &["shop", "settings", "users", "second-factor", "checklist"]),
-    (Some("system"), &["cluster", "connections", "api-keys", "webhooks", "outbox", "audit"]),
+    (
+        Some("system"),
+        &["cluster", "names", "connections", "api-keys", "webhooks", "outbox", "audit"],
+    ),
 ];
 
 pub(crate) fn navigation(v: &Visit) -> Markup {
@@ -31,6 +34,7 @@ pub(crate) fn navigation(v: &Visit) -> Markup {
             "users" => op::list_users::OPERATION,
             "checklist" => op::get_checklist::OPERATION,
             "cluster" => op::get_cluster::OPERATION,
+            "names" => op::list_names::OPERATION,
             "connections" => op::list_connections::OPERATION,
             "api-keys" => op::list_api_keys::OPERATION,
             "webhooks" => op::list_webhooks::OPERATION,
@@ -38,7 +42,8 @@ pub(crate) fn navigation(v: &Visit) -> Markup {
             "audit" => op::list_audit_log::OPERATION,
             _ => return true,
         };
-        v.may(needed) && (v.offers(needed) || !["second-factor", "messages"].contains(&name))
+        v.may(needed)
+            && (v.offers(needed) || !["second-factor", "messages", "names"].contains(&name))
     };
     html! {
         nav aria-label=(text!(v, "layout-console")) { @for (heading, names) in SECTIONS.into_iter().filter(|it| it.1.iter().any(|name| is_offered(name))) {

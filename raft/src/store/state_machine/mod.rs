@@ -38,7 +38,7 @@ use crate::store::counters::Counters;
 const CHUNK_ENTRIES_MAX: usize = 256;
 
 /// Bytes that are read and applied at once. Pictures would otherwise make a chunk of any size.
-pub(super) const APPLY_BYTES_MAX: usize = 1 << 20;
+const APPLY_BYTES_MAX: usize = 1 << 20;
 
 /// Room for the entries of a usual chunk, so that it is not reallocated as it grows.
 const CHUNK_ENTRIES_USUAL: usize = 64;

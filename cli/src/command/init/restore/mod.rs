@@ -1,7 +1,7 @@
 //! `init --from`: sets a bare host up as the first host of a shop that is restored from a backup.
 //!
 //! The data is restored into a staging directory, and checked there. Then the host's files are written,
-//! and the last step renames the data into place. Until that rename the host has no data, so the command
+//! and the last step renames the data into paths. Until that rename the host has no data, so the command
 //! can be run again after an interruption at any point. After it, the file `restored-from` lets the same
 //! command finish its job.
 //!
@@ -31,7 +31,8 @@ use crate::command::backup::key_file::KeyFile;
 use crate::command::backup::restore::{Choices, Connections, Report};
 use crate::command::backup::source::{ArchiveArgs, Source};
 use crate::command::installation::{self, say};
-use crate::host::place::{Place, move_aside};
+use crate::host::file::move_aside;
+use crate::host::paths::InstallPaths;
 use crate::host::settings::{API_PORT, OwnNode, PEER_PORT};
 use crate::host::unit;
 use crate::node::{self, permit};
@@ -110,13 +111,13 @@ pub(super) async fn run(
         let why = "--connections drop makes a copy that calls nobody: leave out --smtp-host and --provider";
         return Err(usage(why).into());
     }
-    let place = Place::new(dir)?;
+    let paths = InstallPaths::new(dir)?;
     let master = credentials::require_master(request.args.key_file.as_ref())?;
-    let master = own_key_if_later(&place, &master).unwrap_or(master);
+    let master = own_key_if_later(&paths, &master).unwrap_or(master);
     let source = Source::of_backup(&request.backup, KeyFile::of(credentials::derive(&master)?))?;
     let source = request.args.archive.extend(source)?;
-    let restore = Restore { place: &place, address, answers, request, master, source };
-    let (config, report) = match place.installed()? {
+    let restore = Restore { paths: &paths, address, answers, request, master, source };
+    let (config, report) = match paths.installed()? {
         Some(config) if permit::is_in_use(&config.settings.data_dir())? => {
             (restore.resume(config)?, None)
         }
@@ -127,7 +128,7 @@ pub(super) async fn run(
     let name = config.settings.node_name();
     let mut result = json!({
         "object": "host", "node": name, "url": config.settings.shop_url().map(|it| it.to_string()),
-        "master_key_file": place.key_file(), "start_command": place.start_command()?, "tokens": [],
+        "master_key_file": paths.key_file(), "start_command": paths.start_command()?, "tokens": [],
         "setup_url": null, "warnings": report.as_ref().map_or(&[][..], |it| &it.warnings),
     });
     if let Some(report) = &report {
@@ -139,7 +140,7 @@ pub(super) async fn run(
         report.reapplied().iter().for_each(|change| say(&format!("Applied again: {change}")));
         report.warnings.iter().for_each(|warning| output::note(&format!("warning: {warning}")));
     }
-    if let Some(started) = installation::start(&place, &config, |_| true).await? {
+    if let Some(started) = installation::start(&paths, &config, |_| true).await? {
         if !started.client.get(op::list_alarms()).await?.data.iter().any(|it| it.name == "restored")
         {
             return Err(has_data(&config).into());
@@ -157,8 +158,8 @@ pub(super) async fn run(
 
 /// The host's own master key, if it has every version of the given one. Replacing it with an earlier copy
 /// would drop the later versions, and the next `keys add` would give their numbers to other keys.
-fn own_key_if_later(place: &Place, given: &MasterKey) -> Option<MasterKey> {
-    let own = credentials::load(&place.key_file()).ok()?;
+fn own_key_if_later(paths: &InstallPaths, given: &MasterKey) -> Option<MasterKey> {
+    let own = credentials::load(&paths.key_file()).ok()?;
     let (own_text, given_text) = (own.to_file_text(), given.to_file_text());
     let mut versions = given_text.lines().filter(|line| !line.starts_with('#'));
     versions.all(|version| own_text.lines().any(|line| line == version)).then_some(own)
@@ -166,7 +167,7 @@ fn own_key_if_later(place: &Place, given: &MasterKey) -> Option<MasterKey> {
 
 /// One run of the command.
 struct Restore<'a> {
-    place: &'a Place,
+    paths: &'a InstallPaths,
     address: IpAddr,
     answers: &'a Answers,
     request: &'a Request,
@@ -186,7 +187,7 @@ impl Restore<'_> {
     }
 
     fn is_repeated(&self) -> bool {
-        std::fs::read_to_string(self.place.dir().join(RECEIPT)).is_ok_and(|it| it == self.receipt())
+        std::fs::read_to_string(self.paths.dir().join(RECEIPT)).is_ok_and(|it| it == self.receipt())
     }
 
     /// The settings of a host that has data, if an earlier run of this same command restored it.
@@ -194,10 +195,10 @@ impl Restore<'_> {
         if !self.is_repeated() {
             return Err(has_data(&config).into());
         }
-        let (place, answers) = (self.place, self.answers);
+        let (paths, answers) = (self.paths, self.answers);
         self.source.attachment()?;
-        installation::require_address(place, &config, self.address)?;
-        place.require_unchanged(
+        installation::require_address(paths, &config, self.address)?;
+        paths.require_unchanged(
             &config,
             &settings::of_flags(answers)?,
             (answers.port, answers.peer_port),
@@ -210,21 +211,21 @@ impl Restore<'_> {
 
     /// Restores the data and writes the host's files. `lost` has the settings of a node here that has no data.
     async fn install(&self, lost: Option<&Config>) -> anyhow::Result<(Config, Report)> {
-        let Self { place, address, answers, request, ref master, ref source } = *self;
-        place.require_no_data()?;
+        let Self { paths, address, answers, request, ref master, ref source } = *self;
+        paths.require_no_data()?;
         let attachment = source.attachment()?;
         let node_id = next_node_id(&source.head, source.archive.as_ref());
         let name = format!("n{node_id}");
-        let staging = Staging::new(Path::new(&place.data))?;
+        let staging = Staging::new(Path::new(&paths.data))?;
         let data = source.restore(&staging.path(), (node_id, &name), Ok)?;
 
         let old = OldShop::read(&data, attachment.as_deref())?;
         let (settings, browsers) =
-            old.settings(answers, request.connections, &place.backup_dir())?;
+            old.settings(answers, request.connections, &paths.backup_dir())?;
         let api_port = answers.port.unwrap_or(API_PORT);
         let peer_port = answers.peer_port.unwrap_or(PEER_PORT);
         let own = OwnNode { name: &name, address, api_port, peer_port, browsers };
-        let text = settings.text(&own, &[], &place.data);
+        let text = settings.text(&own, &[], &paths.data);
         let config = installation::check(&text, &settings)?;
         if request.connections == Connections::Keep && !request.args.force {
             old.require_gone(&config, &source.head.cluster_uuid, master).await?;
@@ -237,26 +238,28 @@ impl Restore<'_> {
             no_reapply: request.args.no_reapply,
             finalizes,
             takes_node_id: false,
+            address: Some(config.settings.acme().name.clone())
+                .filter(|it| answers.url.is_some() && !it.is_empty()),
         };
         let entry = config.settings.own_entry().cloned().unwrap_or_default();
         let peer = Peer { name: entry.name, api: entry.api, peer: entry.peer };
         let mut report = choices.finish(data, source, &peer, node_id)?;
         report.warnings.extend(old.warnings(finalizes));
 
-        if let Some(lost) = lost.filter(|_| place.has_systemd()) {
+        if let Some(lost) = lost.filter(|_| paths.has_systemd()) {
             unit::stop(lost.settings.node_name())?;
         }
         node::check_ports(&config.settings).await?;
         if lost.is_some() && !self.is_repeated() {
-            let kept = move_aside(&place.settings_file())?;
+            let kept = move_aside(&paths.settings_file())?;
             output::note(&format!(
                 "The earlier settings of this host are now in {}.",
                 kept.display()
             ));
         }
-        place.write_private(&place.dir().join(RECEIPT), &self.receipt())?;
-        place.install((&text, &config), &settings, master, None)?;
-        place.hand_over(&staging.path())?;
+        paths.write_private(&paths.dir().join(RECEIPT), &self.receipt())?;
+        paths.install((&text, &config), &settings, master, None)?;
+        paths.hand_over(&staging.path())?;
         staging.commit(&config.settings.data_dir())?;
         Ok((config, report))
     }

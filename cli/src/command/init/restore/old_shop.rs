@@ -3,16 +3,16 @@
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::Context as _;
 use firstcome_config::{Config, ShopUrl};
 use firstcome_domain::View as _;
-use firstcome_domain::acme::Acme;
+use firstcome_domain::acme::{Acme, AcmeCertificate};
 use firstcome_domain::kernel::version::Level;
+use firstcome_domain::shop_name::ShopNames;
 use firstcome_raft::{Peer, Restore, cluster_at};
 use firstcome_secrets::keys::MasterKey;
-use firstcome_services::acme::answers_challenges;
+use firstcome_services::names::{BrowserPorts, addresses_of, answers_challenges};
 use firstcome_terminal::exit::{Exit, ExitError};
 use futures_util::future::join_all;
 
@@ -20,16 +20,15 @@ use crate::command::backup::restore::Connections;
 use crate::command::init::first_host::{is_certifiable, require_terms};
 use crate::command::init::{Answers, settings, usage};
 use crate::host::in_backup::SavedHost;
-use crate::host::settings::{BrowserPorts, SettingsFile};
-
-/// How long the lookup of the shop's name may take.
-const LOOKUP_TIME: Duration = Duration::from_secs(10);
+use crate::host::settings::SettingsFile;
 
 pub(super) struct OldShop {
     pub(super) level: Level,
     /// `None` for a backup of release 0.4.0 or earlier, or of a host with certificate files.
     host: Option<SavedHost>,
     acme: Arc<Acme>,
+    /// `None` below level 5, and for a shop that orders no certificates.
+    names: Option<Arc<ShopNames>>,
     profile_url: Option<String>,
     members: Vec<Peer>,
 }
@@ -43,6 +42,7 @@ impl OldShop {
             level: rows.level(),
             host,
             acme: rows.get::<Acme>(()).unwrap_or_default(),
+            names: rows.get::<ShopNames>(()),
             profile_url: rows.shop().profile.url.clone(),
             members,
         })?)
@@ -56,9 +56,21 @@ impl OldShop {
         backup_dir: &str,
     ) -> Result<(SettingsFile, Option<BrowserPorts>), ExitError> {
         let mut saved = self.host.as_ref().map(|it| it.settings.clone()).unwrap_or_default();
+        // The settings keep the name that the shop had when its host was set up.
+        if let Some(address) = self.names.as_ref().and_then(|it| it.address()) {
+            let saved_url = saved.get("setup.url").and_then(|it| it.parse::<ShopUrl>().ok());
+            let url = ShopUrl {
+                is_encrypted: true,
+                host: address.name.clone(),
+                port: saved_url.map_or(443, |it| it.port),
+            };
+            if saved.get("tls.acme.name").is_some_and(|it| !it.is_empty() && it != address.name) {
+                saved.rename(&address.name, &url.to_string());
+            }
+        }
         let url = self.url(answers, &saved)?;
         let account = self.acme.account.as_ref().map(|it| &it.directory);
-        let authority = self.acme.certificate.as_ref().map(|it| &it.directory).or(account);
+        let authority = self.certificate().map(|it| &it.directory).or(account);
         // A shop that used ACME before has accepted the terms already.
         if saved.get("tls.acme.name").is_none() && authority.is_none() {
             require_terms(answers)?;
@@ -88,9 +100,14 @@ impl OldShop {
         Ok((all, serves_browsers.then_some(BrowserPorts { https, http })))
     }
 
+    fn certificate(&self) -> Option<&AcmeCertificate> {
+        let listed = self.names.as_ref().and_then(|it| it.address()?.certificate.as_ref());
+        listed.or(self.acme.certificate.as_ref())
+    }
+
     /// The shop's address: from `--url`, the saved settings, the certificate or the profile.
     fn url(&self, answers: &Answers, saved: &SettingsFile) -> Result<ShopUrl, ExitError> {
-        let certified = self.acme.certificate.as_ref().map(|it| it.name.as_str());
+        let certified = self.certificate().map(|it| it.name.as_str());
         // Unlike the certificate, the profile knows the port, but it may name another front end.
         let profile = self.profile_url.as_deref().and_then(|it| it.parse::<ShopUrl>().ok());
         let profile = profile.filter(|url| certified.is_none_or(|name| name == url.host));
@@ -115,9 +132,8 @@ impl OldShop {
         master: &MasterKey,
     ) -> Result<(), ExitError> {
         let name = config.settings.shop_url().map(|it| it.host).unwrap_or_default();
-        let found =
-            tokio::time::timeout(LOOKUP_TIME, tokio::net::lookup_host((name.as_str(), 0))).await;
-        let ips: BTreeSet<_> = found.into_iter().flatten().flatten().map(|it| it.ip()).collect();
+        let own = config.settings.own_entry().and_then(|it| it.peer.parse::<SocketAddr>().ok());
+        let ips = addresses_of(&name, own.map(|it| it.ip()).as_slice()).await;
 
         // Hosts that joined after the backup are known only by the name, and probably use the same port.
         let mut peers: BTreeSet<String> = self.members.iter().map(|it| it.peer.clone()).collect();

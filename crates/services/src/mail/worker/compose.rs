@@ -1,9 +1,11 @@
 //! Builds the mail of an effect from the current rows.
 
 use firstcome_domain::alarm::{AlarmMails, MailedAlarm};
+use firstcome_domain::effect::row::AdminNotice;
 use firstcome_domain::effect::row::OrderNotice;
 use firstcome_domain::effect::{Effect, Mail, Notice, Work};
 use firstcome_domain::order::Status;
+use firstcome_domain::shop_name::ShopNames;
 use firstcome_domain::user::User;
 use firstcome_domain::value::Language;
 use firstcome_domain::{OrderId, UserId, View};
@@ -77,6 +79,14 @@ impl MailWorker {
             Notice::PlaceEnded(entry) => return of_mailing(mailing::Topic::PlaceEnded(entry)),
             Notice::AlreadyRegistered => Template::AlreadyRegistered,
             Notice::PasswordChanged => Template::PasswordChanged,
+            Notice::Admin(what @ AdminNotice::NameChanged(number)) => {
+                let names = self.read(|rows| rows.get::<ShopNames>(()))?.unwrap_or_default();
+                let change = names.changes.iter().find(|it| it.number == number).cloned();
+                change.map_or(Template::Admin(what), |it| Template::NameChanged {
+                    kind: it.kind,
+                    name: it.name,
+                })
+            }
             Notice::Admin(what) => Template::Admin(what),
             Notice::UsePassword if !user.is_active() => return Err(ComposeError::Obsolete),
             Notice::UsePassword => Template::UsePassword,

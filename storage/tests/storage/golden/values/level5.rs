@@ -2,7 +2,7 @@
 
 use firstcome_domain::connection::Service;
 use firstcome_domain::effect::row::AdminNotice;
-use firstcome_testing::samples::{crowd_rows, level_5_actions, level_5_rows};
+use firstcome_testing::samples::{crowd_rows, level_5_actions, level_5_rows, shop_names};
 
 use super::*;
 
@@ -16,9 +16,11 @@ pub(crate) fn all() -> Values {
     let (image_sizes, buyer_mails) = crowd_rows();
     add_row(all, &image_sizes);
     add_row(all, &buyer_mails);
+    add_row(all, &shop_names());
+    let renamed = Notice::Admin(AdminNotice::NameChanged(288));
     let bucket = Notice::Admin(AdminNotice::ConnectionChanged(Service::Backup));
     for (position, notice) in
-        [bucket, Notice::AlarmRaised(255), Notice::AlarmEnded(256)].into_iter().enumerate()
+        [bucket, Notice::AlarmRaised(255), Notice::AlarmEnded(256), renamed].into_iter().enumerate()
     {
         let mail = effect(Work::Mail(Mail::Notice { user: USER, notice }));
         add(all, format!("effects.level5.{position}"), &mail);

@@ -1,6 +1,6 @@
-//! Guests: callers at the peer port that hold an invitation instead of the master key.
+//! Joining hosts: callers at the peer port that hold an invitation instead of the master key.
 //!
-//! A guest verifies the member by its public key, and shows any key of its own. It may send one short
+//! A joining host verifies the member by its public key, and shows any key of its own. It may send one short
 //! line, and gets one reply from the embedding program, which decides what that key is worth. Its
 //! connection never becomes a peer's.
 
@@ -18,13 +18,13 @@ use super::socket::TcpStream;
 const REQUEST_BYTES_MAX: u64 = 4 << 10;
 const REPLY_BYTES_MAX: u64 = 16 << 20;
 const REQUEST_TIME: Duration = Duration::from_secs(5);
-/// The reply may take a check of the guest's ports, and a log entry.
+/// The reply may take a check of the joining host's ports, and a log entry.
 const REPLY_TIME: Duration = Duration::from_secs(30);
 
-/// What a guest asks.
+/// What a joining host asks.
 #[derive(Debug)]
-pub struct GuestRequest {
-    /// The Ed25519 public key whose private half the guest has proved.
+pub struct JoinCall {
+    /// The Ed25519 public key whose private half the joining host has proved.
     pub key: [u8; 32],
     /// Where it calls from.
     pub from: IpAddr,
@@ -34,18 +34,20 @@ pub struct GuestRequest {
     pub reply: oneshot::Sender<String>,
 }
 
-/// Hands a guest's request over, and sends the reply.
+/// Hands a joining host's request over, and sends the reply.
 pub(super) async fn serve(
     mut stream: TlsStream<TcpStream>,
     key: [u8; 32],
-    requests: &mpsc::Sender<GuestRequest>,
+    requests: &mpsc::Sender<JoinCall>,
 ) -> io::Result<()> {
     let (mut text, from) = (String::new(), stream.get_ref().0.peer_addr()?.ip().to_canonical());
     let mut reader = BufReader::new((&mut stream).take(REQUEST_BYTES_MAX));
     timeout(REQUEST_TIME, reader.read_line(&mut text)).await??;
     let (reply, replied) = oneshot::channel();
-    let request = GuestRequest { key, from, text, reply };
-    requests.try_send(request).map_err(|_| io::Error::other("too many guests are waiting"))?;
+    let request = JoinCall { key, from, text, reply };
+    requests
+        .try_send(request)
+        .map_err(|_| io::Error::other("too many joining hosts are waiting"))?;
     let exchange = async {
         stream.write_all(replied.await.map_err(io::Error::other)?.as_bytes()).await?;
         stream.shutdown().await

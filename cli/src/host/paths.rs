@@ -4,41 +4,44 @@
 //! complete, and on any other the command can be run again.
 
 use std::fs::{self, DirBuilder, File, Permissions};
-use std::io::Write as _;
-use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, PermissionsExt as _, chown};
+use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use firstcome_config::Config;
 use firstcome_secrets::keys::MasterKey;
+use firstcome_storage::DataDir;
 use firstcome_terminal::credentials::{self, HOST_DIR};
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output;
 
+use super::file::{is_mount_point, move_aside, replace};
 use super::settings::{BACKUP_DIR, KEY_FILE, SYSTEM_BACKUPS, SettingsFile};
-use super::template::{absolute, program, quoted};
-use super::unit;
+use super::template::{self, absolute, quoted};
+use super::{program, unit};
 
-const USER: &str = "firstcome";
+pub(crate) const USER: &str = "firstcome";
 const SYSTEM_DATA: &str = "/var/lib/firstcome";
 /// The package brings this file, and it holds nobody's choices.
 const PACKAGED: &str = include_str!("../../../deploy/debian/cluster.toml");
 
-pub(crate) struct Place {
+/// The directories of one host.
+pub(crate) struct InstallPaths {
     dir: PathBuf,
     /// Above the data directory.
     pub(crate) data: String,
-    is_system: bool,
+    /// Whether the host has a user and a service, as it has without `--dir`.
+    pub(crate) is_system: bool,
 }
 
-impl Place {
+impl InstallPaths {
     /// This directory, or else those of the system.
     pub(crate) fn new(dir: Option<&Path>) -> Result<Self, ExitError> {
         if let Some(dir) = dir.map(absolute).transpose()? {
             return Ok(Self { data: format!("{dir}/data"), dir: dir.into(), is_system: false });
         }
         if !rustix::process::geteuid().is_root() {
-            let message = format!("this creates a user and writes {HOST_DIR}: run it with sudo");
+            let message = format!("this changes {HOST_DIR} and the service: run it with sudo");
             return Err(ExitError::new(Exit::Usage, message));
         }
         Ok(Self { dir: HOST_DIR.into(), data: SYSTEM_DATA.to_owned(), is_system: true })
@@ -63,6 +66,17 @@ impl Place {
         } else {
             format!("{}/{BACKUP_DIR}", self.dir.display())
         }
+    }
+
+    /// Keeps a second `upgrade install` or `uninstall` out, until the result is dropped.
+    pub(crate) fn lock(&self) -> anyhow::Result<File> {
+        let lock =
+            File::open(&self.dir).with_context(|| format!("cannot open {}", self.dir.display()))?;
+        if lock.try_lock().is_err() {
+            let message = "another `upgrade install` or `uninstall` is running on this host";
+            return Err(ExitError::new(Exit::Temporary, message).into());
+        }
+        Ok(lock)
     }
 
     pub(crate) fn has_systemd(&self) -> bool {
@@ -122,11 +136,22 @@ impl Place {
         Err(ExitError::new(Exit::Refused, message))
     }
 
-    /// Fails if a node has data here. New settings or another key would make it unreadable.
+    /// Fails if a node has data here. New settings or another key would make it unreadable. The data of a
+    /// removed node does not count, because that node never starts again.
     pub(crate) fn require_no_data(&self) -> anyhow::Result<()> {
         let mut dirs = fs::read_dir(&self.data).into_iter().flatten().flatten().map(|it| it.path());
-        let Some(dir) = dirs.find(|dir| dir.join("node.json").exists()) else { return Ok(()) };
-        let message = format!("{} has the data of a node: move it away first", dir.display());
+        let Some(dir) =
+            dirs.find(|dir| dir.join("node.json").exists() && !DataDir::is_removed(dir))
+        else {
+            return Ok(());
+        };
+        let message = format!(
+            "{dir} has the data of a node. If that node is no longer a member of a shop, move it away first: \
+             `sudo mv {dir} {}-{}.old`",
+            self.data,
+            dir.file_name().unwrap_or_default().display(),
+            dir = dir.display()
+        );
         Err(ExitError::new(Exit::Identity, message).into())
     }
 
@@ -175,7 +200,9 @@ impl Place {
                     &[&["--system", "--user-group"], &home[..], &[USER]].concat(),
                 )?;
             }
-            let text = unit::text(&program()?, &self.settings_file(), &writable)?;
+            let path = program::service_path()?;
+            program::copy(program::OWN, &path)?;
+            let text = unit::text(&path, &self.settings_file(), &writable)?;
             replace(Path::new(unit::FILE), &text, 0o644, None)?;
         }
         self.write_files(settings, master)?;
@@ -192,6 +219,13 @@ impl Place {
             .chain(usual)
             .chain(data_dir.parent())
             .try_for_each(|dir| self.create_private_dir(dir))?;
+        if let Some(usual) = usual {
+            // `uninstall` gives the backups that it keeps to root.
+            self.hand_over(usual)?;
+        }
+        if DataDir::is_removed(&data_dir) {
+            move_aside(&data_dir)?;
+        }
         // The package leaves a permit for a new shop.
         drop(fs::remove_file(Path::new(&self.data).join("n1.new")));
         permit.map_or(Ok(()), |permit| self.write_private(permit, ""))?;
@@ -229,7 +263,8 @@ impl Place {
 
     /// The command that runs the node without systemd.
     pub(crate) fn start_command(&self) -> anyhow::Result<String> {
-        let (program, file) = (program()?, self.settings_file());
+        let program = if self.is_system { program::service_path() } else { template::program() };
+        let (program, file) = (program?, self.settings_file());
         let is_open =
             |path: &Path| path.metadata().is_ok_and(|it| it.permissions().mode() & 1 == 1);
         let as_user = self.is_system
@@ -245,32 +280,4 @@ impl Place {
             if as_user { &user } else { "" }
         ))
     }
-}
-
-/// Renames a file to the first free name of the form `FILE.old1`, and returns that.
-pub(crate) fn move_aside(file: &Path) -> anyhow::Result<PathBuf> {
-    let mut names = (1..u16::MAX).map(|at| file.with_added_extension(format!("old{at}")));
-    let kept = names.find(|it| !it.exists()).unwrap_or_default();
-    fs::rename(file, &kept).with_context(|| format!("cannot rename {}", file.display()))?;
-    Ok(kept)
-}
-
-fn is_mount_point(dir: &Path) -> bool {
-    let device = |dir: &Path| dir.metadata().ok().map(|it| it.dev());
-    dir.exists() && device(dir) != dir.parent().and_then(device)
-}
-
-fn replace(file: &Path, text: &str, mode: u32, owner: Option<(u32, u32)>) -> anyhow::Result<()> {
-    let write = || {
-        let dir = file.parent().unwrap_or(file);
-        fs::create_dir_all(dir)?;
-        let mut new = tempfile::NamedTempFile::new_in(dir)?;
-        new.write_all(text.as_bytes())?;
-        new.as_file().set_permissions(Permissions::from_mode(mode))?;
-        owner.map_or(Ok(()), |(user, group)| chown(new.path(), Some(user), Some(group)))?;
-        new.as_file().sync_all()?;
-        new.persist(file)?;
-        File::open(dir)?.sync_all()
-    };
-    write().with_context(|| format!("cannot write {}", file.display()))
 }

@@ -1,35 +1,44 @@
-//! Answers hosts that call the peer port with an invitation. See [`crate::host::exchange`].
+//! The worker that answers hosts which call the peer port with an invitation.
 
+use std::future::pending;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use firstcome_config::Config;
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{ClusterChange, ClusterRequest, InvitationRedeem};
-use firstcome_domain::invitation::{Guest, Invitations};
+use firstcome_domain::invitation::{Invitations, JoiningHost};
 use firstcome_domain::{Action, Actor, Command, Outcome, Refusal, Role, View as _};
-use firstcome_raft::{Failure, FailureReason, GuestRequest, Member, MembershipChange, Node};
+use firstcome_raft::{Failure, FailureReason, JoinCall, Member, MembershipChange, Node};
 use firstcome_secrets::keys::MasterKey;
+use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 
-use crate::host::exchange::{JoinError, JoinRequest, Welcome};
-use crate::host::settings::{BrowserPorts, SettingsFile};
+use super::messages::{JoinError, JoinRequest, JoinResponse};
+use crate::names::BrowserPorts;
+use crate::workers::Workers;
 
-/// Guests are answered one after the other, and this many may wait.
+/// Hosts are answered one after the other, and this many may wait.
 const WAITING_MAX: usize = 16;
 const DIAL_TIME: Duration = Duration::from_secs(3);
 const NEW_TOKEN: &str = "get a new one with `sudo firstcome cluster invite` on a host of the shop";
 
-/// What a guest is given.
-pub(super) struct Reception {
-    pub(super) config: Config,
-    pub(super) master: MasterKey,
+/// Reads the settings that a new host gets, or says why it cannot.
+pub type SettingsSource = Box<dyn Fn() -> Result<Value, String> + Send + Sync>;
+
+/// Admits joining hosts, and gives each the master key and the settings.
+pub struct JoinServer {
+    /// The key that a host gets.
+    pub master: MasterKey,
+    /// Where this node serves browsers.
+    pub ports: Option<BrowserPorts>,
+    /// The settings that a host gets.
+    pub settings: SettingsSource,
     /// Empty while the node is starting.
-    pub(super) node: Arc<OnceLock<Node>>,
+    pub node: Arc<OnceLock<Node>>,
 }
 
 impl From<Failure> for JoinError {
@@ -41,42 +50,47 @@ impl From<Failure> for JoinError {
     }
 }
 
-impl Reception {
-    /// Answers the requests that are sent to the result.
-    pub(super) fn start(self) -> mpsc::Sender<GuestRequest> {
-        let (sender, mut requests) = mpsc::channel::<GuestRequest>(WAITING_MAX);
-        tokio::spawn(async move {
-            while let Some(GuestRequest { key, from, text, reply }) = requests.recv().await {
+impl JoinServer {
+    /// Starts the worker, and returns the queue to which the peer port sends its calls.
+    pub fn start(self, workers: &mut Workers) -> mpsc::Sender<JoinCall> {
+        let (sender, mut calls) = mpsc::channel::<JoinCall>(WAITING_MAX);
+        workers.spawn("joining hosts", async move {
+            while let Some(JoinCall { key, from, text, reply }) = calls.recv().await {
                 let answer = self.answer(key, from, &text).await;
                 drop(reply.send(serde_json::json!(answer).to_string()));
             }
+            // The queue closes only when the node stops, which must not look like a failed worker.
+            pending::<()>().await;
         });
         sender
     }
 
-    async fn answer(&self, key: [u8; 32], from: IpAddr, text: &str) -> Result<Welcome, JoinError> {
+    async fn answer(
+        &self,
+        key: [u8; 32],
+        from: IpAddr,
+        text: &str,
+    ) -> Result<JoinResponse<Value>, JoinError> {
         let node = self.node.get().ok_or_else(|| JoinError::Later("it is starting".to_owned()))?;
         let unreadable = |_| JoinError::Refused("use the same release on all hosts".to_owned());
         let request: JoinRequest = serde_json::from_str(text).map_err(unreadable)?;
         let id = Sha256::digest(&request.secret).into();
         node.linearize().await?;
-        let earlier = guest_of(node, &key, id)?;
+        let earlier = invited_host(node, &key, id)?;
 
         let address = SocketAddr::new(request.address.unwrap_or(from), request.peer_port);
         let members = node.cluster(true).await?.members;
-        let is_other = |it: &&Member| earlier.is_none_or(|guest| guest.name() != it.name);
+        let is_other = |it: &&Member| earlier.is_none_or(|host| host.name() != it.name);
         let (gone, others): (Vec<&Member>, Vec<_>) =
             members.iter().filter(is_other).partition(|it| it.peer == address.to_string());
-        let ports = BrowserPorts::of(&self.config.settings);
+        let ports = self.ports;
         let mut warnings = check_ports(node.name(), address, ports, &request).await?;
-        let settings =
-            SettingsFile::shared(&self.config).map_err(|why| JoinError::Later(why.message))?;
+        let settings = (self.settings)().map_err(JoinError::Later)?;
 
         let in_name = |it: &Member| it.name.strip_prefix('n')?.parse::<u32>().ok().map(u64::from);
         let numbers = members.iter().flat_map(|it| [Some(it.id), in_name(it)]);
         let numbers_used = numbers.flatten().max().unwrap_or_default();
-        let redeem =
-            InvitationRedeem { key, guest: id, address: address.to_string(), numbers_used };
+        let redeem = InvitationRedeem { key, host: id, address: address.to_string(), numbers_used };
         let action = Action::InvitationRedeem(redeem);
         let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
         match node.propose(command).await?.outcome {
@@ -84,9 +98,9 @@ impl Reception {
             Outcome::Refused(Refusal::IdInUse) => return Err(used()),
             Outcome::Refused(_) => return Err(expired()),
         };
-        let name = guest_of(node, &key, id)?.ok_or_else(expired)?.name();
+        let name = invited_host(node, &key, id)?.ok_or_else(expired)?.name();
         tracing::info!(name, %address, "a new host has used an invitation, and gets the master key");
-        // The guest has answered at that address, so the member no longer does.
+        // The new host has answered at that address, so the member no longer does.
         for member in gone {
             remove(node, member).await?;
             warnings.push(format!("{} had this address, so it is no longer a member", member.name));
@@ -94,7 +108,15 @@ impl Reception {
         let entry = |it: &&Member| [it.name.clone(), it.api.clone(), it.peer.clone()];
         let (members, master_key) =
             (others.iter().map(entry).collect(), self.master.to_file_text());
-        Ok(Welcome { name, address: address.ip(), members, master_key, ports, settings, warnings })
+        Ok(JoinResponse {
+            name,
+            address: address.ip(),
+            members,
+            master_key,
+            ports,
+            settings,
+            warnings,
+        })
     }
 }
 
@@ -108,11 +130,15 @@ async fn remove(node: &Node, member: &Member) -> Result<(), JoinError> {
     Ok(node.change(MembershipChange::Remove(member.id)).await?)
 }
 
-/// What the invitation says about this guest; `None` if nobody has used it yet.
-fn guest_of(node: &Node, key: &[u8; 32], id: [u8; 32]) -> Result<Option<Guest>, JoinError> {
+/// What the invitation says about this host; `None` if nobody has used it yet.
+fn invited_host(
+    node: &Node,
+    key: &[u8; 32],
+    id: [u8; 32],
+) -> Result<Option<JoiningHost>, JoinError> {
     let all = node.read(|rows| rows.get::<Invitations>(()))?.unwrap_or_default();
-    let guest = all.find(key, node.log_time()).ok_or_else(expired)?.guest;
-    if guest.is_some_and(|it| it.id != id) { Err(used()) } else { Ok(guest) }
+    let host = all.find(key, node.log_time()).ok_or_else(expired)?.host;
+    if host.is_some_and(|it| it.id != id) { Err(used()) } else { Ok(host) }
 }
 
 fn used() -> JoinError {
@@ -120,10 +146,12 @@ fn used() -> JoinError {
 }
 
 fn expired() -> JoinError {
-    JoinError::Refused(format!("this token has expired, as each does after an hour: {NEW_TOKEN}"))
+    JoinError::Refused(format!(
+        "this token has expired, as each does after an hour, or was revoked: {NEW_TOKEN}"
+    ))
 }
 
-/// Calls the guest back. Browsers may come another way, so their ports only cause warnings.
+/// Calls the joining host back. Browsers may come another way, so their ports only cause warnings.
 async fn check_ports(
     own: &str,
     peer: SocketAddr,

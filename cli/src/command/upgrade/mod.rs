@@ -1,8 +1,12 @@
-//! `firstcome upgrade ...`: how far a rolling upgrade is, and its last step.
+//! `firstcome upgrade ...`: a rolling upgrade, from the first host to its last step.
+//!
+//! - `install`: replaces the program of this host; `spare`: whether the shop can do without its node
+
+mod install;
+mod spare;
 
 use firstcome_api_types::op;
 use firstcome_api_types::upgrade::UpgradeBody;
-use firstcome_domain::Role;
 use firstcome_terminal::client::{Remote, print, show};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::{Format, cells, labeled, table_of};
@@ -12,10 +16,11 @@ use super::consent::Consent;
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
-  firstcome upgrade status
-  firstcome upgrade finalize
+  sudo ./firstcome upgrade install       from the new program, on one host after the other
+  sudo firstcome upgrade status
+  sudo firstcome upgrade finalize        once every host has the new release
 
-Restart the nodes with the new release, one by one. Until you finalize, they can go back.")]
+Until you finalize, the hosts can go back. See docs/operate/upgrade.md.")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,
@@ -25,6 +30,16 @@ pub(crate) struct Args {
 
 #[derive(clap::Subcommand)]
 enum Verb {
+    /// Replace this host's program with the one that you run, and restart its node.
+    #[command(after_help = "\
+Example, with the new program in this directory:
+  sudo ./firstcome upgrade install
+
+It checks that the shop can spare this node, drains it, installs itself as /usr/local/bin/firstcome,
+updates the unit, restarts the service, and waits until the node is ready. If the new program exits,
+it puts the old program and unit back. With one or two hosts, the shop stops for the restart, so it
+asks first. If it is interrupted, run it again.")]
+    Install(install::Args),
     /// Show the release of each member, and whether the upgrade can be finalized.
     Status,
     /// Switch the features of the new release on. This cannot be undone.
@@ -32,7 +47,10 @@ enum Verb {
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
-    let client = args.remote.client(Role::Admin)?;
+    if let Verb::Install(args) = &args.verb {
+        return install::run(args, format).await;
+    }
+    let client = args.remote.operator_client()?;
     let status = client.send(op::get_upgrade()).await?;
     let Verb::Finalize(consent) = args.verb else { return print(&status, format, text) };
     let Some(upgrade) = status.parse_success::<UpgradeBody>()? else {

@@ -1,0 +1,219 @@
+//! The shop's names. A change needs the master key: links that reset passwords lead to the first name.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::name::{NameAddress, NameBody, NewName};
+use firstcome_api_types::op;
+use firstcome_domain::Action;
+use firstcome_domain::command::NameChange;
+use firstcome_domain::shop_name::row::NAMES_MAX;
+use firstcome_domain::shop_name::{ChangeKind, ListedName, ShopNames};
+use firstcome_raft::Reply;
+use firstcome_services::acme;
+use firstcome_services::names::{self, NameProbe, parse_name};
+
+use super::{CHANGE, READ, rejected, short_list};
+use crate::openapi::spec::{Form, IfMatch, MasterKey, Parameter, parameter};
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::response::success::ApiResponse;
+use crate::route::table::routes;
+
+const NAME: &[Parameter] =
+    &[parameter("name", Form::Text, "One of the shop's names, such as `shop.example`.")];
+/// DNS and each address may take a few seconds to fail.
+const TIME_MAX: Duration = Duration::from_secs(30);
+
+routes! {
+    with { master_key: MasterKey::Accepted, time_max: TIME_MAX, ..READ }
+
+    /// Probes the shop's names from this node, and lists them with their certificates, on one page unless
+    /// `limit` is sent. The list is empty without `tls.acme.name`.
+    list_names => list;
+
+    with { master_key: MasterKey::Required, time_max: TIME_MAX, ..CHANGE }
+
+    /// Adds a name if its addresses answer as this shop. The leader then orders its certificate. Needs a
+    /// token of the master key.
+    add_name { body_optional: false } => add;
+
+    /// Makes a name that has its certificate the shop's address. Needs a token of the master key.
+    use_name { names: NAME } => promote;
+
+    /// Removes any name but the first. Needs a token of the master key.
+    remove_name { names: NAME, if_match: IfMatch::Unused, status: 204 } => remove;
+}
+
+fn name_body(
+    call: &Call,
+    names: &ShopNames,
+    entry: &ListedName,
+    probe: &NameProbe,
+) -> Result<NameBody, Problem> {
+    let word = |reply| match reply {
+        names::Reply::Shop => "shop".into(),
+        names::Reply::Other => "other_server".into(),
+        names::Reply::Silent => "nothing".into(),
+    };
+    let addresses = probe.addresses.iter();
+    Ok(NameBody {
+        object: "name".into(),
+        name: entry.name.clone(),
+        url: call.app.options.site.url_of(&entry.name),
+        primary: is_first(names, &entry.name),
+        addresses: addresses
+            .map(|it| NameAddress {
+                ip: it.ip.to_string(),
+                http: word(it.http),
+                https: it.https.map(word),
+            })
+            .collect(),
+        problem: probe.problem(),
+        certificate: call.read_applied(|rows| acme::status(rows, entry, call.now()))?.value,
+    })
+}
+
+fn is_first(names: &ShopNames, name: &str) -> bool {
+    names.all.first().is_some_and(|it| it.name == name)
+}
+
+async fn list(call: Call) -> Result<ApiResponse, Problem> {
+    let site = &call.app.options.site;
+    let read = call.read(|rows| site.names(rows).unwrap_or_default()).await?;
+    let probes = Box::pin(names::probe_all(site, &call.app.node, &read.value)).await;
+    let bodies = read
+        .value
+        .all
+        .iter()
+        .zip(&probes)
+        .map(|(entry, probe)| name_body(&call, &read.value, entry, probe));
+    short_list(&call, &bodies.collect::<Result<Vec<_>, _>>()?, read.revision.get())
+}
+
+/// The list, with every change that was decided before the request.
+async fn current(call: &Call) -> Result<Arc<ShopNames>, Problem> {
+    let site = &call.app.options.site;
+    if !site.orders_certificates() {
+        let why = "this shop does not order its own certificates, so it has no list of names: change the name in \
+                   its proxy or its certificate files, and with `firstcome shop set url=URL`";
+        return Err(rejected(why.to_owned()));
+    }
+    call.app.linearize().await?;
+    if site.thumbprint().is_none() || !Box::pin(names::create_list(site, &call.app.node)).await {
+        return Err(Problem::new(Code::NotReady));
+    }
+    stored(call)
+}
+
+fn stored(call: &Call) -> Result<Arc<ShopNames>, Problem> {
+    Ok(call.read_applied(|rows| call.app.options.site.names(rows))?.value.unwrap_or_default())
+}
+
+/// The entry of the name in the path.
+fn named<'a>(call: &Call, names: &'a ShopNames) -> Result<&'a ListedName, Problem> {
+    let name = parse_name(&call.path_id, call.app.options.site.port()).ok();
+    name.and_then(|it| names.find(&it)).ok_or_else(|| {
+        let all: Vec<&str> = names.all.iter().map(|it| it.name.as_str()).collect();
+        Problem::new(Code::NotFound)
+            .detail(format!("The shop has no such name. Its names are {}.", all.join(", ")))
+    })
+}
+
+async fn add(call: Call) -> Result<ApiResponse, Problem> {
+    let (NewName { name, force }, site, node) =
+        (call.json()?, &call.app.options.site, &call.app.node);
+    let name =
+        parse_name(&name, site.port()).map_err(|why| Problem::field("/name", "invalid", why))?;
+    let names = current(&call).await?;
+    let is_new = names.find(&name).is_none();
+    if is_new && names.all.len() >= NAMES_MAX {
+        return Err(rejected(format!("a shop has at most {NAMES_MAX} names: remove one first")));
+    }
+    let probe = Box::pin(site.probe(node, &name)).await;
+    if let Some(problem) = probe.challenge_problem().filter(|_| is_new && !force)
+        && !is_like_the_address(&call, &names, &probe).await
+    {
+        return Err(rejected(format!(
+            "{name} was not added, because it does not lead to this shop: {problem}"
+        )));
+    }
+    let reply = change(&call, ChangeKind::Add, &name, None).await?;
+    respond(&call, &probe, &reply)
+}
+
+/// Whether a name leads only to addresses of the shop's certified name, and those that fail have never answered
+/// this node. The authority has reached them, so the failures come from the network inside.
+async fn is_like_the_address(call: &Call, names: &ShopNames, probe: &NameProbe) -> bool {
+    let (site, node) = (&call.app.options.site, &call.app.node);
+    let address = names
+        .address()
+        .filter(|it| it.certificate.is_some() && probe.is_inconclusive(names, node.id()));
+    let Some(address) = address else { return false };
+    let known = Box::pin(site.probe(node, &address.name)).await.addresses;
+    probe.addresses.iter().all(|it| known.iter().any(|known| known.ip == it.ip))
+}
+
+async fn promote(call: Call) -> Result<ApiResponse, Problem> {
+    let (EmptyBody {}, options) = (call.json()?, &call.app.options);
+    let names = current(&call).await?;
+    let entry = named(&call, &names)?;
+    let name = &entry.name;
+    if !entry.is_certified(call.now()) {
+        return Err(rejected(format!(
+            "{name} has no valid certificate yet: `firstcome name list` says why"
+        )));
+    }
+    // Its records may have changed since it was added.
+    let probe = Box::pin(options.site.probe(&call.app.node, name)).await;
+    let is_reached = probe.addresses.iter().any(|it| it.http == names::Reply::Shop)
+        || probe.is_inconclusive(&names, call.app.node.id());
+    if let Some(problem) =
+        probe.challenge_problem().filter(|_| !is_reached && !is_first(&names, name))
+    {
+        return Err(rejected(format!(
+            "{name} does not lead to this shop, so the address stays: {problem}"
+        )));
+    }
+    // A profile without a URL leaves links to `mail.reset_url`, which may name another front end.
+    let reset_url = options.mail.reset_url.to_string();
+    let is_ours =
+        |it: &ListedName| reset_url.starts_with(&format!("{}/", options.site.url_of(&it.name)));
+    let default_url =
+        (reset_url.is_empty() || names.all.iter().any(is_ours)).then(|| options.site.url_of(name));
+    let reply = change(&call, ChangeKind::Use, name, default_url).await?;
+    respond(&call, &probe, &reply)
+}
+
+async fn remove(call: Call) -> Result<ApiResponse, Problem> {
+    let names = current(&call).await?;
+    let entry = named(&call, &names)?;
+    let name = &entry.name;
+    if is_first(&names, name) || names.address() == Some(entry) {
+        return Err(rejected(format!(
+            "{name} is the shop's address: choose another with `firstcome name use` first"
+        )));
+    }
+    call.wrote(&(), &change(&call, ChangeKind::Remove, name, None).await?)
+}
+
+async fn change(
+    call: &Call,
+    kind: ChangeKind,
+    name: &str,
+    default_url: Option<String>,
+) -> Result<Reply, Problem> {
+    let reply = call
+        .propose(Action::NameChange(NameChange { kind, name: name.to_owned(), default_url }))
+        .await?;
+    call.await_applied(&reply).await?;
+    Ok(reply)
+}
+
+fn respond(call: &Call, probe: &NameProbe, reply: &Reply) -> Result<ApiResponse, Problem> {
+    let names = stored(call)?;
+    let entry = names.find(&probe.name).ok_or_else(|| Problem::new(Code::NotFound))?;
+    let body = name_body(call, &names, entry, probe)?;
+    Ok(call.wrote(&body, reply)?.located(op::list_names::OPERATION.path.to_owned()))
+}

@@ -1,0 +1,52 @@
+//! Answers to ACME challenges. Both ports for browsers give them, because a CDN may redirect the
+//! authority from HTTP to HTTPS.
+
+use axum::response::{IntoResponse as _, Response};
+use firstcome_services::names::{CHALLENGE_PATH, Site};
+use http::StatusCode;
+use http::header::CACHE_CONTROL;
+
+/// Far more than the 128 bits that a token needs.
+const TOKEN_CHARS_MAX: usize = 256;
+
+/// The response to a request for this path; `None` if that is not the path of a challenge.
+pub(super) fn respond(path: &str, site: &Site) -> Option<Response> {
+    let token = path.strip_prefix(CHALLENGE_PATH)?;
+    Some(answer(Some(token).filter(|_| site.orders_certificates()), site.thumbprint()))
+}
+
+fn answer(token: Option<&str>, thumbprint: Option<String>) -> Response {
+    // The token comes back in the response, so it must be base64url and nothing else (RFC 8555, 8.3).
+    let is_token = |token: &&str| {
+        (1..=TOKEN_CHARS_MAX).contains(&token.len())
+            && token.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+    };
+    let (status, text) = match (token.filter(is_token), thumbprint) {
+        (Some(token), Some(thumbprint)) => (StatusCode::OK, format!("{token}.{thumbprint}")),
+        (Some(_), None) => (StatusCode::SERVICE_UNAVAILABLE, "The node is starting.\n".to_owned()),
+        (None, _) => (StatusCode::NOT_FOUND, "There is no such challenge.\n".to_owned()),
+    };
+    (status, [(CACHE_CONTROL, "no-store")], text).into_response()
+}
+
+#[cfg(test)]
+mod tests {
+    use http_body_util::BodyExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn only_a_token_is_echoed() {
+        let echoed = answer(Some("a-B_9"), Some("THUMB".into()));
+        assert!(echoed.headers()["content-type"].to_str().unwrap().starts_with("text/plain"));
+        assert_eq!(echoed.collect().await.unwrap().to_bytes(), "a-B_9.THUMB");
+        for token in ["", "a.b", "a/b", "%3Cscript%3E", "a=", &"a".repeat(257)] {
+            assert_eq!(answer(Some(token), Some("T".into())).status(), 404, "{token}");
+        }
+        assert_eq!(answer(Some("a"), None).status(), 503);
+        assert_eq!(
+            respond("/.well-known/acme-challenge/a", &Site::default()).unwrap().status(),
+            404
+        );
+    }
+}

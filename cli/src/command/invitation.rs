@@ -1,0 +1,69 @@
+//! `firstcome invitation ...`: the invitations with which hosts join.
+
+use firstcome_api_types::host::ListedInvitation;
+use firstcome_api_types::list::List;
+use firstcome_api_types::op;
+use firstcome_terminal::client::{Remote, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, cells, table_of};
+use serde_json::Value;
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  sudo firstcome invitation list
+  sudo firstcome invitation revoke inv_3d4017c3e843895a
+
+`firstcome init --address` and `firstcome cluster invite` make invitations. Each lasts an hour, and
+its token yields the master key. If a stranger has used one, revoking it is too late: remove that
+member, and replace the master key.")]
+pub(crate) struct Args {
+    #[command(flatten)]
+    remote: Remote,
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(clap::Subcommand)]
+enum Verb {
+    /// Show the invitations that have not expired, and which host has used each.
+    List,
+    /// Make the token of an invitation useless.
+    Revoke {
+        /// Its id, as shown by `invitation list`.
+        #[arg(value_parser = parse_id)]
+        id: String,
+    },
+}
+
+pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
+    let client = args.remote.operator_client()?;
+    match args.verb {
+        Verb::List => show(&client, op::list_invitations(), format, table).await,
+        Verb::Revoke { id } => {
+            show(&client, op::revoke_invitation(&id), format, |_: &Value| {
+                format!("{id} is revoked\n")
+            })
+            .await
+        }
+    }
+}
+
+fn table(all: &List<ListedInvitation>) -> String {
+    if all.data.is_empty() {
+        return "no invitations\n".to_owned();
+    }
+    table_of(&all.data, &["ID", "EXPIRES", "USED BY"], |it| {
+        cells![it.id, it.expires_at, it.used_by]
+    })
+}
+
+/// Keeps a token that was pasted by mistake out of the request's path, which is logged.
+fn parse_id(text: &str) -> Result<String, &'static str> {
+    let id = text.trim().to_ascii_lowercase();
+    if id.starts_with("inv_") {
+        Ok(id)
+    } else {
+        Err("use an id from `firstcome invitation list`, which begins with inv_")
+    }
+}

@@ -1,0 +1,248 @@
+//! `firstcome uninstall`: takes this host out of its shop, and removes what `init` or `join` has set up.
+//!
+//! The node leaves the cluster first, so a refusal changes nothing. The settings go last, so the command can be
+//! repeated after an interruption.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use anyhow::Context as _;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::host::InstallationBody;
+use firstcome_api_types::op;
+use firstcome_config::Config;
+use firstcome_storage::DataDir;
+use firstcome_terminal::client::Client;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self, Format};
+use serde_json::json;
+
+use super::consent;
+use super::installation::{self, PAUSE, say};
+use crate::host::file::is_mount_point;
+use crate::host::paths::{InstallPaths, USER};
+use crate::host::{program, unit};
+use crate::node::permit;
+
+/// How long a node may take to learn of its removal, and to exit.
+const EXIT_TIME: Duration = Duration::from_secs(30);
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  sudo firstcome uninstall               keeps data, backups and the master key
+  sudo firstcome uninstall --purge       deletes them too
+
+The node leaves the cluster, and the service, its user and the settings are removed. The program
+stays, so that the host can run `firstcome join` again. Remove the host's DNS records first.")]
+pub(crate) struct Args {
+    /// Also delete this host's data, its local backups and its copy of the master key.
+    #[arg(long)]
+    purge: bool,
+    /// Do not ask for confirmation.
+    #[arg(long, short)]
+    yes: bool,
+    /// The directory that was given to `init --dir` or `join --dir`.
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+}
+
+/// What the node of this host is to its shop.
+enum Membership {
+    /// It has other members, which the client can ask to remove this one.
+    Shared(Client, Box<InstallationBody>),
+    /// It is the only member.
+    Last,
+    /// It does not answer, so it may still be a member.
+    Unknown,
+    /// It was removed, or never had data.
+    Ended,
+}
+
+pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
+    let paths = InstallPaths::new(args.dir.as_deref())?;
+    let config = paths.installed()?;
+    let kept = kept_paths(&paths, config.as_ref());
+    // With `--dir`, only a key proves that folders called `data` and `backups` are ours.
+    if config.is_none() && !(args.purge && paths.key_file().exists()) {
+        let why = format!(
+            "there is nothing to uninstall: {} does not exist",
+            paths.settings_file().display()
+        );
+        return Err(ExitError::new(Exit::Refused, why).into());
+    }
+    let _lock = paths.lock()?;
+    let membership = match &config {
+        Some(config) => membership(&paths, config).await?,
+        None => Membership::Ended,
+    };
+    let name = config.as_ref().map(|it| it.settings.node_name());
+    output::note(&announcement(&membership, name.unwrap_or_default(), args.purge, &kept));
+    consent::insist(args.yes, "Uninstall?")?;
+
+    if let Some(config) = &config {
+        if let Membership::Shared(client, shop) = &membership {
+            leave(client, shop, &config.settings.data_dir()).await?;
+        }
+        remove_service(&paths, config, &kept)?;
+        remove_settings(&paths, config)?;
+    }
+    if args.purge {
+        kept.iter().try_for_each(|it| remove(it))?;
+        drop(fs::remove_dir(paths.dir()));
+    }
+    let remaining: Vec<&PathBuf> = kept.iter().filter(|it| !args.purge && it.exists()).collect();
+    let has_left = matches!(membership, Membership::Shared(..));
+    if format.is_json() {
+        output::json(
+            &json!({"object": "host", "node": name, "left_cluster": has_left, "kept": remaining}),
+        );
+    }
+    say("This host is uninstalled. Remove its DNS records, if you have not yet.");
+    if !remaining.is_empty() {
+        say(&format!(
+            "These are kept, until you run this command with --purge: {}.",
+            listed(remaining)
+        ));
+    }
+    Ok(Exit::Done)
+}
+
+/// What only `--purge` deletes. Backups on another disk or in another directory may be those of other hosts too,
+/// so they are never deleted.
+fn kept_paths(paths: &InstallPaths, config: Option<&Config>) -> Vec<PathBuf> {
+    let data = PathBuf::from(&paths.data);
+    let own_data = config.map(|it| it.settings.data_dir()).filter(|it| !it.starts_with(&data));
+    let backups = Some(PathBuf::from(paths.backup_dir())).filter(|it| !is_mount_point(it));
+    let all = [Some(data), own_data, backups, Some(paths.key_file())];
+    all.into_iter().flatten().filter(|it| it.exists()).collect()
+}
+
+async fn membership(paths: &InstallPaths, config: &Config) -> anyhow::Result<Membership> {
+    let data_dir = config.settings.data_dir();
+    if DataDir::is_removed(&data_dir) || !permit::is_in_use(&data_dir)? {
+        return Ok(Membership::Ended);
+    }
+    let client = installation::local_client(paths, config)?;
+    match client.get(op::get_installation()).await {
+        Ok(shop) if shop.members.len() > 1 => Ok(Membership::Shared(client, Box::new(shop))),
+        _ if !paths.has_systemd() && client.send_ok(op::live()).await.is_ok() => Err(
+            ExitError::new(Exit::Refused, "this host's node runs without systemd: stop it first")
+                .into(),
+        ),
+        Ok(_) => Ok(Membership::Last),
+        Err(_) => Ok(Membership::Unknown),
+    }
+}
+
+fn announcement(membership: &Membership, name: &str, purges: bool, kept: &[PathBuf]) -> String {
+    let shop = match membership {
+        Membership::Shared(_, shop) => {
+            let others: Vec<&str> =
+                shop.members.iter().map(|it| it.name.as_str()).filter(|it| *it != name).collect();
+            let risk = if others.len() < 3 { " It then stops if any host fails." } else { "" };
+            format!("{name} leaves the shop, which continues on {}.{risk}\n", others.join(", "))
+        }
+        Membership::Last => format!(
+            "{name} is the shop's only host, so the shop closes. Save a backup and the master key first.\n"
+        ),
+        Membership::Unknown => format!(
+            "{name} does not answer, so it cannot leave the cluster. If the shop has other hosts, run `firstcome \
+             cluster remove {name}` there; if not, the shop closes.\n"
+        ),
+        Membership::Ended => String::new(),
+    };
+    let files = if purges { "These are deleted for good" } else { "These are kept" };
+    format!("{shop}The service, its user and the settings are removed. {files}: {}.", listed(kept))
+}
+
+fn listed<'a>(paths: impl IntoIterator<Item = &'a PathBuf>) -> String {
+    paths.into_iter().map(|it| it.display().to_string()).collect::<Vec<_>>().join(", ")
+}
+
+/// Removes the node from the cluster, and waits until it has recorded that in its data directory.
+async fn leave(client: &Client, shop: &InstallationBody, data_dir: &Path) -> anyhow::Result<()> {
+    let own = shop.members.iter().find(|it| it.name == shop.node);
+    let id = &own.context("the node is not among the members of its cluster")?.id.to_string();
+    // Buyers move to the other hosts first. A cluster of two refuses this, and the removal still works.
+    let is_drained = client.send_ok(op::drain_member(id)).await.is_ok();
+    // The node may exit before it responds, so only a clear refusal counts as a failure.
+    let response = client.send(op::remove_member(id)).await.ok();
+    let refused = response.as_ref().filter(|it| it.status.is_client_error());
+    let since = Instant::now();
+    while refused.is_none() && since.elapsed() < EXIT_TIME {
+        if DataDir::is_removed(data_dir) {
+            return Ok(());
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+    if response.as_ref().is_some_and(|it| it.status.is_success()) {
+        return Ok(());
+    }
+    if is_drained {
+        drop(client.send(op::undrain_member(id)).await);
+    }
+    let why = match &response {
+        Some(it) if it.has_code(Code::TokenInvalid) => {
+            "it runs an earlier release: run `upgrade install` first".to_owned()
+        }
+        Some(it) => it.refusal().message,
+        None => "the node did not respond".to_owned(),
+    };
+    let message = format!(
+        "{} cannot leave the cluster, so nothing was removed: {why}\n  to uninstall it anyway, stop the node, and run \
+         this command again",
+        shop.node
+    );
+    Err(ExitError::new(Exit::Refused, message).into())
+}
+
+fn remove_service(paths: &InstallPaths, config: &Config, kept: &[PathBuf]) -> anyhow::Result<()> {
+    if !paths.is_system {
+        return Ok(());
+    }
+    let (name, text) = (config.settings.node_name(), fs::read_to_string(unit::FILE).ok());
+    if paths.has_systemd() && text.is_some() {
+        unit::stop(name)?;
+        drop(unit::run("systemctl", &["reset-failed", &format!("firstcome@{name}")]));
+    }
+    // A package has created the user, and removes it too.
+    let is_packaged = text.as_deref().and_then(unit::program_in).is_some_and(program::is_packaged);
+    if !is_packaged && unit::run("id", &[USER]).is_ok() {
+        // The next user that is created may get the same id, and must not own the master key.
+        for path in kept.iter().map(PathBuf::as_path).chain([paths.dir()]) {
+            unit::run("chown", &["-R", "root:root", &path.to_string_lossy()])?;
+        }
+        unit::run("userdel", &[USER])?;
+    }
+    let drop_ins =
+        [format!("{}.d", unit::FILE), unit::FILE.replace('@', &format!("@{name}")) + ".d"];
+    let previous = Path::new(program::PREVIOUS_DIR);
+    drop_ins.iter().map(Path::new).chain([previous, Path::new(unit::FILE)]).try_for_each(remove)?;
+    drop(previous.parent().map(fs::remove_dir));
+    if paths.has_systemd() {
+        unit::run("systemctl", &["daemon-reload"])?;
+    }
+    Ok(())
+}
+
+/// Removes `cluster.toml`, and the secrets beside it that it names.
+fn remove_settings(paths: &InstallPaths, config: &Config) -> anyhow::Result<()> {
+    let named = config.files().into_iter().map(|(_, path)| PathBuf::from(path));
+    let beside = named.filter(|it| it.parent() == Some(paths.dir()) && *it != paths.key_file());
+    let data_dir = config.settings.data_dir();
+    let permits = [permit::path(&data_dir), permit::to_join(&data_dir)];
+    beside.chain(permits).chain([paths.settings_file()]).try_for_each(|it| remove(&it))
+}
+
+/// Removes a file or a directory, if it exists. Of a mount point, only the content can go.
+fn remove(path: &Path) -> anyhow::Result<()> {
+    let removed = if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) };
+    match removed {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+        Err(error) if error.kind() == ErrorKind::ResourceBusy && is_mount_point(path) => Ok(()),
+        other => other.with_context(|| format!("cannot remove {}", path.display())),
+    }
+}

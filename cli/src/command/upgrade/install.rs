@@ -1,0 +1,352 @@
+//! `firstcome upgrade install`: replaces this host's program with the running one, and restarts its node.
+//!
+//! Everything that can be refused is checked before the node is drained. The old program and unit are saved
+//! first, and put back if the new program exits. The command can be repeated after an interruption.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use anyhow::Context as _;
+use firstcome_api_types::op;
+use firstcome_api_types::upgrade::UpgradeBody;
+use firstcome_config::Config;
+use firstcome_domain::kernel::version::{Level, RELEASE};
+use firstcome_terminal::client::Client;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self, Format};
+use serde_json::json;
+use tokio::signal::unix::{SignalKind, signal};
+
+use super::spare::{self, Effect};
+use crate::command::consent;
+use crate::command::installation::{self, PAUSE, READY_TIME, say};
+use crate::host::file::{self, Replacement};
+use crate::host::paths::InstallPaths;
+use crate::host::{program, template, unit};
+
+/// How long a node must stay ready before its start counts as a success.
+const STEADY_TIME: Duration = Duration::from_secs(3);
+
+#[derive(clap::Args)]
+pub(super) struct Args {
+    /// Do not ask before an outage.
+    #[arg(long, short)]
+    yes: bool,
+    /// Install this program although it is older. That works only until the upgrade is finalized.
+    #[arg(long)]
+    allow_downgrade: bool,
+}
+
+pub(super) async fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
+    let paths = InstallPaths::new(None)?;
+    let config = paths
+        .installed()
+        .map_err(|error| if error.exit == Exit::Refused { not_installed() } else { error })?;
+    let config = config.filter(|_| paths.has_systemd()).ok_or_else(not_installed)?;
+    let old_unit = fs::read_to_string(unit::FILE).map_err(|_| not_installed())?;
+    let _lock = paths.lock()?;
+    let client = installation::local_client(&paths, &config)?;
+    let host = Host::new(&paths, &config, old_unit, client)?;
+
+    let is_changed = !host.is_current();
+    if is_changed {
+        host.upgrade(args).await?;
+    } else {
+        // An interrupted run may have left the node starting.
+        host.await_ready(&mut None)
+            .await?
+            .map_err(|log| refused(format!("{} has stopped:\n{log}", host.name)))?;
+    }
+    let status = host.client.get(op::get_upgrade()).await.ok();
+    if format.is_json() {
+        output::json(&json!({
+            "object": "host", "node": host.name, "version": RELEASE, "program": host.path,
+            "changed": is_changed, "upgrade": status,
+        }));
+    } else {
+        let verb = if is_changed { "now runs" } else { "already runs" };
+        output::line(&format!(
+            "{} {verb} {RELEASE}, and is ready. {}",
+            host.name,
+            next_step(status.as_ref())
+        ));
+    }
+    Ok(Exit::Done)
+}
+
+/// This host's service, as it is and as it will be.
+struct Host<'a> {
+    name: &'a str,
+    client: Client,
+    old_unit: String,
+    /// The program that the old unit starts.
+    old_path: String,
+    unit: String,
+    /// The program that the new unit starts.
+    path: String,
+}
+
+impl<'a> Host<'a> {
+    fn new(
+        paths: &InstallPaths,
+        config: &'a Config,
+        old_unit: String,
+        client: Client,
+    ) -> anyhow::Result<Self> {
+        let old_path = unit::program_in(&old_unit).ok_or_else(not_installed)?.to_owned();
+        let path = program::service_path()?;
+        if let Some(owned) = [&old_path, &path].into_iter().find(|it| program::is_packaged(it))
+            && *owned != template::program()?
+        {
+            return Err(refused(format!(
+                "{owned} belongs to a package, so nothing was changed: install the new package, and then run \
+                 `sudo {owned} upgrade install`"
+            ))
+            .into());
+        }
+        // A unit that names a missing directory does not start.
+        let writable: Vec<PathBuf> =
+            config.settings.backup_dirs().into_iter().filter(|it| it.exists()).collect();
+        let unit =
+            unit::with_additions(&unit::text(&path, &paths.settings_file(), &writable)?, &old_unit);
+        Ok(Self { name: config.settings.node_name(), client, old_unit, old_path, unit, path })
+    }
+
+    /// Whether the node runs this program already, from the right path and unit.
+    fn is_current(&self) -> bool {
+        self.unit == self.old_unit
+            && program::is_same(program::OWN, &self.path)
+            && self.runs_this_program()
+    }
+
+    fn runs_this_program(&self) -> bool {
+        unit::running_program(self.name).is_some_and(|it| program::is_same(program::OWN, it))
+    }
+
+    async fn upgrade(&self, args: &Args) -> anyhow::Result<()> {
+        let running = unit::running_program(self.name);
+        let old_program = running.unwrap_or_else(|| self.old_path.clone().into());
+        let mut level = self.client.get(op::get_upgrade()).await.ok().map(|it| it.feature_level);
+        require_newer(&old_program, level, args.allow_downgrade)?;
+
+        // A node that is down is no loss to the shop, and may need the new release.
+        let shop = self.client.get(op::get_installation()).await.ok();
+        let own = shop.as_ref().and_then(|all| all.members.iter().find(|it| it.name == all.node));
+        let mut to_drain = None;
+        if let Some(shop) = &shop {
+            if spare::check(&self.client, shop).await? == Effect::Outage {
+                output::note(
+                    "This shop has fewer than three hosts, so it stops selling until this node has restarted.",
+                );
+                consent::insist(args.yes, "Restart it now?")?;
+            } else {
+                to_drain = own;
+            }
+        }
+
+        let new_program = program::prepare_copy(program::OWN, &self.path)?;
+        let new_unit =
+            Replacement::prepare(Path::new(unit::FILE), self.unit.as_bytes(), 0o644, None)?;
+        self.save_previous(&old_program)?;
+        // A lost SSH connection must not end the command between the restart and the rollback.
+        let _hangup = signal(SignalKind::hangup()).context("cannot handle signals")?;
+        if let Some(own) = to_drain {
+            spare::drain(&self.client, own).await?;
+        }
+        if let Err(error) =
+            new_program.into_iter().chain([new_unit]).try_for_each(Replacement::commit)
+        {
+            if let Some(own) = to_drain {
+                drop(self.client.send(op::undrain_member(&own.id.to_string())).await);
+            }
+            return Err(error);
+        }
+        say(&format!("Restarting {} with {RELEASE}.", self.name));
+        unit::restart(self.name)?;
+        match self.await_ready(&mut level).await? {
+            Ok(()) if self.runs_this_program() => Ok(()),
+            Ok(()) => Err(refused(format!(
+                "the service does not run {}: remove the ExecStart that `systemctl cat firstcome@{}` shows in a \
+                 drop-in file, and run this command again",
+                self.path, self.name
+            ))
+            .into()),
+            Err(log) => {
+                let old_level_max = own.and_then(|it| it.feature_level_max);
+                let is_finalized = level.zip(old_level_max).is_some_and(|(now, known)| now > known);
+                let outcome = if is_finalized { STAYS_FINALIZED.to_owned() } else { self.roll_back().await? };
+                Err(refused(format!("{RELEASE} has stopped on {}. {outcome} Its log ended with:\n{log}", self.name)).into())
+            }
+        }
+    }
+
+    /// Saves the old program and unit. If the old program is this one, an earlier run has saved its predecessor.
+    fn save_previous(&self, old_program: &Path) -> anyhow::Result<()> {
+        let [saved_program, saved_unit] = previous_files();
+        if !old_program.exists()
+            || (program::is_same(program::OWN, old_program) && saved_program.exists())
+        {
+            return Ok(());
+        }
+        program::copy(old_program, saved_program)?;
+        file::replace(&saved_unit, &self.old_unit, 0o644, None)
+    }
+
+    /// Waits until the node is ready and stays so. The inner error is the end of its log, if it has exited.
+    /// `level` follows the cluster's feature level meanwhile.
+    async fn await_ready(&self, level: &mut Option<u16>) -> anyhow::Result<Result<(), String>> {
+        let (since, mut ready_since) = (Instant::now(), None);
+        loop {
+            if let Some(log) = unit::failure(self.name) {
+                return Ok(Err(log));
+            }
+            match self.client.send_ok(op::ready()).await {
+                Ok(_) => {
+                    let status = self.client.get(op::get_upgrade()).await;
+                    *level = status.ok().map(|it| it.feature_level).max(*level);
+                    if ready_since.get_or_insert_with(Instant::now).elapsed() > STEADY_TIME {
+                        return Ok(Ok(()));
+                    }
+                }
+                Err(why) if since.elapsed() > READY_TIME => {
+                    let message = format!(
+                        "{} runs, but is not ready, so upgrade no other host yet: {why}",
+                        self.name
+                    );
+                    return Err(ExitError::new(Exit::Unknown, message).into());
+                }
+                Err(_) => ready_since = None,
+            }
+            tokio::time::sleep(PAUSE).await;
+        }
+    }
+
+    /// Puts the old program and unit back, and says in a sentence how that has ended.
+    async fn roll_back(&self) -> anyhow::Result<String> {
+        let [saved_program, saved_unit] = previous_files();
+        if program::is_packaged(&self.path) {
+            return Ok(
+                "It belongs to a package, so install the earlier package to go back.".to_owned()
+            );
+        }
+        let Some(old_unit) = fs::read_to_string(saved_unit).ok().filter(|_| saved_program.exists())
+        else {
+            return Ok("There is no earlier program to go back to.".to_owned());
+        };
+        // A build folder that the old unit points to may have the new program by now, or be gone.
+        let old_path = unit::program_in(&old_unit).unwrap_or(&self.path);
+        let old_unit = if program::is_same(&saved_program, old_path) {
+            old_unit.clone()
+        } else {
+            old_unit.replace(old_path, &self.path)
+        };
+        self.switch_to(&saved_program, &old_unit)?;
+        let Err(log) = self.await_ready(&mut None).await? else {
+            return Ok("The earlier program and unit are back, and the node is ready.".to_owned());
+        };
+        if unit::exit_code(self.name).map(Exit::of_code) == Some(Exit::Identity) {
+            // The upgrade was finalized without this command seeing it, and the old program has refused the data.
+            self.switch_to(Path::new(program::OWN), &self.unit)?;
+            return Ok(STAYS_FINALIZED.to_owned());
+        }
+        output::note(&format!("The log of the earlier program ended with:\n{log}"));
+        Ok("The earlier program and unit are back, but they do not start either.".to_owned())
+    }
+
+    fn switch_to(&self, source: &Path, unit: &str) -> anyhow::Result<()> {
+        program::copy(source, &self.path)?;
+        file::replace(Path::new(unit::FILE), unit, 0o644, None)?;
+        unit::restart(self.name)
+    }
+}
+
+const STAYS_FINALIZED: &str =
+    "The upgrade is finalized, so the earlier program cannot run the data, and the new one stays.";
+
+/// The saved program and the saved unit.
+fn previous_files() -> [PathBuf; 2] {
+    ["firstcome", "firstcome@.service"].map(|name| Path::new(program::PREVIOUS_DIR).join(name))
+}
+
+/// Fails if this program is older than the host's, or cannot run a cluster at this feature level.
+fn require_newer(
+    old_program: &Path,
+    level: Option<u16>,
+    allows_downgrade: bool,
+) -> Result<(), ExitError> {
+    if let Some(level) = level.filter(|it| *it > Level::KNOWN.0) {
+        return Err(refused(format!(
+            "this program is {RELEASE}, which is too old for the shop's feature level {level}, so nothing was changed"
+        )));
+    }
+    let printed = unit::run(&old_program.to_string_lossy(), &["--version"]).unwrap_or_default();
+    let installed = printed.split([' ', '+']).nth(1).unwrap_or_default();
+    if allows_downgrade || release_order(installed) <= release_order(RELEASE) {
+        return Ok(());
+    }
+    Err(refused(format!(
+        "this program is {RELEASE}, which is older than the installed {installed}, so nothing was changed: run the \
+         command from the new program, or pass --allow-downgrade to go back"
+    )))
+}
+
+/// What releases are compared by. A build that simulates a later release comes after its own.
+fn release_order(release: &str) -> (Vec<u32>, bool) {
+    let numbers = release.split('-').next().unwrap_or_default().split('.');
+    (numbers.map_while(|it| it.parse().ok()).collect(), release.ends_with("-next"))
+}
+
+fn next_step(status: Option<&UpgradeBody>) -> String {
+    let Some(status) = status else {
+        return "`sudo firstcome upgrade status` says what is left.".to_owned();
+    };
+    let behind = status.members.iter().filter(|it| it.version.as_deref() != Some(RELEASE));
+    let behind: Vec<&str> = behind.map(|it| it.name.as_str()).collect();
+    if !behind.is_empty() {
+        format!("Next, run this command on {}.", behind.join(", and then on "))
+    } else if status.feature_level < status.feature_level_max {
+        "All hosts have it. Watch the shop for a day, and then run `sudo firstcome upgrade finalize`.".to_owned()
+    } else {
+        "All hosts have it, and there is nothing to finalize.".to_owned()
+    }
+}
+
+fn refused(message: String) -> ExitError {
+    ExitError::new(Exit::Refused, message)
+}
+
+fn not_installed() -> ExitError {
+    refused(
+        "this command upgrades a systemd service that `firstcome init --address` or `firstcome join` has set up, and \
+         this host has none: see docs/operate/upgrade.md"
+            .to_owned(),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn releases_are_compared_by_number() {
+        let releases = ["", "0.4.0", "0.5.0", "0.5.0-next", "0.5.1", "0.10.0", "1.0.0"];
+        assert!(releases.map(release_order).is_sorted_by(|a, b| a < b));
+    }
+
+    #[test]
+    fn an_older_program_is_refused() {
+        use std::os::unix::fs::PermissionsExt as _;
+
+        let dir = tempfile::tempdir().unwrap();
+        let installed = dir.path().join("firstcome");
+        // Written by another process: a file that a thread of this one has open for writing cannot be run.
+        let script = format!("printf '#!/bin/sh\\necho firstcome 99.0.0' >{}", installed.display());
+        unit::run("sh", &["-c", &script]).unwrap();
+        fs::set_permissions(&installed, fs::Permissions::from_mode(0o755)).unwrap();
+        let refusal = require_newer(&installed, None, false).unwrap_err().message;
+        assert!(refusal.contains("older than the installed 99.0.0"), "{refusal}");
+        assert!(require_newer(&installed, Some(Level::KNOWN.0), true).is_ok());
+        assert!(require_newer(&installed, Some(Level::KNOWN.0 + 1), true).is_err());
+    }
+}

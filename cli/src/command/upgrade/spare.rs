@@ -1,0 +1,71 @@
+//! Whether the shop can do without this host's node for a restart.
+//!
+//! The node that is asked may run release 0.4.0, which tells a holder of the master key only who the members
+//! are and which of them answer. Their `/readyz` says the rest.
+
+use firstcome_api_types::cluster::MemberBody;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::host::InstallationBody;
+use firstcome_api_types::op;
+use firstcome_api_types::words::MemberRole;
+use firstcome_services::names::is_ready_at;
+use firstcome_terminal::client::Client;
+use firstcome_terminal::exit::{Exit, ExitError};
+
+/// With fewer voters, a majority needs all of them.
+const VOTERS_TO_SPARE_ONE: usize = 3;
+
+/// What a restart of this node does to the shop.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Effect {
+    /// The other hosts keep selling.
+    Unnoticed,
+    /// The shop has too few hosts to sell without this one.
+    Outage,
+}
+
+/// Fails if the shop has enough hosts to spare this one, but others are missing now.
+pub(super) async fn check(client: &Client, shop: &InstallationBody) -> anyhow::Result<Effect> {
+    let voters: Vec<&MemberBody> =
+        shop.members.iter().filter(|it| it.role == MemberRole::Voter).collect();
+    if voters.iter().all(|it| it.name != shop.node) {
+        return Ok(Effect::Unnoticed);
+    }
+    if voters.len() < VOTERS_TO_SPARE_ONE {
+        return Ok(Effect::Outage);
+    }
+    let polled = client.get(op::get_certificates()).await?.members;
+    // Without a certificate, no node opens its port for browsers.
+    let name = shop.acme.as_ref().filter(|it| it.expires_at.is_some()).map(|it| &it.name);
+    let mut missing = Vec::new();
+    for other in voters.iter().filter(|it| it.name != shop.node) {
+        if !polled.iter().any(|it| it.id == other.id && it.reachable) {
+            missing.push(format!("{} does not answer", other.name));
+        } else if let Some((name, address)) = name.zip(other.api.parse().ok())
+            && is_ready_at(name, address).await == Some(false)
+        {
+            missing.push(format!("{} is drained or not ready", other.name));
+        }
+    }
+    if voters.len() - missing.len() - 1 > voters.len() / 2 {
+        return Ok(Effect::Unnoticed);
+    }
+    Err(cannot_spare(&shop.node, &missing.join(", and ")).into())
+}
+
+/// Drains the node. It checks the majority once more, in case another host is being upgraded too. A node of
+/// release 0.4.0 refuses the token, and drains itself when it is stopped.
+pub(super) async fn drain(client: &Client, own: &MemberBody) -> anyhow::Result<()> {
+    let response = client.send(op::drain_member(&own.id.to_string())).await?;
+    if response.status.is_success() || response.has_code(Code::TokenInvalid) {
+        return Ok(());
+    }
+    Err(cannot_spare(&own.name, &response.refusal().message).into())
+}
+
+fn cannot_spare(node: &str, why: &str) -> ExitError {
+    let message = format!(
+        "the shop cannot spare {node} now, so nothing was changed: {why}. Repair that first"
+    );
+    ExitError::new(Exit::Refused, message)
+}

@@ -1,0 +1,55 @@
+//! The program that a host's service runs.
+//!
+//! It is at a fixed path, so that the service survives the removal of a build folder or a download.
+
+use std::fs::{self, File};
+use std::path::Path;
+
+use anyhow::Context as _;
+
+use super::file::Replacement;
+use super::{template, unit};
+
+/// Where the program is installed, unless it comes from a package.
+pub(crate) const PATH: &str = "/usr/local/bin/firstcome";
+/// Where `upgrade install` keeps the program and the unit that it has replaced.
+pub(crate) const PREVIOUS_DIR: &str = "/usr/local/lib/firstcome/previous";
+/// The running program, even if its file was replaced or deleted meanwhile.
+pub(crate) const OWN: &str = "/proc/self/exe";
+
+/// Whether a package manager owns this file, and would undo or distrust a change to it.
+pub(crate) fn is_packaged(path: &str) -> bool {
+    unit::run("dpkg-query", &["--search", path]).is_ok()
+        || unit::run("rpm", &["--query", "--file", path]).is_ok()
+}
+
+/// The path from which a new service runs this program.
+pub(crate) fn service_path() -> anyhow::Result<String> {
+    let own = template::program()?;
+    Ok(if is_packaged(&own) { own } else { PATH.to_owned() })
+}
+
+/// Whether two files can be read, and have the same bytes.
+pub(crate) fn is_same(a: impl AsRef<Path>, b: impl AsRef<Path>) -> bool {
+    let length = |path: &Path| path.metadata().ok().map(|it| it.len());
+    length(a.as_ref()) == length(b.as_ref())
+        && fs::read(a).ok().is_some_and(|a| fs::read(b).is_ok_and(|b| a == b))
+}
+
+/// Copies a program beside `to`; `None` if it is there already.
+pub(crate) fn prepare_copy(
+    from: impl AsRef<Path>,
+    to: impl AsRef<Path>,
+) -> anyhow::Result<Option<Replacement>> {
+    let (from, to) = (from.as_ref(), to.as_ref());
+    if is_same(from, to) && !to.is_symlink() {
+        return Ok(None);
+    }
+    let source = File::open(from).with_context(|| format!("cannot read {}", from.display()))?;
+    Replacement::prepare(to, source, 0o755, None).map(Some)
+}
+
+/// Copies a program, unless it is there already.
+pub(crate) fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) -> anyhow::Result<()> {
+    prepare_copy(from, to)?.map_or(Ok(()), Replacement::commit)
+}

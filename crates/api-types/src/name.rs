@@ -1,0 +1,54 @@
+//! The shop's names in DNS.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::certificate::AcmeBody;
+
+/// A name to add.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewName {
+    #[schema(example = "www.shop.example")]
+    pub name: String,
+    /// Add it even if the node cannot reach the shop under it.
+    #[serde(default)]
+    pub force: bool,
+}
+
+/// One of the shop's names.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Name)]
+pub struct NameBody {
+    /// Always `name`.
+    #[schema(example = "name")]
+    pub object: Cow<'static, str>,
+    #[schema(example = "shop.example")]
+    pub name: String,
+    /// The shop's home page under this name, without a slash at the end.
+    #[schema(example = "https://shop.example")]
+    pub url: String,
+    /// Whether it is the first name, to which the others redirect pages.
+    pub primary: bool,
+    /// What its DNS records lead to, as the responding node has just found.
+    pub addresses: Vec<NameAddress>,
+    /// What is wrong with them.
+    #[schema(example = "203.0.113.2 does not answer on port 443")]
+    pub problem: Option<String>,
+    pub certificate: AcmeBody,
+}
+
+/// One address of a name.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct NameAddress {
+    #[schema(example = "203.0.113.1")]
+    pub ip: String,
+    /// What answers on port 80: `shop`, `other_server` or `nothing`.
+    #[schema(example = "shop")]
+    pub http: Cow<'static, str>,
+    /// The same for port 443; `null` while the shop has no certificate.
+    #[schema(example = "shop")]
+    pub https: Option<Cow<'static, str>>,
+}

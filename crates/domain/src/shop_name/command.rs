@@ -1,0 +1,80 @@
+//! An operator's changes to the list of names, and what nodes report about it.
+
+use serde::{Deserialize, Serialize};
+
+use super::row::{ChangeKind, NameFault};
+use crate::acme::row::AcmeCertificate;
+use crate::kernel::version::Versioned;
+
+/// Adds a name, makes it the shop's address, or removes it. A repeated request changes nothing.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct NameChange {
+    /// What to do. `Use` adds the name if it is missing.
+    pub kind: ChangeKind,
+    /// In lower case, and in ASCII.
+    pub name: String,
+    /// For `Use`: the `url` that the shop's profile gets if it has none.
+    pub default_url: Option<String>,
+}
+
+/// What a node has done or found.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum NameReport {
+    /// Creates the list, unless it exists, and moves the shop's single certificate into it.
+    Created {
+        /// The name in the leader's settings.
+        name: String,
+        /// Whether `www.` and that name lead to the same hosts, and should be listed too.
+        has_www: bool,
+    },
+    /// A step of an order.
+    Order {
+        /// The name that it is for.
+        name: String,
+        /// How far it has come.
+        step: OrderStep,
+    },
+    /// These addresses have answered a probe for the first time.
+    Reached {
+        /// The id of the node that sent the probe.
+        node: u64,
+        /// The IP addresses.
+        addresses: Vec<String>,
+    },
+    /// What is wrong with the addresses now, if anything.
+    Fault(Option<NameFault>),
+}
+
+/// A step of an order for one name's certificate.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum OrderStep {
+    /// The order waits, because these addresses do not answer challenges.
+    Waiting(String),
+    /// The order is about to be sent.
+    Begun,
+    /// It has succeeded.
+    Issued(AcmeCertificate),
+    /// It has failed.
+    Failed {
+        /// Why, for an operator.
+        problem: String,
+        /// Why, for the schedule.
+        cause: FailureCause,
+    },
+}
+
+/// The kinds of failure that are retried differently.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum FailureCause {
+    /// The authority could not be called, so the attempt counts against none of its limits.
+    NotConnected,
+    /// It has refused, or sent something unusable.
+    Refused,
+    /// It has refused, and an address of the name did not answer our own probe either.
+    RefusedWhileUnreachable,
+    /// It has asked to wait for this many milliseconds.
+    RetryAfter(i64),
+}
+
+impl Versioned for NameChange {}
+impl Versioned for NameReport {}

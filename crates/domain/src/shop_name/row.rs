@@ -1,0 +1,156 @@
+//! The one row with the names, their certificates, and what the probes of their addresses have found.
+
+use serde::{Deserialize, Serialize};
+
+use crate::acme::row::{Acme, AcmeCertificate};
+use crate::kernel::row::{Row, TableId};
+use crate::kernel::value::Millis;
+use crate::kernel::version::Versioned;
+
+/// The most names that a shop can have.
+pub const NAMES_MAX: usize = 10;
+
+/// The one row. It exists from feature level 5 on, in a shop that orders its own certificates.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct ShopNames {
+    /// Never empty. The first is the shop's address.
+    pub all: Vec<ListedName>,
+    /// The addresses that have answered a probe, the oldest first.
+    pub reached: Vec<ReachedAddress>,
+    /// What is wrong with the addresses now.
+    pub fault: Option<NameFault>,
+    /// The latest changes, the oldest first. Mails to the admins refer to them.
+    pub changes: Vec<RecordedChange>,
+}
+
+/// One name, with its certificate and the state of its renewal.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct ListedName {
+    /// In lower case, and in ASCII.
+    pub name: String,
+    /// Its newest certificate.
+    pub certificate: Option<AcmeCertificate>,
+    /// When the next order is due.
+    pub next_at: Millis,
+    /// Orders that have failed since the last one that succeeded.
+    pub failures: u32,
+    /// Those of them that may count against the authority's limits.
+    pub refusals: u32,
+    /// Orders that were begun since the last result. A leader may have died during each.
+    pub unfinished: u32,
+    /// Why the last order failed, or what the next one waits for.
+    pub problem: Option<String>,
+    /// The last order failed while an address did not answer, so another is worth trying once all do.
+    pub awaits_addresses: bool,
+}
+
+/// An address that has answered a node's probe as this shop.
+///
+/// It is recorded for each node, because a host may be unable to reach its own public address although
+/// the other hosts can.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ReachedAddress {
+    /// The id of the node that sent the probe.
+    pub node: u64,
+    /// The IP address.
+    pub address: String,
+}
+
+/// Why buyers may not reach the shop under one of its names.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct NameFault {
+    /// Which addresses fail, and how.
+    pub problem: String,
+    /// Whether the leader has seen it repeatedly while all members served. Otherwise a restart may be
+    /// the cause.
+    pub is_confirmed: bool,
+}
+
+/// What can be done to the list.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ChangeKind {
+    /// Appends the name.
+    Add,
+    /// Makes it the first.
+    Use,
+    /// Removes it.
+    Remove,
+}
+
+/// A change of the list.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct RecordedChange {
+    /// Counts the changes, from 1.
+    pub number: u64,
+    /// What was done.
+    pub kind: ChangeKind,
+    /// To which name.
+    pub name: String,
+}
+
+impl ListedName {
+    /// A name whose first order is due at once.
+    pub fn new(name: &str) -> Self {
+        Self { name: name.to_owned(), ..Self::default() }
+    }
+
+    /// Whether it has a certificate that has not expired.
+    pub fn is_certified(&self, now: Millis) -> bool {
+        self.certificate.as_ref().is_some_and(|it| now < it.expires_at)
+    }
+}
+
+impl ShopNames {
+    /// The list of a shop that has none yet, from its single certificate and the name in a node's
+    /// settings. If the certificate is for another name, that name comes second.
+    pub fn of_single(acme: &Acme, configured: &str) -> Self {
+        let first = ListedName {
+            name: configured.to_owned(),
+            certificate: acme.certificate.clone().filter(|it| it.name == configured),
+            next_at: acme.next_at,
+            failures: acme.failures,
+            refusals: acme.failures,
+            unfinished: acme.unfinished,
+            problem: acme.problem.clone(),
+            awaits_addresses: false,
+        };
+        let Some(other) = acme.certificate.as_ref().filter(|it| it.name != configured) else {
+            return Self { all: vec![first], ..Self::default() };
+        };
+        // The stored time is that of the other name's renewal, unless the new name was tried already.
+        let is_untried = acme.failures == 0 && acme.unfinished == 0;
+        let first = ListedName {
+            next_at: if is_untried { Millis::default() } else { first.next_at },
+            ..first
+        };
+        let (certificate, next_at) = (Some(other.clone()), other.renews_at());
+        let second = ListedName { certificate, next_at, ..ListedName::new(&other.name) };
+        Self { all: vec![first, second], ..Self::default() }
+    }
+
+    /// The entry of this name.
+    pub fn find(&self, name: &str) -> Option<&ListedName> {
+        self.all.iter().find(|it| it.name == name)
+    }
+
+    /// Where browsers are sent: the first name, unless only a later one has a certificate yet.
+    pub fn address(&self) -> Option<&ListedName> {
+        self.all.iter().find(|it| it.certificate.is_some()).or_else(|| self.all.first())
+    }
+
+    /// Whether this address has ever answered this node.
+    pub fn was_reached(&self, node: u64, address: &str) -> bool {
+        self.reached.iter().any(|it| it.node == node && it.address == address)
+    }
+}
+
+impl Versioned for ShopNames {}
+
+impl Row for ShopNames {
+    const TABLE: TableId = TableId(137);
+    const NAME: &'static str = "shop_names";
+    type Key = ();
+
+    fn key(&self) {}
+}

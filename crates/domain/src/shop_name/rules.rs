@@ -1,0 +1,185 @@
+//! Changing the list of names, and recording what nodes report about it.
+
+use super::command::{NameChange, NameReport};
+use super::row::{ChangeKind, ListedName, NAMES_MAX, ReachedAddress, RecordedChange, ShopNames};
+use super::schedule;
+use crate::acme::command::PROBLEM_CHARS_MAX;
+use crate::acme::row::Acme;
+use crate::draft::Draft;
+use crate::effect::row::AdminNotice;
+use crate::effect::rules::notify_admins;
+use crate::field;
+use crate::journal::event::Event;
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::rule::Rule;
+use crate::shop::row::{Shop, URL_CHARS_MAX};
+use crate::view::View;
+
+/// The longest name in DNS.
+const NAME_CHARS_MAX: usize = 253;
+/// The longest IPv6 address.
+const ADDRESS_CHARS_MAX: usize = 45;
+/// Beyond this many, the oldest record of an address that has answered is dropped.
+const REACHED_MAX: usize = 512;
+/// How many changes are kept for the mails about them.
+const CHANGES_MAX: usize = 32;
+
+impl Rule for NameChange {
+    const SINCE: Level = Feature::Names.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::ClusterAdmin)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let Self { kind, name, default_url } = self;
+        require_name(name)?;
+        field::text_if_any("/default_url", default_url.as_ref(), URL_CHARS_MAX)?;
+        let before = stored(draft)?;
+        let (mut row, position) =
+            (before.clone(), before.all.iter().position(|it| it.name == *name));
+        field::require(position != Some(0) || *kind != ChangeKind::Remove, "/name", "invalid")?;
+        match (kind, position) {
+            (ChangeKind::Add, None) => row.all.push(ListedName::new(name)),
+            (ChangeKind::Use, None) => row.all.insert(0, ListedName::new(name)),
+            (ChangeKind::Use, Some(at)) => {
+                let entry = row.all.remove(at);
+                row.all.insert(0, entry);
+            }
+            (ChangeKind::Remove, Some(at)) => drop(row.all.remove(at)),
+            (ChangeKind::Add, Some(_)) | (ChangeKind::Remove, None) => {}
+        }
+        field::require(row.all.len() <= NAMES_MAX, "/name", "out_of_range")?;
+
+        let shop = draft.get::<Shop>(()).unwrap_or_default();
+        let url = self.profile_url(shop.profile.url.as_deref(), &before, &row);
+        if let Some(url) = url.filter(|url| shop.profile.url.as_ref() != Some(url)) {
+            field::text("/name", &url, URL_CHARS_MAX)?;
+            let mut shop = Shop::clone(&shop);
+            shop.profile.url = Some(url);
+            draft.put(shop);
+            draft.publish(Event::ShopChanged);
+        }
+        if row != before {
+            let number = row.changes.last().map_or(1, |it| it.number.saturating_add(1));
+            row.changes.push(RecordedChange { number, kind: *kind, name: name.clone() });
+            keep_newest(&mut row.changes, CHANGES_MAX);
+            if *kind == ChangeKind::Remove {
+                // It may be about the removed name. The next probe finds it again if not.
+                row.fault = None;
+            }
+            draft.put(row);
+            notify_admins(draft, AdminNotice::NameChanged(number), &[]);
+        }
+        let verb = match kind {
+            ChangeKind::Add => "add",
+            ChangeKind::Use => "use",
+            ChangeKind::Remove => "remove",
+        };
+        Ok(Done::Noted(format!("{verb} {name}")))
+    }
+}
+
+impl NameChange {
+    /// The `url` that the profile must have after this change, so that links in mails lead to the shop's
+    /// address. `None` if it stays as it is, as when it names another front end.
+    fn profile_url(
+        &self,
+        current: Option<&str>,
+        before: &ShopNames,
+        after: &ShopNames,
+    ) -> Option<String> {
+        let Some(current) = current else {
+            return self.default_url.clone().filter(|_| self.kind == ChangeKind::Use);
+        };
+        let (scheme, rest) = current.split_once("://")?;
+        let (host, port_and_path) =
+            rest.split_at_checked(rest.find([':', '/']).unwrap_or(rest.len()))?;
+        let listed = before.find(&host.to_ascii_lowercase())?;
+        let moves = match self.kind {
+            ChangeKind::Add => false,
+            ChangeKind::Use => true,
+            ChangeKind::Remove => listed.name == self.name,
+        };
+        let address = &after.all.first()?.name;
+        moves.then(|| format!("{scheme}://{address}{port_and_path}"))
+    }
+}
+
+impl Rule for NameReport {
+    const SINCE: Level = Feature::Names.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Node
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let row = match self {
+            Self::Created { name, has_www } => return create(draft, name, *has_www),
+            Self::Order { name, step } => {
+                let mut row = stored(draft)?;
+                // The name may have been removed while its order was under way.
+                let entry = row.all.iter_mut().find(|it| it.name == *name);
+                schedule::record(entry.ok_or_else(no_such_name)?, step, draft.now())?;
+                row
+            }
+            Self::Reached { node, addresses } => {
+                let mut row = stored(draft)?;
+                for address in addresses {
+                    field::text("/addresses", address, ADDRESS_CHARS_MAX)?;
+                    if !row.was_reached(*node, address) {
+                        row.reached.push(ReachedAddress { node: *node, address: address.clone() });
+                    }
+                }
+                keep_newest(&mut row.reached, REACHED_MAX);
+                row
+            }
+            Self::Fault(fault) => {
+                let problem = fault.as_ref().map(|it| &it.problem);
+                field::text_if_any("/problem", problem, PROBLEM_CHARS_MAX)?;
+                ShopNames { fault: fault.clone(), ..stored(draft)? }
+            }
+        };
+        draft.put(row);
+        Ok(Done::Accepted)
+    }
+}
+
+fn create<V: View>(draft: &mut Draft<'_, V>, name: &str, has_www: bool) -> Result<Done, Refusal> {
+    require_name(name)?;
+    if draft.get::<ShopNames>(()).is_some() {
+        return Ok(Done::Accepted);
+    }
+    let acme = draft.get::<Acme>(()).unwrap_or_default();
+    let (mut row, www) = (ShopNames::of_single(&acme, name), format!("www.{name}"));
+    if has_www && row.find(&www).is_none() && require_name(&www).is_ok() {
+        row.all.push(ListedName::new(&www));
+    }
+    draft.put(row);
+    draft.put(Acme { account: acme.account.clone(), is_paused: acme.is_paused, ..Acme::default() });
+    Ok(Done::Accepted)
+}
+
+fn stored<V: View>(draft: &mut Draft<'_, V>) -> Result<ShopNames, Refusal> {
+    draft.get::<ShopNames>(()).as_deref().cloned().ok_or_else(no_such_name)
+}
+
+fn no_such_name() -> Refusal {
+    field::invalid("/name", "not_found")
+}
+
+/// Names go into URLs and headers, so they may have only the characters of a host name.
+fn require_name(name: &str) -> Result<(), Refusal> {
+    let is_plain =
+        |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-._".contains(&byte);
+    let fits = (1..=NAME_CHARS_MAX).contains(&name.len()) && name.bytes().all(is_plain);
+    field::require(fits, "/name", "invalid")
+}
+
+fn keep_newest<T>(all: &mut Vec<T>, count: usize) {
+    all.drain(..all.len().saturating_sub(count));
+}

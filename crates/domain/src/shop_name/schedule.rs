@@ -1,0 +1,80 @@
+//! When the next order for a name is due.
+
+use super::command::{FailureCause, OrderStep};
+use super::row::ListedName;
+use crate::acme::command::PROBLEM_CHARS_MAX;
+use crate::field;
+use crate::kernel::value::Millis;
+use crate::outcome::Refusal;
+
+const MINUTE_MS: i64 = 60_000;
+/// The minutes to wait after each failure in a row. That makes four orders in the first hour, and
+/// Let's Encrypt allows five failed validations an hour.
+const RETRY_MINUTES: [i64; 6] = [1, 10, 30, 60, 120, 240];
+/// The wait after further failures.
+const WAIT_MAX_MS: i64 = 360 * MINUTE_MS;
+/// The wait of a name without a valid certificate while the authority cannot be called.
+const RECONNECT_MS: i64 = 10_000;
+/// The wait after an order whose leader reported no result. It doubles each time.
+const TAKE_OVER_MS: i64 = 20_000;
+/// The longest wait that an authority can ask for: a week, the period of Let's Encrypt's longest limit.
+const RETRY_AFTER_MAX_MS: i64 = 7 * 24 * 60 * MINUTE_MS;
+/// The most characters of the URL of a directory.
+const URL_CHARS_MAX: usize = 500;
+
+/// Records a step of an order, and schedules the next attempt.
+pub(super) fn record(entry: &mut ListedName, step: &OrderStep, now: Millis) -> Result<(), Refusal> {
+    match step {
+        OrderStep::Waiting(problem) => {
+            field::text("/problem", problem, PROBLEM_CHARS_MAX)?;
+            entry.problem = Some(problem.clone());
+        }
+        OrderStep::Begun => {
+            let wait = TAKE_OVER_MS.saturating_mul(2_i64.saturating_pow(entry.unfinished));
+            entry.next_at = now.plus(wait.min(WAIT_MAX_MS));
+            entry.unfinished = entry.unfinished.saturating_add(1);
+            entry.awaits_addresses = false;
+        }
+        OrderStep::Issued(certificate) => {
+            field::require(certificate.name == entry.name, "/name", "invalid")?;
+            field::text("/directory", &certificate.directory, URL_CHARS_MAX)?;
+            field::credentials(&certificate.sealed)?;
+            // With a clock that is far ahead, every new certificate would be due at once.
+            let next_at = Some(certificate.renews_at()).filter(|at| now < *at);
+            *entry = ListedName {
+                certificate: Some(certificate.clone()),
+                next_at: next_at.unwrap_or(now.plus(WAIT_MAX_MS)),
+                ..ListedName::new(&entry.name)
+            };
+        }
+        OrderStep::Failed { problem, cause } => {
+            field::text("/problem", problem, PROBLEM_CHARS_MAX)?;
+            let is_refusal =
+                matches!(cause, FailureCause::Refused | FailureCause::RefusedWhileUnreachable);
+            entry.next_at = now.plus(wait_after(*cause, entry, now));
+            entry.failures = entry.failures.saturating_add(1);
+            entry.refusals = entry.refusals.saturating_add(is_refusal.into());
+            entry.unfinished = 0;
+            entry.problem = Some(problem.clone());
+            entry.awaits_addresses = *cause == FailureCause::RefusedWhileUnreachable;
+        }
+    }
+    Ok(())
+}
+
+/// The milliseconds until the next order, after a failure that `entry` does not count yet.
+fn wait_after(cause: FailureCause, entry: &ListedName, now: Millis) -> i64 {
+    let back_off = |earlier: u32| {
+        let minutes = usize::try_from(earlier).ok().and_then(|at| RETRY_MINUTES.get(at));
+        minutes.map_or(WAIT_MAX_MS, |it| it.saturating_mul(MINUTE_MS))
+    };
+    match cause {
+        FailureCause::RetryAfter(ms) => ms.clamp(RECONNECT_MS, RETRY_AFTER_MAX_MS),
+        FailureCause::Refused | FailureCause::RefusedWhileUnreachable => back_off(entry.refusals),
+        FailureCause::NotConnected => {
+            // The wait ends when the certificate expires: from then on, every second is an outage.
+            let end = entry.certificate.as_ref().map_or(now, |it| it.expires_at);
+            back_off(entry.failures).min(end.get().saturating_sub(now.get())).max(RECONNECT_MS)
+        }
+    }
+}

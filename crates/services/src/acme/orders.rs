@@ -1,0 +1,255 @@
+//! The leader orders a certificate for each name when that is due.
+//!
+//! It probes the name first, because the authority allows few failures. A failed probe delays an order only
+//! for a while: some networks do not let a host reach its own public address.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::acme::{Acme, AcmeAccount, AcmeCertificate};
+use firstcome_domain::command::{AcmeReport, FailureCause, NameReport, OrderStep};
+use firstcome_domain::shop_name::{ListedName, ShopNames};
+use firstcome_domain::{Action, Feature, View as _};
+use firstcome_raft::Node;
+use firstcome_secrets::keyring::KeyLoader;
+use firstcome_secrets::seal::{open_credentials, seal_credentials};
+use tokio::time::{Instant, sleep};
+
+use super::client::{Client, OrderError};
+use crate::certificate::Issued;
+use crate::names::{NameProbe, Site, create_list, one_line, propose, record_reached};
+
+const PERIOD: Duration = Duration::from_secs(1);
+/// How long a first order waits for every address: hosts are still joining.
+const FIRST_WAIT: Duration = Duration::from_mins(10);
+/// How long an order waits if the certificate has expired: hosts are still booting.
+const EXPIRED_WAIT: Duration = Duration::from_mins(1);
+/// How long a renewal waits: for the others to learn of a new account, but not for a dead host.
+const RENEWAL_WAIT: Duration = Duration::from_secs(3);
+/// How often a result is proposed. A certificate that is lost counts against the authority's limits.
+const REPORTS_MAX: u32 = 60;
+/// What the two values are sealed for.
+const ACCOUNT: &str = "acme_account";
+pub(super) const CERTIFICATE: &str = "acme_certificate";
+
+pub(super) struct Orders<'a> {
+    pub(super) node: &'a Node,
+    pub(super) keyring: &'a KeyLoader,
+    pub(super) site: &'a Site,
+    /// The URL of the authority's directory.
+    pub(super) directory: String,
+    pub(super) client: Client,
+}
+
+impl Orders<'_> {
+    /// Runs for as long as the node does. Never returns.
+    pub(super) async fn run(&self) {
+        let mut has_warned = false;
+        // When the order of each name began to wait for its addresses.
+        let mut waiting = BTreeMap::<String, Instant>::new();
+        loop {
+            sleep(PERIOD).await;
+            let level = self.node.level();
+            if !self.node.is_leader() || !matches!(self.keyring.follow(), Ok(true)) {
+                waiting.clear();
+            } else if !level.has(Feature::Acme) {
+                if !std::mem::replace(&mut has_warned, true) {
+                    tracing::warn!(
+                        "tls.acme.name has no effect before `firstcome upgrade finalize`"
+                    );
+                }
+            } else if !level.has(Feature::Names) || create_list(self.site, self.node).await {
+                // Below level 5, the rows have room for one certificate only.
+                let count = if level.has(Feature::Names) { usize::MAX } else { 1 };
+                let before = std::mem::take(&mut waiting);
+                for ListedName { name, .. } in self.names().all.iter().take(count) {
+                    let since = before.get(name).copied().unwrap_or_else(Instant::now);
+                    if self.attend_to(name, since.elapsed()).await == Progress::Waiting {
+                        waiting.insert(name.clone(), since);
+                    }
+                }
+            }
+        }
+    }
+
+    fn acme(&self) -> Arc<Acme> {
+        self.node.read(|rows| rows.get::<Acme>(())).ok().flatten().unwrap_or_default()
+    }
+
+    fn names(&self) -> Arc<ShopNames> {
+        self.node.read(|rows| self.site.names(rows)).ok().flatten().unwrap_or_default()
+    }
+
+    fn is_due(&self, entry: &ListedName) -> bool {
+        let is_of_other_authority =
+            entry.certificate.as_ref().is_some_and(|it| it.directory != self.directory);
+        let is_untried = entry.failures == 0 && entry.unfinished == 0;
+        entry.next_at <= self.node.log_time() || (is_of_other_authority && is_untried)
+    }
+
+    /// The entry of a name, if its order is due, or would be as soon as its addresses answer.
+    fn pending(&self, name: &str) -> Option<ListedName> {
+        let entry = self
+            .names()
+            .find(name)
+            .cloned()
+            .filter(|_| self.node.is_leader() && !self.acme().is_paused)?;
+        let is_blocked = entry.awaits_addresses && !entry.is_certified(self.node.log_time());
+        (is_blocked || self.is_due(&entry)).then_some(entry)
+    }
+
+    /// Orders the certificate of a name if it is time. The order has `waited` for its addresses so far.
+    async fn attend_to(&self, name: &str, waited: Duration) -> Progress {
+        // A new leader may not have applied the last result yet.
+        if self.pending(name).is_none()
+            || self.node.linearize().await.is_err()
+            || self.pending(name).is_none()
+        {
+            return Progress::Idle;
+        }
+        let account = match self.acme().account.clone().filter(|it| it.directory == self.directory)
+        {
+            Some(account) => account,
+            None => {
+                return match self.register().await {
+                    Ok(_) => Progress::Idle,
+                    Err(error) => self.finish(name, Err(error)).await,
+                };
+            }
+        };
+        let probe = self.site.probe(self.node, name).await;
+        record_reached(self.node, std::slice::from_ref(&probe)).await;
+        let Some(entry) = self.pending(name) else { return Progress::Idle };
+        let unreachable = probe.challenge_problem().map(|it| one_line(&it));
+        if let Some(problem) = &unreachable {
+            if !self.is_due(&entry) {
+                sleep(RENEWAL_WAIT).await;
+                return Progress::Idle;
+            }
+            if waited <= self.patience(&entry, &probe) {
+                // The nodes need a moment to apply a new account, and that is not worth a report.
+                if waited > RENEWAL_WAIT && entry.problem.as_ref() != Some(problem) {
+                    tracing::warn!("the certificate for {name} is not ordered yet: {problem}");
+                    self.record(name, OrderStep::Waiting(problem.clone())).await;
+                }
+                return Progress::Waiting;
+            }
+        }
+        if self.record(name, OrderStep::Begun).await != Some(true) {
+            return Progress::Waiting;
+        }
+        let result = self.order(name, &account).await.map_err(|error| match unreachable {
+            Some(problem) if error.cause == FailureCause::Refused => OrderError {
+                problem: format!("{problem}; {}", error.problem),
+                cause: FailureCause::RefusedWhileUnreachable,
+                ..error
+            },
+            _ => error,
+        });
+        self.finish(name, result).await
+    }
+
+    /// How long an order waits for a probe that fails.
+    fn patience(&self, entry: &ListedName, probe: &NameProbe) -> Duration {
+        let names = self.names();
+        // If an earlier order has succeeded, the authority can reach addresses that this node cannot.
+        let is_blind = names.all.iter().any(|it| it.certificate.is_some())
+            && probe.is_inconclusive(&names, self.node.id());
+        match entry.certificate {
+            _ if is_blind || entry.is_certified(self.node.log_time()) => RENEWAL_WAIT,
+            Some(_) => EXPIRED_WAIT,
+            None => FIRST_WAIT,
+        }
+    }
+
+    async fn order(
+        &self,
+        name: &str,
+        account: &AcmeAccount,
+    ) -> Result<AcmeCertificate, OrderError> {
+        let keys = self.keyring.keys();
+        let send = async |account: &AcmeAccount| {
+            let credentials = open_credentials(&keys, ACCOUNT, &account.sealed).unwrap_or_default();
+            self.client.order(&credentials, name).await
+        };
+        let pem = match send(account).await {
+            Err(error) if error.drops_account => {
+                tracing::warn!("the account is replaced, because {}", one_line(&error.problem));
+                let account = self.register().await?;
+                // The other nodes answer challenges for the new account only once they have applied it.
+                sleep(RENEWAL_WAIT).await;
+                send(&account).await
+            }
+            other => other,
+        }?;
+        let (begins_at, expires_at) = Issued::read(pem.as_bytes(), name)?.validity();
+        let sealed =
+            seal_credentials(&keys, CERTIFICATE, pem.as_bytes()).map_err(|why| why.to_string())?;
+        let (name, directory) = (name.to_owned(), self.directory.clone());
+        Ok(AcmeCertificate { name, directory, begins_at, expires_at, sealed })
+    }
+
+    /// Creates an account at the authority, and stores it.
+    async fn register(&self) -> Result<AcmeAccount, OrderError> {
+        let directory = self.directory.clone();
+        let (thumbprint, credentials) = self.client.register(&directory).await?;
+        let sealed = seal_credentials(&self.keyring.keys(), ACCOUNT, &credentials);
+        let account =
+            AcmeAccount { directory, thumbprint, sealed: sealed.map_err(|why| why.to_string())? };
+        match propose(self.node, Action::AcmeReport(AcmeReport::Registered(account.clone()))).await
+        {
+            Some(true) => Ok(account),
+            _ => Err("the new account could not be stored".to_owned().into()),
+        }
+    }
+
+    /// Stores the result of an order.
+    async fn finish(&self, name: &str, result: Result<AcmeCertificate, OrderError>) -> Progress {
+        let step = match result {
+            Ok(certificate) => {
+                tracing::info!(name, "the authority has issued a certificate");
+                OrderStep::Issued(certificate)
+            }
+            Err(OrderError { problem, cause, .. }) => {
+                let problem = one_line(&problem);
+                tracing::warn!("no certificate for {name}: {problem}");
+                OrderStep::Failed { problem, cause }
+            }
+        };
+        for _ in 0..REPORTS_MAX {
+            if self.record(name, step.clone()).await.is_some() {
+                break;
+            }
+            sleep(PERIOD).await;
+        }
+        Progress::Idle
+    }
+
+    /// Proposes a step, and returns whether it was accepted; `None` if it was not decided.
+    async fn record(&self, name: &str, step: OrderStep) -> Option<bool> {
+        if self.node.read(|rows| rows.get::<ShopNames>(())).ok()?.is_some() {
+            return propose(
+                self.node,
+                Action::NameReport(NameReport::Order { name: name.to_owned(), step }),
+            )
+            .await;
+        }
+        let step = match step {
+            OrderStep::Waiting(problem) => AcmeReport::Waiting(problem),
+            OrderStep::Begun => AcmeReport::Begun,
+            OrderStep::Issued(certificate) => AcmeReport::Issued(certificate),
+            OrderStep::Failed { problem, .. } => {
+                AcmeReport::Failed { problem, drops_account: false }
+            }
+        };
+        propose(self.node, Action::AcmeReport(step)).await
+    }
+}
+
+/// Whether a name's order waits for its addresses.
+#[derive(PartialEq, Eq)]
+enum Progress {
+    Idle,
+    Waiting,
+}

@@ -1,0 +1,95 @@
+//! Decides which failed probes are an alarm, and which only advice.
+//!
+//! Some networks do not let a host reach its own public address. So silence is an alarm only at an address
+//! that has answered this node before. Such a network may also show its router's page there, so another
+//! server's response is an alarm only once this node has reached the shop at some address.
+
+use firstcome_domain::shop_name::ShopNames;
+
+use super::probe::{AddressProbe, NameProbe, Reply};
+
+/// What a probe of all names means.
+#[derive(Default, Debug)]
+pub struct Findings {
+    /// What raises the alarm.
+    pub fault: Option<String>,
+    /// About the addresses that this node cannot judge.
+    pub advice: Vec<String>,
+}
+
+impl Findings {
+    pub(super) fn of(probes: &[NameProbe], names: &ShopNames, node: u64) -> Self {
+        let sees_shop = names.reached.iter().any(|it| it.node == node)
+            || probes.iter().flat_map(|it| &it.addresses).any(|it| it.best() == Reply::Shop);
+        let is_fault = |it: &AddressProbe| match it.best() {
+            Reply::Shop => true,
+            Reply::Other => sees_shop,
+            Reply::Silent => names.was_reached(node, &it.ip.to_string()),
+        };
+        let (mut faults, mut advice) = (Vec::new(), Vec::new());
+        for probe in probes {
+            let name = &probe.name;
+            if probe.addresses.is_empty() {
+                // A name without a certificate says what its order waits for.
+                let is_in_use = names.find(name).is_some_and(|it| it.certificate.is_some());
+                faults.extend(probe.problem().filter(|_| is_in_use));
+                continue;
+            }
+            faults.extend(probe.describe(is_fault).map(|what| format!("{name}: {what}")));
+            advice.extend(probe.describe(|it| !is_fault(it)).map(|what| {
+                format!(
+                    "{name}: {what}. This host has never reached the shop there, which some networks do not \
+                     allow from inside. Check it from outside, and remove the DNS record if it is wrong."
+                )
+            }));
+        }
+        Self { fault: (!faults.is_empty()).then(|| faults.join("; ")), advice }
+    }
+}
+
+impl NameProbe {
+    /// Whether this node cannot tell if challenges would succeed: the only addresses that fail are silent,
+    /// and have never answered it.
+    pub fn is_inconclusive(&self, names: &ShopNames, node: u64) -> bool {
+        let is_unknown = |it: &AddressProbe| {
+            it.best() == Reply::Silent && !names.was_reached(node, &it.ip.to_string())
+        };
+        !self.addresses.is_empty()
+            && self.addresses.iter().all(|it| it.http == Reply::Shop || is_unknown(it))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use firstcome_domain::shop_name::ReachedAddress;
+    use firstcome_testing::samples::shop_names;
+
+    use super::Reply::{Other, Shop, Silent};
+    use super::*;
+
+    /// What node 1 makes of these replies of 203.0.113.1, after these nodes have reached these addresses.
+    fn judge(http: Reply, https: Reply, reached: &[(u64, &str)]) -> (Option<String>, usize) {
+        let address = AddressProbe { ip: "203.0.113.1".parse().unwrap(), http, https: Some(https) };
+        let probe =
+            NameProbe { name: "shop.example".into(), addresses: vec![address], ports: [80, 443] };
+        let reached = reached.iter().map(|&(node, it)| ReachedAddress { node, address: it.into() });
+        let found =
+            Findings::of(&[probe], &ShopNames { reached: reached.collect(), ..shop_names() }, 1);
+        (found.fault, found.advice.len())
+    }
+
+    #[test]
+    fn only_an_address_that_this_node_can_judge_raises_the_alarm() {
+        let fault = |what: &str| (Some(format!("shop.example: 203.0.113.1 {what}")), 0);
+        let (this, another) = ("203.0.113.1", "203.0.113.2");
+        assert_eq!(judge(Shop, Shop, &[]), (None, 0));
+        assert_eq!(judge(Silent, Silent, &[(1, another), (2, this)]), (None, 1));
+        assert_eq!(judge(Other, Other, &[]), (None, 1));
+        assert_eq!(judge(Silent, Silent, &[(1, this)]), fault("does not answer on port 80 or 443"));
+        assert_eq!(judge(Shop, Silent, &[]), fault("does not answer on port 443"));
+        assert_eq!(
+            judge(Other, Silent, &[(1, another)]),
+            fault("is not a node of this shop on port 80")
+        );
+    }
+}

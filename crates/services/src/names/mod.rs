@@ -1,0 +1,36 @@
+//! The shop's names: which one is its address, and whether their DNS records lead to this shop.
+//!
+//! - `site`: what a node's ports need to know about the names; `typed`: a name as an operator types it
+//! - `lookup`: the addresses of a name; `probe`: whether each of them answers as this shop
+//! - `findings`: which failed probes are an alarm, and which only advice
+//! - `monitor`: probes regularly, and when an operator asks; `advice`: settings that contradict the list
+
+mod advice;
+mod findings;
+mod lookup;
+mod monitor;
+mod probe;
+mod site;
+mod typed;
+
+use firstcome_domain::View as _;
+use firstcome_domain::shop_name::ShopNames;
+use firstcome_storage::query::ReadView;
+
+pub use self::advice::advice;
+pub use self::findings::Findings;
+pub use self::lookup::addresses_of;
+pub use self::monitor::{check_now, create_list, probe_all};
+pub(crate) use self::monitor::{one_line, propose, record_reached, watch_names};
+pub use self::probe::{CHALLENGE_PATH, NameProbe, Reply, answers_challenges, is_ready_at};
+pub use self::site::{BrowserPorts, Site, SiteOptions};
+pub use self::typed::parse_name;
+
+/// The name of the alarm about addresses that fail.
+pub const NAME_UNREACHABLE: &str = "name_unreachable";
+
+/// What is wrong with the addresses, if that is confirmed or unconfirmed as asked.
+pub(crate) fn fault(rows: &ReadView, is_confirmed: bool) -> Option<String> {
+    let fault = rows.get::<ShopNames>(())?.fault.clone()?;
+    (fault.is_confirmed == is_confirmed).then_some(fault.problem)
+}

@@ -1,0 +1,208 @@
+//! Probes the shop's names regularly, and whenever an operator asks.
+//!
+//! Every node probes, so that it knows which addresses it can reach before it becomes the leader. Only the
+//! leader's regular probes raise and end the alarm. A fault is confirmed, and so mailed at once, when two
+//! of them in a row fail while all members serve: a host that restarts fails a probe too.
+
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::acme::Acme;
+use firstcome_domain::acme::command::PROBLEM_CHARS_MAX;
+use firstcome_domain::command::NameReport;
+use firstcome_domain::shop_name::{NameFault, ShopNames};
+use firstcome_domain::{Action, Actor, Command, Feature, Millis, Outcome, View as _};
+use firstcome_raft::{Member, Node};
+use futures_util::future::join_all;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::findings::Findings;
+use super::lookup::addresses_of;
+use super::probe::{NameProbe, Prober, Reply};
+use super::site::Site;
+use crate::alarm::HTTPS_CLOSED;
+
+const TICK: Duration = Duration::from_secs(1);
+const PERIOD_MS: i64 = 2 * 60_000;
+/// The leader's period while something fails, so that the alarm ends soon after a repair.
+const FAULT_PERIOD_MS: i64 = 2_000;
+/// How long `doctor` waits for its probe, which may have to wait for another. It must not time out itself.
+const CHECK_TIME: Duration = Duration::from_secs(8);
+/// How long `doctor` waits for its findings to be stored.
+const REPORT_TIME: Duration = Duration::from_secs(1);
+/// A probe that began this recently serves further requests too, so that a flood of them sends few probes.
+const REUSE_TIME: Duration = Duration::from_millis(250);
+
+impl Site {
+    /// Probes one name, which need not be listed.
+    pub async fn probe(&self, node: &Node, name: &str) -> NameProbe {
+        let names = node.read(|rows| rows.get::<ShopNames>(())).ok().flatten().unwrap_or_default();
+        let ports = self.options.ports;
+        let prober = Prober {
+            thumbprint: self.thumbprint().unwrap_or_default(),
+            own_ports: [
+                ports.and_then(|it| it.http).unwrap_or(80),
+                ports.map_or(443, |it| it.https),
+            ],
+            public_ports: [80, self.port()],
+            // Before the list exists, a member may run a release that answers challenges on one port only.
+            checks_https: names.all.iter().any(|it| it.certificate.is_some()),
+        };
+        prober.probe(name, addresses_of(name, &member_addresses(node).await).await).await
+    }
+
+    /// Whether `www.` and this name have addresses, and every address of the former is one of the latter.
+    pub(super) async fn shares_hosts_with_www(node: &Node, name: &str) -> bool {
+        let (hosts, www) = (member_addresses(node).await, format!("www.{name}"));
+        let (own, of_www) = tokio::join!(addresses_of(name, &hosts), addresses_of(&www, &hosts));
+        !name.starts_with("www.") && !of_www.is_empty() && of_www.is_subset(&own)
+    }
+}
+
+async fn member_addresses(node: &Node) -> Vec<IpAddr> {
+    let members = node.cluster(true).await.map(|it| it.members).unwrap_or_default();
+    members.iter().filter_map(|it| it.api.parse::<SocketAddr>().ok()).map(|it| it.ip()).collect()
+}
+
+/// Creates the list of names from this node's settings, unless it exists. Returns whether it exists now.
+pub async fn create_list(site: &Site, node: &Node) -> bool {
+    if node.read(|rows| rows.get::<ShopNames>(())).is_ok_and(|it| it.is_some()) {
+        return true;
+    }
+    let Some(name) = site.options.name.clone() else { return false };
+    let has_www = Site::shares_hosts_with_www(node, &name).await;
+    report(node, NameReport::Created { name, has_www }).await == Some(true)
+        && node.linearize().await.is_ok()
+}
+
+/// Probes all listed names, in their order.
+pub async fn probe_all(site: &Site, node: &Node, names: &ShopNames) -> Vec<NameProbe> {
+    let (asked_at, mut latest) = (Instant::now(), site.latest.lock().await);
+    if let Some((begun_at, probes)) = &*latest
+        && *begun_at + REUSE_TIME >= asked_at
+        && probes.iter().map(|it| &it.name).eq(names.all.iter().map(|it| &it.name))
+    {
+        return probes.clone();
+    }
+    let begun_at = Instant::now();
+    let probes = join_all(names.all.iter().map(|it| site.probe(node, &it.name))).await;
+    *latest = Some((begun_at, probes.clone()));
+    probes
+}
+
+/// Probes all names for `doctor`. A new fault is stored, so that the leader looks into it at once. `None` if
+/// this node has no names to probe, or that takes too long.
+pub async fn check_now(site: &Site, node: &Node) -> Option<Findings> {
+    let names =
+        node.read(|rows| site.names(rows)).ok().flatten().filter(|_| is_active(site, node))?;
+    let probes = timeout(CHECK_TIME, probe_all(site, node, &names)).await.ok()?;
+    let findings = Findings::of(&probes, &names, node.id());
+    let problem = findings.fault.as_deref().map(one_line);
+    let store = async {
+        record_reached(node, &probes).await;
+        match (&names.fault, problem) {
+            (None, Some(problem)) => {
+                let fault = NameFault { problem, is_confirmed: false };
+                report(node, NameReport::Fault(Some(fault))).await;
+            }
+            (Some(_), None) if node.is_leader() => {
+                report(node, NameReport::Fault(None)).await;
+            }
+            _ => {}
+        }
+    };
+    if node.level().has(Feature::Names) && node.leader_name().is_some() {
+        drop(timeout(REPORT_TIME, store).await);
+    }
+    Some(findings)
+}
+
+/// Whether the names should lead to this node. Those of a restored copy lead to the real shop.
+fn is_active(site: &Site, node: &Node) -> bool {
+    let is_paused = node.read(|rows| rows.get::<Acme>(()).is_some_and(|it| it.is_paused));
+    site.thumbprint().is_some() && is_paused.is_ok_and(|it| !it)
+}
+
+/// Probes the names for as long as the node runs. Never returns.
+pub(crate) async fn watch_names(site: Arc<Site>, node: Node) {
+    let (mut probed_at, mut probed_for) = (Millis::default(), None);
+    // Whether the previous probe has failed, and whether all members served at that time.
+    let (mut has_failed, mut were_serving) = (false, true);
+    loop {
+        sleep(TICK).await;
+        let Ok(Some(names)) = node.read(|rows| rows.get::<ShopNames>(())) else { continue };
+        if !is_active(&site, &node) {
+            if names.fault.is_some() && node.is_leader() {
+                report(&node, NameReport::Fault(None)).await;
+            }
+            continue;
+        }
+        let is_suspect = node.is_leader() && (has_failed || names.fault.is_some());
+        let period = if is_suspect { FAULT_PERIOD_MS } else { PERIOD_MS };
+        // A new name, a first certificate or a new member is worth a probe at once.
+        let listed: Vec<_> =
+            names.all.iter().map(|it| (it.name.clone(), it.certificate.is_some())).collect();
+        let subject = Some((listed, member_addresses(&node).await));
+        if subject == probed_for && node.log_time() < probed_at.plus(period) {
+            continue;
+        }
+        (probed_at, probed_for) = (node.log_time(), subject);
+
+        let served_before = node.is_leader() && all_members_serve(&node).await;
+        let probes = probe_all(&site, &node, &names).await;
+        record_reached(&node, &probes).await;
+        let problem = Findings::of(&probes, &names, node.id()).fault;
+        has_failed = problem.is_some();
+        if !node.is_leader() {
+            continue;
+        }
+        let are_serving = served_before && (!has_failed || all_members_serve(&node).await);
+        let is_confirmed = std::mem::replace(&mut were_serving, are_serving) && are_serving;
+        // A single failure may be a lost packet, or a port that opens a moment later.
+        let fault = problem
+            .filter(|_| is_suspect)
+            .map(|it| NameFault { problem: one_line(&it), is_confirmed });
+        if fault != names.fault {
+            report(&node, NameReport::Fault(fault)).await;
+        }
+    }
+}
+
+async fn all_members_serve(node: &Node) -> bool {
+    let serves = |it: &Member| {
+        it.report.as_ref().is_some_and(|report| !report.is_drained)
+            && !it.is_unready()
+            && !it.conditions.contains_key(HTTPS_CLOSED)
+    };
+    node.poll_members().await.members.iter().all(serves)
+}
+
+/// Stores the addresses that have answered this node for the first time.
+pub(crate) async fn record_reached(node: &Node, probes: &[NameProbe]) {
+    let Ok(Some(names)) = node.read(|rows| rows.get::<ShopNames>(())) else { return };
+    let answered = probes.iter().flat_map(|it| &it.addresses).filter(|it| it.best() == Reply::Shop);
+    let addresses: Vec<String> = answered
+        .map(|it| it.ip.to_string())
+        .filter(|it| !names.was_reached(node.id(), it))
+        .collect();
+    if !addresses.is_empty() {
+        report(node, NameReport::Reached { node: node.id(), addresses }).await;
+    }
+}
+
+async fn report(node: &Node, report: NameReport) -> Option<bool> {
+    propose(node, Action::NameReport(report)).await
+}
+
+/// Proposes a report of this node, and returns whether the rules accepted it. `None` if it was not decided.
+pub(crate) async fn propose(node: &Node, action: Action) -> Option<bool> {
+    let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+    Some(matches!(node.propose(command).await.ok()?.outcome, Outcome::Done(_)))
+}
+
+/// Makes a text from outside fit for a row and a log line.
+pub(crate) fn one_line(text: &str) -> String {
+    let plain = |c: char| if c.is_ascii_graphic() { c } else { ' ' };
+    text.chars().map(plain).take(PROBLEM_CHARS_MAX).collect::<String>().trim().to_owned()
+}

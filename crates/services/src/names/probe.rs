@@ -1,0 +1,207 @@
+//! Asks each address of a name for the answer to a challenge, as the authority will.
+//!
+//! The authority picks one address, and allows few failures. A probe costs nothing, and names the
+//! address that is wrong. It checks no certificate: only this shop knows the answer.
+
+use std::collections::BTreeSet;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use http::header::LOCATION;
+use http::{Request, Response};
+use http_body_util::{BodyExt as _, Limited};
+
+use super::lookup;
+use crate::outbound::{ConnectError, Connection, WebUrl, unverified};
+
+/// The path of a challenge, up to its token.
+pub const CHALLENGE_PATH: &str = "/.well-known/acme-challenge/";
+
+const ANSWER_TIME: Duration = Duration::from_secs(3);
+const ANSWER_BYTES_MAX: usize = 1024;
+const TOKEN: &str = "probe";
+
+/// What came back from one port of an address, from the worst to the best.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Reply {
+    /// Nothing, or a server error, as from a node that is starting or from a CDN without an origin.
+    Silent,
+    /// A response of some other server.
+    Other,
+    /// The answer of this shop.
+    Shop,
+}
+
+/// One address of a name.
+#[derive(Clone, Debug)]
+pub struct AddressProbe {
+    /// Which one.
+    pub ip: IpAddr,
+    /// What it replied on the port for challenges.
+    pub http: Reply,
+    /// What it replied on the port for browsers; `None` if that was not asked.
+    pub https: Option<Reply>,
+}
+
+/// The result of a probe of one name.
+#[derive(Clone, Debug)]
+pub struct NameProbe {
+    /// Which one.
+    pub name: String,
+    /// Empty if the name has none.
+    pub addresses: Vec<AddressProbe>,
+    /// The port for challenges and the port for browsers, as an operator knows them.
+    pub(super) ports: [u16; 2],
+}
+
+/// What a probe expects, and where.
+pub(super) struct Prober {
+    pub(super) thumbprint: String,
+    /// The ports that this node listens on, for challenges and for browsers.
+    pub(super) own_ports: [u16; 2],
+    /// The ports that the world calls. They may be forwarded to the others only from outside, so an
+    /// answer on either counts.
+    pub(super) public_ports: [u16; 2],
+    /// Whether the port for browsers should be open, and answer challenges.
+    pub(super) checks_https: bool,
+}
+
+impl Prober {
+    pub(super) async fn probe(&self, name: &str, addresses: BTreeSet<IpAddr>) -> NameProbe {
+        let ports = if lookup::is_local(name) { self.own_ports } else { self.public_ports };
+        let expected = &format!("{TOKEN}.{}", self.thumbprint);
+        let ask = async |ip, scheme, both: [u16; 2]| {
+            let url = format!("{scheme}://{name}{CHALLENGE_PATH}{TOKEN}");
+            let calls =
+                BTreeSet::from(both).into_iter().map(|port| get(&url, SocketAddr::new(ip, port)));
+            join_all(calls).await.into_iter().flatten().collect::<Vec<_>>()
+        };
+        let check = async |ip| {
+            let (http, https) = ([self.own_ports[0], ports[0]], [self.own_ports[1], ports[1]]);
+            let secure = async {
+                if self.checks_https { Some(ask(ip, "https", https).await) } else { None }
+            };
+            let (plain, secure) = tokio::join!(ask(ip, "http", http), secure);
+            let secure = secure.map(|all| best_reply(&all, expected));
+            // A CDN may redirect everything to HTTPS, and the authority follows that.
+            let target = format!("https://{name}");
+            let redirects = |it: &Response<String>| {
+                let location = it.headers().get(LOCATION).and_then(|it| it.to_str().ok());
+                it.status().is_redirection() && location.is_some_and(|it| it.starts_with(&target))
+            };
+            let followed = match secure {
+                _ if !plain.iter().any(redirects) => Reply::Silent,
+                Some(reply) => reply,
+                None => best_reply(&ask(ip, "https", https).await, expected),
+            };
+            AddressProbe { ip, http: best_reply(&plain, expected).max(followed), https: secure }
+        };
+        NameProbe {
+            name: name.to_owned(),
+            addresses: join_all(addresses.into_iter().map(check)).await,
+            ports,
+        }
+    }
+}
+
+fn best_reply(responses: &[Response<String>], expected: &str) -> Reply {
+    let reply = |it: &Response<String>| match it.body() == expected {
+        true => Reply::Shop,
+        false if it.status().is_server_error() => Reply::Silent,
+        false => Reply::Other,
+    };
+    responses.iter().map(reply).max().unwrap_or(Reply::Silent)
+}
+
+impl AddressProbe {
+    /// The better of its two replies.
+    pub(super) fn best(&self) -> Reply {
+        self.https.map_or(self.http, |it| it.max(self.http))
+    }
+}
+
+impl NameProbe {
+    /// What is wrong with one of its addresses, if anything.
+    pub(super) fn failure_of(&self, address: &AddressProbe) -> Option<String> {
+        let (ip, [http, https]) = (address.ip, self.ports);
+        let describe = |reply: Reply, ports: String| match reply {
+            Reply::Shop => None,
+            Reply::Other => Some(format!("{ip} is not a node of this shop on port {ports}")),
+            Reply::Silent => Some(format!("{ip} does not answer on port {ports}")),
+        };
+        if address.https == Some(address.http) {
+            return describe(address.http, format!("{http} or {https}"));
+        }
+        describe(address.http, http.to_string())
+            .or_else(|| describe(address.https?, https.to_string()))
+    }
+
+    /// What is wrong with its addresses, on either port.
+    pub fn problem(&self) -> Option<String> {
+        self.describe(|_| true)
+    }
+
+    /// What could make the authority's challenge fail, with the remedy.
+    pub fn challenge_problem(&self) -> Option<String> {
+        let for_challenges = |it: &AddressProbe| AddressProbe { https: None, ..it.clone() };
+        let addresses = self.addresses.iter().map(for_challenges).collect();
+        let (problem, name) = (Self { addresses, ..self.clone() }.problem()?, &self.name);
+        Some(if self.addresses.is_empty() {
+            format!("{problem}: add a DNS record for each host")
+        } else {
+            format!(
+                "{problem}: join that host, open the port, or correct the DNS records of {name}"
+            )
+        })
+    }
+
+    /// What is wrong with the addresses that `is_wanted` picks, or that the name has none.
+    pub(super) fn describe(&self, is_wanted: impl Fn(&AddressProbe) -> bool) -> Option<String> {
+        if self.addresses.is_empty() {
+            return Some(format!("{} has no address", self.name));
+        }
+        let wanted = self.addresses.iter().filter(|it| is_wanted(it));
+        let failures: Vec<String> = wanted.filter_map(|it| self.failure_of(it)).collect();
+        (!failures.is_empty()).then(|| failures.join(", and "))
+    }
+}
+
+/// Whether a node with the account of this thumbprint answers challenges for a name at an address.
+pub async fn answers_challenges(name: &str, address: SocketAddr, thumbprint: &str) -> bool {
+    let response = get(&format!("http://{name}{CHALLENGE_PATH}{TOKEN}"), address).await;
+    response.is_some_and(|it| *it.body() == format!("{TOKEN}.{thumbprint}"))
+}
+
+/// Whether the node whose port for browsers is at this address is ready. A refused connection means no,
+/// because a node closes that port when it cannot sell. `None` if nothing comes back.
+pub async fn is_ready_at(name: &str, address: SocketAddr) -> Option<bool> {
+    match tokio::time::timeout(ANSWER_TIME, exchange(&format!("https://{name}/readyz"), address))
+        .await
+    {
+        Ok(Ok(response)) => Some(response.status().is_success()),
+        Ok(Err(Some(ConnectError::Connect(error))))
+            if error.kind() == std::io::ErrorKind::ConnectionRefused =>
+        {
+            Some(false)
+        }
+        _ => None,
+    }
+}
+
+async fn get(url: &str, address: SocketAddr) -> Option<Response<String>> {
+    tokio::time::timeout(ANSWER_TIME, exchange(url, address)).await.ok()?.ok()
+}
+
+/// Sends a GET for a URL to this address. The error is `None` if the URL is invalid.
+async fn exchange(
+    url: &str,
+    address: SocketAddr,
+) -> Result<Response<String>, Option<ConnectError>> {
+    let url = WebUrl::parse(url).ok_or(None)?;
+    let tls = url.is_encrypted.then(unverified::tls).flatten();
+    let mut connection = Connection::open_at(&[address], &url, tls.as_ref()).await?;
+    let (head, body) = connection.send(&url, Request::default()).await?.into_parts();
+    let body = Limited::new(body, ANSWER_BYTES_MAX).collect().await.unwrap_or_default();
+    Ok(Response::from_parts(head, String::from_utf8_lossy(&body.to_bytes()).into_owned()))
+}

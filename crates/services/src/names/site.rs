@@ -1,0 +1,118 @@
+//! What a node's ports need to know about the shop's names, without reading rows for each request.
+
+use std::sync::Arc;
+
+use firstcome_domain::View as _;
+use firstcome_domain::acme::Acme;
+use firstcome_domain::shop_name::ShopNames;
+use firstcome_storage::query::ReadView;
+use parking_lot::RwLock;
+use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
+
+use super::probe::NameProbe;
+
+/// Where nodes serve browsers.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct BrowserPorts {
+    /// The port of `node.listen.https`.
+    pub https: u16,
+    /// The port of `node.listen.http`.
+    pub http: Option<u16>,
+}
+
+/// What a node's settings say about the shop's name.
+#[derive(Clone, Debug, Default)]
+pub struct SiteOptions {
+    /// `tls.acme.name`; `None` if the cluster orders no certificate.
+    pub name: Option<String>,
+    /// `setup.url`, or else the URL of that name.
+    pub url: Option<String>,
+    /// The host of that URL.
+    pub url_host: Option<String>,
+    /// Its port, which the URLs of all names share.
+    pub url_port: Option<u16>,
+    /// Where this node listens.
+    pub ports: Option<BrowserPorts>,
+}
+
+/// The names as this node serves them.
+#[derive(Debug, Default)]
+pub struct Site {
+    pub(super) options: SiteOptions,
+    served: RwLock<Served>,
+    /// The latest probe of all names, and when it began. It is locked during a probe.
+    pub(super) latest: tokio::sync::Mutex<Option<(Instant, Vec<NameProbe>)>>,
+}
+
+#[derive(Debug, Default)]
+struct Served {
+    address: Option<String>,
+    others: Vec<String>,
+    thumbprint: Option<String>,
+}
+
+impl Site {
+    /// A site that knows only its settings, until the node has started.
+    pub fn new(options: SiteOptions) -> Self {
+        Self { options, ..Self::default() }
+    }
+
+    /// The shop's names in these rows. Before the list exists, they follow from the settings. `None` if
+    /// this node orders no certificates.
+    pub fn names(&self, rows: &ReadView) -> Option<Arc<ShopNames>> {
+        let configured = self.options.name.as_ref()?;
+        let single = || ShopNames::of_single(&rows.get::<Acme>(()).unwrap_or_default(), configured);
+        Some(rows.get::<ShopNames>(()).unwrap_or_else(|| Arc::new(single())))
+    }
+
+    /// Redirects by this list from now on, and answers challenges with this thumbprint.
+    pub(crate) fn serve(&self, names: &ShopNames, thumbprint: String) {
+        let address = names.address().map(|it| it.name.clone());
+        let all = names.all.iter().map(|it| it.name.clone());
+        let others = all.filter(|it| Some(it) != address.as_ref()).collect();
+        *self.served.write() = Served { address, others, thumbprint: Some(thumbprint) };
+    }
+
+    /// The name that browsers use; `None` if this node orders no certificates.
+    pub fn address(&self) -> Option<String> {
+        self.served.read().address.clone().or_else(|| self.options.name.clone())
+    }
+
+    /// The shop's URL, without a slash at the end. The settings decide until the shop is renamed.
+    pub fn url(&self) -> Option<String> {
+        let renamed = self.address().filter(|it| Some(it) != self.options.name.as_ref());
+        renamed.map(|name| self.url_of(&name)).or_else(|| self.options.url.clone())
+    }
+
+    /// The port in the shop's URLs.
+    pub fn port(&self) -> u16 {
+        self.options.url_port.unwrap_or(443)
+    }
+
+    /// The shop's URL under this name.
+    pub fn url_of(&self, name: &str) -> String {
+        match self.port() {
+            443 => format!("https://{name}"),
+            port => format!("https://{name}:{port}"),
+        }
+    }
+
+    /// The URL of the shop's address, if this `Host` header has one of its other names.
+    pub fn redirect_from(&self, host: &str) -> Option<String> {
+        let served = self.served.read();
+        let name = host.split(':').next()?.trim_end_matches('.');
+        let is_other = served.others.iter().any(|it| it.eq_ignore_ascii_case(name));
+        served.address.as_deref().filter(|_| is_other).map(|it| self.url_of(it))
+    }
+
+    /// What the answer to a challenge ends in; `None` while the node is starting, or without ACME.
+    pub fn thumbprint(&self) -> Option<String> {
+        self.served.read().thumbprint.clone()
+    }
+
+    /// Whether the settings ask for certificates from ACME.
+    pub const fn orders_certificates(&self) -> bool {
+        self.options.name.is_some()
+    }
+}

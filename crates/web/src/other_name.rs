@@ -1,0 +1,62 @@
+//! Pages that are requested under one of the shop's other names are redirected to its address.
+//!
+//! Cookies belong to one name, so a redirect signs the visitor out. What a buyer has begun under the old
+//! name therefore ends there: forms, the requests of an open page, the return from a payment, and the
+//! orders and places of a buyer who is signed in under that name.
+
+use axum::response::{IntoResponse as _, Response};
+use firstcome_http::Host;
+use http::header::{CACHE_CONTROL, HOST, LOCATION};
+use http::{Method, Request, StatusCode};
+
+use crate::cookies::browser_tokens;
+
+/// The redirect for this request, if it needs one.
+pub(super) fn redirect<B>(host: &dyn Host, request: &Request<B>) -> Option<Response> {
+    let shop = host.redirect_from(request.headers().get(HOST)?.to_str().ok()?)?;
+    let rest = request.uri().path_and_query()?.as_str();
+    let location = format!("{shop}{rest}");
+    // A browser that remembered the redirect would loop after the shop returns to its old name.
+    let headers = [(LOCATION, location.as_str()), (CACHE_CONTROL, "no-store")];
+    (rest.starts_with('/') && !stays(request))
+        .then(|| (StatusCode::PERMANENT_REDIRECT, headers).into_response())
+}
+
+fn stays<B>(request: &Request<B>) -> bool {
+    let has = |name: &str, value: &str| request.headers().get(name).is_some_and(|it| it == value);
+    let is_of_open_page = has("sec-fetch-site", "same-origin") && has("sec-fetch-dest", "empty");
+    let parts: Vec<&str> = request.uri().path().split('/').skip(1).collect();
+    let is_begun = match parts[..] {
+        ["orders", _, "confirmations", ..] => true,
+        ["orders" | "places", _, ..] => browser_tokens(request.headers()).refresh.is_some(),
+        _ => false,
+    };
+    !matches!(*request.method(), Method::GET | Method::HEAD) || is_of_open_page || is_begun
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_what_a_buyer_has_begun_stays_under_the_old_name() {
+        let session = [("cookie", "__Host-fc_rt=a")];
+        let script = [("sec-fetch-site", "same-origin"), ("sec-fetch-dest", "empty")];
+        for (method, path, headers, expected) in [
+            ("GET", "/sales/1", &session[..], false),
+            ("HEAD", "/orders/1", &[], false),
+            ("GET", "/console/orders/1", &session, false),
+            ("GET", "/sales/1", &script[..1], false),
+            ("GET", "/sales/1", &script, true),
+            ("POST", "/orders", &[], true),
+            ("GET", "/orders/1/confirmations/key?payment_intent=pi_1", &[], true),
+            ("GET", "/orders/1/checkout", &session, true),
+            ("GET", "/places/1", &session, true),
+        ] {
+            let request = Request::builder().method(method).uri(path).header("host", "old.example");
+            let request =
+                headers.iter().fold(request, |it, (name, value)| it.header(*name, *value));
+            assert_eq!(stays(&request.body(()).unwrap()), expected, "{method} {path}");
+        }
+    }
+}
