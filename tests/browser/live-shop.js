@@ -44,14 +44,15 @@ async function ask({ pebble }, host, name, path, { body, headers } = {}) {
   return { status: response.statusCode, location: response.headers.location, body: await text(response) };
 }
 
-/** Like a browser, tries the next host if a connection is refused or breaks. */
+/** Like a browser, tries the next host in DNS if a connection is refused or breaks. */
 async function askAny(world, name, path, options) {
-  const first = Math.floor(Math.random() * world.hosts.length);
+  const hosts = world.hosts.filter((host) => !host.isRetired);
+  const first = Math.floor(Math.random() * hosts.length);
   for (let tried = 0; ; tried++) {
     try {
-      return await ask(world, world.hosts[(first + tried) % world.hosts.length], name, path, options);
+      return await ask(world, hosts[(first + tried) % hosts.length], name, path, options);
     } catch (error) {
-      if (tried >= world.hosts.length || !["ECONNREFUSED", "ECONNRESET", "EPIPE"].includes(error.code)) throw error;
+      if (tried >= hosts.length || !["ECONNREFUSED", "ECONNRESET", "EPIPE"].includes(error.code)) throw error;
     }
   }
 }
@@ -175,8 +176,11 @@ async function failedStartIsRolledBack(world) {
 async function oneCommandOnEachHostUpgrades(world) {
   const [first, second, third] = world.hosts;
   assert.match(await first.run(UPGRADE), /n1 now runs .* Next, run this command on n2, and then on n3/);
-  await first.refuses("firstcome name list", /feature_unavailable|upgrade finalize/);
-  assert.match(await second.run(UPGRADE), /Next, run this command on n3/);
+  await first.refuses("firstcome name list", /run `firstcome upgrade finalize`/);
+  // Given the command at the same moment, the hosts take turns, or the later one refuses.
+  const both = await Promise.all([second.try(UPGRADE), third.try(UPGRADE)]);
+  for (const { code, out } of both) assert(code === 0 || /cannot spare/.test(out), out);
+  await second.run(UPGRADE);
   assert.match(await third.run(UPGRADE), /run `sudo firstcome upgrade finalize`/);
   world.isUpgraded = true;
   assert.match(await third.run(UPGRADE), /n3 already runs/);
@@ -269,6 +273,7 @@ async function hostLeavesAndJoinsAgain(world) {
   await third.refuses(`id firstcome || ls ${UNIT} || ls /etc/firstcome/cluster.toml || pgrep -x firstcome`, /no such user/);
   assert.equal(await third.run("stat -c %U /etc/firstcome/master.key /var/lib/firstcome/n3/state.redb"), "root\nroot");
   await first.refuses("firstcome doctor", /2 of 2 voters.*alarm name_unreachable: new.example: 10.77.0.3 does not answer/s);
+  third.isRetired = true;
   await pointNames({ hosts: [first, second] });
   await healthy(first, 2);
 
@@ -285,7 +290,7 @@ async function hostLeavesAndJoinsAgain(world) {
   await until("it says what to do", async () => (await third.run("journalctl -u firstcome@n4")).includes("run `sudo firstcome join`"));
   await until("it has stopped", async () => (await third.try("systemctl is-failed firstcome@n4")).code === 0);
   assert.match(await join(), /joined as n5/);
-  third.name = "n5";
+  Object.assign(third, { name: "n5", isRetired: false });
   await pointNames(world);
   await healthy(first, 3);
 
@@ -342,6 +347,9 @@ async function singleHost(world) {
   await host.run("echo >>/root/new/firstcome");
   await host.refuses(UPGRADE, /stops selling until this node has restarted.*pass --yes/s);
   assert.match(await host.run(`${UPGRADE} --yes`), /nothing to finalize/);
+  await host.run("firstcome name remove www.shop.example; firstcome uninstall --yes");
+  assert.match(await host.run(init), /continues with the data of n1/);
+  assert.doesNotMatch(await host.run("firstcome name list"), /www/);
   assert.match(await host.run("firstcome uninstall --purge --yes"), /the shop closes/);
   assert.equal(await host.run("ls -d /etc/firstcome /var/lib/firstcome /var/backups/firstcome /usr/local/lib/firstcome 2>/dev/null || true"), "");
 }

@@ -5,7 +5,7 @@ use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_terminal::client::{Remote, show};
 use firstcome_terminal::exit::Exit;
-use firstcome_terminal::output::{Format, cells, table_of};
+use firstcome_terminal::output::{self, Format, cells, table_of};
 use serde_json::Value;
 
 #[derive(clap::Args)]
@@ -41,6 +41,14 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     match args.verb {
         Verb::List => show(&client, op::list_invitations(), format, table).await,
         Verb::Revoke { id } => {
+            let all =
+                client.get(op::list_invitations()).await.map(|it| it.data).unwrap_or_default();
+            if let Some(node) = all.into_iter().find(|it| it.id == id).and_then(|it| it.used_by) {
+                output::note(&format!(
+                    "warning: {node} has used this invitation, and keeps the master key. If that host is not \
+                     yours, remove the member and replace the master key: docs/operate/keys.md"
+                ));
+            }
             show(&client, op::revoke_invitation(&id), format, |_: &Value| {
                 format!("{id} is revoked\n")
             })

@@ -21,8 +21,9 @@ use serde_json::json;
 
 use super::consent;
 use super::installation::{self, PAUSE, say};
-use crate::host::file::is_mount_point;
-use crate::host::paths::{InstallPaths, USER};
+use crate::host::file::{self, is_mount_point};
+use crate::host::paths::{InstallPaths, RESTORE_RECEIPT, USER};
+use crate::host::settings::KEY_FILE;
 use crate::host::{program, unit};
 use crate::node::permit;
 
@@ -52,7 +53,7 @@ pub(crate) struct Args {
 /// What the node of this host is to its shop.
 enum Membership {
     /// It has other members, which the client can ask to remove this one.
-    Shared(Client, Box<InstallationBody>),
+    Shared(Box<Client>, Box<InstallationBody>),
     /// It is the only member.
     Last,
     /// It does not answer, so it may still be a member.
@@ -86,6 +87,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         if let Membership::Shared(client, shop) = &membership {
             leave(client, shop, &config.settings.data_dir()).await?;
         }
+        let is_member = matches!(membership, Membership::Last | Membership::Unknown);
+        if is_member && Path::new(&paths.data).exists() {
+            file::replace(&paths.uninstalled_file(), config.settings.node_name(), 0o644, None)?;
+        }
         remove_service(&paths, config, &kept)?;
         remove_settings(&paths, config)?;
     }
@@ -116,8 +121,16 @@ fn kept_paths(paths: &InstallPaths, config: Option<&Config>) -> Vec<PathBuf> {
     let data = PathBuf::from(&paths.data);
     let own_data = config.map(|it| it.settings.data_dir()).filter(|it| !it.starts_with(&data));
     let backups = Some(PathBuf::from(paths.backup_dir())).filter(|it| !is_mount_point(it));
-    let all = [Some(data), own_data, backups, Some(paths.key_file())];
-    all.into_iter().flatten().filter(|it| it.exists()).collect()
+    // Earlier keys and settings, which `join` and `init --from` have moved aside, begin with these names too.
+    let is_ours = |name: &str| name.starts_with(KEY_FILE) || name.starts_with("cluster.toml.old");
+    let beside = fs::read_dir(paths.dir()).into_iter().flatten().flatten();
+    let keys = beside.filter(|it| it.file_name().to_str().is_some_and(is_ours)).map(|it| it.path());
+    [Some(data), own_data, backups]
+        .into_iter()
+        .flatten()
+        .filter(|it| it.exists())
+        .chain(keys)
+        .collect()
 }
 
 async fn membership(paths: &InstallPaths, config: &Config) -> anyhow::Result<Membership> {
@@ -127,7 +140,9 @@ async fn membership(paths: &InstallPaths, config: &Config) -> anyhow::Result<Mem
     }
     let client = installation::local_client(paths, config)?;
     match client.get(op::get_installation()).await {
-        Ok(shop) if shop.members.len() > 1 => Ok(Membership::Shared(client, Box::new(shop))),
+        Ok(shop) if shop.members.len() > 1 => {
+            Ok(Membership::Shared(Box::new(client), Box::new(shop)))
+        }
         _ if !paths.has_systemd() && client.send_ok(op::live()).await.is_ok() => Err(
             ExitError::new(Exit::Refused, "this host's node runs without systemd: stop it first")
                 .into(),
@@ -138,6 +153,8 @@ async fn membership(paths: &InstallPaths, config: &Config) -> anyhow::Result<Mem
 }
 
 fn announcement(membership: &Membership, name: &str, purges: bool, kept: &[PathBuf]) -> String {
+    let undo =
+        if purges { "" } else { " `firstcome init --address` opens it again with the kept data." };
     let shop = match membership {
         Membership::Shared(_, shop) => {
             let others: Vec<&str> =
@@ -145,17 +162,24 @@ fn announcement(membership: &Membership, name: &str, purges: bool, kept: &[PathB
             let risk = if others.len() < 3 { " It then stops if any host fails." } else { "" };
             format!("{name} leaves the shop, which continues on {}.{risk}\n", others.join(", "))
         }
-        Membership::Last => format!(
-            "{name} is the shop's only host, so the shop closes. Save a backup and the master key first.\n"
-        ),
+        Membership::Last => format!("{name} is the shop's only host, so the shop closes.{undo}\n"),
         Membership::Unknown => format!(
-            "{name} does not answer, so it cannot leave the cluster. If the shop has other hosts, run `firstcome \
-             cluster remove {name}` there; if not, the shop closes.\n"
+            "{name} does not answer, so it cannot leave the cluster. If the shop has other hosts, first run \
+             `firstcome cluster remove {name}` there: that fails if the shop still needs this node. If not, \
+             the shop closes.{undo}\n"
         ),
         Membership::Ended => String::new(),
     };
     let files = if purges { "These are deleted for good" } else { "These are kept" };
-    format!("{shop}The service, its user and the settings are removed. {files}: {}.", listed(kept))
+    let elsewhere = if purges {
+        " Backups in other places stay, and cannot be read without a copy of the master key."
+    } else {
+        ""
+    };
+    format!(
+        "{shop}The service, its user and the settings are removed. {files}: {}.{elsewhere}",
+        listed(kept)
+    )
 }
 
 fn listed<'a>(paths: impl IntoIterator<Item = &'a PathBuf>) -> String {
@@ -192,8 +216,8 @@ async fn leave(client: &Client, shop: &InstallationBody, data_dir: &Path) -> any
         None => "the node did not respond".to_owned(),
     };
     let message = format!(
-        "{} cannot leave the cluster, so nothing was removed: {why}\n  to uninstall it anyway, stop the node, and run \
-         this command again",
+        "{} cannot leave the cluster, so nothing was removed: {why}\n  if another host is down, start or remove that \
+         one first; then run this command again",
         shop.node
     );
     Err(ExitError::new(Exit::Refused, message).into())
@@ -217,10 +241,9 @@ fn remove_service(paths: &InstallPaths, config: &Config, kept: &[PathBuf]) -> an
         }
         unit::run("userdel", &[USER])?;
     }
-    let drop_ins =
-        [format!("{}.d", unit::FILE), unit::FILE.replace('@', &format!("@{name}")) + ".d"];
+    // Drop-in files are the operator's own, and apply again if the host rejoins.
     let previous = Path::new(program::PREVIOUS_DIR);
-    drop_ins.iter().map(Path::new).chain([previous, Path::new(unit::FILE)]).try_for_each(remove)?;
+    [previous, Path::new(unit::FILE)].into_iter().try_for_each(remove)?;
     drop(previous.parent().map(fs::remove_dir));
     if paths.has_systemd() {
         unit::run("systemctl", &["daemon-reload"])?;
@@ -233,8 +256,9 @@ fn remove_settings(paths: &InstallPaths, config: &Config) -> anyhow::Result<()> 
     let named = config.files().into_iter().map(|(_, path)| PathBuf::from(path));
     let beside = named.filter(|it| it.parent() == Some(paths.dir()) && *it != paths.key_file());
     let data_dir = config.settings.data_dir();
-    let permits = [permit::path(&data_dir), permit::to_join(&data_dir)];
-    beside.chain(permits).chain([paths.settings_file()]).try_for_each(|it| remove(&it))
+    let markers =
+        [permit::path(&data_dir), permit::to_join(&data_dir), paths.dir().join(RESTORE_RECEIPT)];
+    beside.chain(markers).chain([paths.settings_file()]).try_for_each(|it| remove(&it))
 }
 
 /// Removes a file or a directory, if it exists. Of a mount point, only the content can go.

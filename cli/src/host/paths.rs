@@ -21,6 +21,8 @@ use super::template::{self, absolute, quoted};
 use super::{program, unit};
 
 pub(crate) const USER: &str = "firstcome";
+/// The file in which `init --from` records which backup it has restored.
+pub(crate) const RESTORE_RECEIPT: &str = "restored-from";
 const SYSTEM_DATA: &str = "/var/lib/firstcome";
 /// The package brings this file, and it holds nobody's choices.
 const PACKAGED: &str = include_str!("../../../deploy/debian/cluster.toml");
@@ -155,6 +157,19 @@ impl InstallPaths {
         Err(ExitError::new(Exit::Identity, message).into())
     }
 
+    /// The file with the name of a node that `uninstall` has stopped while it was still a member. Its data is the
+    /// shop, or a part of it, so `init` starts it again.
+    pub(crate) fn uninstalled_file(&self) -> PathBuf {
+        Path::new(&self.data).join("uninstalled")
+    }
+
+    /// The name of that node, if its data and the master key are still here.
+    pub(crate) fn uninstalled_node(&self) -> Option<String> {
+        let name = fs::read_to_string(self.uninstalled_file()).ok()?;
+        let has_data = Path::new(&self.data).join(&name).join("node.json").exists();
+        (has_data && self.key_file().exists()).then_some(name)
+    }
+
     /// Writes the master key and the files that the settings name.
     pub(crate) fn write_files(
         &self,
@@ -229,7 +244,9 @@ impl InstallPaths {
         // The package leaves a permit for a new shop.
         drop(fs::remove_file(Path::new(&self.data).join("n1.new")));
         permit.map_or(Ok(()), |permit| self.write_private(permit, ""))?;
-        replace(&self.settings_file(), text, 0o644, None)
+        replace(&self.settings_file(), text, 0o644, None)?;
+        drop(fs::remove_file(self.uninstalled_file()));
+        Ok(())
     }
 
     /// Writes a file that only the node's user may read. Until that user exists, root owns it.

@@ -2,11 +2,15 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use firstcome_terminal::exit::{Exit, ExitError};
 
 use super::template::{Template, quoted};
+
+/// Longer than `TimeoutStopSec` of the unit.
+const RESTART_TIME: Duration = Duration::from_secs(90);
 
 pub(crate) const FILE: &str = "/etc/systemd/system/firstcome@.service";
 
@@ -68,39 +72,47 @@ pub(crate) fn stop(name: &str) -> anyhow::Result<()> {
 }
 
 /// Stops a node in order, and starts it from the unit as that is now. It does not wait until the node is ready.
+///
+/// Both steps are one job of systemd, so the node starts even if this command is interrupted.
 pub(crate) fn restart(name: &str) -> anyhow::Result<()> {
     let unit = format!("firstcome@{name}");
-    run("systemctl", &["stop", &unit])?;
+    run("systemctl", &["daemon-reload"])?;
     // Otherwise an earlier failure would be taken for one of this start. This fails if there was none.
     drop(run("systemctl", &["reset-failed", &unit]));
-    start(name)
+    let (before, since) = (property(name, "InvocationID"), Instant::now());
+    run("systemctl", &["restart", "--no-block", &unit])?;
+    while property(name, "InvocationID")
+        .is_none_or(|id| id.is_empty() || Some(&id) == before.as_ref())
+    {
+        if since.elapsed() > RESTART_TIME {
+            let message =
+                format!("systemd has not restarted {unit}: see `systemctl status {unit}`");
+            return Err(ExitError::new(Exit::Unknown, message).into());
+        }
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    Ok(())
+}
+
+fn property(name: &str, key: &str) -> Option<String> {
+    run("systemctl", &["show", "--value", "--property", key, &format!("firstcome@{name}")]).ok()
 }
 
 /// The program of the node's process, if it runs. The path works even if that file was replaced.
 pub(crate) fn running_program(name: &str) -> Option<PathBuf> {
-    let pid = run(
-        "systemctl",
-        &["show", "--value", "--property", "MainPID", &format!("firstcome@{name}")],
-    )
-    .ok()?;
-    Some(PathBuf::from(format!("/proc/{pid}/exe"))).filter(|it| it.exists())
+    Some(PathBuf::from(format!("/proc/{}/exe", property(name, "MainPID")?)))
+        .filter(|it| it.exists())
 }
 
 /// The exit code of the node's last process.
 pub(crate) fn exit_code(name: &str) -> Option<i32> {
-    run(
-        "systemctl",
-        &["show", "--value", "--property", "ExecMainStatus", &format!("firstcome@{name}")],
-    )
-    .ok()?
-    .parse()
-    .ok()
+    property(name, "ExecMainStatus")?.parse().ok()
 }
 
 /// The end of the node's log if it has stopped for good, or systemd keeps restarting it.
 pub(crate) fn failure(name: &str) -> Option<String> {
     let unit = format!("firstcome@{name}");
-    let state = run("systemctl", &["show", "--value", "--property", "SubState", &unit]).ok()?;
+    let state = property(name, "SubState")?;
     let has_failed = matches!(state.as_str(), "failed" | "auto-restart");
     has_failed
         .then(|| run("journalctl", &["-u", &unit, "-n", "6", "-o", "cat"]).unwrap_or_default())

@@ -46,9 +46,9 @@ pub(super) fn announce(
 }
 
 /// Says where the shop is and, for a development node on a terminal, what to do next.
-pub(super) fn welcome(settings: &Settings, url: &str) {
+pub(super) fn welcome(settings: &Settings, url: &str, shop_url: Option<String>) {
     if settings.faces().store {
-        let shop = settings.https_listen().and(settings.shop_url()).map(|it| it.to_string());
+        let shop = settings.https_listen().and(shop_url);
         tracing::info!("the shop is at {}/", shop.as_deref().unwrap_or(url));
     }
     // The commands find the key in the default directory.

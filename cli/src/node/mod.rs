@@ -178,12 +178,13 @@ async fn serve(
     endpoints.router = firstcome_web::router(endpoints.router, host, settings.faces());
     gate.open(endpoints);
     started.get_or_init(|| node.clone());
+    let shop_url = api.site.url();
     let patience = settings.step_aside_after();
     let browsers = addresses.https.map(|address| {
         Browsers { address, patience, gate, options: api, node: node.clone() }.start()
     });
     tracing::info!(address = %api_address, "serving");
-    welcome(settings, &format!("{scheme}://{api_address}"));
+    welcome(settings, &format!("{scheme}://{api_address}"), shop_url);
 
     let keyring = KeyLoader::new(node.clone(), &keys);
     let link = setup_link::Link::of(settings, scheme, api_address, launch.logs_json);

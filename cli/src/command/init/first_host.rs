@@ -148,11 +148,14 @@ async fn install(
     url: &ShopUrl,
     answers: &Answers,
 ) -> anyhow::Result<Config> {
-    paths.require_no_data()?;
+    let kept = paths.uninstalled_node();
+    if kept.is_none() {
+        paths.require_no_data()?;
+    }
     let settings = settings::of_flags(answers)?.over(settings::of_any_host(url)?);
     let settings = settings.with_backups(&paths.backup_dir());
     let own = OwnNode {
-        name: "n1",
+        name: kept.as_deref().unwrap_or("n1"),
         address,
         api_port: answers.port.unwrap_or(API_PORT),
         peer_port: answers.peer_port.unwrap_or(PEER_PORT),
@@ -164,12 +167,13 @@ async fn install(
     let config = installation::check(&text, &settings)?;
     node::check_ports(&config.settings).await?;
     check_records(&url.host, address).await?;
-    paths.install(
-        (&text, &config),
-        &settings,
-        &master,
-        Some(&permit::path(&config.settings.data_dir())),
-    )?;
+    let permit = kept.is_none().then(|| permit::path(&config.settings.data_dir()));
+    paths.install((&text, &config), &settings, &master, permit.as_deref())?;
+    if let Some(name) = &kept {
+        output::note(&format!(
+            "The shop continues with the data of {name}, which `uninstall` has kept."
+        ));
+    }
     Ok(config)
 }
 

@@ -177,7 +177,7 @@ pub(crate) fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 Some(request) => {
                     Box::pin(restore::run(dir.as_deref(), address, &answers, request, format)).await
                 }
-                None => first_host::run(dir.as_deref(), address, &answers, format).await,
+                None => Box::pin(first_host::run(dir.as_deref(), address, &answers, format)).await,
             }
         });
     }

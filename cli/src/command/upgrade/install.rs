@@ -151,8 +151,8 @@ impl<'a> Host<'a> {
         self.save_previous(&old_program)?;
         // A lost SSH connection must not end the command between the restart and the rollback.
         let _hangup = signal(SignalKind::hangup()).context("cannot handle signals")?;
-        if let Some(own) = to_drain {
-            spare::drain(&self.client, own).await?;
+        if let Some((shop, own)) = shop.as_ref().zip(to_drain) {
+            spare::drain(&self.client, shop, own).await?;
         }
         if let Err(error) =
             new_program.into_iter().chain([new_unit]).try_for_each(Replacement::commit)

@@ -3,6 +3,8 @@
 //! The node that is asked may run release 0.4.0, which tells a holder of the master key only who the members
 //! are and which of them answer. Their `/readyz` says the rest.
 
+use std::time::Duration;
+
 use firstcome_api_types::cluster::MemberBody;
 use firstcome_api_types::code::Code;
 use firstcome_api_types::host::InstallationBody;
@@ -12,6 +14,8 @@ use firstcome_services::names::is_ready_at;
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
 
+/// Long enough for another host to check the shop and to stop its node.
+const TURN_TIME: Duration = Duration::from_secs(3);
 /// With fewer voters, a majority needs all of them.
 const VOTERS_TO_SPARE_ONE: usize = 3;
 
@@ -53,19 +57,32 @@ pub(super) async fn check(client: &Client, shop: &InstallationBody) -> anyhow::R
     Err(cannot_spare(&shop.node, &missing.join(", and ")).into())
 }
 
-/// Drains the node. It checks the majority once more, in case another host is being upgraded too. A node of
-/// release 0.4.0 refuses the token, and drains itself when it is stopped.
-pub(super) async fn drain(client: &Client, own: &MemberBody) -> anyhow::Result<()> {
+/// Drains the node. The leader checks the majority once more, in case another host is being upgraded too.
+///
+/// A node of release 0.4.0 refuses the token, and drains itself when it is stopped. Hosts that were given the
+/// command at the same moment then take turns by their place among the members, and each checks again.
+pub(super) async fn drain(
+    client: &Client,
+    shop: &InstallationBody,
+    own: &MemberBody,
+) -> anyhow::Result<()> {
     let response = client.send(op::drain_member(&own.id.to_string())).await?;
-    if response.status.is_success() || response.has_code(Code::TokenInvalid) {
-        return Ok(());
+    if response.has_code(Code::TokenInvalid) {
+        for _ in shop.members.iter().filter(|it| it.id < own.id) {
+            tokio::time::sleep(TURN_TIME).await;
+        }
+        return check(client, shop).await.map(drop);
     }
-    Err(cannot_spare(&own.name, &response.refusal().message).into())
+    if response.status.is_success() {
+        Ok(())
+    } else {
+        Err(cannot_spare(&own.name, &response.refusal().message).into())
+    }
 }
 
 fn cannot_spare(node: &str, why: &str) -> ExitError {
     let message = format!(
-        "the shop cannot spare {node} now, so nothing was changed: {why}. Repair that first"
+        "the shop cannot spare {node} now, so nothing was changed: {why}. Run this command again when all other hosts are ready"
     );
     ExitError::new(Exit::Refused, message)
 }

@@ -146,7 +146,7 @@ impl Client {
         request: Request<BodyWrapper<Bytes>>,
     ) -> Result<Response<Bytes>, CallError> {
         let (head, body) = request.into_parts();
-        let body = body.collect().await.map(|it| it.to_bytes()).unwrap_or_default();
+        let body = body.collect().await.unwrap_or_default().to_bytes();
         let host = head.uri.host().unwrap_or_default();
         let mut waits = 0;
         loop {

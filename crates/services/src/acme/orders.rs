@@ -108,16 +108,17 @@ impl Orders<'_> {
         {
             return Progress::Idle;
         }
-        let account = match self.acme().account.clone().filter(|it| it.directory == self.directory)
-        {
-            Some(account) => account,
-            None => {
-                return match self.register().await {
-                    Ok(_) => Progress::Idle,
-                    Err(error) => self.finish(name, Err(error)).await,
-                };
-            }
+        let account = self.acme().account.clone().filter(|it| it.directory == self.directory);
+        let Some(account) = account else {
+            return match self.register().await {
+                Ok(_) => Progress::Idle,
+                Err(error) => self.finish(name, Err(error)).await,
+            };
         };
+        // A probe expects the answer that this node gives, so it must be that of the current account.
+        if self.site.thumbprint().as_ref() != Some(&account.thumbprint) {
+            return Progress::Waiting;
+        }
         let probe = self.site.probe(self.node, name).await;
         record_reached(self.node, std::slice::from_ref(&probe)).await;
         let Some(entry) = self.pending(name) else { return Progress::Idle };

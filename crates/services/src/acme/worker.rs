@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use firstcome_domain::View as _;
 use firstcome_domain::acme::{Acme, AcmeCertificate};
+use firstcome_domain::shop_name::ShopNames;
 use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
@@ -27,6 +28,8 @@ pub(crate) fn keep_certificates(
     (site, certificates): (Arc<Site>, Arc<Certificates>),
 ) -> impl Future<Output = ()> + use<> {
     let keyring = KeyLoader::new(node.clone(), keys);
+    // Before any port redirects with the name from the settings.
+    follow_names(&node, &site);
     async move {
         let orders =
             Orders { node: &node, keyring: &keyring, site: &site, directory, client: Client(tls) };
@@ -35,22 +38,26 @@ pub(crate) fn keep_certificates(
 }
 
 async fn follow(node: &Node, keyring: &KeyLoader, site: &Site, certificates: &Certificates) {
-    // Without an account, as after a restore, probes still need an answer that only this shop gives.
-    let of_cluster = hex::encode(Sha256::digest(node.cluster_uuid()));
     let mut served: Vec<AcmeCertificate> = Vec::new();
     loop {
-        if let Ok((Some(names), acme)) = node.read(|rows| (site.names(rows), rows.get::<Acme>(())))
-        {
+        if let Some(names) = follow_names(node, site) {
             let stored = || names.all.iter().filter_map(|it| it.certificate.as_ref());
             if !stored().eq(&served) && matches!(keyring.follow(), Ok(true)) {
                 served = stored().cloned().collect();
                 serve(&served, &keyring.keys(), certificates);
             }
-            let thumbprint = acme.and_then(|it| Some(it.account.as_ref()?.thumbprint.clone()));
-            site.serve(&names, thumbprint.unwrap_or_else(|| of_cluster.clone()));
         }
         node.pause(PERIOD, |_| false).await;
     }
+}
+
+/// Lets the node's ports use the names and the account that the rows hold now, and returns those names.
+fn follow_names(node: &Node, site: &Site) -> Option<Arc<ShopNames>> {
+    let (names, acme) = node.read(|rows| (site.names(rows), rows.get::<Acme>(()))).ok()?;
+    let thumbprint = acme.and_then(|it| Some(it.account.as_ref()?.thumbprint.clone()));
+    // Without an account, as after a restore, probes still need an answer that only this shop gives.
+    let of_cluster = || hex::encode(Sha256::digest(node.cluster_uuid()));
+    names.inspect(|names| site.serve(names, thumbprint.unwrap_or_else(of_cluster)))
 }
 
 fn serve(stored: &[AcmeCertificate], keys: &Keys, certificates: &Certificates) {

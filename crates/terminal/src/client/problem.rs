@@ -1,5 +1,6 @@
 //! Problem documents (RFC 9457) as error messages.
 
+use firstcome_api_types::code::Code;
 use firstcome_api_types::problem::ProblemBody;
 use http::StatusCode;
 use serde::Deserialize as _;
@@ -46,6 +47,9 @@ pub(super) fn refusal(status: StatusCode, body: &Value) -> ExitError {
     }
     for name in fields.keys().filter(|name| *name != "file" && !standard.contains(&name.as_str())) {
         text.push_str(&format!("\n  {name}: {}", output::field(body, name)));
+    }
+    if problem.code == Code::FeatureUnavailable {
+        text.push_str("\n  once every node has the new release, run `firstcome upgrade finalize`");
     }
     if maybe {
         text.push_str("\n  it may have been executed: check, then retry");

@@ -32,13 +32,10 @@ use crate::command::backup::restore::{Choices, Connections, Report};
 use crate::command::backup::source::{ArchiveArgs, Source};
 use crate::command::installation::{self, say};
 use crate::host::file::move_aside;
-use crate::host::paths::InstallPaths;
+use crate::host::paths::{InstallPaths, RESTORE_RECEIPT};
 use crate::host::settings::{API_PORT, OwnNode, PEER_PORT};
 use crate::host::unit;
 use crate::node::{self, permit};
-
-/// The file beside the settings that says which restore made this host.
-const RECEIPT: &str = "restored-from";
 
 const STEPS_TO_REOPEN: &str = "\
 The shop is closed: nothing is sold, and payments, webhooks and mail to buyers are held. All sessions
@@ -187,7 +184,8 @@ impl Restore<'_> {
     }
 
     fn is_repeated(&self) -> bool {
-        std::fs::read_to_string(self.paths.dir().join(RECEIPT)).is_ok_and(|it| it == self.receipt())
+        std::fs::read_to_string(self.paths.dir().join(RESTORE_RECEIPT))
+            .is_ok_and(|it| it == self.receipt())
     }
 
     /// The settings of a host that has data, if an earlier run of this same command restored it.
@@ -257,7 +255,7 @@ impl Restore<'_> {
                 kept.display()
             ));
         }
-        paths.write_private(&paths.dir().join(RECEIPT), &self.receipt())?;
+        paths.write_private(&paths.dir().join(RESTORE_RECEIPT), &self.receipt())?;
         paths.install((&text, &config), &settings, master, None)?;
         paths.hand_over(&staging.path())?;
         staging.commit(&config.settings.data_dir())?;

@@ -244,7 +244,7 @@ impl Client {
                 break;
             }
             if let Err(error) = self.renew(&mut stored).await {
-                let token = self.diagnosis_token(request).ok_or(error)?;
+                let token = self.token_of_root(request).ok_or(error)?;
                 return self.send_as(request, Some(token), Some(&stored)).await;
             }
             response = self.send_in(request, &stored).await?;

@@ -20,12 +20,21 @@ impl Client {
         Some(token)
     }
 
-    /// The token to read the alarms with, if the session could not be renewed. An old login must not
-    /// keep root from running `doctor`.
-    pub(super) fn diagnosis_token(&self, request: &Call) -> Option<&str> {
-        let reads = [op::get_diagnosis::OPERATION, op::list_alarms::OPERATION];
-        let is_diagnosis = reads.iter().any(|it| it.name == request.operation.name);
-        let token = self.token.as_deref().filter(|_| is_diagnosis)?;
+    /// The token to repeat a request with, if the session could not be renewed. An old login must not keep
+    /// root from running `doctor`, or another command that root runs on a host without a login.
+    pub(super) fn token_of_root(&self, request: &Call) -> Option<&str> {
+        let of_root = [
+            op::get_diagnosis::OPERATION,
+            op::list_alarms::OPERATION,
+            op::get_certificates::OPERATION,
+            op::list_names::OPERATION,
+            op::list_invitations::OPERATION,
+            op::revoke_invitation::OPERATION,
+            op::get_upgrade::OPERATION,
+            op::finalize_upgrade::OPERATION,
+        ];
+        let is_of_root = of_root.iter().any(|it| it.name == request.operation.name);
+        let token = self.token.as_deref().filter(|_| is_of_root)?;
         output::note("your login cannot be renewed; using the master key");
         Some(token)
     }
