@@ -347,11 +347,19 @@ async function singleHost(world) {
   await host.run("echo >>/root/new/firstcome");
   await host.refuses(UPGRADE, /stops selling until this node has restarted.*pass --yes/s);
   assert.match(await host.run(`${UPGRADE} --yes`), /nothing to finalize/);
-  await host.run("firstcome name remove www.shop.example; firstcome uninstall --yes");
+  // The data is moved to another disk, which neither `init` nor `--purge` may forget.
+  await host.run(`firstcome name remove ${WWW}; systemctl stop firstcome@n1; mv /var/lib/firstcome/n1 /srv
+    sed -i s,/var/lib/firstcome/,/srv/, /etc/firstcome/cluster.toml
+    mkdir ${UNIT}.d; printf '[Service]\\nReadWritePaths=/srv\\n' >${UNIT}.d/srv.conf; firstcome uninstall --yes`);
+  await host.refuses(`mv /etc/firstcome/master.key /root; ${init}`, /its master key is missing: put it back/);
+  await host.run("mv /root/master.key /etc/firstcome");
   assert.match(await host.run(init), /continues with the data of n1/);
   assert.doesNotMatch(await host.run("firstcome name list"), /www/);
-  assert.match(await host.run("firstcome uninstall --purge --yes"), /the shop closes/);
-  assert.equal(await host.run("ls -d /etc/firstcome /var/lib/firstcome /var/backups/firstcome /usr/local/lib/firstcome 2>/dev/null || true"), "");
+  await host.run("mkdir /root/nas /var/backups/firstcome/nas; touch /root/nas/file; mount --bind /root/nas /var/backups/firstcome/nas");
+  await host.refuses("firstcome uninstall --purge --yes", /unmount it first/);
+  assert.match(await host.run("umount /var/backups/firstcome/nas; firstcome uninstall --yes"), /the shop closes/);
+  await host.run("firstcome uninstall --purge --yes; ls /root/nas/file");
+  assert.equal(await host.run("ls -d /srv/n1 /etc/firstcome /var/lib/firstcome /var/backups/firstcome /usr/local/lib/firstcome 2>/dev/null || true"), "");
 }
 
 enterNamespaces();

@@ -21,7 +21,7 @@ use serde_json::json;
 
 use super::consent;
 use super::installation::{self, PAUSE, say};
-use crate::host::file::{self, is_mount_point};
+use crate::host::file::{is_mount_point, mount_below};
 use crate::host::paths::{InstallPaths, RESTORE_RECEIPT, USER};
 use crate::host::settings::KEY_FILE;
 use crate::host::{program, unit};
@@ -74,6 +74,13 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         );
         return Err(ExitError::new(Exit::Refused, why).into());
     }
+    if let Some(mount) = kept.iter().filter(|_| args.purge).find_map(|it| mount_below(it)) {
+        let why = format!(
+            "--purge would delete the files of the disk at {}, so nothing was changed: unmount it first",
+            mount.display()
+        );
+        return Err(ExitError::new(Exit::Refused, why).into());
+    }
     let _lock = paths.lock()?;
     let membership = match &config {
         Some(config) => membership(&paths, config).await?,
@@ -87,10 +94,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         if let Membership::Shared(client, shop) = &membership {
             leave(client, shop, &config.settings.data_dir()).await?;
         }
-        let is_member = matches!(membership, Membership::Last | Membership::Unknown);
-        if is_member && Path::new(&paths.data).exists() {
-            file::replace(&paths.uninstalled_file(), config.settings.node_name(), 0o644, None)?;
-        }
+        paths.record_uninstalled(config)?;
         remove_service(&paths, config, &kept)?;
         remove_settings(&paths, config)?;
     }
@@ -119,13 +123,17 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 /// so they are never deleted.
 fn kept_paths(paths: &InstallPaths, config: Option<&Config>) -> Vec<PathBuf> {
     let data = PathBuf::from(&paths.data);
-    let own_data = config.map(|it| it.settings.data_dir()).filter(|it| !it.starts_with(&data));
-    let backups = Some(PathBuf::from(paths.backup_dir())).filter(|it| !is_mount_point(it));
+    let own_data =
+        config.map(|it| it.settings.data_dir()).or_else(|| Some(paths.uninstalled_node()?.1));
+    let own_data = own_data.filter(|it| !it.starts_with(&data));
+    let backups = Some(PathBuf::from(paths.backup_dir()))
+        .filter(|it| !is_mount_point(it) && !it.is_symlink());
     // Earlier keys and settings, which `join` and `init --from` have moved aside, begin with these names too.
     let is_ours = |name: &str| name.starts_with(KEY_FILE) || name.starts_with("cluster.toml.old");
     let beside = fs::read_dir(paths.dir()).into_iter().flatten().flatten();
     let keys = beside.filter(|it| it.file_name().to_str().is_some_and(is_ours)).map(|it| it.path());
-    [Some(data), own_data, backups]
+    // The record of a data directory elsewhere is in `data`, so that directory goes first.
+    [own_data, Some(data), backups]
         .into_iter()
         .flatten()
         .filter(|it| it.exists())
@@ -237,8 +245,9 @@ fn remove_service(paths: &InstallPaths, config: &Config, kept: &[PathBuf]) -> an
     if !is_packaged && unit::run("id", &[USER]).is_ok() {
         // The next user that is created may get the same id, and must not own the master key.
         for path in kept.iter().map(PathBuf::as_path).chain([paths.dir()]) {
-            unit::run("chown", &["-R", "root:root", &path.to_string_lossy()])?;
+            unit::run("chown", &["-R", "--from", USER, "root:root", &path.to_string_lossy()])?;
         }
+        unit::run("chgrp", &["root", &paths.dir().to_string_lossy()])?;
         unit::run("userdel", &[USER])?;
     }
     // Drop-in files are the operator's own, and apply again if the host rejoins.

@@ -2,7 +2,7 @@
 
 use std::fs::{self, File, Permissions};
 use std::io::{self, Read};
-use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
+use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -63,8 +63,22 @@ pub(crate) fn move_aside(file: &Path) -> anyhow::Result<PathBuf> {
     Ok(kept)
 }
 
-/// Whether another disk is mounted at this directory.
+/// Whether another disk, or a folder from elsewhere, is mounted at this directory.
 pub(crate) fn is_mount_point(dir: &Path) -> bool {
-    let device = |dir: &Path| dir.metadata().ok().map(|it| it.dev());
-    dir.exists() && device(dir) != dir.parent().and_then(device)
+    dir.canonicalize().is_ok_and(|dir| mount_points().contains(&dir))
+}
+
+/// A mount point below this directory, if there is one.
+pub(crate) fn mount_below(dir: &Path) -> Option<PathBuf> {
+    let dir = dir.canonicalize().ok()?;
+    mount_points().into_iter().find(|it| it.starts_with(&dir) && *it != dir)
+}
+
+/// Comparing devices would miss a bind mount from the same disk, so this asks the kernel.
+fn mount_points() -> Vec<PathBuf> {
+    let table = fs::read_to_string("/proc/self/mounts").unwrap_or_default();
+    table
+        .lines()
+        .filter_map(|line| Some(line.split(' ').nth(1)?.replace("\\040", " ").into()))
+        .collect()
 }

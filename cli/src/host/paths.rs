@@ -157,17 +157,23 @@ impl InstallPaths {
         Err(ExitError::new(Exit::Identity, message).into())
     }
 
-    /// The file with the name of a node that `uninstall` has stopped while it was still a member. Its data is the
-    /// shop, or a part of it, so `init` starts it again.
-    pub(crate) fn uninstalled_file(&self) -> PathBuf {
+    /// The file in which `uninstall` records the node's name and its data directory, one on each line.
+    fn uninstalled_file(&self) -> PathBuf {
         Path::new(&self.data).join("uninstalled")
     }
 
-    /// The name of that node, if its data and the master key are still here.
-    pub(crate) fn uninstalled_node(&self) -> Option<String> {
-        let name = fs::read_to_string(self.uninstalled_file()).ok()?;
-        let has_data = Path::new(&self.data).join(&name).join("node.json").exists();
-        (has_data && self.key_file().exists()).then_some(name)
+    /// Records where the data of this node is, because its settings are about to be removed.
+    pub(crate) fn record_uninstalled(&self, config: &Config) -> anyhow::Result<()> {
+        let text =
+            format!("{}\n{}\n", config.settings.node_name(), config.settings.data_dir().display());
+        replace(&self.uninstalled_file(), &text, 0o644, None)
+    }
+
+    /// The name and the data directory of the node that `uninstall` has stopped, if its data is still there.
+    pub(crate) fn uninstalled_node(&self) -> Option<(String, PathBuf)> {
+        let text = fs::read_to_string(self.uninstalled_file()).ok()?;
+        let (name, dir) = text.trim_end().split_once('\n')?;
+        Path::new(dir).join("node.json").exists().then(|| (name.to_owned(), dir.into()))
     }
 
     /// Writes the master key and the files that the settings name.
@@ -234,10 +240,11 @@ impl InstallPaths {
             .chain(usual)
             .chain(data_dir.parent())
             .try_for_each(|dir| self.create_private_dir(dir))?;
-        if let Some(usual) = usual {
-            // `uninstall` gives the backups that it keeps to root.
-            self.hand_over(usual)?;
-        }
+        // `uninstall` gives the backups that it keeps to root.
+        let files = usual.and_then(|dir| fs::read_dir(dir).ok()).into_iter().flatten().flatten();
+        let mut backups =
+            files.map(|it| it.path()).filter(|it| it.extension() == Some("backup".as_ref()));
+        backups.try_for_each(|file| self.hand_over(&file))?;
         if DataDir::is_removed(&data_dir) {
             move_aside(&data_dir)?;
         }
@@ -254,7 +261,7 @@ impl InstallPaths {
         replace(file, text, 0o600, self.owner().ok().flatten())
     }
 
-    /// Gives a directory and everything in it to the node's user.
+    /// Gives a file, or a directory and everything in it, to the node's user.
     pub(crate) fn hand_over(&self, dir: &Path) -> anyhow::Result<()> {
         if self.is_system {
             unit::run("chown", &["-R", &format!("{USER}:{USER}"), &dir.to_string_lossy()])?;

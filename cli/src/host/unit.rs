@@ -57,6 +57,17 @@ pub(crate) fn with_additions(new: &str, old: &str) -> String {
     new.replacen("\n[Install]", &format!("{added}\n[Install]"), 1)
 }
 
+/// The settings of an `old` unit that a `new` one lacks, apart from those that every upgrade replaces.
+pub(crate) fn dropped_lines<'a>(new: &str, old: &'a str) -> Vec<&'a str> {
+    const REPLACED: [&str; 4] = ["#", "ExecStart=", "After=", "BindReadOnlyPaths="];
+    let is_dropped = |line: &&str| {
+        line.contains('=')
+            && !REPLACED.iter().any(|key| line.starts_with(key))
+            && !new.lines().any(|it| it == *line)
+    };
+    old.lines().map(str::trim).filter(is_dropped).collect()
+}
+
 pub(crate) fn is_systemd_running() -> bool {
     Path::new("/run/systemd/system").exists()
 }
@@ -148,6 +159,7 @@ mod tests {
         assert_eq!(program_in(old), Some("/root/my build/firstcome"));
         let merged = with_additions(&new, old);
         assert_eq!(merged, new.replace("UMask=0077\n", "UMask=0077\nBindPaths=/mnt/b\n"));
+        assert_eq!(dropped_lines(&merged, old), ["User=root"]);
         assert_eq!(with_additions(&new, &merged), merged);
         assert_eq!(program_in(&merged), Some("/usr/local/bin/firstcome"));
     }

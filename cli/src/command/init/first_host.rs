@@ -1,6 +1,6 @@
 //! `init --address`: the first host of a shop that serves browsers itself.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -9,7 +9,9 @@ use firstcome_api_types::name::NameBody;
 use firstcome_api_types::op;
 use firstcome_config::{Config, ShopUrl};
 use firstcome_domain::Millis;
+use firstcome_raft::cluster_at;
 use firstcome_services::names::{BrowserPorts, addresses_of};
+use firstcome_storage::DataDir;
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format};
@@ -52,6 +54,12 @@ pub(super) async fn run(
         let tokens = started.invite_hosts().await?;
         let Started { client, master, installation } = started;
         // The shop may have been renamed since the first run.
+        if let Some(acme) = installation.acme.as_ref().filter(|it| it.name != url.host) {
+            output::note(&format!(
+                "The shop's address is {}, and stays so. To change it, run `sudo firstcome name use {}`.",
+                acme.name, url.host
+            ));
+        }
         let url = &installation
             .acme
             .as_ref()
@@ -148,11 +156,16 @@ async fn install(
     url: &ShopUrl,
     answers: &Answers,
 ) -> anyhow::Result<Config> {
-    let kept = paths.uninstalled_node();
-    if kept.is_none() {
+    let mut settings = settings::of_flags(answers)?.over(settings::of_any_host(url)?);
+    let kept = paths.uninstalled_node().filter(|(_, dir)| !DataDir::is_removed(dir));
+    if let Some((_, dir)) = &kept {
+        require_reopenable(paths, dir, (url, address), answers.peer_port.unwrap_or(PEER_PORT))
+            .await?;
+        settings.set("node.data_dir", &dir.to_string_lossy());
+    } else {
         paths.require_no_data()?;
     }
-    let settings = settings::of_flags(answers)?.over(settings::of_any_host(url)?);
+    let kept = kept.map(|(name, _)| name);
     let settings = settings.with_backups(&paths.backup_dir());
     let own = OwnNode {
         name: kept.as_deref().unwrap_or("n1"),
@@ -170,11 +183,42 @@ async fn install(
     let permit = kept.is_none().then(|| permit::path(&config.settings.data_dir()));
     paths.install((&text, &config), &settings, &master, permit.as_deref())?;
     if let Some(name) = &kept {
+        paths.hand_over(&config.settings.data_dir())?;
         output::note(&format!(
             "The shop continues with the data of {name}, which `uninstall` has kept."
         ));
     }
     Ok(config)
+}
+
+/// Fails unless the data that `uninstall` has kept in `dir` can be read, and no other host runs its shop.
+async fn require_reopenable(
+    paths: &InstallPaths,
+    dir: &Path,
+    (url, address): (&ShopUrl, IpAddr),
+    peer_port: u16,
+) -> Result<(), ExitError> {
+    let (dir, key) = (dir.display(), paths.key_file());
+    if !key.exists() {
+        let why = format!(
+            "{dir} has the data of an uninstalled shop, but its master key is missing: put it back as {}. For a new, \
+             empty shop, move that directory out of {}",
+            key.display(),
+            paths.data
+        );
+        return Err(ExitError::new(Exit::Identity, why));
+    }
+    let keys = credentials::load(&key)?.peer_keys();
+    for ip in addresses_of(&url.host, &[address]).await {
+        if cluster_at(&SocketAddr::new(ip, peer_port).to_string(), &keys).await.is_some() {
+            let why = format!(
+                "this shop runs at {ip}, and the older data in {dir} could sell the same units again, so nothing was \
+                 written. To add this host to the shop, move that directory away, and run `sudo firstcome join`"
+            );
+            return Err(ExitError::new(Exit::Refused, why));
+        }
+    }
+    Ok(())
 }
 
 async fn check_records(name: &str, address: IpAddr) -> Result<(), ExitError> {

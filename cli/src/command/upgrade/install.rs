@@ -162,6 +162,12 @@ impl<'a> Host<'a> {
             }
             return Err(error);
         }
+        for line in unit::dropped_lines(&self.unit, &self.old_unit) {
+            output::note(&format!(
+                "warning: the new unit lacks `{line}`. If you need it, add it with `sudo systemctl edit firstcome@{}`.",
+                self.name
+            ));
+        }
         say(&format!("Restarting {} with {RELEASE}.", self.name));
         unit::restart(self.name)?;
         match self.await_ready(&mut level).await? {
