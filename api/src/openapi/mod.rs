@@ -186,6 +186,7 @@ fn parameter(parameter: Parameter, place: &str, is_required: bool) -> Value {
             json!({ "type": "string", "pattern": pattern, "example": example })
         }
         Form::Words(words) => json!({ "type": "string", "enum": words, "example": words[0] }),
+        Form::Sample(example) => json!({ "type": "string", "example": example }),
         Form::Flag => json!({ "type": "boolean", "example": true }),
         Form::Instant => json!({ "type": "string", "format": "date-time" }),
         Form::Pattern(pattern) => json!({ "type": "string", "pattern": pattern }),

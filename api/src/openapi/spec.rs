@@ -60,6 +60,8 @@ pub(crate) struct Parameter {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Form {
     Text,
+    /// Text like this example.
+    Sample(&'static str),
     /// Text, in a parameter that may be repeated.
     Texts,
     /// An id of the named kind: `sale`, or `sales` as in a path.

@@ -17,8 +17,8 @@ use serde_json::{Value, json};
 use super::certs::await_order;
 use super::consent::confirm;
 
-/// A node may wait 30 s for DNS and for the addresses of a name.
-const RESPONSE_TIME: Duration = Duration::from_secs(35);
+/// A node may wait 15 s for DNS and for the addresses of a name.
+const RESPONSE_TIME: Duration = Duration::from_secs(20);
 
 #[derive(clap::Args)]
 #[command(after_help = "\

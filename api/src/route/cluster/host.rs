@@ -18,7 +18,8 @@ use crate::response::cluster::member_body;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-const ID: Parameter = parameter("id", Form::Pattern("^inv_[0-9a-f]{16}$"), "ID of the invitation.");
+const ID: Parameter =
+    parameter("id", Form::Sample("inv_3d4017c3e843895a"), "ID of the invitation.");
 
 routes! {
     with { reads: Reads::None, master_key: MasterKey::Accepted, ..READ }

@@ -1,7 +1,6 @@
 //! The shop's names. A change needs the master key: links that reset passwords lead to the first name.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::name::{NameAddress, NameBody, NewName};
@@ -22,18 +21,16 @@ use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
 const NAME: &[Parameter] =
-    &[parameter("name", Form::Text, "One of the shop's names, such as `shop.example`.")];
-/// DNS and each address may take a few seconds to fail.
-const TIME_MAX: Duration = Duration::from_secs(30);
+    &[parameter("name", Form::Sample("shop.example"), "One of the shop's names.")];
 
 routes! {
-    with { master_key: MasterKey::Accepted, time_max: TIME_MAX, ..READ }
+    with { master_key: MasterKey::Accepted, ..READ }
 
     /// Probes the shop's names from this node, and lists them with their certificates, on one page unless
     /// `limit` is sent. The list is empty without `tls.acme.name`.
     list_names => list;
 
-    with { master_key: MasterKey::Required, time_max: TIME_MAX, ..CHANGE }
+    with { master_key: MasterKey::Required, ..CHANGE }
 
     /// Adds a name if its addresses answer as this shop. The leader then orders its certificate. Needs a
     /// token of the master key.

@@ -75,7 +75,7 @@ fn the_list_takes_over_the_single_certificate_once() {
 
 #[test]
 fn names_are_added_used_and_removed_but_the_first_stays() {
-    assert_eq!(Shop::empty().code(ADMIN, change(Add, NEW)), "validation_failed");
+    assert_eq!(Shop::empty().code(ADMIN, change(Add, NEW)), "invalid_field");
     let mut shop = listed();
     assert_eq!(shop.code(STAFF, change(Add, NEW)), "permission_denied");
     for (kind, name) in
