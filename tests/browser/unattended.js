@@ -275,7 +275,7 @@ async function leaderIsCutOff(world) {
 async function authorityIsBack(world) {
   await pointNameAt(world.hosts);
   world.pebble = await startPebble(SHORT_CERTIFICATE_SECONDS);
-  await world.hosts[0].refuses("firstcome certs renew", /accountDoesNotExist/);
+  // The new authority does not know the account, so the same order has to replace it.
   await world.hosts[0].run("firstcome certs renew");
   await serving(world);
   world.serialNumber = (await world.hosts[0].get("/livez", world.pebble.root)).serialNumber;
