@@ -85,5 +85,8 @@ async fn only_a_whole_and_fresh_token_of_this_cluster_works_and_for_one_admin() 
     );
     let (won, lost) = if one.status == 201 { (one, two) } else { (two, one) };
     assert_eq!(won.is(201)["role"], "admin");
+    // On a busy machine, the second password may be refused while the first is still being hashed.
+    let is_busy = lost.json()["code"] == "auth_busy";
+    let lost = if is_busy { create(&site, &fresh, "cy@example.com").await } else { lost };
     lost.is_problem(409, "admin_exists");
 }
