@@ -133,8 +133,10 @@ async fn renew(remote: &Remote, format: Format) -> anyhow::Result<Exit> {
     Ok(if first.problem.is_none() { Exit::Done } else { Exit::Refused })
 }
 
-/// Waits until no order is under way for this name, or else for the shop's first one, and says meanwhile what
-/// it waits for. That may outlast a token, so `client` makes a new one.
+/// Waits until the certificate order for `name` has ended, and prints its progress.
+///
+/// `name` defaults to the shop's address. The wait can be longer than an access token is valid, so
+/// `client` is called for each request.
 pub(super) async fn await_order(
     client: &impl Fn() -> anyhow::Result<Client>,
     name: Option<&str>,

@@ -33,7 +33,7 @@ const TOKEN_SECONDS: u64 = 3600;
 /// With this many hosts, any one may fail.
 const HOSTS: usize = 3;
 
-/// Reads new settings as their node will, before any file is in paths, and returns them.
+/// Parses and validates new settings in a temporary folder, before anything is written to the host.
 pub(super) fn check(text: &str, settings: &SettingsFile) -> anyhow::Result<Config> {
     let draft = tempfile::tempdir()?;
     let paths = InstallPaths::new(Some(draft.path()))?;

@@ -137,7 +137,9 @@ fn own_settings(args: &Args) -> Result<SettingsFile, ExitError> {
     SettingsFile::of(&own, |_| None)
 }
 
-/// `lost` has the settings of a node here that has lost its data, or was removed.
+/// Installs a node on this host with an invitation, and returns its settings.
+///
+/// `lost` holds the settings of this host's earlier node, if that lost its data or was removed.
 async fn install(
     paths: &InstallPaths,
     args: &Args,

@@ -119,8 +119,9 @@ pub(crate) async fn run(Args { remote, verb }: Args, format: Format) -> anyhow::
     }
 }
 
-/// Adds a name unless it is listed, and waits until it has a valid certificate. That may outlast a token, so
-/// `client` makes a new one.
+/// Adds a name unless it is listed, and waits until it has a valid certificate.
+///
+/// The wait can be longer than an access token is valid, so `client` is called for each request.
 async fn add(
     client: &impl Fn() -> anyhow::Result<Client>,
     New { name, force }: New,

@@ -36,7 +36,8 @@ pub(crate) fn is_same(a: impl AsRef<Path>, b: impl AsRef<Path>) -> bool {
         && fs::read(a).ok().is_some_and(|a| fs::read(b).is_ok_and(|b| a == b))
 }
 
-/// Copies a program beside `to`; `None` if it is there already.
+/// Copies a program to a temporary file that can later replace `to`. Returns `None` if `to` is already
+/// an identical copy.
 pub(crate) fn prepare_copy(
     from: impl AsRef<Path>,
     to: impl AsRef<Path>,

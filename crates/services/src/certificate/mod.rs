@@ -112,7 +112,7 @@ impl Certificates {
         issued.map(Into::into).or_else(|| self.acceptor())
     }
 
-    /// Shows these certificates to browsers from now on. Open connections stay.
+    /// Uses these certificates for new TLS connections from browsers. Open connections are not affected.
     pub(crate) fn serve(&self, all: Vec<Issued>) -> Result<(), String> {
         let fingerprints: Vec<_> = all.iter().map(|it| it.info.fingerprint.as_str()).collect();
         tracing::info!(fingerprint = fingerprints.join(" "), "browsers get a new certificate");

@@ -92,7 +92,7 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
         Template::NameChanged { kind, .. } => {
             ("mail-names-subject", vec![text(name_change(*kind)), text("mail-key-outro")])
         }
-        // So many changes have followed that the row no longer has this one.
+        // Only the latest name changes are stored. This one was dropped, so the mail has no details.
         Template::Admin(AdminNotice::NameChanged(_)) => {
             ("mail-names-subject", vec![text("mail-key-outro")])
         }

@@ -19,7 +19,7 @@ impl Site {
     }
 }
 
-/// What `doctor` says about the names, apart from their probes.
+/// Returns `doctor`'s advice about the shop's names, such as a setting that differs from their list.
 pub async fn advice(site: &Site, node: &Node) -> Vec<String> {
     let Ok(Some(names)) = node.read(|rows| site.names(rows)) else { return Vec::new() };
     let Some(address) = names.address().map(|it| it.name.as_str()) else { return Vec::new() };

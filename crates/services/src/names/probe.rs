@@ -173,8 +173,10 @@ pub async fn answers_challenges(name: &str, address: SocketAddr, thumbprint: &st
     response.is_some_and(|it| *it.body() == format!("{TOKEN}.{thumbprint}"))
 }
 
-/// Whether the node whose port for browsers is at this address is ready. A refused connection means no,
-/// because a node closes that port when it cannot sell. `None` if nothing comes back.
+/// Requests `/readyz` over HTTPS from this address, and returns whether the node is ready.
+///
+/// A refused connection counts as not ready, because a node closes that port when it cannot sell.
+/// Returns `None` if there is no response.
 pub async fn is_ready_at(name: &str, address: SocketAddr) -> Option<bool> {
     match tokio::time::timeout(ANSWER_TIME, exchange(&format!("https://{name}/readyz"), address))
         .await

@@ -6,8 +6,9 @@ use tokio_rustls::rustls::pki_types::DnsName;
 
 const EXPECTED: &str = "must be one DNS name, such as shop.example";
 
-/// The name in lower case and in ASCII. The URL of a home page is accepted too, if it has no port or the
-/// shop's own.
+/// Validates a DNS name that a user has typed, and returns it in lower-case ASCII.
+///
+/// The URL of a home page is accepted too, unless it has a port other than `own_port`.
 pub fn parse_name(text: &str, own_port: u16) -> Result<String, &'static str> {
     let text = text.trim().to_lowercase();
     let host =

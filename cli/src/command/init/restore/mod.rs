@@ -1,7 +1,7 @@
 //! `init --from`: sets a bare host up as the first host of a shop that is restored from a backup.
 //!
 //! The data is restored into a staging directory, and checked there. Then the host's files are written,
-//! and the last step renames the data into paths. Until that rename the host has no data, so the command
+//! and the last step renames the data into place. Until that rename the host has no data, so the command
 //! can be run again after an interruption at any point. After it, the file `restored-from` lets the same
 //! command finish its job.
 //!
