@@ -59,9 +59,9 @@ run(async () => {
     assert.equal(await buyer.getByRole("link", { name: `Pay at ${HOST}` }).getAttribute("href"), `https://${HOST}/pay`);
     return path;
   };
-  const pay = async (path, text) => {
+  const pay = async (path, text, change = { state: "paid" }) => {
     const { id } = (await cluster.api(`GET admin${path}`)).payment;
-    there.get(id).state = "paid";
+    Object.assign(there.get(id), change);
     await cluster.api(`POST admin/payments/${id}/lookups`, { reason: "A test." });
     await until(text, async () => (await (await buyer.goto(path)).text()).includes(text));
     await staff.goto(`/console${path}`);
@@ -70,6 +70,7 @@ run(async () => {
   const first = await toTheLink();
   await record(buyer, "other-shop-link");
   await pay(first, "This is order");
+  await sees(buyer, "View the order there");
   await record(buyer, "other-shop-paid");
   await record(staff, "other-shop-console-paid");
 
@@ -87,6 +88,17 @@ run(async () => {
   await record(buyer, "other-shop-late");
   await record(staff, "other-shop-console-late");
   await submit(staff, "/reinstatements");
-  await sees(staff, "W2");
+  await sees(staff, "W3");
+
+  await buyer.context().addCookies([{ name: "fc_at", value: customers(2)[1], url: cluster.nodes[0].url }]);
+  const third = await toTheLink();
+  await pay(third, "Waiting for your bank transfer", { awaiting_transfer: true });
+  assert.equal(await buyer.getByText("Continue to payment").count(), 0);
+  await record(buyer, "other-shop-transfer");
+  const { currency } = (await cluster.api(`GET admin${third}`)).total;
+  await pay(third, "We are checking your payment", { state: "paid", total: { amount: 100, currency } });
+  await record(buyer, "other-shop-other-total");
+  await sees(staff, "Correct the order there");
+  await record(staff, "other-shop-console-other-total");
   assert.deepEqual([...complaints], []);
 });

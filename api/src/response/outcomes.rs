@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use firstcome_api_types::outcome::{OutcomeBody, canonical};
 use firstcome_domain::draw::report::act::DrawActs;
+use firstcome_domain::draw::report::row::ClosedPlaces;
 use firstcome_domain::draw::report::{DrawPlace, DrawReport, PlaceStatus};
 use firstcome_domain::draw::{Draw, tree};
 use firstcome_domain::{Revision, SaleId, View as _};
@@ -49,8 +50,13 @@ impl SignedOutcome {
                 (leaf, (u8::try_from(it.quantity).unwrap_or(u8::MAX), it.fate))
             })
             .unzip();
-        let mut body =
-            OutcomeBody::of(&row, view.get::<DrawActs>(sale).as_deref(), &tree::root_of(&leaves));
+        let closed = view.get::<ClosedPlaces>(sale).map_or(0, |it| it.count);
+        let mut body = OutcomeBody::of(
+            &row,
+            view.get::<DrawActs>(sale).as_deref(),
+            closed,
+            &tree::root_of(&leaves),
+        );
         let json = canonical(serde_json::to_value(&body).ok()?);
         body.signature = hex::encode(keys.sign(&Statement::Outcome { root, json }));
         Some(Self { body, places, read_at: view.applied().revision.unwrap_or_default(), made })

@@ -5,6 +5,17 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::money::MoneyBody;
+
+/// How thoroughly to test.
+#[derive(Default, Serialize, Deserialize, ToSchema)]
+#[schema(example = json!({ "order": true }))]
+pub struct NewCheckoutTest {
+    /// Also makes a real order in the other shop, examines it, and removes it again.
+    #[serde(default)]
+    pub order: bool,
+}
+
 /// What would keep buyers from paying for a sale in the other shop.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = CheckoutTest)]
@@ -14,25 +25,55 @@ pub struct CheckoutTestBody {
     pub object: Cow<'static, str>,
     /// `sal_...`
     pub sale_id: String,
-    /// Whether there is no finding.
+    /// Whether there is no finding. Only with `ordered` does that show that buyers can pay.
     pub passed: bool,
+    /// Whether a real order was made in the other shop.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub ordered: bool,
     pub findings: Vec<CheckoutFinding>,
+    /// What the seller should know. It does not make the test fail.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub warnings: Vec<CheckoutFinding>,
 }
 
-/// One fault.
-#[derive(Serialize, Deserialize, ToSchema)]
+/// One fault or warning.
+#[derive(Default, Serialize, Deserialize, ToSchema)]
 pub struct CheckoutFinding {
-    /// For a SKU: `missing`, `ambiguous`, `on_public_sale` or `stock_too_low`. For the shop: `key_refused` or
-    /// `currency_differs`.
+    /// For a SKU: `missing`, `ambiguous`, `parent_product`, `on_public_sale` or `stock_too_low`. For the shop:
+    /// `key_refused`, `key_read_only`, `version_too_old`, `currency_differs`, `taxes_off`, `no_payment_method`,
+    /// `order_refused`, `total_differs`, `coming_soon`, `pay_page_unusable`, `transfer_not_held` or
+    /// `test_order_left`.
     #[schema(example = "missing")]
     pub code: Cow<'static, str>,
     /// Empty for a product that has none, and `null` for the shop.
     #[schema(example = "RUN-42")]
     pub sku: Option<String>,
+    /// What is wrong and what to do about it, in English.
+    #[serde(default)]
+    #[schema(required = true, example = "The other shop has no product with this SKU.")]
+    pub detail: String,
+    /// For `order_refused`, the bridge's code. For `test_order_left`, the number of that order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "unknown_sku")]
+    pub value: Option<String>,
+    /// For `total_differs`, the total there, unless it is in another currency.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub total: Option<MoneyBody>,
+    /// For `total_differs`, the total here.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_total: Option<MoneyBody>,
 }
 
 impl CheckoutFinding {
+    /// A finding whose `detail` is not filled in yet.
     pub fn of(code: &'static str, sku: Option<&str>) -> Self {
-        Self { code: code.into(), sku: sku.map(str::to_owned) }
+        Self { code: code.into(), sku: sku.map(str::to_owned), ..Self::default() }
+    }
+
+    #[must_use]
+    pub fn with_value(self, value: &str) -> Self {
+        Self { value: Some(value.chars().filter(|it| !it.is_control()).take(64).collect()), ..self }
     }
 }

@@ -313,7 +313,8 @@ operations! {
     retry_sale_refunds(id): Post "/v1/admin/sales/{id}/refund-retries", refund::NewRefundRetry
         => refund::RefundRetryBody;
     #[since(OtherShop)]
-    test_checkout(id): Post "/v1/admin/sales/{id}/checkout-tests" => checkout_test::CheckoutTestBody;
+    test_checkout(id): Post "/v1/admin/sales/{id}/checkout-tests", checkout_test::NewCheckoutTest
+        => checkout_test::CheckoutTestBody;
     get_sale_totals(id): Get "/v1/admin/sales/{id}/totals" => sale_totals::SaleTotalsBody;
     #[since(SecondFactors)]
     reset_second_factor(): Post "/v1/admin/second-factor-resets",
@@ -326,6 +327,7 @@ operations! {
     #[since(OrderListReveals: show_customers)]
     #[since(MailCap: buyer_mails_per_day)]
     #[since(OtherShop: checkout, external_total)]
+    #[since(ComparedStates: external_transfer_seconds)]
     update_settings(): Patch "/v1/admin/settings", settings::SettingsChange
         => settings::SettingsBody;
     adjust_product_stock(id): Post "/v1/admin/products/{id}/stock-adjustments", stock::StockChange

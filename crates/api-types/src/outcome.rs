@@ -39,6 +39,11 @@ pub struct OutcomeBody {
     /// The places that have had their turn.
     pub reached: u32,
     pub fates: FatesBody,
+    /// How many of `fates.removed_by_shop` had an unpaid order that was closed in the seller's other shop,
+    /// where the buyer can do that too. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, minimum = 1)]
+    pub closed_elsewhere: Option<u32>,
     /// The RFC 9162 Merkle tree hash of those places, in hex.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     pub places_root: String,
@@ -49,7 +54,12 @@ pub struct OutcomeBody {
 
 impl OutcomeBody {
     /// Shows an outcome, not signed yet.
-    pub fn of(row: &DrawReport, acts: Option<&DrawActs>, places_root: &Hash) -> Self {
+    pub fn of(
+        row: &DrawReport,
+        acts: Option<&DrawActs>,
+        closed_elsewhere: u32,
+        places_root: &Hash,
+    ) -> Self {
         let [holding, paid, unpaid, left, over_limit, waiting, removed_by_shop] =
             PlaceStatus::ALL.map(|fate| row.count(fate));
         Self {
@@ -76,6 +86,7 @@ impl OutcomeBody {
             },
             reached: row.reached(),
             fates: FatesBody { holding, paid, unpaid, left, over_limit, waiting, removed_by_shop },
+            closed_elsewhere: Some(closed_elsewhere).filter(|it| *it > 0),
             places_root: hex::encode(places_root),
             signature: String::new(),
         }
@@ -87,6 +98,12 @@ impl OutcomeBody {
         let counts =
             [self.units.past_entrants, self.fates.removed_by_shop.into(), self.acts_total()];
         counts.into_iter().fold(listed, u64::saturating_add)
+    }
+
+    /// The removed places that are known to be the shop's doing, and those that were closed in its other shop.
+    pub fn removed_and_closed(&self) -> (u32, u32) {
+        let closed = self.closed_elsewhere.unwrap_or(0).min(self.fates.removed_by_shop);
+        (self.fates.removed_by_shop - closed, closed)
     }
 
     /// The sum of the counts of its acts.

@@ -66,6 +66,7 @@ pub struct PaymentBody {
 /// An order in the seller's other shop, as that shop last reported it.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = ExternalOrder)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a field of the API")]
 pub struct ExternalBody {
     pub state: words::LinkState,
     /// What that shop calls it.
@@ -80,6 +81,22 @@ pub struct ExternalBody {
     pub closing: bool,
     /// Whether it was paid too late, and waits for staff.
     pub paid_late: bool,
+    /// Whether its buyer has chosen a bank transfer there. `state` is `open` meanwhile, and there is no link.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub awaiting_transfer: bool,
+    /// Whether it was paid for another total, and waits for staff.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub total_differs: bool,
+    /// Whether the order here ends, or has ended, because it was closed there, by staff or by its buyer.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub closed_elsewhere: bool,
+    /// Its page in that shop, once it is paid or awaits a transfer; only on the payment itself, for its buyer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "https://shop.example/checkout/order-received/1042/?key=wc_order_x")]
+    pub url: Option<String>,
 }
 
 /// What the buyer's browser needs to pay at the provider.
@@ -201,6 +218,10 @@ pub struct PaymentDetailsBody {
     pub owed: MoneyBody,
     /// Why staff have to look at the payment. Until they have, its order is not shipped.
     pub review: Option<words::PaymentReview>,
+    /// For a review of a payment in the other shop: what to do in each shop, in English.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "To free its units, cancel the order here.")]
+    pub review_remedy: Option<String>,
 }
 
 impl PaymentBody {
@@ -262,6 +283,11 @@ impl PaymentBody {
                     shop: main.shop.clone(),
                     closing: all.ending.is_some(),
                     paid_late: payment.extra.review == Some(Review::PaidLate),
+                    awaiting_transfer: all.awaits_transfer(),
+                    total_differs: payment.disputed_link().is_some()
+                        || payment.extra.review == Some(Review::TotalDiffers),
+                    closed_elsewhere: payment.was_closed_there(),
+                    url: None,
                 })
             }),
         }
@@ -293,6 +319,7 @@ impl PaymentDetailsBody {
                 .map(Into::into),
             owed: MoneyBody::of(order.payment.owed(), order.currency),
             review: order.payment.extra.review.map(Review::as_str).map(Into::into),
+            review_remedy: None,
         }
     }
 }

@@ -61,6 +61,11 @@ pub struct SettingsBody {
     #[serde(default = "exact")]
     #[schema(required = true)]
     pub external_total: words::ExternalTotal,
+    /// How long an order is held once its buyer has chosen a bank transfer in the other shop; `null`: no
+    /// longer than any other.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub external_transfer_seconds: Option<i64>,
     /// An outage of the cluster must last longer to give unpaid orders more time.
     pub outage_grace_min_seconds: i64,
     /// Maximum time that one outage gives an unpaid order.
@@ -123,6 +128,7 @@ impl SettingsBody {
             } else {
                 exact()
             },
+            external_transfer_seconds: extra.external_transfer_ms.map(|ms| ms / 1000),
             outage_grace_min_seconds: settings.outage_grace_min_ms / 1000,
             outage_grace_max_seconds: settings.outage_grace_max_ms / 1000,
             ship_after_seconds: settings.ship_after_ms.map(|ms| ms / 1000),
@@ -175,6 +181,8 @@ patch! {
         pub show_customers: bool,
         pub checkout: words::CheckoutPlace,
         pub external_total: words::ExternalTotal,
+        /// `null`: a transfer gets no more time than any other payment.
+        pub external_transfer_seconds: Option<i64>,
         pub outage_grace_min_seconds: i64,
         pub outage_grace_max_seconds: i64,
         /// `null`: only staff move the order on.
@@ -205,7 +213,12 @@ impl SettingsChange {
         let is_external = self.checkout.as_ref().map(|it| *it == words::CheckoutPlace::External);
         let adds_tax = self.external_total.as_ref().map(|it| *it == words::ExternalTotal::PlusTax);
         let flags = line_mails.or(code_login).or(show_customers).or(is_external).or(adds_tax);
-        (flags.is_some() || self.buyer_mails_per_day.is_some()).then(|| SettingsExtra {
+        let transfer_ms =
+            self.external_transfer_seconds.map(|it| it.map(|seconds| seconds.saturating_mul(1000)));
+        let is_named =
+            flags.is_some() || self.buyer_mails_per_day.is_some() || transfer_ms.is_some();
+        is_named.then(|| SettingsExtra {
+            external_transfer_ms: transfer_ms.unwrap_or(old.external_transfer_ms),
             is_checkout_external: is_external.unwrap_or(old.is_checkout_external),
             adds_external_tax: adds_tax.unwrap_or(old.adds_external_tax),
             line_mails: line_mails.unwrap_or(old.line_mails),

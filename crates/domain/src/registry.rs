@@ -18,7 +18,7 @@ use crate::cluster::row::FeatureLevel;
 use crate::connection::row::Connection;
 use crate::draw::report::act::DrawActs;
 use crate::draw::report::row::{
-    DrawPlace, DrawReport, DrawsPastEntrants, EarlyStatus, RemovedAhead,
+    ClosedPlaces, DrawPlace, DrawReport, DrawsPastEntrants, EarlyStatus, RemovedAhead,
 };
 use crate::draw::row::{Draw, DrawLeaf, DrawsAwaited, Entrant};
 use crate::effect::queue::MailByPriority;
@@ -292,7 +292,7 @@ rows! {
     MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawReport, DrawPlace, EarlyStatus,
     RemovedAhead, EntryRemoval, Revenue, SmallImage, Incidents, Connection, Invitations, Acme,
     IssuedCodes, Labels, Reminder, Transaction, DrawActs, AlarmMails, RestorePurpose, ImageSizes,
-    BuyerMails, ShopNames,
+    BuyerMails, ShopNames, ClosedPlaces,
     #[cfg(feature = "next")]
     OrderNote
 }

@@ -178,6 +178,8 @@ named! {
         RemovedWinnerUnpaid = "removed_winner_unpaid",
         /// A sign-in code is not used up by its login.
         SignInCodeReused = "sign_in_code_reused",
+        /// A payment in the other shop pays for its order, whatever its total.
+        OtherTotalPays = "other_total_pays",
     }
 }
 

@@ -58,13 +58,15 @@ impl Outcome {
 
     /// What became of the units and the places, or why that is not known. Empty before the draw.
     pub(crate) fn summary(&self, v: &Visit) -> String {
-        let OutcomeBody { state, units, reached, fates, .. } = match self {
+        let body = match self {
             Self::Early => return String::new(),
             Self::ClosedBeforeDraw => return text!(v, "outcome-closed-before-draw"),
             Self::Undisclosed => return text!(v, "outcome-undisclosed"),
             Self::Missing => return text!(v, "outcome-missing"),
             Self::Signed(body) => &**body,
         };
+        let OutcomeBody { state, units, reached, fates, .. } = body;
+        let (removed, closed) = body.removed_and_closed();
         let first = text!(
             v,
             "outcome-units",
@@ -81,7 +83,8 @@ impl Outcome {
                 ("outcome-left", fates.left.into()),
                 ("outcome-over-limit", fates.over_limit.into()),
                 ("outcome-waiting", fates.waiting.into()),
-                ("outcome-removed", fates.removed_by_shop.into()),
+                ("outcome-removed", removed.into()),
+                ("outcome-closed-elsewhere", closed.into()),
                 ("outcome-added", units.added),
                 ("outcome-withdrawn", units.withdrawn),
                 ("outcome-to-others", units.to_others),
@@ -101,7 +104,8 @@ impl Outcome {
 /// are known.
 pub(crate) fn interventions(v: &Visit, lines: &[Outcome]) -> Markup {
     let signed: Vec<_> = lines.iter().filter_map(Outcome::signed).collect();
-    let removed = signed.iter().map(|it| u64::from(it.fates.removed_by_shop)).sum();
+    let removed = signed.iter().map(|it| u64::from(it.removed_and_closed().0)).sum();
+    let closed: u64 = signed.iter().map(|it| u64::from(it.removed_and_closed().1)).sum();
     let passed = signed.iter().map(|it| it.units.past_entrants).fold(0, u64::saturating_add);
     let mut named =
         sentences(v, [("intervention-removed", removed), ("intervention-passed", passed)]);
@@ -134,7 +138,7 @@ pub(crate) fn interventions(v: &Visit, lines: &[Outcome]) -> Markup {
     }
     let earlier: BTreeSet<_> = signed.iter().flat_map(|it| &it.earlier_draws).collect();
     html! {
-        @if signed.iter().any(|it| it.interventions() > 0) {
+        @if signed.iter().any(|it| it.interventions() > it.removed_and_closed().1.into()) {
             div #interventions.refused {
                 strong { (text!(v, "intervention-heading")) }
                 ul.errors {
@@ -147,7 +151,9 @@ pub(crate) fn interventions(v: &Visit, lines: &[Outcome]) -> Markup {
                     } }
                 }
             }
-        } @else if signed.len() == lines.len() { p { strong { (text!(v, "intervention-none")) } } }
+        } @else if signed.len() == lines.len() && closed == 0 { p { strong { (text!(v, "intervention-none")) } } }
+        // Nobody knows whether the seller or the buyer closed these.
+        @if closed > 0 { p #closed-elsewhere .waiting { (counted(v, "intervention-closed-elsewhere", closed)) } }
     }
 }
 

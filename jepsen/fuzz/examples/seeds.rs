@@ -1012,7 +1012,7 @@ fn resealed(shop: &[u8]) -> std::io::Result<()> {
         records.rows.extend([record(&alarm_mails), record(&restore_purpose)]);
         let (image_sizes, buyer_mails) = samples::crowd_rows();
         records.rows.extend([record(&image_sizes), record(&buyer_mails)]);
-        records.rows.push(record(&samples::shop_names()));
+        records.rows.extend([record(&samples::shop_names()), record(&samples::closed_places())]);
     })?;
     write("resealed_without_an_index", &|records| records.leave_out(OrdersByTicket::TABLE.0))?;
     write("resealed_with_an_unknown_index", &|records| {

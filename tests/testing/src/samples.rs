@@ -15,8 +15,8 @@ use firstcome_domain::command::*;
 use firstcome_domain::connection::{Connection, Service};
 use firstcome_domain::draw::report::act::{Act, ActKind, DrawActs};
 use firstcome_domain::draw::report::row::{
-    DrawPlace, DrawReport, DrawTerms, EarlyStatus, PlaceStatus, RemovedAhead, ReportState, Term,
-    TermsChange, Units,
+    ClosedPlaces, DrawPlace, DrawReport, DrawTerms, EarlyStatus, PlaceStatus, RemovedAhead,
+    ReportState, Term, TermsChange, Units,
 };
 use firstcome_domain::effect::row::BuyerMails;
 use firstcome_domain::email_code::CodePurpose;
@@ -1173,4 +1173,9 @@ pub fn level_5_actions() -> Vec<Action> {
     all.push(Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }));
     all.extend(name_actions());
     all
+}
+
+/// The places of a draw that were closed in the other shop.
+pub const fn closed_places() -> ClosedPlaces {
+    ClosedPlaces { sale: SALE, count: 289 }
 }

@@ -2,55 +2,49 @@
 
 use std::time::Duration;
 
-use firstcome_api_types::checkout_test::CheckoutTestBody;
+use firstcome_api_types::checkout_test::{CheckoutTestBody, NewCheckoutTest};
 use firstcome_api_types::op;
-use firstcome_domain::product::Product;
-use firstcome_domain::sale::Sale;
-use firstcome_domain::stock::PoolId;
-use firstcome_domain::{SaleId, View as _};
+use firstcome_domain::SaleId;
+use firstcome_i18n::Locale;
+use firstcome_services::payment::SampleSale;
 
 use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
-use crate::route::shop::catalogue::pool_of;
 use crate::route::table::routes;
 
 routes! {
     with { tag: "staff: sales", permission: SalesWrite, budget: Admin }
 
-    /// Asks the other shop for the goods of a sale, and changes nothing.
+    /// Asks the other shop for its settings and for the goods of a sale. Without `order`, it changes nothing.
     test_checkout {
-        key: KeyRule::Unused, status: 200, time_max: Duration::from_mins(3),
+        key: KeyRule::Unused, status: 200, time_max: Duration::from_mins(3), body_optional: true,
         codes: &[PaymentMethodMissing, ProviderUnavailable],
     } => test;
 }
 
 async fn test(call: Call) -> Result<ApiResponse, Problem> {
-    let id: SaleId = call.id()?;
-    let read = call.read_current(|rows| {
-        let sale = rows.get::<Sale>(id)?;
-        let goods = sale.sales_with_stock().filter_map(|id| {
-            let product = rows.get::<Product>(rows.get::<Sale>(id)?.product)?;
-            let units = pool_of(rows, PoolId::Sale(id)).balances;
-            Some((product.extra.sku.clone().unwrap_or_default(), units.available + units.held))
-        });
-        Some((sale.price.currency, goods.collect::<Vec<_>>()))
-    });
-    let (currency, goods) = read.await?.value.ok_or_else(|| Problem::new(Code::NotFound))?;
-    let tested = call.app.options.payments.test_checkout(currency, &goods).await;
-    let findings = tested.map_err(|failure| {
+    let (id, NewCheckoutTest { order }): (SaleId, _) = (call.id()?, call.json()?);
+    let sale = call.read_current(|rows| SampleSale::of(rows, id, order)).await?.value;
+    let sale = sale.ok_or_else(|| Problem::new(Code::NotFound))?;
+    let mut report = call.app.options.payments.test_checkout(&sale).await.map_err(|failure| {
         let code = match failure.code {
             "not_configured" => Code::PaymentMethodMissing,
             _ => Code::ProviderUnavailable,
         };
         Problem::new(code).detail(failure.detail)
     })?;
+    for it in report.findings.iter_mut().chain(&mut report.warnings) {
+        it.detail = Locale::ENGLISH.format(&format!("word-finding-{}", it.code), None);
+    }
     let body = CheckoutTestBody {
         object: "checkout_test".into(),
         sale_id: id.to_string(),
-        passed: findings.is_empty(),
-        findings,
+        passed: report.findings.is_empty(),
+        ordered: report.has_ordered,
+        findings: report.findings,
+        warnings: report.warnings,
     };
     ApiResponse::json(call.route, &body)
 }

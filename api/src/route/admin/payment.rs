@@ -14,6 +14,9 @@ use firstcome_domain::{Action, Done, Outcome};
 use firstcome_storage::query::Attention;
 
 use super::audit::sealed_reason;
+use firstcome_domain::order::Order;
+use firstcome_services::payment::alarms::review_remedy;
+
 use crate::openapi::spec::{Form, parameter};
 use crate::pipeline::call::{Call, PageRequest, unexpected};
 use crate::problem::Problem;
@@ -61,15 +64,14 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     let PageRequest { list, direction, after, limit } =
         call.page_of(ListName::new("payments"), &["attention"])?;
     let read = call.read(|rows| rows.payments(attention, direction, after, limit)).await?;
-    let shown: Vec<_> =
-        read.value.items.iter().map(|order| PaymentDetailsBody::of(order)).collect();
+    let shown: Vec<_> = read.value.items.iter().map(|order| details(order)).collect();
     call.page(&list, &shown, read.value.next.as_ref(), read.revision)
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let id: PaymentId = call.id()?;
     let read = read_order(&call, id.order(), None).await?;
-    call.shown(&PaymentDetailsBody::of(&read.value), read.revision)
+    call.shown(&details(&read.value), read.revision)
 }
 
 fn resolution_of(body: &NewResolution, fields: &mut Fields) -> Resolution {
@@ -126,6 +128,10 @@ async fn resolve(call: Call) -> Result<ApiResponse, Problem> {
 async fn act(call: &Call, action: Action) -> Result<ApiResponse, Problem> {
     let reply = call.propose(action).await?;
     let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Err(unexpected(&reply)) };
-    let answer = call.wrote(&PaymentDetailsBody::of(order), &reply)?;
+    let answer = call.wrote(&details(order), &reply)?;
     Ok(answer.located(format!("/v1/admin/payments/{}", order.payment_id())))
+}
+
+fn details(order: &Order) -> PaymentDetailsBody {
+    PaymentDetailsBody { review_remedy: review_remedy(order), ..PaymentDetailsBody::of(order) }
 }

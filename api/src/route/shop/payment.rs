@@ -15,7 +15,9 @@ use firstcome_domain::value::Money;
 use firstcome_domain::{Action, Actor, Command, Done, Feature, Outcome, Revision, View};
 use firstcome_raft::{Executed, Reply};
 use firstcome_secrets::account::UnlockedAccount;
-use firstcome_services::payment::{NOT_ATTEMPTED, Providers, TOKENS, attempt_of, description};
+use firstcome_services::payment::{
+    NOT_ATTEMPTED, Providers, TOKENS, attempt_of, description, order_page,
+};
 
 use super::order::read_order;
 use crate::openapi::spec::KeyRule;
@@ -189,7 +191,13 @@ fn unpayable(cause: Unpayable) -> Problem {
 
 /// A payment for its buyer, with what their browser needs to pay.
 fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
-    let body = PaymentBody::of(order);
+    let mut body = PaymentBody::of(order);
+    if let Some(external) = &mut body.external {
+        external.url = page_elsewhere(call, order)?;
+        if external.awaiting_transfer {
+            return Ok(body);
+        }
+    }
     let is_unpaid = order.payment.status == PaymentStatus::Pending;
     if !is_unpaid || order.status != Status::PaymentPending {
         return Ok(body);
@@ -228,6 +236,19 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
         order_name: description(order),
         customer_email: email.map(|email| email.as_str().to_owned()),
     }))
+}
+
+/// The buyer's page of an order in the other shop, once it is paid there or awaits a transfer.
+fn page_elsewhere(call: &Call, order: &Order) -> Result<Option<String>, Problem> {
+    let Some(external) = &order.payment.extra.external else { return Ok(None) };
+    let paying = external.links.iter().find(|it| it.phase.pays());
+    let link = paying.or_else(|| external.links.last().filter(|_| external.awaits_transfer()));
+    let Some(sealed) = link.and_then(|it| it.url.as_ref()) else { return Ok(None) };
+    // The link was sealed for the order that it was made for.
+    let payment = PaymentId::new(external.origin.unwrap_or(order.id).get());
+    let pay_page =
+        call.data_key(order.customer)?.and_then(|key| key.open_client_secret(payment, sealed));
+    Ok(pay_page.as_deref().map(order_page))
 }
 
 fn order_of(reply: &Reply) -> Result<&Order, Problem> {

@@ -179,11 +179,15 @@ enum Verb {
         #[arg(long)]
         reason: Option<String>,
     },
-    /// Ask your other shop for the sale's goods; exits with 1 if buyers could not pay there.
+    /// Check your other shop's settings and the sale's goods there; exits with 1 on a finding.
     TestCheckout {
         /// Sale id (sal_...).
         #[arg(value_parser = parse::id)]
         id: String,
+        /// Also make a real order there, compare its total, open its pay page, and delete it. Only
+        /// this shows that buyers can pay.
+        #[arg(long)]
+        order: bool,
     },
     /// Pause a sale.
     Pause {
@@ -296,7 +300,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             show(&client, op::retry_sale_refunds(&id, &NewRefundRetry { reason }), format, object)
                 .await
         }
-        Verb::TestCheckout { id } => test_checkout::run(client, &id, format).await,
+        Verb::TestCheckout { id, order } => test_checkout::run(client, &id, order, format).await,
         Verb::Pause { id } => show(&client, op::pause_sale(&id), format, shown).await,
         Verb::Resume { id } => show(&client, op::resume_sale(&id), format, shown).await,
         Verb::Extend { id, add, pay_by } => {

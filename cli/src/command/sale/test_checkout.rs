@@ -2,23 +2,52 @@
 
 use std::time::Duration;
 
-use firstcome_api_types::checkout_test::{CheckoutFinding, CheckoutTestBody};
+use firstcome_api_types::checkout_test::{CheckoutFinding, CheckoutTestBody, NewCheckoutTest};
 use firstcome_api_types::op;
 use firstcome_terminal::client::{Client, print};
 use firstcome_terminal::exit::Exit;
-use firstcome_terminal::output::{Format, cells, table_of};
+use firstcome_terminal::output::{Cell as _, Format, cells, table_of};
 
 /// The other shop is asked for each SKU, at its own pace.
 const RESPONSE_TIME: Duration = Duration::from_secs(185);
 
-pub(super) async fn run(client: Client, id: &str, format: Format) -> anyhow::Result<Exit> {
-    let response = client.with_min_timeout(RESPONSE_TIME).send(op::test_checkout(id)).await?;
+pub(super) async fn run(
+    client: Client,
+    id: &str,
+    order: bool,
+    format: Format,
+) -> anyhow::Result<Exit> {
+    let request = op::test_checkout(id, &NewCheckoutTest { order });
+    let response = client.with_min_timeout(RESPONSE_TIME).send(request).await?;
     let has_failed = response.parse_success()?.is_some_and(|it: CheckoutTestBody| !it.passed);
     let exit = print(&response, format, |it: &CheckoutTestBody| {
-        if it.passed {
-            return "buyers can pay for this sale in the other shop\n".to_owned();
-        }
-        table_of(&it.findings, &["FINDING", "SKU"], |it: &CheckoutFinding| cells![it.code, it.sku])
+        let result = match (it.passed, it.ordered, order) {
+            (true, true, _) => "buyers can pay for this sale in the other shop\n".to_owned(),
+            (true, false, true) => {
+                "no fault found, but no order was made: the sale is free, or the node is too old\n"
+                    .to_owned()
+            }
+            (true, false, false) => {
+                "no fault found in settings and goods; add --order to try a real order\n".to_owned()
+            }
+            (false, ..) => {
+                table_of(&it.findings, &["FINDING", "SKU", "DETAIL"], |it: &CheckoutFinding| {
+                    cells![it.code, it.sku, detail(it)]
+                })
+            }
+        };
+        it.warnings.iter().fold(result, |text, it| text + "warning: " + &detail(it) + "\n")
     })?;
     Ok(if has_failed { Exit::Refused } else { exit })
+}
+
+/// The sentences of a finding, with the values that it is about.
+fn detail(it: &CheckoutFinding) -> String {
+    match (&it.expected_total, &it.value) {
+        (Some(ours), _) => {
+            format!("{} There: {}. Here: {}.", it.detail, it.total.cell(), ours.cell())
+        }
+        (None, Some(value)) => format!("{} ({value})", it.detail),
+        (None, None) => it.detail.clone(),
+    }
 }

@@ -100,6 +100,7 @@ impl Outcome {
             (number.into(), format!("{} {what}.", count(number, "person", "people")))
         };
         let free = if *state == OutcomeState::Serving { "still free" } else { "left over" };
+        let (removed, closed) = self.body.removed_and_closed();
         let parts = [
             (units.to_others, format!("{} went to other buyers.", units.to_others)),
             (units.withdrawn, format!("The shop took {} out of the sale.", units.withdrawn)),
@@ -109,7 +110,8 @@ impl Outcome {
             people(fates.left, "gave up their place"),
             people(fates.over_limit, "had reached the limit"),
             people(fates.waiting, "could not be served at their turn"),
-            (fates.removed_by_shop.into(), format!("The shop removed {}.", fates.removed_by_shop)),
+            (removed.into(), format!("The shop removed {removed}.")),
+            people(closed, "had their order closed in the other shop"),
             (u64::from(*state == OutcomeState::CalledOff), "The sale was called off.".into()),
         ];
         text.extend(parts.into_iter().filter(|it| it.0 > 0).map(|it| format!(" {}", it.1)));
@@ -118,9 +120,14 @@ impl Outcome {
 
     /// A sentence for each kind of intervention, and for each change.
     pub(super) fn interventions(&self) -> Vec<String> {
-        let OutcomeBody { units, fates, changes, earlier_draws, acts, .. } = &self.body;
-        let removed = (fates.removed_by_shop > 0).then(|| {
-            let places = count(fates.removed_by_shop, "place", "places");
+        let OutcomeBody { units, changes, earlier_draws, acts, .. } = &self.body;
+        let (removed, closed) = self.body.removed_and_closed();
+        let closed = (closed > 0).then(|| {
+            let orders = count(closed, "unpaid order was", "unpaid orders were");
+            format!("{orders} closed in the other shop, by the seller or by the buyer.")
+        });
+        let removed = (removed > 0).then(|| {
+            let places = count(removed, "place", "places");
             format!("The shop removed {places}: it blocked, erased, canceled or refunded.")
         });
         let past = (units.past_entrants > 0).then(|| {
@@ -132,6 +139,7 @@ impl Outcome {
         });
         removed
             .into_iter()
+            .chain(closed)
             .chain(past)
             .chain(changes.iter().map(change))
             .chain(earlier)

@@ -122,7 +122,8 @@ words! {
     /// Why staff have to look at a payment.
     PaymentReview {
         RefundFailed "refund_failed", RefundedAtProvider "refunded_at_provider", Disputed "disputed",
-        PaidLate "paid_late", ClosedElsewhere "closed_elsewhere"
+        PaidLate "paid_late", ClosedElsewhere "closed_elsewhere", TotalDiffers "total_differs",
+        UnpaidElsewhere "unpaid_elsewhere"
     }
     /// Why a provider does not take a payment.
     ProviderRefusal {

@@ -145,6 +145,9 @@ features! {
     Names,
     /// An invitation can be revoked.
     RevokedInvitations,
+    /// Every report of the other shop is compared with the order here, and a mismatch opens a review. A
+    /// bank transfer there holds its units, and a free order needs no link.
+    ComparedStates,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

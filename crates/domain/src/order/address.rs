@@ -46,7 +46,11 @@ impl Rule for OrderAddressSet {
         if !matches!(order.status, Status::PaymentPending | Status::Paid) {
             return Err(Refusal::WrongStatus { status: order.status });
         }
-        if order.payment.status == PaymentStatus::Confirming {
+        let external = order.payment.extra.external.as_ref();
+        let has_links = external.is_some_and(|it| !it.links.is_empty());
+        let is_paying_elsewhere = external.is_some_and(|it| it.awaits_transfer())
+            || order.payment.disputed_link().is_some();
+        if order.payment.status == PaymentStatus::Confirming || is_paying_elsewhere {
             return Err(Refusal::PaymentInProgress);
         }
         let new = Destination::of(draft, order.customer, Some(&self.address))?;
@@ -61,6 +65,10 @@ impl Rule for OrderAddressSet {
         });
         if order.needs_shipping() && !stays_in_country {
             follow_fee(draft, &mut order, &new, is_own)?;
+        }
+        if has_links && order.total == 0 && total > 0 && draft.has(Feature::ComparedStates) {
+            // A free order gets no link, and the old link could still take the shipping fee.
+            return Err(Refusal::PaymentInProgress);
         }
         label::outdate(draft, &mut order);
         order.address = Some(new.sealed);

@@ -49,9 +49,10 @@ impl Rule for OrderExchange {
         if order.has_open_withdrawal() {
             return Err(Refusal::WithdrawalOpen);
         }
+        let is_disputed = order.payment.disputed_link().is_some();
         if let Some(external) = &mut order.payment.extra.external {
             // The other shop would sell the old variant.
-            if external.links.iter().any(Link::may_be_paid) {
+            if is_disputed || external.links.iter().any(Link::may_be_paid) {
                 return Err(Refusal::PaymentInProgress);
             }
             external.close();

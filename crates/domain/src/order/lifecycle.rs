@@ -16,7 +16,7 @@ use crate::label::rules as label;
 use crate::order_archive::row::ArchivedOrder;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::payment::row::PaymentStatus;
-use crate::payment::state;
+use crate::payment::{mismatch, state};
 use crate::permission::{may, user};
 use crate::person::limit as person;
 use crate::seeded::orders as seeded;
@@ -72,11 +72,16 @@ pub(crate) fn pay<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order>
 
 /// Pays an order that costs nothing, once it has any address that it needs.
 pub(super) fn pay_if_free<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) -> Arc<Order> {
-    let is_free = order.total == 0 && !order.is_external();
+    let external = order.payment.extra.external.as_ref();
+    let needs_link =
+        external.is_some_and(|it| !it.links.is_empty() || !draft.has(Feature::ComparedStates));
+    let is_free = order.total == 0 && !needs_link;
     if !is_free || order.status != Status::PaymentPending || order.lacks_address() {
         return order;
     }
     let mut order = Arc::unwrap_or_clone(order);
+    // The other shop has no page for an order without a total, so this shop does everything.
+    order.payment.extra.external = None;
     order.payment.status = PaymentStatus::Paid;
     state::publish(draft, &order, PaymentEvent::Paid, 0, None);
     pay(draft, order)
@@ -172,6 +177,9 @@ pub(super) fn enter<V: View>(
         external.close();
     }
     order.status = to;
+    if to.is_terminal() && !to.is_sold() && draft.has(Feature::ComparedStates) {
+        mismatch::after_end(&mut order);
+    }
     order.entered_at = draft.now();
     let start = seeded::timer_start(draft.now(), &order);
     order.due_at = stay_ms(draft, &order).map(|span_ms| start.plus(span_ms));

@@ -9,7 +9,7 @@ use crate::shop::row::Profile;
 impl ShippingFee {
     /// The fee for a parcel with goods of this value, by the shop's rules. `country` is `None` for an
     /// address of level 1 whose country the leader has not filled in yet.
-    pub(crate) fn of(
+    pub fn of(
         profile: &Profile,
         country: Option<CountryCode>,
         subtotal: Money,

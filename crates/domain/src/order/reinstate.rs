@@ -14,6 +14,7 @@ use super::place::{Placement, Terms, place};
 use super::row::{Line, Order, Source, Status};
 use crate::access_code::uses;
 use crate::draft::Draft;
+use crate::draw::report::places;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::journal::event::OrderEvent;
@@ -21,8 +22,8 @@ use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
-use crate::payment::external;
 use crate::payment::facts::Review;
+use crate::payment::paid_elsewhere;
 use crate::permission::Needs;
 use crate::person::limit::Buyer;
 use crate::product::row::Product;
@@ -45,8 +46,11 @@ impl Rule for OrderReinstate {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let mut expired = load(draft, self.expired)?;
-        let is_paid =
-            expired.payment.extra.review == Some(Review::PaidLate) && expired.paid_at().is_none();
+        let is_paid = if draft.has(Feature::ComparedStates) {
+            expired.payment.extra.external.as_ref().is_some_and(|it| it.has_flagged_payment())
+        } else {
+            expired.payment.extra.review == Some(Review::PaidLate) && expired.paid_at().is_none()
+        };
         if !(is_paid && expired.status == Status::Canceled) {
             require_status(&expired, Status::Expired)?;
         }
@@ -62,6 +66,8 @@ impl Rule for OrderReinstate {
 
         let mut lines = expired.lines.clone();
         for (line, offer) in lines.iter_mut().zip(&offers) {
+            // If the order was paid before it was canceled, its units count as given back.
+            line.extra.refunded_quantity = 0;
             let source = source_of(line, offer);
             if source != line.pool {
                 let cause = Cause::order(self.id);
@@ -99,12 +105,15 @@ impl Rule for OrderReinstate {
         };
         let order = if is_paid {
             let order = draft.quietly(|draft| place(draft, placement));
-            external::take_over(draft, Arc::unwrap_or_clone(order), &mut expired)
+            paid_elsewhere::take_over(draft, Arc::unwrap_or_clone(order), &mut expired)
         } else {
             let order = place(draft, placement);
             notify_of_change(draft, &order, OrderNotice::Reinstated);
             order
         };
+        if expired.payment.was_closed_there() {
+            places::count_closed_elsewhere(draft, &expired, -1);
+        }
         expired.extra.reinstated_as = Some(self.id);
         amend(draft, expired, OrderEvent::Reinstated(self.id));
         Ok(done(order))

@@ -37,8 +37,12 @@ pub(crate) fn end<V: View>(
     order.reason = Some(match ending {
         Ending::Unpaid => return expire(draft, order),
         Ending::ByCustomer { .. } => EndReason::ByCustomer,
-        Ending::ByStaff { .. } | Ending::CalledOff => EndReason::ByStaff,
+        Ending::ByStaff { .. } | Ending::CalledOff | Ending::ClosedElsewhere => EndReason::ByStaff,
     });
+    if ending == Ending::ClosedElsewhere {
+        order.payment.extra.comparison.get_or_insert_default().was_closed_there = true;
+        places::count_closed_elsewhere(draft, &order, 1);
+    }
     // If a provider is capturing the money right now, it is refunded like any late payment.
     release_units(draft, &mut order, Reason::Release);
     state::cancel(draft, &mut order);

@@ -66,9 +66,13 @@ fn select<V: View>(
     let payment = &mut order.payment;
     let is_elsewhere = provider == Provider::External;
     field::require(is_elsewhere == payment.extra.external.is_some(), "/provider", "not_available")?;
+    let is_disputed = payment.disputed_link().is_some();
     if let Some(external) = &mut payment.extra.external {
-        if external.ending.is_some() {
+        if external.ending.is_some() || external.awaits_transfer() || is_disputed {
             return Err(Refusal::PaymentInProgress);
+        }
+        if let Some(comparison) = &mut payment.extra.comparison {
+            comparison.awaits_click = false;
         }
         if external.offered().is_none() {
             external.asked_at.get_or_insert(draft.now());

@@ -8,6 +8,9 @@ use crate::extension::lazy;
 use crate::order::row::{Order, Status};
 use crate::view::View;
 
+/// How much longer an order is held, each time that its timer finds it paid for another total.
+const DISPUTE_WAIT_MS: i64 = 24 * 3_600_000;
+
 /// Begins to close the link of an unpaid order. Returns whether the order has to wait for that, and may
 /// not end yet.
 pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, ending: Ending) -> bool {
@@ -37,6 +40,11 @@ pub(crate) fn extend<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     else {
         return false;
     };
+    if order.payment.disputed_link().is_some() {
+        let end = draft.now().plus(DISPUTE_WAIT_MS);
+        lazy::store(draft, lazy::until(order, end, order.extended));
+        return true;
+    }
     let mut closing = order.clone();
     let end = external.asked_at.filter(|_| external.is_asked).map(|at| at.plus(ANSWER_WAIT_MS));
     match end {

@@ -1,9 +1,11 @@
 //! Refuses what only the other shop can do with an order.
 
 use super::facts::Review;
+use super::mismatch;
 use crate::command::Action;
 use crate::draft::Draft;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::order::row::{Order, Status};
 use crate::outcome::Refusal;
 use crate::permission::{may, user};
@@ -34,8 +36,11 @@ pub(crate) fn refuse<V: View>(
             | Action::PaymentResolve(_)
             | Action::OrderRefund(_)
     );
-    let is_closed =
-        order.status == Status::Paid && order.payment.extra.review == Some(Review::ClosedElsewhere);
+    let is_closed = if draft.has(Feature::ComparedStates) {
+        mismatch::allows_cancellation(&order)
+    } else {
+        order.status == Status::Paid && order.payment.extra.review == Some(Review::ClosedElsewhere)
+    };
     let is_allowed = matches!(
         action,
         Action::PaymentSelect(_)

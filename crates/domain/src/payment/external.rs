@@ -1,18 +1,19 @@
-//! What follows from the reports of the seller's other shop.
-
-use std::sync::Arc;
+//! The rule for a report of the seller's other shop.
+//!
+//! From level 5 on, [`compare`] decides what follows. The rest of this file is the frozen rule of level 4,
+//! which only follows the transitions that it expects.
 
 use super::command::LinkReport;
+use super::compare;
 use super::facts::Review;
 use super::link::{Counterpart, Ending, External, Link, LinkCall, LinkState, Phase};
-use super::row::PaymentStatus;
+use super::paid_elsewhere::pay;
 use super::settle::put_if_changed;
-use super::state::{PROVIDER_REF_CHARS_MAX, publish};
+use super::state::PROVIDER_REF_CHARS_MAX;
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::field;
-use crate::journal::event::PaymentEvent;
 use crate::kernel::actor::Actor;
 use crate::kernel::feature::Feature;
 use crate::kernel::value::{SEALED_BYTES_MAX, Sealed};
@@ -27,6 +28,11 @@ use crate::view::View;
 
 impl Rule for LinkReport {
     const SINCE: Level = Feature::OtherShop.level();
+
+    fn since(&self) -> Level {
+        let is_new = self.call == LinkCall::Release || self.seen.state == LinkState::OnHold;
+        Self::SINCE.max(Feature::ComparedStates.level_if(is_new))
+    }
 
     fn needs(&self) -> Needs {
         Needs::Node
@@ -52,6 +58,9 @@ impl Rule for LinkReport {
         let mut order = load(draft, self.order)?;
         let external = order.payment.extra.external.clone();
         let mut external = external.ok_or_else(|| field::invalid("/order", "invalid"))?;
+        if draft.has(Feature::ComparedStates) {
+            return compare::apply(draft, order, self).map(done);
+        }
         let effect = follow(draft, &order, &mut external, self)?;
         external.open_next();
         let ending = external.ending.filter(|_| !external.links.iter().any(Link::may_be_paid));
@@ -134,7 +143,7 @@ fn follow<V: View>(
         }
         (Phase::Opening, LinkState::Open) if is_right => (Phase::Offered, Effect::None),
         (Phase::Offered, LinkState::Open) => (Phase::Offered, Effect::None),
-        (_, LinkState::Open) => (Phase::Closing, Effect::None),
+        (_, LinkState::Open | LinkState::OnHold) => (Phase::Closing, Effect::None),
         (Phase::Offered, LinkState::Closed) => (Phase::Over, Effect::Cancel),
         (Phase::Closing, LinkState::Closed) if link.url.is_some() => {
             (Phase::Closed(draft.now()), Effect::None)
@@ -152,56 +161,4 @@ fn follow<V: View>(
         link.is_failed |= was_opening && phase != Phase::Paid;
     }
     Ok(effect)
-}
-
-/// Pays a new order with the late payment of the one that it reinstates.
-pub(crate) fn take_over<V: View>(
-    draft: &mut Draft<'_, V>,
-    mut order: Order,
-    late: &mut Order,
-) -> Arc<Order> {
-    late.payment.extra.review = None;
-    let Some(old) =
-        late.payment.extra.external.as_mut().filter(|_| order.status == Status::PaymentPending)
-    else {
-        return draft.put(order);
-    };
-    // The other shop knows a link by its number, so the new order has as many.
-    let mut links = vec![Link { phase: Phase::Moved, ..Link::default() }; old.links.len()];
-    let mut pairs = old.links.iter_mut().zip(&mut links);
-    if let Some((from, to)) =
-        pairs.rfind(|(it, _)| matches!(it.phase, Phase::Flagging | Phase::Flagged))
-    {
-        *to = Link { phase: Phase::Paid, ..from.clone() };
-        from.phase = Phase::Moved;
-    }
-    let (adds_tax, origin) = (old.adds_tax, Some(late.id));
-    order.payment.extra.external =
-        Some(External { adds_tax, links, origin, ..External::default() }.into());
-    order.payment.method.clone_from(&late.payment.method);
-    order.extra.is_transfer_asked = false;
-    pay(draft, order)
-}
-
-/// Pays an order. No money is captured here.
-fn pay<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
-    let mut is_fulfilled = false;
-    if let Some(external) = &mut order.payment.extra.external {
-        (external.ending, external.is_asked) = (None, false);
-        external.close();
-        is_fulfilled = external.main().is_some_and(|it| it.state == LinkState::Fulfilled);
-    }
-    // Its sale was called off while the link was closing.
-    for line in order.lines.iter_mut().filter(|it| it.extra.is_called_off) {
-        (line.extra.is_called_off, line.extra.outlasts_call_off) = (false, true);
-        order.extra.is_listed_by_call_off = true;
-    }
-    order.payment.status = PaymentStatus::Paid;
-    publish(draft, &order, PaymentEvent::Paid, order.total, None);
-    let order = lifecycle::pay(draft, order);
-    if is_fulfilled {
-        lifecycle::transition(draft, Arc::unwrap_or_clone(order), Status::Confirmed)
-    } else {
-        order
-    }
 }

@@ -139,10 +139,15 @@ pub enum Review {
     RefundedAtProvider,
     /// A dispute was opened, or lost.
     Disputed,
-    /// It was paid in the other shop after its link had ended. This and the next are from level 4 on.
+    /// It is paid in the other shop, but its link or its order has ended here. This and the next are
+    /// from level 4 on.
     PaidLate,
     /// The other shop has closed its order, which was paid.
     ClosedElsewhere,
+    /// It was paid in the other shop for another total. This and the next are from level 5 on.
+    TotalDiffers,
+    /// It is sold here, but the other shop no longer shows it as paid.
+    UnpaidElsewhere,
 }
 
 impl Review {
@@ -154,6 +159,8 @@ impl Review {
             Self::Disputed => "disputed",
             Self::PaidLate => "paid_late",
             Self::ClosedElsewhere => "closed_elsewhere",
+            Self::TotalDiffers => "total_differs",
+            Self::UnpaidElsewhere => "unpaid_elsewhere",
         }
     }
 }

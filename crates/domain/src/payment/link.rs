@@ -1,7 +1,10 @@
 //! The links at which an order is paid in the seller's other shop. From level 4 on.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
+use super::facts::Review;
 use crate::kernel::id::OrderId;
 use crate::kernel::value::{Millis, Revision, Sealed};
 
@@ -19,20 +22,27 @@ pub enum LinkState {
     Fulfilled,
     /// It was canceled, refunded or deleted.
     Closed,
+    /// It is on hold: its buyer has chosen a bank transfer, or we have flagged it. From level 5 on.
+    OnHold,
 }
 
 impl LinkState {
-    /// Every state.
+    /// The states that have a name of their own in the API.
     pub const ALL: [Self; 4] = [Self::Open, Self::Paid, Self::Fulfilled, Self::Closed];
 
     /// The name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
-            Self::Open => "open",
+            Self::Open | Self::OnHold => "open",
             Self::Paid => "paid",
             Self::Fulfilled => "fulfilled",
             Self::Closed => "closed",
         }
+    }
+
+    /// Whether the other shop has the money, and would ship the goods.
+    pub const fn is_paid(self) -> bool {
+        matches!(self, Self::Paid | Self::Fulfilled)
     }
 }
 
@@ -58,6 +68,20 @@ pub enum Phase {
     Flagged,
     /// It pays for the order that reinstated this one.
     Moved,
+    /// It was flagged and now pays for the order, so the other shop has to let it ship. From level 5 on.
+    Releasing,
+}
+
+impl Phase {
+    /// Whether this link is the one that has paid for the order.
+    pub const fn pays(self) -> bool {
+        matches!(self, Self::Paid | Self::Releasing)
+    }
+
+    /// Whether this link has taken money that does not pay for the order.
+    pub const fn is_flagged(self) -> bool {
+        matches!(self, Self::Flagging | Self::Flagged)
+    }
 }
 
 /// What the other shop is asked about a link.
@@ -75,6 +99,8 @@ pub enum LinkCall {
     LastRead,
     /// Read it again and again.
     Poll,
+    /// Undo the flag, so that it can be shipped. From level 5 on.
+    Release,
 }
 
 /// An order in the other shop, as that shop has reported it.
@@ -114,10 +140,16 @@ impl Link {
             && matches!(self.phase, Phase::Offered | Phase::Closing | Phase::Closed(_))
     }
 
+    /// Its state in the last report.
+    pub fn state(&self) -> Option<LinkState> {
+        self.seen.as_ref().map(|it| it.state)
+    }
+
     /// The next call for it, and how urgent that is: 0 is the most.
     const fn next_call(&self, is_watched: bool) -> Option<(u8, LinkCall)> {
         Some(match (self.phase, self.news) {
             (Phase::Flagging, _) => (0, LinkCall::Flag),
+            (Phase::Releasing, _) => (0, LinkCall::Release),
             (Phase::Closing, _) => (1, LinkCall::Close),
             (Phase::Opening, _) => (2, LinkCall::Open),
             (Phase::Moved, _) => return None,
@@ -146,6 +178,36 @@ pub enum Ending {
     },
     /// Its sale was called off, which has a mail of its own.
     CalledOff,
+    /// Its link was closed in the other shop, by staff or by the buyer. From level 5 on.
+    ClosedElsewhere,
+}
+
+/// One difference between a link and its order.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Mismatch {
+    /// The link's number.
+    pub link: u32,
+    /// The review that it opens.
+    pub review: Review,
+    /// The link's total, as in [`Counterpart::total`].
+    pub total: Option<i64>,
+}
+
+/// What the comparison of the two shops has to remember about an order. From level 5 on.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Comparison {
+    /// The total that each link had when it was offered, by the link's number.
+    pub offered_totals: BTreeMap<u32, i64>,
+    /// The mismatches that staff have accepted by closing their review.
+    pub accepted: Vec<Mismatch>,
+    /// The link that was paid in time, but for another total. The order keeps its units until staff decide.
+    pub disputed_link: Option<u32>,
+    /// The hold was extended for a bank transfer, which happens only once.
+    pub was_held_for_transfer: bool,
+    /// The order has ended because its link was closed in the other shop.
+    pub was_closed_there: bool,
+    /// Several links have failed, so the next one is only made when the buyer asks again.
+    pub awaits_click: bool,
 }
 
 /// The part of a payment that is made in the other shop.
@@ -177,7 +239,7 @@ impl External {
         self.links.get_mut(usize::try_from(number).ok()?.checked_sub(1)?)
     }
 
-    /// Whether the other shop's total fits that of the order.
+    /// Whether the other shop's total fits that of the order, by the rule of level 4.
     pub fn accepts(&self, ours: i64, theirs: Option<i64>) -> bool {
         let most = if self.adds_tax { ours.saturating_mul(2) } else { ours };
         theirs.is_some_and(|it| (ours..=most).contains(&it))
@@ -190,10 +252,30 @@ impl External {
 
     /// The link that buyer and staff are told of: one that was paid, or else the last that exists.
     pub fn main(&self) -> Option<&Counterpart> {
-        let is_paid =
-            |it: &Link| matches!(it.phase, Phase::Flagging | Phase::Flagged | Phase::Moved);
+        let is_paid = |it: &Link| it.phase.is_flagged() || it.phase == Phase::Moved;
         let seen = self.links.iter().filter(|it| it.seen.is_some());
-        seen.max_by_key(|it| (it.phase == Phase::Paid, is_paid(it)))?.seen.as_ref()
+        seen.max_by_key(|it| (it.phase.pays(), is_paid(it)))?.seen.as_ref()
+    }
+
+    /// Whether the buyer has chosen a bank transfer at the last link, which has not been closed yet.
+    pub fn awaits_transfer(&self) -> bool {
+        !self.is_final
+            && self.links.last().is_some_and(|it| {
+                matches!(it.phase, Phase::Offered | Phase::Closing)
+                    && it.state() == Some(LinkState::OnHold)
+            })
+    }
+
+    /// Whether a link has taken money that neither pays for the order nor was refunded.
+    pub fn has_flagged_payment(&self) -> bool {
+        self.links.iter().any(|it| it.phase.is_flagged() && it.state() != Some(LinkState::Closed))
+    }
+
+    /// Has every link read again, because this log entry brought news.
+    pub(crate) fn read_again(&mut self, news: Revision) {
+        for link in self.links.iter_mut().filter(|it| it.seen.is_some()) {
+            link.news = Some(news);
+        }
     }
 
     /// The next call to the other shop, with the number of its link.
@@ -214,8 +296,7 @@ impl External {
 
     /// Begins the link that the buyer waits for, once no other can be paid.
     pub(crate) fn open_next(&mut self) {
-        let is_free =
-            |it: &Link| matches!(it.phase, Phase::Over | Phase::Flagging | Phase::Flagged);
+        let is_free = |it: &Link| it.phase == Phase::Over || it.phase.is_flagged();
         if self.is_asked && self.links.iter().all(is_free) && self.links.len() < LINKS_MAX {
             self.links.push(Link::default());
         }

@@ -1,12 +1,14 @@
 //! Manual review of a payment: staff retry its refund, or let the order proceed.
 
 use super::command::{PaymentReview, RefundRetry};
+use super::compare;
 use super::refunds::{self, REFUNDS_MAX};
 use super::state::publish;
 use crate::audit::rules::require_reason;
 use crate::draft::Draft;
 use crate::journal::event::PaymentEvent;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::value::Sealed;
 use crate::kernel::version::Level;
 use crate::order::lifecycle::{done, load};
@@ -60,6 +62,9 @@ impl Rule for PaymentReview {
             return Err(Refusal::NothingToResolve { payment: order.payment.status });
         };
         publish(draft, &order, PaymentEvent::Reviewed, order.total, Some(review.as_str()));
+        if order.is_external() && draft.has(Feature::ComparedStates) {
+            return Ok(done(compare::close_review(draft, order)));
+        }
         Ok(done(draft.put(order)))
     }
 }

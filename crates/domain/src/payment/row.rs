@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::facts::{Dispute, DisputeStatus, RefundEntry, RefundStatus, Review, Unpayable};
-use super::link::{External, LinkCall};
+use super::link::{Comparison, Ending, External, LinkCall};
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::RefundId;
 use crate::kernel::value::{Currency, Millis, Revision, Sealed};
@@ -186,6 +186,8 @@ optional_fields! {
         pub received: Vec<(u32, Millis)>,
         /// Present if it is made in the other shop, and nowhere else.
         pub external: Option<Box<External>>,
+        /// What the comparison with the other shop remembers. From level 5 on.
+        pub comparison: Option<Box<Comparison>>,
     }
 }
 
@@ -283,9 +285,10 @@ impl Call {
         match self {
             Self::Create | Self::Link { call: LinkCall::Open, .. } => CallKind::Create,
             Self::Confirm { .. } => CallKind::Confirm,
-            Self::Lookup | Self::Link { call: LinkCall::Read(_) | LinkCall::LastRead, .. } => {
-                CallKind::Lookup
-            }
+            Self::Lookup
+            | Self::Link {
+                call: LinkCall::Read(_) | LinkCall::LastRead | LinkCall::Release, ..
+            } => CallKind::Lookup,
             Self::Void | Self::Link { call: LinkCall::Close | LinkCall::Flag, .. } => {
                 CallKind::Void
             }
@@ -324,6 +327,18 @@ impl Payment {
             return Some(Call::Check { provider, news });
         }
         self.provider_to_poll().map(|provider| Call::Poll { provider })
+    }
+
+    /// The link that was paid in time in the other shop, but for another total.
+    pub fn disputed_link(&self) -> Option<u32> {
+        self.extra.comparison.as_ref()?.disputed_link
+    }
+
+    /// Whether the order ends, or has ended, because its link was closed in the other shop.
+    pub fn was_closed_there(&self) -> bool {
+        self.extra.comparison.as_ref().is_some_and(|it| it.was_closed_there)
+            || self.extra.external.as_ref().and_then(|it| it.ending)
+                == Some(Ending::ClosedElsewhere)
     }
 
     /// The provider that a call goes to.

@@ -15,6 +15,8 @@ use crate::effect::rules as effect;
 use crate::field;
 use crate::journal::event::PaymentEvent;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::id::OrderId;
 use crate::kernel::value::{NOTE_CHARS_MAX, SEALED_BYTES_MAX, Sealed};
 use crate::kernel::version::Level;
 use crate::order::lifecycle as order;
@@ -82,8 +84,9 @@ impl Rule for PaymentLook {
         let mut order = order::load(draft, self.order)?;
         let payment = &mut order.payment;
         if let Some(external) = &mut payment.extra.external {
-            for link in external.links.iter_mut().filter(|it| it.seen.is_some()) {
-                link.news = Some(draft.stamp().revision);
+            external.read_again(draft.stamp().revision);
+            if draft.has(Feature::ComparedStates) {
+                read_reinstated_again(draft, order.extra.reinstated_as);
             }
         } else if draft.level() < Level::SECOND {
             payment.has_news = payment.method.is_some();
@@ -96,6 +99,19 @@ impl Rule for PaymentLook {
             effect::expedite_lookup(draft, order.payment_id());
         }
         Ok(order::done(put_if_changed(draft, order)))
+    }
+}
+
+/// The other shop knows a link by its first order, so its news may be about one that reinstated that order.
+fn read_reinstated_again<V: View>(draft: &mut Draft<'_, V>, mut next: Option<OrderId>) {
+    while let Some(order) = next.and_then(|id| draft.get::<Order>(id)) {
+        let mut order = Arc::unwrap_or_clone(order);
+        next = order.extra.reinstated_as;
+        let external = order.payment.extra.external.as_mut().filter(|it| it.origin.is_some());
+        if let Some(external) = external {
+            external.read_again(draft.stamp().revision);
+            draft.put(order);
+        }
     }
 }
 

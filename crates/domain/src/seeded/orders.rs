@@ -97,3 +97,8 @@ pub(crate) fn timer_start(entered_at: Millis, order: &Order) -> Millis {
 pub(crate) fn skips_shipped_orders() -> bool {
     armed(Bug::CallOffSkipsShippedOrders)
 }
+
+/// [`Bug::OtherTotalPays`]: any total of the other shop counts as that of the order.
+pub(crate) fn ignores_total_elsewhere() -> bool {
+    armed(Bug::OtherTotalPays)
+}

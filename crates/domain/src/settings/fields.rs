@@ -39,7 +39,11 @@ impl Settings {
 impl SettingsExtra {
     /// The fields that are out of range.
     pub fn check(&self) -> Errors {
-        field::check().range("/buyer_mails_per_day", self.buyer_mails_max(), 1..=1000)
+        field::check().range("/buyer_mails_per_day", self.buyer_mails_max(), 1..=1000).span(
+            "/external_transfer_seconds",
+            self.external_transfer_ms,
+            PAY_WITHIN_MS,
+        )
     }
 }
 

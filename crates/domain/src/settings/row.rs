@@ -178,6 +178,10 @@ optional_fields! {
         /// How many mails a buyer's own acts may cause in a day; `None` for [`BUYER_MAILS_DEFAULT`].
         #[since(MailCap)]
         pub buyer_mails_per_day: Option<u32>,
+        /// How long an order is held once its buyer has chosen a bank transfer in the other shop; `None`
+        /// for no longer than any other order.
+        #[since(ComparedStates)]
+        pub external_transfer_ms: Option<i64>,
     }
 }
 

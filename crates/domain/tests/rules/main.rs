@@ -28,6 +28,7 @@ mod model;
 mod names;
 mod order_archive;
 mod other_shop;
+mod other_shop_edits;
 mod payment_facts;
 mod payments;
 mod people;

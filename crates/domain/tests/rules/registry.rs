@@ -216,6 +216,7 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(image_sizes);
     memory.put(buyer_mails);
     memory.put(firstcome_testing::samples::shop_names());
+    memory.put(firstcome_testing::samples::closed_places());
     memory.put(firstcome_testing::samples::issued_codes());
     let (labels, reminder, transaction) = firstcome_testing::samples::order_rows();
     memory.put(labels);

@@ -164,6 +164,7 @@ outcome-unpaid = Nicht bezahlt: { $number }.
 outcome-left = Ausgestiegen: { $number }.
 outcome-over-limit = Über der Höchstmenge: { $number }.
 outcome-waiting = Noch nicht bedient, Platz bleibt: { $number }.
+outcome-closed-elsewhere = Im Shop für die Zahlung storniert: { $number }.
 outcome-removed = Vom Shop entfernt: { $number }.
 outcome-added = Davon nach dem Start hinzugefügt: { $number }.
 outcome-withdrawn = Der Shop hat { $number } Stück herausgenommen.
@@ -176,6 +177,10 @@ outcome-called-off = Der Drop wurde abgesagt.
 intervention-heading = Der Shop hat in diese Verlosung eingegriffen
 intervention-mark = Eingriff
 intervention-none = Der Shop meldet keinen Eingriff.
+intervention-closed-elsewhere = { $count ->
+    [one] 1 unbezahlte Bestellung wurde
+   *[other] { $number } unbezahlte Bestellungen wurden
+} im Shop für die Zahlung storniert. Das kann der Shop oder die kaufende Person getan haben.
 intervention-removed = Er hat { $count ->
     [one] 1 Person
    *[other] { $number } Personen
@@ -197,6 +202,7 @@ word-fate-unpaid = Ihr Platz, Nummer #, wurde bedient, aber die Bestellung wurde
 word-fate-left = Laut Shop haben Sie Ihren Platz, Nummer #, aufgegeben.
 word-fate-over_limit = Ihr Platz, Nummer #, wurde übergangen: Sie hatten die Höchstmenge erreicht.
 word-fate-waiting = Ihr Platz, Nummer #, wurde übergangen: Sie wollten mehr, als frei war, oder hatten eine andere unbezahlte Bestellung.
+word-fate-removed_or_closed = Ihr Platz, Nummer #, ist beendet: Die Bestellung wurde im Shop für die Zahlung storniert, oder der Shop hat den Platz entfernt.
 word-fate-removed_by_shop = Der Shop hat Ihren Platz, Nummer #, entfernt oder dessen Artikel zurückgenommen.
 word-fate-unreached = Ihr Platz, Nummer #, war noch nicht an der Reihe.
 word-act-pause = Er ließ Teilnehmende warten, durch eine Pause oder indem er das Produkt zurückzog.

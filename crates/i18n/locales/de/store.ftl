@@ -178,6 +178,13 @@ elsewhere-handled = Dies ist Bestellung { $number } bei { $shop }. Rechnung, Ver
 elsewhere-paid-late = Ihre Zahlung kam, nachdem der Link abgelaufen war. Wir erstatten sie oder führen die Bestellung doch noch aus. Bitte zahlen Sie nicht erneut.
 elsewhere-paid-late-subject = Ihre Zahlung für Bestellung { $order } kam zu spät
 elsewhere-called-off = Bestellung { $order } kann nicht ausgeführt werden. Wenn Sie bezahlt haben, erhalten Sie Ihr Geld von dem Shop zurück, in dem Sie gezahlt haben.
+elsewhere-view = Bestellung dort ansehen
+elsewhere-transfer = Wir warten auf Ihre Überweisung
+elsewhere-transfer-hint = Sie haben für Bestellung { $number } bei { $shop } die Überweisung gewählt. Die Bankverbindung finden Sie dort. Ihre Bestellung ist bis { $time } reserviert, bis dahin muss das Geld eingehen.
+elsewhere-checking = Wir prüfen Ihre Zahlung
+elsewhere-total-differs = Der gezahlte Betrag weicht von der Summe dieser Bestellung ab. Ihre Bestellung bleibt reserviert, während wir das prüfen. Bitte zahlen Sie nicht erneut.
+elsewhere-closed = Diese Bestellung wurde in dem Shop storniert, in dem sie bezahlt werden sollte.
+elsewhere-closed-mail = Bestellung { $order } wurde in dem Shop storniert, in dem sie bezahlt werden sollte, und ist nicht mehr reserviert.
 elsewhere-plus-tax = zzgl. etwaiger Steuern an der Kasse
 
 email-change = E-Mail-Adresse ändern

@@ -186,6 +186,7 @@ outcome-waiting = { $count ->
     [one] 1 person
    *[other] { $number } people
 } could not be served yet and kept their place.
+outcome-closed-elsewhere = Closed in the shop where buyers pay: { $number }.
 outcome-removed = The shop removed { $number }.
 outcome-added = { $count ->
     [one] 1 of the items was
@@ -210,6 +211,10 @@ outcome-called-off = The drop was called off.
 intervention-heading = The shop intervened in this draw
 intervention-mark = Intervention
 intervention-none = The shop reports no intervention.
+intervention-closed-elsewhere = { $count ->
+    [one] 1 unpaid order was
+   *[other] { $number } unpaid orders were
+} closed in the shop where buyers pay. The seller or the buyer may have done that.
 intervention-removed = It removed { $count ->
     [one] 1 entrant
    *[other] { $number } entrants
@@ -235,6 +240,7 @@ word-fate-unpaid = Your place, number #, was served, but its order was not paid.
 word-fate-left = The shop says that you gave up your place, number #.
 word-fate-over_limit = Your place, number #, was passed over: you had reached the limit per customer.
 word-fate-waiting = Your place, number #, was passed over: you wanted more than was free, or had another unpaid order.
+word-fate-removed_or_closed = Your place, number #, has ended: its order was closed in the shop where buyers pay, or the seller removed it.
 word-fate-removed_by_shop = The shop removed your place, number #, or took back its items.
 word-fate-unreached = Your place, number #, has not been reached.
 word-act-pause = It kept entrants waiting by a pause, or by withdrawing the product.

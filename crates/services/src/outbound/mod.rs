@@ -103,6 +103,12 @@ impl WebUrl {
         &self.path
     }
 
+    /// Whether both have the same scheme, host and port.
+    pub(crate) fn has_server_of(&self, other: &Self) -> bool {
+        (self.is_encrypted, self.port) == (other.is_encrypted, other.port)
+            && self.host.eq_ignore_ascii_case(&other.host)
+    }
+
     /// Another path on the same server.
     pub(crate) fn with_path(&self, path: &str) -> Self {
         Self { path: path.to_owned(), ..self.clone() }

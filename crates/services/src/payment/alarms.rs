@@ -2,7 +2,9 @@
 
 use firstcome_domain::Millis;
 use firstcome_domain::order::Concern;
+use firstcome_domain::order::Order;
 use firstcome_domain::payment::Provider;
+use firstcome_i18n::Locale;
 use firstcome_storage::query::{Attention, Direction, OrderFilter, Page, ReadView};
 
 use super::incidents::{KEY, current, sentence};
@@ -18,7 +20,15 @@ pub fn review(rows: &ReadView, _: Millis) -> Option<String> {
     let first = page.items.first()?;
     let (payment, review) = (first.payment_id(), first.payment.extra.review?.as_str());
     let more = others(&page);
-    Some(format!("{payment} needs a decision ({review}){more}"))
+    let remedy = review_remedy(first)
+        .map(|it| format!(". {}", it.trim_end_matches('.')))
+        .unwrap_or_default();
+    Some(format!("{payment} needs a decision ({review}){more}{remedy}"))
+}
+
+/// What staff can do in each shop about the review of a payment in the other shop, in English.
+pub fn review_remedy(order: &Order) -> Option<String> {
+    Locale::ENGLISH.lookup(&format!("word-remedy-{}", order.payment.extra.review?.as_str()), None)
 }
 
 /// A provider holds refunds for lack of balance.

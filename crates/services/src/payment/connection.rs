@@ -12,15 +12,13 @@ use zeroize::Zeroizing;
 
 use super::Providers;
 use super::external::OtherShop;
-use super::external::driver::{Goods, KEY_REFUSED};
+use super::external::driver::{CheckoutReport, SampleSale};
 use super::gateway::{CallError, Gateway};
 use super::options::ExternalOptions;
 use super::options::{PaymentSetupError, ProviderUrl};
 use super::stripe::Stripe;
 use super::toss::Toss;
 use crate::outbound::check::{Invalid, TestFailure};
-use firstcome_api_types::checkout_test::CheckoutFinding;
-use firstcome_domain::value::Currency;
 
 /// How long the previous webhook secret is still accepted: for as long as Stripe retries an event.
 const FORMER_SECRET_MS: i64 = 3 * 24 * 3_600_000;
@@ -78,33 +76,19 @@ impl Account {
 }
 
 impl Providers {
-    /// What would keep buyers from paying for these goods in the other shop.
-    pub async fn test_checkout(
-        &self,
-        currency: Currency,
-        goods: &[Goods],
-    ) -> Result<Vec<CheckoutFinding>, TestFailure> {
+    /// What would keep buyers from paying for a sale in the other shop.
+    pub async fn test_checkout(&self, sale: &SampleSale) -> Result<CheckoutReport, TestFailure> {
         let link = self.link(Provider::External);
         let detail = "No other shop is set: run `firstcome connection set external`.".to_owned();
         let shop = link
             .account()
             .and_then(|it| it.other_shop)
             .ok_or(TestFailure { code: "not_configured", detail })?;
-        let (named, nameless): (Vec<_>, Vec<_>) =
-            goods.iter().cloned().partition(|it| !it.0.is_empty());
-        let mut found =
-            match shop.test(&link.limiter.permit(CallKind::Lookup), Some((currency, &named))).await
-            {
-                Err(error) if error.code == KEY_REFUSED => {
-                    vec![CheckoutFinding::of("key_refused", None)]
-                }
-                tested => tested.map_err(|CallError { code, .. }| TestFailure {
-                    code,
-                    detail: format!("The other shop gave no usable answer ({code})."),
-                })?,
-            };
-        found.extend(nameless.first().map(|_| CheckoutFinding::of("missing", Some(""))));
-        Ok(found)
+        let tested = shop.test_sale(&link.limiter.permit(CallKind::Lookup), sale).await;
+        tested.map_err(|CallError { code, .. }| {
+            let otherwise = || format!("The other shop gave no usable answer ({code})");
+            TestFailure { code, detail: shop.remedy(code).unwrap_or_else(otherwise) + "." }
+        })
     }
 
     /// Checks keys for the usual mix-ups.
@@ -154,6 +138,9 @@ impl Providers {
     ) -> Result<bool, TestFailure> {
         let permit = self.link(provider).limiter.permit(CallKind::Lookup);
         account.gateway.has_payment(&permit, payment).await.map_err(|error| {
+            if let Some(detail) = account.other_shop.as_ref().and_then(|it| it.remedy(error.code)) {
+                return TestFailure { code: error.code, detail };
+            }
             let remedy = match error.code {
                 "secret_key_refused" => "refuses the secret key: copy it again from its dashboard",
                 "permission_missing" => {

@@ -3,6 +3,7 @@
 //! A connection is not used again: so a request either never left this node, and can be repeated, or
 //! it may have been acted on. Requests that change nothing are retried by [`with_retries`].
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -37,7 +38,7 @@ pub(super) struct HttpClient {
     /// Sent with every request.
     headers: HeaderMap,
     /// Which addresses it may reach; `None` for any.
-    policy: Option<WebhookSender>,
+    policy: Option<Arc<WebhookSender>>,
     pub(super) notes: Notes,
 }
 
@@ -110,7 +111,9 @@ pub(super) enum Content {
 pub(super) struct Reply {
     pub(super) status: StatusCode,
     pub(super) retry_after: Option<Duration>,
-    body: Bytes,
+    /// Where a redirect leads.
+    pub(super) location: Option<String>,
+    pub(super) body: Bytes,
     /// Whether the request had an idempotency key.
     was_keyed: bool,
 }
@@ -168,7 +171,7 @@ impl HttpClient {
 
     /// Reaches only the addresses that webhooks may have.
     pub(super) fn within(self, policy: WebhookSender) -> Self {
-        Self { policy: Some(policy), ..self }
+        Self { policy: Some(policy.into()), ..self }
     }
 
     pub(super) fn at(url: &WebUrl, mut headers: HeaderMap) -> Result<Self, PaymentSetupError> {
@@ -178,6 +181,16 @@ impl HttpClient {
             return Err(PaymentSetupError::NoAuthorities);
         }
         Ok(Self { url: url.clone(), tls, headers, policy: None, notes: Notes::default() })
+    }
+
+    pub(super) const fn url(&self) -> &WebUrl {
+        &self.url
+    }
+
+    /// A client for any server that this one's policy allows. It sends no key, and notes nothing here.
+    pub(super) fn anonymous_at(&self, url: &WebUrl) -> Self {
+        let (tls, policy) = (self.tls.clone(), self.policy.clone());
+        Self { url: url.clone(), tls, headers: HeaderMap::new(), policy, notes: Notes::default() }
     }
 
     /// Sends a request when it is its turn. A 429 is an error, and slows its endpoint down.
@@ -208,6 +221,11 @@ impl HttpClient {
             Ok(Reply {
                 status: head.status,
                 retry_after: outbound::retry_after(&head.headers),
+                location: head
+                    .headers
+                    .get(header::LOCATION)
+                    .and_then(|it| it.to_str().ok())
+                    .map(Into::into),
                 body: body.map_err(|_| unknown("reply_incomplete"))?.to_bytes(),
                 was_keyed,
             })

@@ -28,6 +28,8 @@ pub(super) const REACH: &str = "reach";
 pub(super) const SKU: &str = "sku";
 pub(super) const TOTAL: &str = "total";
 pub(super) const REFUSAL: &str = "refusal";
+pub(super) const WRITE: &str = "write";
+pub(super) const VERSION: &str = "version";
 
 const PERIOD: Duration = Duration::from_secs(1);
 /// How often an ongoing failure is recorded again.
@@ -55,7 +57,7 @@ pub(super) fn current(rows: &ReadView, now: Millis) -> Vec<(Millis, IncidentRepo
     all.retain(|(at, it)| {
         now < at.plus(match &*it.subject {
             // They are repeated for as long as a buyer waits.
-            SKU | TOTAL | REFUSAL => HOUR_MS / 12,
+            SKU | TOTAL | REFUSAL | VERSION => HOUR_MS / 12,
             EVENT | STATUS => HOUR_MS,
             _ => 24 * HOUR_MS,
         })
@@ -115,12 +117,16 @@ pub(super) fn sentence(IncidentReport { provider, subject, code }: &IncidentRepo
         ),
         REACH => format!("the other shop does not answer ({code})"),
         SKU => format!(
-            "the other shop has no product, or several, for a SKU ({code}): run `firstcome sale test-checkout`"
+            "the other shop has no product, several, or only a parent product for a SKU ({code}): run `firstcome sale test-checkout`"
         ),
         TOTAL => format!(
             "the other shop has another total, in minor units ({code}): compare its tax rates and currency"
         ),
         REFUSAL => format!("the other shop refuses a request ({code})"),
+        WRITE => format!(
+            "the other shop lets its key read, but not write ({code}): give the key read/write access"
+        ),
+        VERSION => format!("the other shop needs WooCommerce 9.9 or later ({code}): update it"),
         EVENT => format!("{name} sent a webhook event that cannot be read ({code})"),
         REPLY => format!("{name} sent a reply that cannot be read ({code})"),
         STATUS => format!("{name} answered with an unknown status or code ({code})"),

@@ -1,5 +1,6 @@
 //! Tests whether a sale can be paid for in the seller's other shop.
 
+use firstcome_api_types::checkout_test::{CheckoutFinding, NewCheckoutTest};
 use firstcome_api_types::op;
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -7,6 +8,7 @@ use maud::{Markup, html};
 use super::titled;
 use crate::error::PageError;
 use crate::form;
+use crate::format::money;
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
@@ -24,13 +26,24 @@ pub(super) async fn button(v: &Visit, sale: &str) -> Markup {
 }
 
 pub(super) async fn show(v: &Visit, sale: &str) -> Result<Page, PageError> {
-    let test = v.send(op::test_checkout(sale)).await?;
+    let test = v.send(op::test_checkout(sale, &NewCheckoutTest { order: true })).await?;
     let body = html! {
-        @if test.passed { p.won { (text!(v, "console-checkout-test-passed")) } }
-        @for it in &test.findings {
-            p.refused data-code=(it.code) { @if let Some(sku) = &it.sku { code { (sku) } " " } (word(v, format!("finding-{}", it.code))) }
-        }
+        @if test.passed && test.ordered { p.won { (text!(v, "console-checkout-test-passed")) } }
+        @else if test.passed { p.won { (text!(v, "console-checkout-test-free")) } }
+        @for it in &test.findings { p.refused data-code=(it.code) { (finding(v, it)) } }
+        @for it in &test.warnings { p.waiting data-code=(it.code) { (finding(v, it)) } }
         p { a href={ "/console/sales/" (sale) } { (text!(v, "console-checkout-test-back")) } }
     };
     Ok(titled(&text!(v, "console-checkout-test"), &body))
+}
+
+fn finding(v: &Visit, it: &CheckoutFinding) -> Markup {
+    html! {
+        @if let Some(sku) = &it.sku { code { (sku) } " " }
+        (word(v, format!("finding-{}", it.code)))
+        @if let Some(value) = &it.value { " " code { (value) } }
+        @if let (Some(there), Some(here)) = (&it.total, &it.expected_total) {
+            " " (text!(v, "console-elsewhere-total", there = money(v, there), here = money(v, here)))
+        }
+    }
 }

@@ -3,6 +3,7 @@
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::audit::OrderRevealBody;
 use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::payment::ExternalBody;
 use firstcome_api_types::words::{LinkState, OrderConcern, OrderStatus};
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -54,7 +55,11 @@ pub(super) async fn show(
         @if order.address_required { p.waiting { (text!(v, "console-order-address-required")) } }
         @if let Some(it) = &order.payment.external {
             @let (shop, number) = (it.shop.as_deref().unwrap_or_default(), it.number.as_deref().unwrap_or("–"));
-            p { (text!(v, "console-elsewhere", shop = shop, number = number, state = word(v, format!("link-{}", it.state)))) }
+            @let state = if it.awaiting_transfer { "awaiting_transfer" } else if is_held_back(it) { "flagged" } else { it.state.as_str() };
+            p { (text!(v, "console-elsewhere", shop = shop, number = number, state = word(v, format!("link-{state}")))) }
+            @if let Some(total) = it.total.as_ref().filter(|it| it.amount != order.total.amount) {
+                p { (text!(v, "console-elsewhere-total", there = money(v, total), here = money(v, &order.total))) }
+            }
         }
         (attention::notices(v, &order))
         (notice)
@@ -98,19 +103,23 @@ pub(super) async fn reveal(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
+/// Whether we have put a payment on hold in the other shop, which then reports it as open.
+fn is_held_back(it: &ExternalBody) -> bool {
+    it.state == LinkState::Open && (it.paid_late || it.total_differs)
+}
+
 /// The buttons that the order's status allows.
 fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Markup {
     let has_parcel = has_parcel(order);
     let was_shipped =
         order.lines.iter().any(|line| !line.no_shipping) || order.tracking_no.is_some();
     let external = order.payment.external.as_ref();
+    let is_in_doubt = external.is_some_and(|it| it.state != LinkState::Paid || it.total_differs);
     let steps: &[&str] = match order.status {
         OrderStatus::PaymentPending if order.external => &["extensions", "cancellations"],
-        OrderStatus::Paid if external.is_some_and(|it| it.state == LinkState::Closed) => {
-            &["cancellations"]
-        }
+        OrderStatus::Paid if is_in_doubt => &["cancellations"],
         OrderStatus::Canceled
-            if order.paid_at.is_none() && external.is_some_and(|it| it.paid_late) =>
+            if order.reinstated_as.is_none() && external.is_some_and(|it| it.paid_late) =>
         {
             &["reinstatements"]
         }

@@ -87,7 +87,9 @@ pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError
         @if let Some(review) = &details.review {
             p.refused role="alert" {
                 strong { (word(v, review)) ". " }
-                @if order.status == OrderStatus::Paid {
+                @if details.review_remedy.is_some() {
+                    (word(v, format!("remedy-{review}")))
+                } @else if order.status == OrderStatus::Paid {
                     (text!(v, "console-payments-under-review"))
                 }
             }

@@ -155,7 +155,9 @@ async fn checks(
             }
             (entry.and_then(|entry| removal(v, entry)).unwrap_or_default())
             @for fate in FATES {
-                p.intent data-fate=(fate) data-text=(word(v, format!("fate.{fate}"))) hidden {}
+                @let may_be_closed = fate == "removed_by_shop" && outcome.signed().is_some_and(|it| it.closed_elsewhere.is_some());
+                @let name = if may_be_closed { "removed_or_closed" } else { fate };
+                p.intent data-fate=(fate) data-text=(word(v, format!("fate.{name}"))) hidden {}
             }
             noscript { p.waiting { (text!(v, "check-needs-script")) } }
             @if draw.round.is_none() { p.waiting { (text!(v, "check-limit-local")) } }

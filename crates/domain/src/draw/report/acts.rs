@@ -313,11 +313,13 @@ fn has_worse_settings(base: &impl View, after: &impl View, sale: &Sale) -> bool 
         code_login,
         is_checkout_external,
         adds_external_tax,
+        external_transfer_ms,
     } = *is;
     rest != old
         || (was.code_login && !code_login)
         || was.is_checkout_external != is_checkout_external
         || (is_checkout_external && adds_external_tax && !was.adds_external_tax)
+        || (is_checkout_external && was.external_transfer_ms != external_transfer_ms)
 }
 
 /// Orders that staff placed in the sale, and changes to those of winners.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::act::ActKind;
 use super::act_writes;
-use super::row::{DrawPlace, DrawReport, EarlyStatus, PlaceStatus, RemovedAhead};
+use super::row::{ClosedPlaces, DrawPlace, DrawReport, EarlyStatus, PlaceStatus, RemovedAhead};
 use crate::draft::Draft;
 use crate::draw::row::{Draw, Lot};
 use crate::kernel::feature::Feature;
@@ -149,6 +149,20 @@ pub(crate) fn release<V: View>(
         Some(_) | None => seeded::removed_winner(),
     };
     settle(draft, line, fate);
+}
+
+/// Changes the count of places that ended because their order was closed in the other shop.
+pub(crate) fn count_closed_elsewhere<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &Order,
+    change: i32,
+) {
+    for line in &order.lines {
+        if let Some(DrawPlace { sale, .. }) = of_line(draft, line) {
+            let before = draft.get::<ClosedPlaces>(sale).map_or(0, |it| it.count);
+            draft.put(ClosedPlaces { sale, count: before.saturating_add_signed(change) });
+        }
+    }
 }
 
 /// Records that staff prevent a winner from paying for this order.

@@ -207,6 +207,28 @@ pub struct RemovedAhead {
     pub entries: BTreeMap<u32, u32>,
 }
 
+/// The places of a draw whose unpaid order was closed in the seller's other shop. They are among those that
+/// are `RemovedByShop`, but the buyer may have closed the order. From level 5 on.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ClosedPlaces {
+    /// The draw's sale.
+    pub sale: SaleId,
+    /// How many there are.
+    pub count: u32,
+}
+
+impl Versioned for ClosedPlaces {}
+
+impl Row for ClosedPlaces {
+    const TABLE: TableId = TableId(138);
+    const NAME: &'static str = "closed_places";
+    type Key = SaleId;
+
+    fn key(&self) -> SaleId {
+        self.sale
+    }
+}
+
 indexes! {
     /// The draws of a product that have [`Units::past_entrants`].
     DrawsPastEntrants(1123, "draws_past_entrants", IndexKind::Stored): (ProductId, SaleId);

@@ -260,7 +260,11 @@ fn expired(w: &mut Writer<'_>, order: &Order) -> Subject {
 
 fn canceled(w: &mut Writer<'_>, order: &Order) -> Subject {
     let is_own = order.reason == Some(EndReason::ByCustomer);
-    w.say(if is_own { "mail-order-canceled-by-customer" } else { "mail-order-canceled" });
+    w.say(match (is_own, order.payment.was_closed_there()) {
+        (true, _) => "mail-order-canceled-by-customer",
+        (false, true) => "elsewhere-closed-mail",
+        (false, false) => "mail-order-canceled",
+    });
     w.items("mail-order-items", |line| line.quantity);
     w.earlier_label();
     refunds::write_final(w, order);

@@ -1,22 +1,30 @@
 //! A bridge: a program of the seller's that talks to their shop. Both directions are signed as webhooks are.
 
+use firstcome_api_types::checkout_test::CheckoutFinding;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_domain::id::PaymentId;
-use firstcome_domain::order::Line;
 use firstcome_domain::payment::link::{Counterpart, LinkCall, LinkState};
+use firstcome_domain::value::Currency;
 use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
-use super::driver::{Answer, ENDPOINT, LinkRequest, require_success};
-use crate::payment::gateway::CallError;
+use super::driver::{
+    Answer, Buyer, Cart, CartLine, CheckoutReport, ENDPOINT, KEY_REFUSED, LinkRequest, SampleSale,
+    now_ms,
+};
+use crate::outbound::WebUrl;
+use crate::payment::gateway::{CallError, Failure};
 use crate::payment::http::{Content, HttpClient, Outgoing, Reply};
-use crate::payment::incidents::{REFUSAL, STATUS};
+use crate::payment::incidents::{KEY, REFUSAL, STATUS, plain_code};
 use crate::payment::limiter::Permit;
 use crate::webhook::signing;
+
+/// The time to pay that the order of a checkout test gets.
+const TEST_ORDER_MS: i64 = 15 * 60_000;
 
 pub(in crate::payment) struct Bridge {
     pub(super) http: HttpClient,
@@ -27,6 +35,7 @@ pub(in crate::payment) struct Bridge {
 #[derive(Deserialize)]
 struct Response {
     state: String,
+    awaiting_transfer: Option<bool>,
     url: Option<String>,
     number: Option<Value>,
     total: Option<MoneyBody>,
@@ -42,58 +51,68 @@ impl Bridge {
     }
 
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
-        let LinkRequest { order, number, buyer, call, .. } = request;
-        let action = match call {
+        if request.call == LinkCall::Close && request.spares_transfer {
+            let answer = self.act("read", request).await?;
+            if answer.seen.state != LinkState::Open {
+                return Ok(answer);
+            }
+        }
+        let action = match request.call {
             LinkCall::Open => "open",
             LinkCall::Close => "close",
             LinkCall::Flag => "flag",
-            LinkCall::Read(_) | LinkCall::LastRead | LinkCall::Poll => "read",
+            LinkCall::Read(_) | LinkCall::LastRead | LinkCall::Poll | LinkCall::Release => "read",
         };
+        self.act(action, request).await
+    }
+
+    async fn act(&self, action: &str, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
+        let LinkRequest { order, number, buyer, call, link, .. } = request;
         let ours = order.number().map(|it| it.to_string());
         let mut body = envelope(action, order.payment_id(), *number, ours.as_deref());
+        body["pay_by"] = json!(order.pay_by.map(rfc3339::format));
         if *call == LinkCall::Open {
-            let money = |amount| json!(MoneyBody::of(amount, order.currency));
-            let line = |it: &Line| {
-                json!({
-                    "sku": it.extra.sku, "quantity": it.quantity,
-                    "unit_price": money(it.unit_price.amount),
-                    "tax_basis_points": it.extra.tax_basis_points,
-                })
-            };
-            body["lines"] = order.lines.iter().map(line).collect();
-            body["shipping"] = money(order.extra.shipping.amount);
-            body["total"] = money(order.total);
-            body["email"] = json!(buyer.email);
-            body["address"] = json!(buyer.address);
-            body["language"] = json!(buyer.language);
-            body["pay_by"] = json!(order.pay_by.map(rfc3339::format));
+            add_order(&mut body, &Cart::of(order), buyer);
+        } else if *call == LinkCall::Release {
+            // It is a field and not an action, so that bridges which do not know it still answer.
+            body["release"] = true.into();
         }
         let reply = self.send(request.permit, &body).await?;
         if reply.status == StatusCode::UNPROCESSABLE_ENTITY {
-            let code = self.http.json::<Value>(&reply).unwrap_or_default();
             // A link that was never made cannot be found, and that is no fault.
-            let exists = request.link.seen.as_ref().is_some_and(|it| it.number.is_some());
+            let exists = link.seen.as_ref().is_some_and(|it| it.number.is_some());
             if *call == LinkCall::Open || exists {
-                self.http.notes.failed(REFUSAL, code["code"].as_str().unwrap_or_default());
+                self.http.notes.failed(REFUSAL, &self.code_of(&reply));
             }
             return if exists { Err(CallError::refused("refused")) } else { Ok(Answer::NONE) };
         }
-        let Response { state, url, number, total } =
+        let Response { state, awaiting_transfer, url, number, total } =
             self.http.json(require_success(&self.http, &reply)?)?;
-        let Some(state) = LinkState::ALL.into_iter().find(|it| it.as_str() == state) else {
-            self.http.notes.failed(STATUS, &state);
-            return Err(CallError::refused("status_unknown"));
+        let state = match LinkState::ALL.into_iter().find(|it| it.as_str() == state) {
+            Some(LinkState::Open) if awaiting_transfer == Some(true) => LinkState::OnHold,
+            Some(state) => state,
+            None => {
+                self.http.notes.failed(STATUS, &state);
+                return Err(CallError::refused("status_unknown"));
+            }
         };
         let number = number.map(|it| it.as_str().map_or_else(|| it.to_string(), str::to_owned));
-        let total = total.filter(|it| it.currency == order.currency.as_str()).map(|it| it.amount);
+        let total = match total {
+            Some(total) => amount_in(&total, order.currency),
+            // Once a link was offered, a bridge may omit a total that has not changed.
+            None if link.url.is_some() => {
+                link.seen.as_ref().and_then(|it| it.total).or(Some(order.total))
+            }
+            None => None,
+        };
         Ok(Answer {
             seen: Counterpart { state, reference: String::new(), number, total, shop: None },
             url,
         })
     }
 
-    /// Reads a link that nobody has, which still tests the secret.
-    pub(super) async fn test(&self, permit: &Permit<'_>) -> Result<(), CallError> {
+    /// Reads a link that does not exist, which tests the address and the secret.
+    pub(super) async fn test_connection(&self, permit: &Permit<'_>) -> Result<(), CallError> {
         let reply =
             self.send(permit, &envelope("read", PaymentId::new(0), 1, Some("000000"))).await?;
         if reply.status == StatusCode::UNPROCESSABLE_ENTITY {
@@ -101,6 +120,70 @@ impl Bridge {
         } else {
             require_success(&self.http, &reply).map(drop)
         }
+    }
+
+    /// What would keep buyers from paying for a sale. Only an order can show whether the bridge knows its SKUs.
+    pub(super) async fn test_sale(
+        &self,
+        permit: &Permit<'_>,
+        sale: &SampleSale,
+    ) -> Result<CheckoutReport, CallError> {
+        let mut report = CheckoutReport::default();
+        match self.test_connection(permit).await {
+            Err(CallError { code: KEY_REFUSED, .. }) => report.add("key_refused", None),
+            other => other?,
+        }
+        if sale.cart.lines.iter().any(|it| it.sku.is_empty()) {
+            report.add("missing", Some(""));
+        }
+        if sale.makes_order && report.findings.is_empty() {
+            self.test_order(permit, sale, &mut report).await?;
+        }
+        Ok(report)
+    }
+
+    /// Opens a link, examines it, and closes it again.
+    async fn test_order(
+        &self,
+        permit: &Permit<'_>,
+        sale: &SampleSale,
+        report: &mut CheckoutReport,
+    ) -> Result<(), CallError> {
+        let (payment, number) = (PaymentId::new(rand::random::<u128>() >> 8), &sale.cart.number);
+        let [mut open, close] = ["open", "close"].map(|action| {
+            let mut body = envelope(action, payment, 1, Some(number));
+            body["test"] = true.into();
+            body
+        });
+        add_order(&mut open, &sale.cart, &sale.buyer);
+        open["pay_by"] = rfc3339::format(Millis::new(now_ms()).plus(TEST_ORDER_MS)).into();
+        let opened = self.send(permit, &open).await;
+        // The order may exist although its response was lost.
+        let closed = self.send(permit, &close).await;
+        let reply = opened?;
+        if reply.status == StatusCode::UNPROCESSABLE_ENTITY {
+            let finding = CheckoutFinding::of("order_refused", None);
+            report.findings.push(finding.with_value(&self.code_of(&reply)));
+            return Ok(());
+        }
+        let made: Response = self.http.json(require_success(&self.http, &reply)?)?;
+        report.compare_total(sale, made.total.and_then(|it| amount_in(&it, sale.cart.currency)));
+        if made.state != "open" || made.url.as_deref().and_then(WebUrl::parse).is_none() {
+            report.add("pay_page_unusable", None);
+        }
+        report.has_ordered = true;
+        let closed = closed.and_then(|reply| self.http.json::<Response>(&reply));
+        if !closed.is_ok_and(|it| it.state == "closed") {
+            report.warnings.push(CheckoutFinding::of("test_order_left", None).with_value(number));
+        }
+        Ok(())
+    }
+
+    /// The code of a refusal.
+    fn code_of(&self, reply: &Reply) -> String {
+        plain_code(
+            self.http.json::<Value>(reply).unwrap_or_default()["code"].as_str().unwrap_or_default(),
+        )
     }
 
     async fn send(&self, permit: &Permit<'_>, body: &Value) -> Result<Reply, CallError> {
@@ -117,4 +200,41 @@ impl Bridge {
 
 fn envelope(action: &str, payment: PaymentId, link: u32, order_number: Option<&str>) -> Value {
     json!({ "action": action, "payment_id": payment.to_string(), "link": link, "order_number": order_number })
+}
+
+/// Adds what the action `open` needs to make an order.
+fn add_order(body: &mut Value, cart: &Cart, buyer: &Buyer) {
+    let money = |amount| json!(MoneyBody::of(amount, cart.currency));
+    let line = |it: &CartLine| {
+        json!({
+            "sku": Some(&it.sku).filter(|it| !it.is_empty()), "quantity": it.quantity,
+            "unit_price": money(it.unit_price), "tax_basis_points": it.tax_basis_points,
+        })
+    };
+    body["lines"] = cart.lines.iter().map(line).collect();
+    body["shipping"] = money(cart.shipping.amount);
+    body["total"] = money(cart.total());
+    body["email"] = json!(buyer.email);
+    body["address"] = json!(buyer.address);
+    body["language"] = json!(buyer.language);
+}
+
+fn amount_in(money: &MoneyBody, currency: Currency) -> Option<i64> {
+    (money.currency == currency.as_str()).then_some(money.amount)
+}
+
+fn require_success<'r>(http: &HttpClient, reply: &'r Reply) -> Result<&'r Reply, CallError> {
+    match reply.status.as_u16() {
+        200 | 201 => Ok(reply),
+        401 | 403 => {
+            http.notes.failed(KEY, KEY_REFUSED);
+            Err(CallError { code: KEY_REFUSED, kind: Failure::Misconfigured })
+        }
+        500.. => Err(reply.failure()),
+        status => {
+            let code = http.json::<Value>(reply).unwrap_or_default();
+            http.notes.failed(REFUSAL, code["code"].as_str().unwrap_or(&format!("http_{status}")));
+            Err(CallError::refused("refused"))
+        }
+    }
 }

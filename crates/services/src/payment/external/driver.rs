@@ -1,17 +1,26 @@
 //! What the drivers are asked, and what they answer.
 
 use firstcome_api_types::address::DeliveryAddress;
-use firstcome_domain::order::Order;
+use firstcome_api_types::checkout_test::CheckoutFinding;
+use firstcome_api_types::money::MoneyBody;
+use firstcome_domain::order::row::ShippingFee;
+use firstcome_domain::order::{Line, Order};
 use firstcome_domain::payment::link::{Counterpart, Link, LinkCall, LinkState};
+use firstcome_domain::payment::mismatch;
+use firstcome_domain::value::Currency;
+use firstcome_domain::{Feature, View};
+use firstcome_raft::Node;
+use firstcome_secrets::token::access;
 
 use crate::payment::gateway::{CallError, Failure};
-use crate::payment::http::{HttpClient, Reply};
-use crate::payment::incidents::{KEY, Notes, REACH, REFUSAL};
+use crate::payment::incidents::{Notes, REACH};
 use crate::payment::limiter::Permit;
 
 /// A small shop has one limit for all its routes.
 pub(super) const ENDPOINT: &str = "shop";
-pub(in crate::payment) const KEY_REFUSED: &str = "secret_key_refused";
+pub(super) const KEY_REFUSED: &str = "secret_key_refused";
+/// The first version of WooCommerce that stores `created_via` and filters by it.
+pub(super) const WOOCOMMERCE_MIN: (u32, u32) = (9, 9);
 
 /// Notes whether the shop has answered.
 pub(in crate::payment) fn note_reach<T>(
@@ -28,8 +37,99 @@ pub(in crate::payment) fn note_reach<T>(
     answer
 }
 
-/// A SKU, and how many units of it may be sold.
-pub type Goods = (String, u64);
+/// A state as the cluster's feature level can record it. Level 4 knows no orders on hold.
+pub(in crate::payment) fn state_at(node: &Node, state: LinkState) -> LinkState {
+    let compares = node.read(View::level).is_ok_and(|it| it.has(Feature::ComparedStates));
+    if state == LinkState::OnHold && !compares { LinkState::Open } else { state }
+}
+
+/// What an order in the other shop is made from. Its amounts include our tax.
+pub(in crate::payment) struct Cart {
+    /// Our number of the order.
+    pub(in crate::payment) number: String,
+    pub(in crate::payment) currency: Currency,
+    pub(in crate::payment) lines: Vec<CartLine>,
+    pub(in crate::payment) shipping: ShippingFee,
+}
+
+pub(in crate::payment) struct CartLine {
+    /// Empty if the product has none.
+    pub(in crate::payment) sku: String,
+    pub(in crate::payment) quantity: u32,
+    pub(in crate::payment) unit_price: i64,
+    pub(in crate::payment) tax_basis_points: u16,
+}
+
+impl CartLine {
+    pub(super) fn total(&self) -> i64 {
+        self.unit_price.saturating_mul(self.quantity.into())
+    }
+}
+
+impl Cart {
+    pub(super) fn of(order: &Order) -> Self {
+        let line = |it: &Line| CartLine {
+            sku: it.extra.sku.clone().unwrap_or_default(),
+            quantity: it.quantity,
+            unit_price: it.unit_price.amount,
+            tax_basis_points: it.extra.tax_basis_points,
+        };
+        Self {
+            number: order.number().map_or_else(|| order.id.to_string(), |it| it.to_string()),
+            currency: order.currency,
+            lines: order.lines.iter().map(line).collect(),
+            shipping: order.extra.shipping,
+        }
+    }
+
+    pub(in crate::payment) fn total(&self) -> i64 {
+        self.lines.iter().map(CartLine::total).fold(self.shipping.amount, i64::saturating_add)
+    }
+}
+
+/// A sale whose checkout is tested, as an order for one unit of each variant.
+pub struct SampleSale {
+    pub(in crate::payment) cart: Cart,
+    /// How many units the sale can sell, for each line of the cart.
+    pub(in crate::payment) units: Vec<u64>,
+    pub(in crate::payment) buyer: Buyer,
+    /// Whether the other shop may add tax.
+    pub(in crate::payment) adds_tax: bool,
+    /// Whether `external_transfer_seconds` is set.
+    pub(in crate::payment) holds_for_transfers: bool,
+    /// Whether the order is really made in the other shop.
+    pub(in crate::payment) makes_order: bool,
+}
+
+/// The result of a checkout test.
+#[derive(Default)]
+pub struct CheckoutReport {
+    /// What would keep buyers from paying.
+    pub findings: Vec<CheckoutFinding>,
+    /// What the seller should know, although buyers can pay.
+    pub warnings: Vec<CheckoutFinding>,
+    /// Whether an order was made in the other shop.
+    pub has_ordered: bool,
+}
+
+impl CheckoutReport {
+    pub(super) fn add(&mut self, code: &'static str, sku: Option<&str>) {
+        self.findings.push(CheckoutFinding::of(code, sku));
+    }
+
+    /// Adds a finding unless a buyer would be offered a link with this total.
+    pub(super) fn compare_total(&mut self, sale: &SampleSale, theirs: Option<i64>) {
+        let cart = &sale.cart;
+        let amounts = cart.lines.len() + usize::from(cart.shipping.amount > 0);
+        let allowed = mismatch::allowed_totals(cart.total(), amounts, sale.adds_tax);
+        if theirs.is_none_or(|it| !allowed.contains(&it)) {
+            let money = |amount| MoneyBody::of(amount, cart.currency);
+            let (total, expected_total) = (theirs.map(money), Some(money(cart.total())));
+            let finding = CheckoutFinding::of("total_differs", None);
+            self.findings.push(CheckoutFinding { total, expected_total, ..finding });
+        }
+    }
+}
 
 /// One call about a link.
 pub(in crate::payment) struct LinkRequest<'a> {
@@ -39,6 +139,8 @@ pub(in crate::payment) struct LinkRequest<'a> {
     pub(in crate::payment) order: &'a Order,
     pub(in crate::payment) number: u32,
     pub(in crate::payment) link: &'a Link,
+    /// Whether closing leaves the link open if its buyer has chosen a bank transfer.
+    pub(in crate::payment) spares_transfer: bool,
     /// Only filled in to make the link.
     pub(in crate::payment) buyer: Buyer,
 }
@@ -70,21 +172,7 @@ impl Answer {
     };
 }
 
-pub(super) fn require_success<'r>(
-    http: &HttpClient,
-    reply: &'r Reply,
-) -> Result<&'r Reply, CallError> {
-    match reply.status.as_u16() {
-        200 | 201 => Ok(reply),
-        401 | 403 => {
-            http.notes.failed(KEY, KEY_REFUSED);
-            Err(CallError { code: KEY_REFUSED, kind: Failure::Misconfigured })
-        }
-        500.. => Err(reply.failure()),
-        status => {
-            let code = http.json::<serde_json::Value>(reply).unwrap_or_default();
-            http.notes.failed(REFUSAL, code["code"].as_str().unwrap_or(&format!("http_{status}")));
-            Err(CallError::refused("refused"))
-        }
-    }
+/// The time by this machine's clock. The other shop does not follow a test that moves the log's clock.
+pub(super) fn now_ms() -> i64 {
+    i64::try_from(access::now()).unwrap_or_default().saturating_mul(1_000)
 }

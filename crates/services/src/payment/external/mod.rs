@@ -1,26 +1,29 @@
 //! The seller's other shop, which takes the money and does all that follows.
 //!
 //! - `woocommerce`, `bridge`: the two drivers
-//! - `watch`: how the leader notices changes in WooCommerce, which sends none
+//! - `driver`: what both are asked, and what they answer
+//! - `sample`: the order of a checkout test
+//! - `wrong_totals`: keeps a wrong tax rate from filling the other shop with orders
 
 mod bridge;
 pub(super) mod driver;
-pub(super) mod watch;
-mod woocommerce;
+mod sample;
+pub(super) mod woocommerce;
+pub(super) mod wrong_totals;
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_api_types::checkout_test::CheckoutFinding;
 use firstcome_domain::Millis;
 use firstcome_domain::order::Order;
 use firstcome_domain::payment::facts::RefundEntry;
-use firstcome_domain::value::Currency;
 use futures_util::future::ready;
 use http::HeaderMap;
 
 use self::bridge::Bridge;
-use self::driver::{Answer, Goods, LinkRequest, note_reach};
+use self::driver::{Answer, CheckoutReport, LinkRequest, SampleSale, note_reach};
 use self::woocommerce::WooCommerce;
+use self::wrong_totals::WrongTotals;
 use super::callback::{Callback, CallbackError, Claim};
 use super::gateway::{
     CallError, CallbackResponse, Checkout, Gateway, PaymentState, Progress, ProviderRequest,
@@ -37,9 +40,14 @@ pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 const NOT_SUPPORTED: CallError = CallError::refused("not_supported");
 
 /// A driver with its keys.
-pub(super) enum OtherShop {
-    WooCommerce(WooCommerce),
-    Bridge(Bridge),
+pub(super) struct OtherShop {
+    driver: Driver,
+    pub(super) wrong_totals: WrongTotals,
+}
+
+enum Driver {
+    WooCommerce(Arc<WooCommerce>),
+    Bridge(Box<Bridge>),
 }
 
 impl OtherShop {
@@ -56,55 +64,70 @@ impl OtherShop {
         let client = |headers| Ok(HttpClient::at(&url, headers)?.within(policy));
         let expected =
             |expected| PaymentSetupError::Secret { key: "payments.external.secret_file", expected };
-        match options.kind {
+        let driver = match options.kind {
             ExternalKind::WooCommerce if url.path().contains('?') => {
-                Err(wrong("must be the shop's address, without a query"))
+                return Err(wrong("must be the shop's address, without a query"));
             }
             ExternalKind::WooCommerce => {
                 let login = woocommerce::login(secret)
                     .ok_or_else(|| expected("USER:APPLICATION PASSWORD on one line"))?;
-                Ok(Self::WooCommerce(WooCommerce::new(client(login)?, url.path())))
+                Driver::WooCommerce(WooCommerce::new(client(login)?, url.path()).into())
             }
             ExternalKind::Bridge => {
                 let bridge = Bridge::new(client(HeaderMap::new())?, url.path(), secret);
-                Ok(Self::Bridge(
-                    bridge.ok_or_else(|| expected("whsec_ and at least 24 bytes in base64"))?,
-                ))
+                Driver::Bridge(
+                    bridge
+                        .ok_or_else(|| expected("whsec_ and at least 24 bytes in base64"))?
+                        .into(),
+                )
             }
+        };
+        Ok(Self { driver, wrong_totals: WrongTotals::default() })
+    }
+
+    pub(super) fn woocommerce(&self) -> Option<Arc<WooCommerce>> {
+        match &self.driver {
+            Driver::WooCommerce(it) => Some(Arc::clone(it)),
+            Driver::Bridge(_) => None,
         }
     }
 
-    pub(super) const fn own_notes(&self) -> &Notes {
-        match self {
-            Self::WooCommerce(it) => &it.http.notes,
-            Self::Bridge(it) => &it.http.notes,
+    pub(super) fn own_notes(&self) -> &Notes {
+        match &self.driver {
+            Driver::WooCommerce(it) => &it.client.http.notes,
+            Driver::Bridge(it) => &it.http.notes,
         }
     }
 
     /// Makes a call, and notes whether the shop has answered.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
-        let answer = match self {
-            Self::WooCommerce(it) => it.ask(request).await,
-            Self::Bridge(it) => it.ask(request).await,
+        let answer = match &self.driver {
+            Driver::WooCommerce(it) => it.ask(request).await,
+            Driver::Bridge(it) => it.ask(request).await,
         };
         note_reach(self.own_notes(), answer)
     }
 
     /// How long a link that can be paid waits between two looks. WooCommerce is also watched.
     pub(super) const fn poll_ms(&self) -> i64 {
-        if matches!(self, Self::Bridge(_)) { 15_000 } else { 60_000 }
+        if matches!(self.driver, Driver::Bridge(_)) { 15_000 } else { 60_000 }
     }
 
-    /// What would keep buyers from paying for these goods. It changes nothing.
-    pub(super) async fn test(
+    /// What would keep buyers from paying for a sale.
+    pub(super) async fn test_sale(
         &self,
         permit: &Permit<'_>,
-        goods: Option<(Currency, &[Goods])>,
-    ) -> Result<Vec<CheckoutFinding>, CallError> {
-        match self {
-            Self::WooCommerce(it) => it.test(permit, goods).await,
-            Self::Bridge(it) => it.test(permit).await.map(|()| Vec::new()),
+        sale: &SampleSale,
+    ) -> Result<CheckoutReport, CallError> {
+        match &self.driver {
+            Driver::WooCommerce(it) => it.test_sale(permit, sale).await,
+            Driver::Bridge(it) => it.test_sale(permit, sale).await,
         }
+    }
+
+    /// What the seller can do about an error, as a sentence, if it comes from a mistake in the setup.
+    pub(super) fn remedy(&self, code: &str) -> Option<String> {
+        Some(format!("The other shop {}", self.woocommerce()?.remedy(code)?))
     }
 }
 
@@ -115,7 +138,7 @@ impl Gateway for OtherShop {
     }
 
     fn is_authentic(&self, headers: &HeaderMap, body: &[u8], now: Millis) -> bool {
-        matches!(self, Self::Bridge(it) if it.has_signed(headers, body, now))
+        matches!(&self.driver, Driver::Bridge(it) if it.has_signed(headers, body, now))
     }
 
     fn read_callback<'a>(&'a self, _: &'a Limiter, body: &'a [u8]) -> CallbackResponse<'a> {
@@ -131,7 +154,13 @@ impl Gateway for OtherShop {
     }
 
     fn has_payment<'a>(&'a self, permit: &'a Permit<'a>, _: Option<&'a str>) -> Response<'a, bool> {
-        Box::pin(async { self.test(permit, None).await.map(|_| true) })
+        Box::pin(async {
+            match &self.driver {
+                Driver::WooCommerce(it) => it.test_connection(permit).await?,
+                Driver::Bridge(it) => it.test_connection(permit).await?,
+            }
+            Ok(true)
+        })
     }
 
     fn confirm<'a>(&'a self, _: &'a ProviderRequest<'a>) -> Response<'a, Progress> {

@@ -2,15 +2,18 @@
 
 use firstcome_domain::command::{Attempt, LinkReport};
 use firstcome_domain::order::Order;
-use firstcome_domain::payment::link::{LinkCall, LinkState, Phase};
+use firstcome_domain::payment::link::{Counterpart, Link, LinkCall, LinkState, Phase};
+use firstcome_domain::payment::mismatch;
+use firstcome_domain::settings::row::SettingsExtra;
 use firstcome_domain::user::User;
-use firstcome_domain::{Action, View as _};
+use firstcome_domain::{Action, Feature, View};
 use firstcome_secrets::account::UnlockedAccount;
 use firstcome_secrets::seal::DataKey;
 
 use super::call::{Next, ProviderCall};
 use crate::outbound::WebUrl;
-use crate::payment::external::driver::{Answer, Buyer, LinkRequest};
+use crate::payment::external::driver::{Answer, Buyer, LinkRequest, state_at};
+use crate::payment::external::wrong_totals::WrongTotals;
 use crate::payment::gateway::CallError;
 use crate::payment::incidents::{REFUSAL, TOTAL};
 
@@ -35,21 +38,33 @@ impl ProviderCall<'_> {
         } else {
             Default::default()
         };
+        let cart = (call == LinkCall::Open).then(|| WrongTotals::key(&self.order, &buyer));
+        if let Some(code) =
+            cart.as_ref().and_then(|it| shop.wrong_totals.recall(it, self.node.log_time()))
+        {
+            shop.own_notes().failed(TOTAL, &code);
+            return Err(CallError::refused("total_differs"));
+        }
+        let settings = self.node.read(|rows| rows.get::<SettingsExtra>(())).ok().flatten();
+        let transfer_ms = settings.and_then(|it| it.external_transfer_ms);
         let request = LinkRequest {
             permit: &self.permit,
             call,
             order: origin.as_deref().unwrap_or(&self.order),
             number,
             link,
+            spares_transfer: self.compares_states()
+                && mismatch::spares_transfer(&self.order, number, transfer_ms),
             buyer,
         };
-        let answer = if matches!(call, LinkCall::Open | LinkCall::Close | LinkCall::Flag) {
-            self.begun(Box::pin(shop.ask(&request))).await?
-        } else {
+        let answer = if matches!(call, LinkCall::Read(_) | LinkCall::LastRead | LinkCall::Poll) {
             Some(shop.ask(&request).await?)
+        } else {
+            self.begun(Box::pin(shop.ask(&request))).await?
         };
         let Some(Answer { mut seen, url }) = answer else { return Ok(Next::Nothing) };
-        if call == LinkCall::Poll && link.seen.as_ref().is_some_and(|it| it.state == seen.state) {
+        seen.state = state_at(self.node, seen.state);
+        if call == LinkCall::Poll && self.is_known(link, &seen) {
             let doublings =
                 if link.phase == Phase::Paid { self.effect.attempts.min(12) } else { 0 };
             let wait_ms = (shop.poll_ms() << doublings).min(POLL_MAX_MS);
@@ -69,12 +84,18 @@ impl ProviderCall<'_> {
             .zip(url.filter(|_| seen.shop.is_some()))
             .map(|(key, url)| key.seal_client_secret(self.order.payment_id(), &url));
         let url = url.transpose().map_err(|_| NOT_READY)?;
-        if call == LinkCall::Open && seen.state == LinkState::Open {
-            if !external.accepts(self.order.total, seen.total) {
+        if let Some(cart) = cart.filter(|_| seen.state == LinkState::Open) {
+            let fits = if self.compares_states() {
+                mismatch::fits(&self.order, seen.total)
+            } else {
+                external.accepts(self.order.total, seen.total)
+            };
+            if !fits {
                 let theirs =
                     seen.total.map_or_else(|| "another_currency".to_owned(), |it| it.to_string());
-                shop.own_notes()
-                    .failed(TOTAL, &format!("{theirs}_instead_of_{}", self.order.total));
+                let code = format!("{theirs}_instead_of_{}", self.order.total);
+                shop.own_notes().failed(TOTAL, &code);
+                shop.wrong_totals.remember(cart, self.node.log_time(), code);
             } else if url.is_none() {
                 shop.own_notes().failed(REFUSAL, "no_url");
             }
@@ -83,6 +104,20 @@ impl ProviderCall<'_> {
             Action::LinkReport(LinkReport { order: self.order.id, link: number, call, seen, url })
                 .into(),
         ))
+    }
+
+    /// Whether a report would change nothing, so that it needs no log entry of its own.
+    fn is_known(&self, link: &Link, seen: &Counterpart) -> bool {
+        let has_same_total = link.seen.as_ref().is_some_and(|it| it.total == seen.total);
+        // The review of an order from level 4 may be missing or out of date.
+        let has_right_review = mismatch::review_of(&self.order) == self.order.payment.extra.review;
+        link.state() == Some(seen.state)
+            && (!self.compares_states()
+                || (has_right_review && (has_same_total || seen.state == LinkState::Closed)))
+    }
+
+    fn compares_states(&self) -> bool {
+        self.node.read(View::level).is_ok_and(|level| level.has(Feature::ComparedStates))
     }
 
     /// What the other shop is told of the buyer, and the key that their link is sealed with.

@@ -24,7 +24,7 @@ use futures_util::stream::FuturesUnordered;
 
 pub use self::call::NOT_ATTEMPTED;
 use self::call::ProviderCall;
-use super::external::watch;
+use super::external::woocommerce::watch;
 use super::{Providers, incidents};
 use crate::after_restore::runs_effects;
 use crate::outbound::breaker::Attempt;
@@ -61,7 +61,8 @@ impl PaymentWorker {
     /// Calls, and records incidents, for as long as the node runs. Never returns.
     pub async fn run(&self) {
         let link = self.providers.link(Provider::External);
-        let watch = watch::run(&self.node, &link.limiter, || link.account()?.other_shop);
+        let watch =
+            watch::run(&self.node, &link.limiter, || link.account()?.other_shop?.woocommerce());
         tokio::join!(self.call(), incidents::record_notes(&self.node, &self.providers), watch);
     }
 

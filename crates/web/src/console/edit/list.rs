@@ -42,6 +42,7 @@ const SETTINGS: &[Field] = &[
     Field("confirm_grace_seconds", Number),
     Field("checkout", Pick(&["here", "external"])),
     Field("external_total", Pick(&["exact", "plus_tax"])),
+    Field("external_transfer_seconds", NumberOr("off")),
     Field("refund_limit", NumberOr("unlimited")),
     Field("max_pending_orders", Number),
     Field("waitlist_cap", Number),

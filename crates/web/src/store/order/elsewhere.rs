@@ -1,12 +1,14 @@
 //! What a buyer reads about an order that is paid for in the seller's other shop.
 
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::payment::ExternalBody;
-use firstcome_api_types::words::OrderStatus;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
+use crate::error::PageError;
+use crate::format::time;
 use crate::visit::Visit;
+use crate::words::{SLOT, fill};
 
 /// Whether its link is being closed, after which it ends unless it turns out to be paid.
 pub(super) fn is_closing(order: &OrderBody) -> bool {
@@ -18,18 +20,46 @@ pub(super) const fn has_taken_over(order: &OrderBody) -> bool {
     order.external && order.paid_at.is_some()
 }
 
-pub(super) fn section(v: &Visit, order: &OrderBody) -> Markup {
-    let Some(ExternalBody { number, shop, closing, paid_late, .. }) = &order.payment.external
-    else {
-        return html! {};
-    };
+/// Whether its buyer has finished the other shop's pay page, although the order is not paid yet.
+pub(super) fn is_under_way(order: &OrderBody) -> bool {
+    order.payment.external.as_ref().is_some_and(|it| it.awaiting_transfer || it.total_differs)
+}
+
+/// The title of an unpaid order, unless its buyer still has to pay.
+pub(super) fn title(v: &Visit, order: &OrderBody) -> Option<String> {
+    let it = order.payment.external.as_ref()?;
+    if it.closing {
+        Some(text!(v, "elsewhere-ending"))
+    } else if it.total_differs {
+        Some(text!(v, "elsewhere-checking"))
+    } else {
+        it.awaiting_transfer.then(|| text!(v, "elsewhere-transfer"))
+    }
+}
+
+pub(super) async fn section(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
+    let Some(it) = &order.payment.external else { return Ok(html! {}) };
     let (shop, number) =
-        (shop.as_deref().unwrap_or(&v.shop.name), number.as_deref().unwrap_or("–"));
-    html! {
-        @if *closing { p.waiting { (text!(v, "elsewhere-closing")) } }
-        @if *paid_late && order.status != OrderStatus::Paid { p.waiting { (text!(v, "elsewhere-paid-late")) } }
+        (it.shop.as_deref().unwrap_or(&v.shop.name), it.number.as_deref().unwrap_or("–"));
+    let awaits_transfer = it.awaiting_transfer && !it.closing;
+    let url = if has_taken_over(order) || awaits_transfer {
+        v.send(op::get_payment(&order.payment.id)).await?.external.and_then(|it| it.url)
+    } else {
+        None
+    };
+    Ok(html! {
+        @if it.closing { p.waiting { (text!(v, "elsewhere-closing")) } }
+        @if it.total_differs && order.paid_at.is_none() { p.waiting { (text!(v, "elsewhere-total-differs")) } }
+        @if it.paid_late && order.paid_at.is_none() { p.waiting { (text!(v, "elsewhere-paid-late")) } }
+        @if let Some(pay_by) = order.pay_by.as_ref().filter(|_| awaits_transfer) {
+            @let text = text!(v, "elsewhere-transfer-hint", shop = shop, number = number, time = SLOT);
+            p.waiting { (fill(&text, &time(v, pay_by))) }
+        }
         @if has_taken_over(order) {
             p data-code="handled_elsewhere" { (text!(v, "elsewhere-handled", shop = shop, number = number)) }
         }
-    }
+        @if let Some(url) = url {
+            p { a.button.quiet href=(url) rel="noreferrer" { (text!(v, "elsewhere-view")) } }
+        }
+    })
 }

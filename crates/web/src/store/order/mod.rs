@@ -6,7 +6,7 @@ pub(super) mod progress;
 pub(super) mod receipt;
 mod refunds;
 mod returns;
-mod status;
+pub(super) mod status;
 pub(super) mod steps;
 pub(super) mod summary;
 pub(super) mod withdrawal;
@@ -105,7 +105,11 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
     let is_confirming = is_confirming(order);
     let is_back_in_cart = super::cart::checkout::follow(v, order).await;
     let is_closing = elsewhere::is_closing(order);
-    let is_held = order.status == OrderStatus::PaymentPending && !is_confirming && !is_closing;
+    let is_held = order.status == OrderStatus::PaymentPending
+        && !is_confirming
+        && !is_closing
+        && !elsewhere::is_under_way(order);
+    let elsewhere = elsewhere::section(v, order).await?;
     let address = address::section(v, order, refusal).await?;
     let payment = if is_held && !order.address_required {
         let MoneyBody { amount, currency } = &order.total;
@@ -137,7 +141,7 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         }
         (withdrawal::section(v, order))
         (status::details(v, order))
-        (elsewhere::section(v, order))
+        (elsewhere)
         @if is_back_in_cart { p.waiting { a href="/wishlist" { (text!(v, "wishlist-is-back")) } } }
         (name)
         // What the buyer has to do, or to read, comes first.

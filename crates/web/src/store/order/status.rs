@@ -24,10 +24,8 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
         OrderStatus::PaymentPending if order.address_required => {
             text!(v, "order-status-address-required")
         }
-        OrderStatus::PaymentPending if super::elsewhere::is_closing(order) => {
-            text!(v, "elsewhere-ending")
-        }
-        OrderStatus::PaymentPending => text!(v, "order-status-payment-pending"),
+        OrderStatus::PaymentPending => super::elsewhere::title(v, order)
+            .unwrap_or_else(|| text!(v, "order-status-payment-pending")),
         OrderStatus::Paid if order.total.amount == 0 => text!(v, "order-status-free"),
         OrderStatus::Paid => text!(v, "order-status-paid"),
         OrderStatus::Shipping if !has_parcel => text!(v, "order-status-in-progress"),
@@ -61,9 +59,7 @@ pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
         @if order.status_assumed && matches!(order.status, OrderStatus::Shipping | OrderStatus::Delivered) {
             p { (text!(v, "order-assumed-hint")) }
         }
-        @if order.reason == Some(OrderEnd::ByStaff) && order.status == OrderStatus::Canceled {
-            p { (text!(v, "order-canceled-by-staff")) }
-        }
+        @if let Some(text) = why_canceled(v, order) { p { (text) } }
         @if may_have_transferred(v, order) {
             p.waiting {
                 @if order.status == OrderStatus::Expired { (text!(v, "order-transfer-expired")) }
@@ -100,6 +96,18 @@ pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
             p { (fill(&text!(v, "order-returnable-until", time = SLOT), &time(v, until))) }
         }
     }
+}
+
+/// Says who canceled an order, unless its buyer did so here.
+pub(in crate::store) fn why_canceled(v: &Visit, order: &OrderBody) -> Option<String> {
+    let was_closed_there = order.payment.external.as_ref().is_some_and(|it| it.closed_elsewhere);
+    (order.status == OrderStatus::Canceled && order.reason == Some(OrderEnd::ByStaff)).then(|| {
+        if was_closed_there {
+            text!(v, "elsewhere-closed")
+        } else {
+            text!(v, "order-canceled-by-staff")
+        }
+    })
 }
 
 /// Whether an order has ended unpaid, while a transfer may be on its way.

@@ -2,13 +2,14 @@
 
 use firstcome_api_types::op;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
-use firstcome_api_types::words::{OrderEnd, OrderStatus, SaleState, WaitlistEntryEnd};
+use firstcome_api_types::words::{OrderStatus, SaleState, WaitlistEntryEnd};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use super::entry::Entry;
 use crate::error::PageError;
 use crate::store::order::progress::time_to_pay;
+use crate::store::order::status::why_canceled;
 use crate::url;
 use crate::visit::Visit;
 
@@ -44,9 +45,7 @@ async fn turn(v: &Visit, entry: &Entry, id: &str) -> Result<(String, Markup), Pa
     let order = v.read_own(op::get_order(id)).await?;
     if order.status != OrderStatus::PaymentPending {
         let link = html! {
-            @if order.status == OrderStatus::Canceled && order.reason == Some(OrderEnd::ByStaff) {
-                p.refused { (text!(v, "order-canceled-by-staff")) }
-            }
+            @if let Some(text) = why_canceled(v, &order) { p.refused { (text) } }
             p { a.button.big href=(url::order(id)) { (text!(v, "account-your-order")) } }
         };
         return Ok((text!(v, "room-served"), link));

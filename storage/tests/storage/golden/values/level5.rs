@@ -2,9 +2,38 @@
 
 use firstcome_domain::connection::Service;
 use firstcome_domain::effect::row::AdminNotice;
-use firstcome_testing::samples::{crowd_rows, level_5_actions, level_5_rows, shop_names};
+use firstcome_domain::payment::facts::Review;
+use firstcome_domain::payment::link::{
+    Comparison, Counterpart, Ending, External, Link, LinkState, Mismatch, Phase,
+};
+use firstcome_domain::settings::row::SettingsExtra;
+use firstcome_testing::samples::{
+    closed_places, crowd_rows, level_5_actions, level_5_rows, shop_names,
+};
 
 use super::*;
+
+fn add_compared_order(all: &mut Values) {
+    let (state, reference) = (LinkState::OnHold, "290".into());
+    let seen = Counterpart { state, reference, number: None, total: Some(291), shop: None };
+    let links = vec![Link { phase: Phase::Releasing, seen: Some(seen), ..Link::default() }];
+    let mut order = order();
+    let extra = &mut order.payment.extra;
+    extra.review = Some(Review::UnpaidElsewhere);
+    let ending = Some(Ending::ClosedElsewhere);
+    extra.external = Some(Box::new(External { links, ending, ..External::default() }));
+    extra.comparison = Some(Box::new(Comparison {
+        offered_totals: [(1, 292)].into(),
+        accepted: vec![Mismatch { link: 1, review: Review::TotalDiffers, total: Some(293) }],
+        disputed_link: Some(1),
+        was_held_for_transfer: true,
+        was_closed_there: false,
+        awaits_click: true,
+    }));
+    add(all, "orders.compared", &order);
+    let settings = SettingsExtra { external_transfer_ms: Some(294), ..Default::default() };
+    add(all, "settings_extra.transfer", &settings);
+}
 
 /// Every value with its name, encoded.
 pub(crate) fn all() -> Values {
@@ -17,6 +46,8 @@ pub(crate) fn all() -> Values {
     add_row(all, &image_sizes);
     add_row(all, &buyer_mails);
     add_row(all, &shop_names());
+    add_row(all, &closed_places());
+    add_compared_order(all);
     let renamed = Notice::Admin(AdminNotice::NameChanged(288));
     let bucket = Notice::Admin(AdminNotice::ConnectionChanged(Service::Backup));
     for (position, notice) in

@@ -1,9 +1,15 @@
 //! Paying in the seller's other shop, against a stand-in for WooCommerce.
 
+mod bridge;
+mod histories;
+mod mismatches;
+mod setup;
+mod transfers;
+
 use std::sync::Arc;
 
-use firstcome_services::payment::{PaymentOptions, Providers};
-use firstcome_testing::woocommerce::{Fault, LOGIN, WooCommerce};
+use firstcome_services::payment::{ExternalKind, PaymentOptions, Providers};
+use firstcome_testing::woocommerce::{Fault, Gateway, LOGIN, WooCommerce};
 
 use super::line::drawn;
 use super::*;
@@ -23,24 +29,36 @@ fn euros(amount: i64) -> Value {
 
 impl Pair {
     async fn start() -> Self {
+        Self::start_at(Level::KNOWN, None).await
+    }
+
+    /// With the URL of a bridge, the stand-in is not connected.
+    async fn start_at(level: Level, bridge: Option<&str>) -> Self {
         let (woo, file) = (WooCommerce::start().unwrap(), tempfile::NamedTempFile::new().unwrap());
-        std::fs::write(&file, format!("{LOGIN}\n")).unwrap();
+        let secret =
+            if bridge.is_some() { format!("whsec_{}", "A".repeat(32)) } else { LOGIN.to_owned() };
+        std::fs::write(&file, format!("{secret}\n")).unwrap();
         woo.books().add("L-1", 10);
         woo.books().tax_basis_points = 1900;
         let mut options = PaymentOptions::default();
         let it = &mut options.external;
         (it.url, it.secret_file, it.limits.rate) =
             (woo.url.clone(), file.path().display().to_string(), 0);
+        if let Some(url) = bridge {
+            (it.kind, it.url) = (ExternalKind::Bridge, url.to_owned());
+        }
         it.private_networks = vec!["127.0.0.0/8".parse().unwrap()];
         let payments = Arc::new(
             Providers::new(&options).unwrap().pausing(std::time::Duration::from_millis(20)),
         );
-        let site =
-            Site::start_with(ApiOptions { payments, test_clock: true, ..ApiOptions::default() })
-                .await;
+        let site = Site::start_at(
+            level,
+            ApiOptions { payments, test_clock: true, ..ApiOptions::default() },
+        )
+        .await;
         let shop = Shop { site, keys: Cell::new(0), read: RefCell::default() };
         shop.set(json!({ "checkout": "external" })).await.is(200);
-        let fee = json!([{ "countries": ["KR", "DE"], "fee": euros(490) }]);
+        let fee = json!([{ "countries": ["KR", "DE", "US"], "fee": euros(490) }]);
         shop.set_profile(
             json!({ "shipping": fee, "tax_basis_points": 1900, "payment_instructions": "IBAN 1" }),
         )
@@ -80,6 +98,28 @@ impl Pair {
             if contains(&now, &pattern) { Ok(()) } else { Err(format!("{now}, not {pattern}")) }
         })
         .await;
+    }
+
+    /// An order that is paid in both shops, and its id there.
+    async fn paid(&self, buyer: &Person<'_>) -> (Value, usize) {
+        let (order, id) = self.at_the_form(buyer).await;
+        self.woo.books().pay(id);
+        self.reads(&order, json!({ "order_status": "paid", "review": null })).await;
+        (order, id)
+    }
+
+    /// Has the link read now, and waits for the result.
+    async fn reads(&self, order: &Value, pattern: Value) {
+        self.look(order).await;
+        self.until(order, pattern).await;
+    }
+
+    async fn close_review(&self, order: &Value) {
+        let reply = self
+            .shop
+            .act(PAYMENTS, &order["payment"], "/reviews", json!({ "reason": "A test." }))
+            .await;
+        assert!(reply.status < 300, "{}", reply.json());
     }
 
     async fn until_there(&self, id: usize, status: &str) {
@@ -151,7 +191,7 @@ async fn a_payment_before_or_during_the_closing_keeps_the_unit_and_a_later_one_i
     let pair = Pair::start().await;
     let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
     let (before, id) = pair.at_the_form(&ann).await;
-    pair.woo.books().pays_before_update = Some(id);
+    pair.woo.books().before_update = Some((id, Gateway::Card("processing")));
     has(
         &ann.act(&before, "/cancellations", json!({})).await.is(201),
         &json!({ "status": "payment_pending" }),
@@ -187,6 +227,7 @@ async fn a_payment_before_or_during_the_closing_keeps_the_unit_and_a_later_one_i
         &json!({ "status": "paid", "payment": { "external": { "number": format!("W{second}") } } }),
     );
     pair.until(&after, json!({ "review": null })).await;
+    pair.until_there(second, "processing").await;
     pair.woo.books().set(second, "completed");
     has_status(shop, &again, "confirmed").await;
 }
@@ -299,6 +340,9 @@ async fn winners_who_are_canceled_there_show_in_the_outcome_and_a_call_off_lists
     for (_, order) in &won[..2] {
         pair.look(order).await;
     }
+    pair.until(&won[0].1, json!({ "external": { "closing": true, "closed_elsewhere": true } }))
+        .await;
+    advance(&shop.site, 300).await;
     has_status(shop, &won[0].1, "canceled").await;
     pair.until(&won[1].1, json!({ "order_status": "paid", "review": "closed_elsewhere" })).await;
     has(
@@ -309,6 +353,7 @@ async fn winners_who_are_canceled_there_show_in_the_outcome_and_a_call_off_lists
     let outcome =
         shop.get(&path(&sale, "/v1/sales", "/draw/outcome?consistency=linearizable")).await;
     has(&outcome["fates"], &json!({ "removed_by_shop": 2, "paid": 1 }));
+    assert_eq!(outcome["closed_elsewhere"], 1);
 
     shop.forget_mails().await;
     shop.act(SALES, &sale, "/cancellations", json!({ "reason": "No stock." })).await.is(201);
@@ -318,44 +363,6 @@ async fn winners_who_are_canceled_there_show_in_the_outcome_and_a_call_off_lists
         &json!({ "status": "paid", "attention": ["called_off"] }),
     );
     has(&shop.get(&path(&sale, SALES, "/totals")).await, &json!({ "paid": euros(0) }));
-}
-
-#[tokio::test]
-async fn a_checkout_test_without_another_shop_says_how_to_connect_one() {
-    let shop = Shop::start().await;
-    let sale = shop.draw(&shop.lamp(json!({})).await, 2).await;
-    let reply = shop.act(SALES, &sale, "/checkout-tests", json!({})).await;
-    let problem = reply.is_problem(409, "payment_method_missing");
-    assert!(problem["detail"].as_str().unwrap().contains("connection set external"), "{problem}");
-}
-
-#[tokio::test]
-async fn a_test_names_what_would_keep_buyers_from_paying() {
-    let pair = Pair::start().await;
-    let sale = pair.shop.site.sale_of(&pair.lamp, json!({ "units": 5 })).await;
-    let test = async || {
-        let found = pair.shop.act(SALES, &sale, "/checkout-tests", json!({})).await.is(200);
-        found["findings"]
-            .as_array()
-            .unwrap()
-            .iter()
-            .map(|it| it["code"].as_str().unwrap().to_owned())
-            .collect::<Vec<_>>()
-            .join(" ")
-    };
-    assert_eq!(test().await, "");
-    pair.woo.books().products[0] =
-        json!({ "id": 7, "parent_id": 0, "sku": "L-1", "status": "publish", "stock_quantity": 4 });
-    pair.woo.books().currency = "USD".into();
-    assert_eq!(test().await, "currency_differs on_public_sale stock_too_low");
-    pair.woo.books().currency = "EUR".into();
-    pair.woo.books().add("L-1", 9);
-    assert_eq!(test().await, "ambiguous");
-    pair.woo.books().products.clear();
-    assert_eq!(test().await, "missing");
-    pair.woo.books().refuses_key = true;
-    assert_eq!(test().await, "key_refused");
-    assert!(pair.woo.books().orders.is_empty());
 }
 
 #[tokio::test]
@@ -370,4 +377,21 @@ async fn the_setting_needs_level_4_and_a_known_word() {
         "/checkout",
         "invalid",
     );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn level_4_keeps_its_rules_and_still_sees_a_status_of_a_plugin() {
+    let pair = Pair::start_at(Level::FOURTH, None).await;
+    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    shop.set(json!({ "external_transfer_seconds": DAY }))
+        .await
+        .is_problem(409, "feature_unavailable");
+    let [(sold, first), (closed, second)] =
+        [pair.at_the_form(&ann).await, pair.at_the_form(&ann).await];
+    pair.woo.books().finish(first, Gateway::Transfer);
+    pair.reads(&sold, json!({ "external": { "state": "open", "awaiting_transfer": false } })).await;
+    pair.woo.books().finish(first, Gateway::Card("pre-ordered"));
+    pair.reads(&sold, json!({ "order_status": "paid" })).await;
+    pair.woo.books().set(second, "cancelled");
+    pair.reads(&closed, json!({ "order_status": "canceled" })).await;
 }

@@ -1,0 +1,283 @@
+//! Brings an order in line with a report of the other shop. From level 5 on.
+//!
+//! A report moves its link to the phase that fits both states. The review then follows from
+//! [`mismatch`], whatever happened before.
+
+use std::sync::Arc;
+
+use super::closing;
+use super::command::LinkReport;
+use super::facts::Review;
+use super::link::{Counterpart, Ending, Link, LinkCall, LinkState, Mismatch, Phase};
+use super::mismatch;
+use super::paid_elsewhere::pay;
+use super::settle::put_if_changed;
+use crate::draft::Draft;
+use crate::effect::row::OrderNotice;
+use crate::effect::rules::notify_of_change;
+use crate::extension::lazy;
+use crate::field;
+use crate::journal::event::Event;
+use crate::order::lifecycle::transition;
+use crate::order::row::{Order, Status};
+use crate::order::unpaid_end;
+use crate::outcome::Refusal;
+use crate::settings::row::SettingsExtra;
+use crate::stock::movements::{Cause, free_units_of, pool_of, shift};
+use crate::stock::row::Reason;
+use crate::view::View;
+
+/// After this many failed links, no other is made until the buyer asks again.
+const UNASKED_LINKS_MAX: usize = 2;
+
+/// Records a report, and pays, confirms or ends the order if that follows.
+pub(super) fn apply<V: View>(
+    draft: &mut Draft<'_, V>,
+    mut order: Order,
+    report: &LinkReport,
+) -> Result<Arc<Order>, Refusal> {
+    let external = order.payment.extra.external.as_ref();
+    let link = external.and_then(|it| it.link(report.link));
+    let mut link = link.cloned().ok_or_else(|| field::invalid("/link", "invalid"))?;
+    let is_current = external.and_then(|it| it.next_call()) == Some((report.link, report.call));
+    if !is_current && !counts_when_late(&link, report) {
+        return Ok(put_if_changed(draft, order));
+    }
+    if let Some(total) = link.url.as_ref().and(link.seen.as_ref()).and_then(|it| it.total) {
+        // This is the first report after the offer, unless the total is recorded already.
+        let comparison = order.payment.extra.comparison.get_or_insert_default();
+        comparison.offered_totals.entry(report.link).or_insert(total);
+    }
+    link.news.take_if(|news| report.call == LinkCall::Read(*news));
+    let seen = merged(link.seen.clone(), &report.seen);
+    let (before, state) = (link.phase, seen.state);
+    link.phase = next_phase(draft, &order, &link, report, seen.total);
+    link.seen = Some(seen);
+    let phase = link.phase;
+    if (before, phase) == (Phase::Opening, Phase::Offered) {
+        link.url.clone_from(&report.url);
+    }
+    link.is_failed |= before == Phase::Opening && matches!(phase, Phase::Closing | Phase::Over);
+    store_link(&mut order, report.link, link, before);
+
+    let is_unpaid = order.status == Status::PaymentPending;
+    let is_disputed = order.payment.disputed_link() == Some(report.link);
+    if is_unpaid && phase.pays() {
+        return Ok(sell(draft, order));
+    }
+    if phase == Phase::Flagging && !before.is_flagged() {
+        if is_unpaid && before != Phase::Over {
+            dispute(&mut order, report.link);
+        } else if !before.pays() && (order.status.is_sold() || order.paid_at().is_none()) {
+            notify_of_change(draft, &order, OrderNotice::PaidLate);
+        }
+    } else if is_unpaid && state == LinkState::Closed && (before == Phase::Offered || is_disputed) {
+        end_as_closed_there(draft, &mut order);
+    } else if (phase, state) == (Phase::Offered, LinkState::OnHold) {
+        hold_for_transfer(draft, &mut order);
+    }
+    order.payment.extra.review = mismatch::review_of(&order);
+    let is_shipped = phase == Phase::Paid && state == LinkState::Fulfilled;
+    if is_shipped && order.status == Status::Paid && order.payment.extra.review.is_none() {
+        return Ok(transition(draft, order, Status::Confirmed));
+    }
+    Ok(end_or_continue(draft, order))
+}
+
+/// Closes the review of an order. If the mismatch cannot be accepted, the links are read again, which
+/// opens the review anew unless the shops agree by then.
+pub(super) fn close_review<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+    let found = mismatch::open(&order).filter(|it| mismatch::can_be_accepted(&order, *it));
+    if let Some(found) = found {
+        let accepted = &mut order.payment.extra.comparison.get_or_insert_default().accepted;
+        let is_same = |it: &Mismatch| (it.link, it.review) == (found.link, found.review);
+        let is_first = !accepted.iter().any(is_same);
+        accepted.retain(|it| !is_same(it));
+        accepted.push(found);
+        if is_first && found.review == Review::PaidLate {
+            write_off(draft, &order);
+        }
+    }
+    let disputed = order.payment.disputed_link().filter(|it| found.map(|it| it.link) == Some(*it));
+    if let Some(external) = &mut order.payment.extra.external {
+        external.read_again(draft.stamp().revision);
+        if let Some(link) = disputed.and_then(|number| external.link_mut(number)) {
+            // Staff take the other total as the payment of this order.
+            link.phase = Phase::Releasing;
+            return sell(draft, order);
+        }
+    }
+    draft.put(order)
+}
+
+/// Takes the units that the other shop has shipped without a sale out of stock, as far as any are free, so
+/// that they are not sold a second time.
+fn write_off<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
+    for line in &order.lines {
+        let pool = free_units_of(draft, line.pool);
+        let units = pool_of(draft, pool).balances.available.min(line.quantity.into());
+        if units > 0 {
+            shift(draft, pool, Reason::Scrap, units, Cause::default());
+        }
+    }
+}
+
+/// Responses can overtake each other. One to an earlier call counts only if it brings a link or a payment
+/// that is not known yet.
+fn counts_when_late(link: &Link, report: &LinkReport) -> bool {
+    let has_taken_money =
+        link.phase.pays() || link.phase.is_flagged() || link.phase == Phase::Moved;
+    let is_new_link = report.call == LinkCall::Open && link.url.is_none();
+    !has_taken_money && (report.seen.state.is_paid() || is_new_link)
+}
+
+/// A report, with what it omits taken from the one before. A deleted order keeps its number and total.
+fn merged(known: Option<Counterpart>, new: &Counterpart) -> Counterpart {
+    let Some(known) = known else { return new.clone() };
+    let shop = known.shop.clone().or_else(|| new.shop.clone());
+    if new.state == LinkState::Closed && new.number.is_none() {
+        return Counterpart { state: new.state, shop, ..known };
+    }
+    Counterpart { number: new.number.clone().or(known.number), shop, ..new.clone() }
+}
+
+/// The phase that fits the order here and the reported state there.
+fn next_phase<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &Order,
+    link: &Link,
+    report: &LinkReport,
+    total: Option<i64>,
+) -> Phase {
+    let (number, state) = (report.link, report.seen.state);
+    let is_right = mismatch::has_right_total(order, number, total);
+    let is_in_time = order.status == Status::PaymentPending && link.phase != Phase::Over;
+    let is_disputed = order.payment.disputed_link() == Some(number);
+    let spares_transfer = mismatch::spares_transfer(order, number, transfer_ms(draft));
+    match (link.phase, state) {
+        (Phase::Moved, _) => Phase::Moved,
+        // A sold order keeps its link. If that is no longer paid, staff decide in a review.
+        (phase, _) if phase.pays() && order.status.is_sold() => Phase::Paid,
+        // It was refunded. Should it be paid or restored once more, it is flagged anew.
+        (Phase::Flagging | Phase::Flagged, LinkState::Closed) => Phase::Over,
+        // Staff have corrected the total there, or the rest of the money has arrived.
+        (_, LinkState::Paid | LinkState::Fulfilled | LinkState::OnHold)
+            if is_disputed && is_right =>
+        {
+            Phase::Releasing
+        }
+        // Somebody has lifted our hold there, although no units are sold for it.
+        (Phase::Flagged, LinkState::Paid) if link.state() == Some(LinkState::OnHold) => {
+            Phase::Flagging
+        }
+        (Phase::Flagging | Phase::Flagged, _) => Phase::Flagged,
+        (_, LinkState::Paid | LinkState::Fulfilled) if is_in_time && is_right => Phase::Paid,
+        // No units are sold for this money, so the other shop must not ship any.
+        (_, LinkState::Paid | LinkState::Fulfilled) => Phase::Flagging,
+        (Phase::Opening, LinkState::Open | LinkState::OnHold)
+            if is_right && report.url.is_some() =>
+        {
+            Phase::Offered
+        }
+        (Phase::Offered, LinkState::Open) if is_right => Phase::Offered,
+        // The buyer has the bank details, and may have sent the money already.
+        (Phase::Offered, LinkState::OnHold) => Phase::Offered,
+        (_, LinkState::OnHold) if spares_transfer => Phase::Offered,
+        // It can be paid although it should not be, for example because its total was edited.
+        (_, LinkState::Open | LinkState::OnHold) => Phase::Closing,
+        // A payment that was under way may still come, so the link is read once more after a grace period.
+        (Phase::Offered | Phase::Closing, LinkState::Closed) if link.url.is_some() => {
+            Phase::Closed(draft.now())
+        }
+        (Phase::Closed(at), LinkState::Closed) if report.call != LinkCall::LastRead => {
+            Phase::Closed(at)
+        }
+        (_, LinkState::Closed) => Phase::Over,
+    }
+}
+
+/// Replaces a link of the order, and updates whether the buyer waits for another.
+fn store_link(order: &mut Order, number: u32, link: Link, before: Phase) {
+    let extra = &mut order.payment.extra;
+    let Some(external) = &mut extra.external else { return };
+    let has_just_failed = before == Phase::Opening && link.is_failed;
+    external.is_asked &= link.phase != Phase::Offered;
+    if let Some(place) = external.link_mut(number) {
+        *place = link;
+    }
+    if has_just_failed
+        && external.links.iter().filter(|it| it.is_failed).count() >= UNASKED_LINKS_MAX
+    {
+        extra.comparison.get_or_insert_default().awaits_click = true;
+    }
+}
+
+/// Pays the order with the link that is in a paying phase.
+fn sell<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+    if let Some(comparison) = &mut order.payment.extra.comparison {
+        comparison.disputed_link = None;
+    }
+    order.payment.extra.review = mismatch::review_of(&order);
+    pay(draft, order)
+}
+
+/// Keeps the units of an order whose link was paid in time for another total, unless it was canceled here.
+fn dispute(order: &mut Order, number: u32) {
+    order.payment.extra.comparison.get_or_insert_default().disputed_link = Some(number);
+    if let Some(external) = &mut order.payment.extra.external {
+        external.ending.take_if(|it| matches!(it, Ending::Unpaid | Ending::ClosedElsewhere));
+        external.is_asked = false;
+    }
+}
+
+/// Lets the order end once its link's grace period is over.
+fn end_as_closed_there<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+    if let Some(comparison) = &mut order.payment.extra.comparison {
+        comparison.disputed_link = None;
+    }
+    if !closing::begin(draft, order, Ending::ClosedElsewhere)
+        && let Some(external) = &mut order.payment.extra.external
+    {
+        external.ending.get_or_insert(Ending::ClosedElsewhere);
+    }
+}
+
+/// Extends the hold for a bank transfer, if the shop allows that and has not done so for this order.
+fn hold_for_transfer<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+    let Some(hold_ms) = transfer_ms(draft) else { return };
+    let extra = &mut order.payment.extra;
+    if std::mem::replace(&mut extra.comparison.get_or_insert_default().was_held_for_transfer, true)
+    {
+        return;
+    }
+    let was_ending = extra.external.as_mut().and_then(|it| it.ending.take()).is_some();
+    let pay_by = draft.now().plus(hold_ms);
+    if was_ending || order.pay_by < Some(pay_by) {
+        *order = lazy::until(order, pay_by, order.extended);
+        draft.publish(Event::OrderExtended { order: order.id, pay_by });
+        // The other shop's mail with the bank details names no deadline.
+        notify_of_change(draft, order, OrderNotice::Extended);
+    }
+}
+
+/// Ends the order if it only waited for its links to close. Otherwise begins the link that the buyer
+/// waits for.
+fn end_or_continue<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+    let extra = &mut order.payment.extra;
+    let awaits_click = extra.comparison.as_ref().is_some_and(|it| it.awaits_click);
+    if let Some(external) = &mut extra.external {
+        if let Some(ending) =
+            external.ending.filter(|_| !external.links.iter().any(Link::may_be_paid))
+        {
+            return unpaid_end::end(draft, order, ending);
+        }
+        if !awaits_click {
+            external.open_next();
+        }
+    }
+    put_if_changed(draft, order)
+}
+
+fn transfer_ms<V: View>(draft: &mut Draft<'_, V>) -> Option<i64> {
+    draft.get::<SettingsExtra>(())?.external_transfer_ms
+}

@@ -1,0 +1,116 @@
+//! Finds the differences between an order and its links in the other shop. From level 5 on.
+//!
+//! The rule is that a link is paid there exactly if it pays for an order that is sold here, for the same
+//! total. The review of an order is derived from the two states alone, so it does not matter by which
+//! steps either shop got there.
+
+use std::ops::RangeInclusive;
+
+use super::facts::Review;
+use super::link::{Ending, Link, LinkState, Mismatch, Phase};
+use crate::order::row::{Order, Status};
+use crate::seeded::orders as seeded;
+
+/// The totals of the other shop that count as `ours`. That shop may round each of the order's `amounts`
+/// (its lines and its shipping fee) by one minor unit, and may add tax if the order allows it.
+pub fn allowed_totals(ours: i64, amounts: usize, adds_tax: bool) -> RangeInclusive<i64> {
+    let rounding = i64::try_from(amounts).unwrap_or_default();
+    let most = if adds_tax { ours.saturating_mul(2) } else { ours };
+    ours.saturating_sub(rounding).max(1)..=most.saturating_add(rounding)
+}
+
+/// Whether a total of the other shop counts as that of the order.
+pub fn fits(order: &Order, theirs: Option<i64>) -> bool {
+    let amounts = order.lines.len().saturating_add((order.extra.shipping.amount > 0).into());
+    let adds_tax = order.payment.extra.external.as_ref().is_some_and(|it| it.adds_tax);
+    theirs.is_some_and(|it| allowed_totals(order.total, amounts, adds_tax).contains(&it))
+}
+
+/// Whether a link's total fits the order, and is still the one that the buyer was offered.
+pub(super) fn has_right_total(order: &Order, number: u32, theirs: Option<i64>) -> bool {
+    let comparison = order.payment.extra.comparison.as_ref();
+    let offered = comparison.and_then(|it| it.offered_totals.get(&number));
+    (fits(order, theirs) && offered.is_none_or(|it| theirs == Some(*it)))
+        || seeded::ignores_total_elsewhere()
+}
+
+/// Whether the link that is being closed stays open if its buyer turns out to have chosen a transfer.
+/// `transfer_ms` is the shop's setting. A cancellation does not wait for a transfer.
+pub fn spares_transfer(order: &Order, number: u32, transfer_ms: Option<i64>) -> bool {
+    let Some(external) = &order.payment.extra.external else { return false };
+    let was_held =
+        order.payment.extra.comparison.as_ref().is_some_and(|it| it.was_held_for_transfer);
+    let has_time = match external.ending {
+        None => true,
+        Some(ending) => ending == Ending::Unpaid && transfer_ms.is_some() && !was_held,
+    };
+    let is_last = usize::try_from(number) == Ok(external.links.len());
+    let was_offered = external.link(number).is_some_and(|it| it.url.is_some());
+    order.status == Status::PaymentPending && has_time && is_last && was_offered
+}
+
+/// Every mismatch of the order, also those that staff have accepted.
+fn all(order: &Order) -> impl Iterator<Item = (Mismatch, &Link)> {
+    let links = order.payment.extra.external.iter().flat_map(|it| (1..).zip(&it.links));
+    links.filter_map(|(number, link)| {
+        let seen = link.seen.as_ref()?;
+        let review = match (link.phase, seen.state) {
+            (Phase::Paid, LinkState::Closed) if order.status.is_sold() => Review::ClosedElsewhere,
+            (_, LinkState::Closed) => return None,
+            (Phase::Paid, LinkState::Open | LinkState::OnHold) => Review::UnpaidElsewhere,
+            (phase, _) if phase.pays() && !has_right_total(order, number, seen.total) => {
+                Review::TotalDiffers
+            }
+            _ if order.payment.disputed_link() == Some(number) => Review::TotalDiffers,
+            (phase, _) if phase.is_flagged() => Review::PaidLate,
+            _ => return None,
+        };
+        Some((Mismatch { link: number, review, total: seen.total }, link))
+    })
+}
+
+/// The mismatch that staff have to decide about next. That of the paying link comes first.
+pub(super) fn open(order: &Order) -> Option<Mismatch> {
+    let accepted = order.payment.extra.comparison.as_ref().map_or(&[][..], |it| &it.accepted);
+    all(order).map(|(it, _)| it).filter(|it| !accepted.contains(it)).max_by_key(|it| it.review)
+}
+
+/// The review that the order should have.
+pub fn review_of(order: &Order) -> Option<Review> {
+    open(order).map(|it| it.review)
+}
+
+/// Whether staff may cancel a paid order here, because the other shop does not confirm its payment.
+pub fn allows_cancellation(order: &Order) -> bool {
+    order.status == Status::Paid && all(order).any(|(_, link)| link.phase.pays())
+}
+
+/// Whether closing the review settles a mismatch for good. Any other review opens again for as long as
+/// the shops differ, because its units would stay unsold or could be shipped twice.
+pub(super) fn can_be_accepted(order: &Order, mismatch: Mismatch) -> bool {
+    let link = order.payment.extra.external.as_ref().and_then(|it| it.link(mismatch.link));
+    match mismatch.review {
+        // The goods have left, so they can only be written off.
+        Review::PaidLate => link.and_then(Link::state) == Some(LinkState::Fulfilled),
+        Review::ClosedElsewhere => order.status == Status::Confirmed,
+        Review::TotalDiffers | Review::UnpaidElsewhere => true,
+        Review::RefundFailed | Review::RefundedAtProvider | Review::Disputed => false,
+    }
+}
+
+/// Updates the links and the review of an order that has just ended without being sold.
+pub(crate) fn after_end(order: &mut Order) {
+    let Some(external) = &mut order.payment.extra.external else { return };
+    for link in external.links.iter_mut().filter(|it| it.phase.pays()) {
+        link.phase = match (link.phase, link.state()) {
+            (_, Some(LinkState::Closed) | None) => Phase::Over,
+            (Phase::Paid, Some(LinkState::Open | LinkState::OnHold)) => Phase::Closing,
+            // The other shop still has the money, and must not ship.
+            _ => Phase::Flagging,
+        };
+    }
+    if let Some(comparison) = &mut order.payment.extra.comparison {
+        comparison.disputed_link = None;
+    }
+    order.payment.extra.review = review_of(order);
+}

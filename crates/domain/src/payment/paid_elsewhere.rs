@@ -1,0 +1,76 @@
+//! Sells an order for money that the other shop has taken.
+
+use std::sync::Arc;
+
+use super::facts::Review;
+use super::link::{Comparison, External, Link, LinkState, Phase};
+use super::mismatch;
+use super::row::PaymentStatus;
+use super::state::publish;
+use crate::draft::Draft;
+use crate::journal::event::PaymentEvent;
+use crate::kernel::feature::Feature;
+use crate::order::lifecycle;
+use crate::order::row::{Order, Status};
+use crate::view::View;
+
+/// Pays a new order with the late payment of the one that it reinstates.
+pub(crate) fn take_over<V: View>(
+    draft: &mut Draft<'_, V>,
+    mut order: Order,
+    late: &mut Order,
+) -> Arc<Order> {
+    let compares = draft.has(Feature::ComparedStates);
+    late.payment.extra.review = None;
+    let Some(old) =
+        late.payment.extra.external.as_mut().filter(|_| order.status == Status::PaymentPending)
+    else {
+        return draft.put(order);
+    };
+    // The other shop knows a link by its number, so the new order has as many.
+    let mut links = vec![Link { phase: Phase::Moved, ..Link::default() }; old.links.len()];
+    let mut pairs = old.links.iter_mut().zip(&mut links);
+    let has_money = |it: &Link| !compares || it.state() != Some(LinkState::Closed);
+    if let Some((from, to)) = pairs.rfind(|(it, _)| it.phase.is_flagged() && has_money(it)) {
+        *to = Link { phase: if compares { Phase::Releasing } else { Phase::Paid }, ..from.clone() };
+        from.phase = Phase::Moved;
+    }
+    let (adds_tax, origin) = (old.adds_tax, old.origin.filter(|_| compares).or(Some(late.id)));
+    order.payment.extra.external =
+        Some(External { adds_tax, links, origin, ..External::default() }.into());
+    order.payment.method.clone_from(&late.payment.method);
+    order.extra.is_transfer_asked = false;
+    if compares {
+        order.payment.extra.comparison = late.payment.extra.comparison.as_ref().map(|it| {
+            Comparison { offered_totals: it.offered_totals.clone(), ..Comparison::default() }.into()
+        });
+        order.payment.extra.review = mismatch::review_of(&order);
+        late.payment.extra.review = mismatch::review_of(late);
+    }
+    pay(draft, order)
+}
+
+/// Pays an order. No money is captured here.
+pub(super) fn pay<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+    let mut is_fulfilled = false;
+    if let Some(external) = &mut order.payment.extra.external {
+        (external.ending, external.is_asked) = (None, false);
+        external.close();
+        is_fulfilled = external.main().is_some_and(|it| it.state == LinkState::Fulfilled);
+    }
+    // A confirmed order cannot be canceled, so one with another total waits for its review.
+    is_fulfilled &= order.payment.extra.review != Some(Review::TotalDiffers);
+    // Its sale was called off while the link was closing.
+    for line in order.lines.iter_mut().filter(|it| it.extra.is_called_off) {
+        (line.extra.is_called_off, line.extra.outlasts_call_off) = (false, true);
+        order.extra.is_listed_by_call_off = true;
+    }
+    order.payment.status = PaymentStatus::Paid;
+    publish(draft, &order, PaymentEvent::Paid, order.total, None);
+    let order = lifecycle::pay(draft, order);
+    if is_fulfilled {
+        lifecycle::transition(draft, Arc::unwrap_or_clone(order), Status::Confirmed)
+    } else {
+        order
+    }
+}

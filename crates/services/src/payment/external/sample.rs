@@ -1,0 +1,67 @@
+//! Builds the order with which the checkout of a sale is tested.
+
+use firstcome_api_types::address::DeliveryAddress;
+use firstcome_domain::order::row::ShippingFee;
+use firstcome_domain::product::Product;
+use firstcome_domain::sale::Sale;
+use firstcome_domain::settings::row::SettingsExtra;
+use firstcome_domain::stock::{Pool, PoolId};
+use firstcome_domain::value::Money;
+use firstcome_domain::{SaleId, View};
+
+use super::driver::{Buyer, Cart, CartLine, SampleSale};
+
+impl SampleSale {
+    /// One unit of each variant, shipped to the seller's own country, or else to the first one that is
+    /// served. `None` if there is no such sale.
+    pub fn of(rows: &impl View, id: SaleId, makes_order: bool) -> Option<Self> {
+        let (sale, shop) = (rows.get::<Sale>(id)?, rows.shop());
+        let (profile, currency) = (&shop.profile, sale.price.currency);
+        let named = profile.shipping.iter().flat_map(|it| it.countries.iter().flatten().copied());
+        let served = profile.country.filter(|it| profile.shipping_rule(*it).is_some());
+        let country = served.into_iter().chain(named).next().or(profile.country);
+        let parcel_tax = country.and_then(|it| profile.shipping_tax_of(it));
+        let (mut lines, mut units, mut has_parcel) = (Vec::new(), Vec::new(), false);
+        for id in sale.sales_with_stock() {
+            let variant = rows.get::<Sale>(id)?;
+            let product = rows.get::<Product>(variant.product)?;
+            let is_shipped = !product.no_shipping;
+            let own_tax = product.extra.tax_basis_points.or(profile.tax_basis_points);
+            lines.push(CartLine {
+                sku: product.extra.sku.clone().unwrap_or_default(),
+                quantity: 1,
+                unit_price: variant.price.amount,
+                tax_basis_points: parcel_tax.filter(|_| is_shipped).or(own_tax).unwrap_or(0),
+            });
+            let pool = rows.get::<Pool>(PoolId::Sale(id));
+            units.push(pool.map_or(0, |it| it.balances.available + it.balances.held));
+            has_parcel |= is_shipped;
+        }
+        let fee = ShippingFee::of(profile, country, Money { amount: sale.price.amount, currency });
+        let shipping = fee.ok().filter(|_| has_parcel).unwrap_or_default();
+        let address = country.filter(|_| has_parcel).map(|country| DeliveryAddress {
+            recipient: "firstcome test".to_owned(),
+            country: Some(country.as_str().to_owned()),
+            phone: String::new(),
+            line1: String::new(),
+            label: None,
+            postcode: None,
+            region: None,
+            city: None,
+            line2: None,
+        });
+        let number = format!("TEST{:06}", rand::random_range(0..1_000_000));
+        let (cart, settings) =
+            (Cart { number, currency, lines, shipping }, rows.get::<SettingsExtra>(()));
+        let settings = settings.unwrap_or_default();
+        Some(Self {
+            // A free order gets no link.
+            makes_order: makes_order && cart.total() > 0,
+            cart,
+            units,
+            buyer: Buyer { address, ..Buyer::default() },
+            adds_tax: settings.adds_external_tax,
+            holds_for_transfers: settings.external_transfer_ms.is_some(),
+        })
+    }
+}

@@ -1,0 +1,235 @@
+//! Tests whether WooCommerce is set up so that buyers can pay.
+
+use std::time::Duration;
+
+use firstcome_api_types::checkout_test::CheckoutFinding;
+use http::Method;
+use serde_json::{Value, json};
+
+use super::client::{READ_ONLY, REDIRECTED, UNREADABLE};
+use super::create::Product;
+use super::order::{ORIGIN, TRANSFER_GATEWAYS, WooOrder};
+use super::{TOO_OLD, WooCommerce};
+use crate::outbound::WebUrl;
+use crate::payment::external::driver::{
+    CheckoutReport, ENDPOINT, KEY_REFUSED, SampleSale, WOOCOMMERCE_MIN,
+};
+use crate::payment::gateway::CallError;
+use crate::payment::http::Outgoing;
+use crate::payment::limiter::Permit;
+
+const REDIRECTS_MAX: usize = 3;
+/// WooCommerce's template of the pay page has these in its form. The placeholder loads the checkout's
+/// scripts too, so the bare names would also be found there.
+const PAY_FORM_MARKS: [&str; 3] =
+    [r#""woocommerce_pay""#, "woocommerce-pay-nonce", r#"id="order_review""#];
+const PLACEHOLDER_MARKS: [&str; 3] =
+    ["woo-coming-soon-page", "woocommerce-coming-soon", "coming soon"];
+
+impl WooCommerce {
+    /// Tests the address, the version and the key. It changes nothing.
+    pub(in crate::payment) async fn test_connection(
+        &self,
+        permit: &Permit<'_>,
+    ) -> Result<(), CallError> {
+        self.test_reading(permit).await?;
+        // An empty batch needs the right to write, and does nothing.
+        self.client.try_write(permit, (Method::POST, "/orders/batch"), json!({})).await.map(drop)
+    }
+
+    /// What the seller can do about an error, if it comes from a mistake in the setup.
+    pub(in crate::payment) fn remedy(&self, code: &str) -> Option<String> {
+        let (major, minor) = WOOCOMMERCE_MIN;
+        Some(match (code, self.client.redirected_site()) {
+            (REDIRECTED, Some(site)) => format!("redirects to {site}: use that as its address"),
+            (READ_ONLY, _) => "lets this key read, but not write: give it read/write access".to_owned(),
+            (KEY_REFUSED, _) if !self.client.http.url().is_encrypted => {
+                "refuses the secret key: WordPress accepts keys only over HTTPS, so use an https:// \
+                 address, and check user and password"
+                    .to_owned()
+            }
+            (code, _) if code == TOO_OLD.code => format!(
+                "is too old: update WooCommerce to {major}.{minor} or later, or payments would go unseen"
+            ),
+            (code, _) if [REDIRECTED, UNREADABLE.code, "refused"].contains(&code) => {
+                "does not answer with WooCommerce's API: check the address, that WooCommerce is active, \
+                 that no plugin blocks the API, and the permalinks in the settings of WordPress"
+                    .to_owned()
+            }
+            _ => return None,
+        })
+    }
+
+    /// What would keep buyers from paying for a sale.
+    pub(in crate::payment) async fn test_sale(
+        &self,
+        permit: &Permit<'_>,
+        sale: &SampleSale,
+    ) -> Result<CheckoutReport, CallError> {
+        let mut report = CheckoutReport::default();
+        let tested = async {
+            self.test_reading(permit).await?;
+            self.test_settings(permit, sale, &mut report).await?;
+            let can_order = self.test_products(permit, sale, &mut report).await?;
+            if sale.makes_order && can_order {
+                self.test_order(permit, sale, &mut report).await?;
+            }
+            Ok::<(), CallError>(())
+        };
+        match tested.await {
+            Err(CallError { code: KEY_REFUSED, .. }) => report.add("key_refused", None),
+            Err(CallError { code, .. }) if [READ_ONLY, TOO_OLD.code].contains(&code) => {
+                report.add(code, None);
+            }
+            other => other?,
+        }
+        Ok(report)
+    }
+
+    async fn test_reading(&self, permit: &Permit<'_>) -> Result<(), CallError> {
+        // No order has this marker, so any result shows that the filter is missing.
+        self.find_marked(permit, ORIGIN).await?;
+        let query = [("_fields", "environment.version")];
+        let status = self.client.get_optional(permit, "/system_status", &query).await;
+        let version = status["environment"]["version"].as_str().and_then(major_and_minor);
+        if version.is_some_and(|it| it < WOOCOMMERCE_MIN) { Err(self.too_old()) } else { Ok(()) }
+    }
+
+    async fn test_settings(
+        &self,
+        permit: &Permit<'_>,
+        sale: &SampleSale,
+        report: &mut CheckoutReport,
+    ) -> Result<(), CallError> {
+        // An order is accepted in any currency, and then charged in the shop's own.
+        let currency: Value =
+            self.client.get(permit, "/settings/general/woocommerce_currency", &[]).await?;
+        if currency["value"] != sale.cart.currency.as_str() {
+            report.add("currency_differs", None);
+        }
+        let route = "/settings/general/woocommerce_calc_taxes";
+        let is_taxed = sale.cart.lines.iter().any(|it| it.tax_basis_points > 0);
+        if self.client.get_optional(permit, route, &[]).await["value"] == "no" {
+            if is_taxed {
+                report.add("taxes_off", None);
+            } else if sale.adds_tax {
+                report.warnings.push(CheckoutFinding::of("taxes_off", None));
+            }
+        }
+        let query = [("_fields", "id,enabled")];
+        let gateways = self.client.get_optional(permit, "/payment_gateways", &query).await;
+        let Some(gateways) = gateways.as_array() else { return Ok(()) };
+        let enabled = gateways.iter().filter(|it| it["enabled"] == true);
+        let enabled: Vec<_> = enabled.filter_map(|it| it["id"].as_str()).collect();
+        if enabled.is_empty() && sale.makes_order {
+            report.add("no_payment_method", None);
+        }
+        if !sale.holds_for_transfers && enabled.iter().any(|it| TRANSFER_GATEWAYS.contains(it)) {
+            report.warnings.push(CheckoutFinding::of("transfer_not_held", None));
+        }
+        Ok(())
+    }
+
+    /// Returns whether every SKU names one product that can be ordered.
+    async fn test_products(
+        &self,
+        permit: &Permit<'_>,
+        sale: &SampleSale,
+        report: &mut CheckoutReport,
+    ) -> Result<bool, CallError> {
+        let mut can_order = true;
+        for (line, units) in sale.cart.lines.iter().zip(&sale.units) {
+            let sku = Some(line.sku.as_str());
+            let fault = match &self.products(permit, &line.sku, Duration::ZERO).await?[..] {
+                [] => "missing",
+                [product] if product.is_parent() => "parent_product",
+                [product] => {
+                    if self.is_public(permit, product).await? {
+                        report.add("on_public_sale", sku);
+                    }
+                    let units = f64::from(u32::try_from(*units).unwrap_or(u32::MAX));
+                    if product.stock_quantity.is_some_and(|it| it < units) {
+                        report.add("stock_too_low", sku);
+                    }
+                    continue;
+                }
+                _ => "ambiguous",
+            };
+            report.add(fault, sku);
+            can_order = false;
+        }
+        Ok(can_order)
+    }
+
+    /// A variation of a private product calls itself published.
+    async fn is_public(&self, permit: &Permit<'_>, product: &Product) -> Result<bool, CallError> {
+        if product.status != "publish" || product.parent_id == 0 {
+            return Ok(product.status == "publish");
+        }
+        let route = format!("/products/{}", product.parent_id);
+        Ok(self.client.get::<Product>(permit, &route, &[]).await?.status == "publish")
+    }
+
+    /// Makes a real order, examines it, and deletes it again.
+    async fn test_order(
+        &self,
+        permit: &Permit<'_>,
+        sale: &SampleSale,
+        report: &mut CheckoutReport,
+    ) -> Result<(), CallError> {
+        let marker = format!("{ORIGIN}{}", sale.cart.number);
+        let made = match self.create(permit, &marker, (&sale.cart, &sale.buyer)).await {
+            Ok(made) => made,
+            // The order may exist although its response was lost.
+            Err(error) => self.find_marked(permit, &marker).await?.ok_or(error)?,
+        };
+        if made.created_via != marker {
+            report.add(TOO_OLD.code, None);
+        }
+        report.compare_total(sale, made.total_in(sale.cart.currency));
+        if let Some(fault) = self.fault_of_pay_page(permit, &made).await {
+            report.add(fault, None);
+        }
+        report.has_ordered = true;
+        let route = format!("/orders/{}", made.id);
+        if self.client.write::<Value>(permit, (Method::DELETE, &route), Value::Null).await.is_err()
+        {
+            let number = made.number.unwrap_or_else(|| made.id.to_string());
+            report.warnings.push(CheckoutFinding::of("test_order_left", None).with_value(&number));
+        }
+        Ok(())
+    }
+
+    /// Opens the pay page as a buyer would, without the key.
+    async fn fault_of_pay_page(
+        &self,
+        permit: &Permit<'_>,
+        order: &WooOrder,
+    ) -> Option<&'static str> {
+        let mut url = order.payment_url.as_deref().and_then(WebUrl::parse);
+        for _ in 0..=REDIRECTS_MAX {
+            let Some(target) = url else { break };
+            let visitor = self.client.http.anonymous_at(&target);
+            let Ok(reply) = visitor.send(permit, Outgoing::get(ENDPOINT, target.path())).await
+            else {
+                break;
+            };
+            let page = String::from_utf8_lossy(&reply.body).to_lowercase().replace('\'', "\"");
+            if reply.status.is_success() && PAY_FORM_MARKS.iter().any(|it| page.contains(it)) {
+                return None;
+            }
+            if PLACEHOLDER_MARKS.iter().any(|it| page.contains(it)) {
+                return Some("coming_soon");
+            }
+            url = reply.location.filter(|_| reply.status.is_redirection()).and_then(|it| {
+                if it.starts_with('/') { Some(target.with_path(&it)) } else { WebUrl::parse(&it) }
+            });
+        }
+        Some("pay_page_unusable")
+    }
+}
+
+fn major_and_minor(version: &str) -> Option<(u32, u32)> {
+    let mut numbers = version.split(|c: char| !c.is_ascii_digit()).map(str::parse);
+    Some((numbers.next()?.ok()?, numbers.next()?.ok()?))
+}

@@ -1,0 +1,274 @@
+//! Requests to WooCommerce's REST API, past the caches, redirects and plugins in front of it.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use http::header::AUTHORIZATION;
+use http::{HeaderMap, HeaderValue, Method, StatusCode};
+use parking_lot::Mutex;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::outbound::WebUrl;
+use crate::payment::external::driver::{ENDPOINT, KEY_REFUSED};
+use crate::payment::gateway::{CallError, Failure};
+use crate::payment::http::{Content, HttpClient, Outgoing, Reply};
+use crate::payment::incidents::{KEY, REFUSAL, REPLY, WRITE};
+use crate::payment::limiter::Permit;
+
+pub(super) const REDIRECTED: &str = "redirected";
+pub(super) const READ_ONLY: &str = "key_read_only";
+pub(super) const UNREADABLE: CallError =
+    CallError { code: "reply_unreadable", kind: Failure::Unknown };
+/// How many brackets of a PHP warning are skipped on the way to the JSON.
+const BRACKETS_MAX: usize = 64;
+
+pub(in crate::payment) struct Client {
+    pub(in crate::payment) http: HttpClient,
+    /// The path of the WordPress site, without a final slash.
+    root: String,
+    /// With plain permalinks there is no `/wp-json`, and the route goes into the query.
+    has_plain_permalinks: AtomicBool,
+    /// Where the last redirect led.
+    redirect: Mutex<Option<String>>,
+}
+
+/// A response whose body is JSON.
+pub(super) struct Response {
+    pub(super) status: StatusCode,
+    pub(super) body: Value,
+}
+
+impl Response {
+    /// The code of a WordPress error.
+    pub(super) fn code(&self) -> &str {
+        self.body["code"].as_str().unwrap_or_default()
+    }
+}
+
+/// The header for `USER:PASSWORD`. An application password has blanks.
+pub(in crate::payment) fn login(secret: &str) -> Option<HeaderMap> {
+    let secret = Some(secret.trim()).filter(|it| !it.contains(char::is_control))?;
+    secret.split_once(':').filter(|(user, password)| !user.is_empty() && !password.is_empty())?;
+    let value = HeaderValue::try_from(format!("Basic {}", STANDARD.encode(secret))).ok()?;
+    Some([(AUTHORIZATION, value)].into_iter().collect())
+}
+
+impl Client {
+    pub(super) fn new(http: HttpClient, path: &str) -> Self {
+        let root =
+            path.trim_end_matches('/').trim_end_matches("/wc/v3").trim_end_matches("/wp-json");
+        let (has_plain_permalinks, redirect) = Default::default();
+        Self { http, root: root.to_owned(), has_plain_permalinks, redirect }
+    }
+
+    /// Reads something that must exist.
+    pub(super) async fn get<T: DeserializeOwned>(
+        &self,
+        permit: &Permit<'_>,
+        route: &str,
+        query: &[(&str, &str)],
+    ) -> Result<T, CallError> {
+        self.success(self.read(permit, route, query).await?)
+    }
+
+    /// Reads something that selling does not depend on. If the shop does not give it, the result is `null`.
+    pub(super) async fn get_optional(
+        &self,
+        permit: &Permit<'_>,
+        route: &str,
+        query: &[(&str, &str)],
+    ) -> Value {
+        let response = self.read(permit, route, query).await.ok();
+        response.filter(|it| it.status.is_success()).map(|it| it.body).unwrap_or_default()
+    }
+
+    /// Sends a `GET`. If it does not reach the API, the other form of the address is tried, and kept if it works.
+    pub(super) async fn read(
+        &self,
+        permit: &Permit<'_>,
+        route: &str,
+        query: &[(&str, &str)],
+    ) -> Result<Response, CallError> {
+        let send = async |is_plain| {
+            // A page cache may ignore `no-store`. With a query that nobody repeats, it can neither answer
+            // from an old response nor give this one to a stranger.
+            let unique = format!("{:032x}", rand::random::<u128>());
+            let query = [query, &[("firstcome", &unique)]].concat();
+            let target = self.target(route, &query, is_plain);
+            self.http.send(permit, Outgoing::get(ENDPOINT, &target)).await
+        };
+        let is_plain = self.has_plain_permalinks.load(Ordering::Relaxed);
+        let reply = send(is_plain).await?;
+        let first = self.response(&reply);
+        let is_page = matches!(reply.status.as_u16(), 200 | 300..=399 | 404);
+        if first.is_ok() || !is_page {
+            return first;
+        }
+        let second = send(!is_plain).await?;
+        let Some(body) = json_in(&second.body).filter(|_| !second.status.is_redirection()) else {
+            return first;
+        };
+        // A server that ignores `rest_route` may answer with an error of its own in JSON.
+        let is_api = second.status.is_success()
+            || body["code"].as_str().is_some_and(|it| it.starts_with("woocommerce_"));
+        if !is_api {
+            return first;
+        }
+        self.has_plain_permalinks.store(!is_plain, Ordering::Relaxed);
+        self.response(&second)
+    }
+
+    /// Changes something, and requires that to succeed.
+    pub(super) async fn write<T: DeserializeOwned>(
+        &self,
+        permit: &Permit<'_>,
+        (method, route): (Method, &str),
+        body: Value,
+    ) -> Result<T, CallError> {
+        self.success(self.try_write(permit, (method, route), body).await?)
+    }
+
+    /// Changes something. Only a refused key is an error here; other refusals are returned.
+    pub(super) async fn try_write(
+        &self,
+        permit: &Permit<'_>,
+        (method, route): (Method, &str),
+        body: Value,
+    ) -> Result<Response, CallError> {
+        let (query, content) = if method == Method::DELETE {
+            (&[("force", "true")][..], Content::Nothing)
+        } else {
+            (&[][..], Content::Json(body))
+        };
+        let target = self.target(route, query, self.has_plain_permalinks.load(Ordering::Relaxed));
+        let reply = self.http.send(permit, Outgoing::post(ENDPOINT, &target, content).by(method));
+        let reply = reply.await?;
+        // A read comes before every write, so the key itself was accepted. This has an incident of its
+        // own, which the next successful read does not clear.
+        if matches!(reply.status.as_u16(), 401 | 403) {
+            self.http.notes.failed(WRITE, READ_ONLY);
+            return Err(CallError { code: READ_ONLY, kind: Failure::Misconfigured });
+        }
+        if reply.status.is_success() {
+            self.http.notes.worked(WRITE);
+        }
+        self.response(&reply)
+    }
+
+    /// The typed body of a successful response.
+    pub(super) fn success<T: DeserializeOwned>(&self, response: Response) -> Result<T, CallError> {
+        if matches!(response.status.as_u16(), 401 | 403) {
+            return Err(self.key_refused());
+        }
+        if !response.status.is_success() {
+            self.http.notes.failed(REFUSAL, response.code());
+            return Err(CallError::refused("refused"));
+        }
+        serde_json::from_value(response.body).map_err(|_| {
+            self.http.notes.failed(REPLY, "unexpected_json");
+            UNREADABLE
+        })
+    }
+
+    /// The address of the site that the last redirect led to, unless that is the site that was asked.
+    pub(super) fn redirected_site(&self) -> Option<String> {
+        let location = self.redirect.lock().clone()?;
+        let target = WebUrl::parse(&location)?;
+        let site = location.split('?').next()?.split("/wp-json").next()?.trim_end_matches('/');
+        let is_same = target.has_server_of(self.http.url())
+            && WebUrl::parse(site)?.path().trim_end_matches('/') == self.root;
+        (!is_same).then(|| site.chars().take(200).collect())
+    }
+
+    fn key_refused(&self) -> CallError {
+        self.http.notes.failed(KEY, KEY_REFUSED);
+        CallError { code: KEY_REFUSED, kind: Failure::Misconfigured }
+    }
+
+    fn target(&self, route: &str, query: &[(&str, &str)], is_plain: bool) -> String {
+        let (root, route) = (&self.root, format!("/wc/v3{route}"));
+        let mut pairs = form_urlencoded::Serializer::new(String::new());
+        if is_plain {
+            format!(
+                "{root}/?{}",
+                pairs.append_pair("rest_route", &route).extend_pairs(query).finish()
+            )
+        } else if query.is_empty() {
+            format!("{root}/wp-json{route}")
+        } else {
+            format!("{root}/wp-json{route}?{}", pairs.extend_pairs(query).finish())
+        }
+    }
+
+    /// Reads a reply of the API. A page, a redirect and a failure of the server are errors.
+    fn response(&self, reply: &Reply) -> Result<Response, CallError> {
+        let (status, notes) = (reply.status, &self.http.notes);
+        if status.is_server_error() {
+            return Err(reply.failure());
+        }
+        if status.is_redirection() {
+            self.redirect.lock().clone_from(&reply.location);
+            return Err(CallError { code: REDIRECTED, kind: Failure::NotSent });
+        }
+        let Some(body) = json_in(&reply.body) else {
+            if matches!(status.as_u16(), 401 | 403) {
+                return Err(self.key_refused());
+            }
+            notes.failed(REPLY, &format!("http_{}", status.as_u16()));
+            return Err(UNREADABLE);
+        };
+        notes.worked(REPLY);
+        Ok(Response { status, body })
+    }
+}
+
+/// The JSON in a body to which a plugin may have added a byte order mark or PHP warnings.
+///
+/// A warning can contain brackets too. So JSON that follows other text must reach to the end of the body,
+/// and nothing is taken from inside a document that was cut short.
+fn json_in(body: &[u8]) -> Option<Value> {
+    let text = String::from_utf8_lossy(body);
+    let text = text.trim_start_matches(|c: char| c == '\u{feff}' || c.is_whitespace());
+    for (at, _) in text.match_indices(['{', '[']).take(BRACKETS_MAX) {
+        let rest = text.get(at..)?;
+        let mut values = serde_json::Deserializer::from_str(rest).into_iter::<Value>();
+        match values.next()? {
+            Ok(value) if at == 0 || rest.get(values.byte_offset()..)?.trim().is_empty() => {
+                return Some(value);
+            }
+            Err(error) if error.is_eof() => return None,
+            Ok(_) | Err(_) => {}
+        }
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn json_is_found_behind_a_byte_order_mark_or_a_warning() {
+        for body in [
+            "\u{feff}\u{feff}\n[{\"id\":1}]",
+            "<b>Warning</b>: Undefined key [] in {closure} on line <b>[7]</b><br />\n[{\"id\":1}]\n",
+            "[31-Dec-2026 10:00:00 UTC] PHP Notice: {}\n[{\"id\":1}]",
+            "[{\"id\":1}]<br />\n<b>Warning</b>: at shutdown",
+        ] {
+            assert_eq!(json_in(body.as_bytes()), Some(json!([{ "id": 1 }])), "{body}");
+        }
+    }
+
+    #[test]
+    fn no_json_is_taken_from_a_page_or_from_a_document_that_was_cut_short() {
+        for body in
+            ["", "<script>var all = [];</script>", "[{\"id\":1,\"meta_data\":[]", "Oh [{\"a\":{}"]
+        {
+            assert_eq!(json_in(body.as_bytes()), None, "{body}");
+        }
+    }
+}

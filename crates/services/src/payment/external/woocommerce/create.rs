@@ -1,0 +1,158 @@
+//! Makes an order in WooCommerce.
+
+use std::time::{Duration, Instant};
+
+use firstcome_api_types::address::DeliveryAddress;
+use firstcome_domain::kernel::currency::exponent;
+use firstcome_domain::value::Currency;
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::WooCommerce;
+use super::order::WooOrder;
+use crate::payment::external::driver::{Buyer, Cart};
+use crate::payment::gateway::CallError;
+use crate::payment::incidents::SKU;
+use crate::payment::limiter::Permit;
+
+/// How long the products of a SKU are remembered, so that a rush asks for them once.
+const PRODUCTS_TIME: Duration = Duration::from_secs(10);
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Product {
+    id: u64,
+    pub(super) parent_id: u64,
+    sku: String,
+    #[serde(rename = "type")]
+    kind: String,
+    pub(super) status: String,
+    pub(super) stock_quantity: Option<f64>,
+}
+
+impl Product {
+    /// Whether it only groups other products. An order for it would be accepted, without a size.
+    pub(super) fn is_parent(&self) -> bool {
+        self.kind.starts_with("variable") || self.kind == "grouped"
+    }
+}
+
+impl WooCommerce {
+    /// `marker` is stored as `created_via`, by which the order is found again.
+    pub(super) async fn create(
+        &self,
+        permit: &Permit<'_>,
+        marker: &str,
+        (cart, buyer): (&Cart, &Buyer),
+    ) -> Result<WooOrder, CallError> {
+        let mut body = json!({
+            "status": "pending", "currency": cart.currency.as_str(), "created_via": marker,
+            "line_items": self.line_items(permit, cart).await?, "billing": {},
+            "meta_data": [{ "key": "firstcome_order", "value": cart.number }],
+        });
+        if let Some(address) = &buyer.address {
+            body["shipping"] = self.address(permit, address).await;
+            body["billing"] = body["shipping"].clone();
+        }
+        if cart.shipping.amount > 0 {
+            let total = net(cart.currency, cart.shipping.amount, cart.shipping.tax_basis_points);
+            body["shipping_lines"] =
+                json!([{ "method_id": "flat_rate", "method_title": "Shipping", "total": total }]);
+        }
+        let post =
+            async |body| self.client.try_write(permit, (Method::POST, "/orders"), body).await;
+        if let Some(email) = &buyer.email {
+            let mut with_email = body.clone();
+            with_email["billing"]["email"] = json!(email);
+            let response = post(with_email).await?;
+            // WordPress refuses some valid addresses, such as those with an umlaut. It has made no
+            // order then, and the buyer can still pay for one without an address.
+            if response.code() != "rest_invalid_param" {
+                return self.client.success(response);
+            }
+        }
+        self.client.success(post(body).await?)
+    }
+
+    async fn line_items(&self, permit: &Permit<'_>, cart: &Cart) -> Result<Vec<Value>, CallError> {
+        let mut items = Vec::new();
+        for line in &cart.lines {
+            // A line with an unknown SKU would be accepted, as a free one without a name.
+            let found = self.products(permit, &line.sku, PRODUCTS_TIME).await?;
+            let Some(product) = found.first().filter(|it| found.len() == 1 && !it.is_parent())
+            else {
+                self.client.http.notes.failed(SKU, &line.sku);
+                return Err(CallError::refused("sku_unknown"));
+            };
+            let net = net(cart.currency, line.total(), line.tax_basis_points);
+            let (product_id, variation_id) = if product.parent_id == 0 {
+                (product.id, 0)
+            } else {
+                (product.parent_id, product.id)
+            };
+            items.push(json!({
+                "product_id": product_id, "variation_id": variation_id,
+                "quantity": line.quantity, "subtotal": net, "total": net,
+            }));
+        }
+        Ok(items)
+    }
+
+    async fn address(&self, permit: &Permit<'_>, it: &DeliveryAddress) -> Value {
+        let (first, last) = it.recipient.rsplit_once(' ').unwrap_or((&it.recipient, ""));
+        let text = |field: &Option<String>| field.clone().unwrap_or_default();
+        let (country, region) = (text(&it.country), text(&it.region));
+        let state = self.state_code(permit, &country, &region).await.unwrap_or(region);
+        json!({
+            "first_name": first, "last_name": last, "phone": it.phone,
+            "address_1": it.line1, "address_2": text(&it.line2), "city": text(&it.city),
+            "state": state, "postcode": text(&it.postcode), "country": country,
+        })
+    }
+
+    /// WooCommerce's code for a region that a buyer has typed. It finds tax rates only by that code.
+    async fn state_code(&self, permit: &Permit<'_>, country: &str, region: &str) -> Option<String> {
+        let is_code = country.len() == 2 && country.bytes().all(|it| it.is_ascii_alphabetic());
+        if region.is_empty() || !is_code {
+            return None;
+        }
+        if !self.states.lock().contains_key(country) {
+            let route = format!("/data/countries/{}", country.to_lowercase());
+            let found = self.client.get_optional(permit, &route, &[]).await;
+            self.states.lock().insert(country.to_owned(), found["states"].as_array()?.clone());
+        }
+        let typed = [region.to_lowercase(), format!("{country}-{region}").to_lowercase()];
+        let is_typed =
+            |it: &Value| it.as_str().is_some_and(|it| typed.contains(&it.to_lowercase()));
+        let is_it = |it: &&Value| is_typed(&it["code"]) || is_typed(&it["name"]);
+        Some(self.states.lock().get(country)?.iter().find(is_it)?["code"].as_str()?.to_owned())
+    }
+
+    /// The products and variations with a SKU, as they were at most so long ago.
+    pub(super) async fn products(
+        &self,
+        permit: &Permit<'_>,
+        sku: &str,
+        age_max: Duration,
+    ) -> Result<Vec<Product>, CallError> {
+        let known = self.products.lock().get(sku).filter(|it| it.0.elapsed() < age_max).cloned();
+        if let Some(known) = known.map(|it| it.1).or_else(|| sku.is_empty().then(Vec::new)) {
+            return Ok(known);
+        }
+        let mut found: Vec<Product> = self.client.get(permit, "/products", &[("sku", sku)]).await?;
+        // A comma separates SKUs in the filter.
+        found.retain(|it| it.sku.to_lowercase() == sku.to_lowercase());
+        self.products.lock().insert(sku.to_owned(), (Instant::now(), found.clone()));
+        Ok(found)
+    }
+}
+
+/// An amount without our tax. WooCommerce adds its own, and with fewer than six decimals it would
+/// often be a cent off.
+fn net(currency: Currency, gross: i64, basis_points: u16) -> String {
+    let minor = 10_i128.pow(exponent(currency.as_str()).unwrap_or(2).into());
+    let divisor = (10_000 + i128::from(basis_points)) * minor;
+    let millionths = (i128::from(gross) * 10_000_000_000 + divisor / 2) / divisor;
+    format!("{}.{:06}", millionths / 1_000_000, millionths % 1_000_000)
+}

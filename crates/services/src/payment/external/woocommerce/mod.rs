@@ -1,0 +1,199 @@
+//! WooCommerce, through its REST API and with nothing installed in it.
+//!
+//! - `client`: single requests
+//! - `order`, `create`: reading and making an order
+//! - `check`: the tests of a connection and of a sale
+//! - `watch`: how the leader notices changes
+
+mod check;
+mod client;
+mod create;
+mod order;
+pub(in crate::payment) mod watch;
+
+use std::collections::BTreeMap;
+use std::time::Instant;
+
+use firstcome_domain::payment::link::{Counterpart, LinkCall, LinkState};
+use http::{Method, StatusCode};
+use parking_lot::Mutex;
+use serde_json::{Value, json};
+
+pub(super) use self::client::login;
+use self::client::{Client, UNREADABLE};
+use self::create::Product;
+pub use self::order::order_page;
+use self::order::{ORIGIN, STATUS_BEFORE_FLAG, WooOrder};
+use super::driver::{Answer, Cart, LinkRequest};
+use crate::payment::gateway::{CallError, Failure};
+use crate::payment::http::HttpClient;
+use crate::payment::incidents::{STATUS, VERSION};
+use crate::payment::limiter::Permit;
+
+const TOO_OLD: CallError = CallError { code: "version_too_old", kind: Failure::Misconfigured };
+const FLAG_NOTE: &str = "Do not ship this order: firstcome has sold no units for this payment. \
+                         Refund it, or decide about its review in firstcome.";
+const RELEASE_NOTE: &str =
+    "firstcome has now sold the units for this payment, and has lifted its hold.";
+
+pub(in crate::payment) struct WooCommerce {
+    pub(super) client: Client,
+    /// The products of each SKU, with the time at which they were read.
+    products: Mutex<BTreeMap<String, (Instant, Vec<Product>)>>,
+    /// The states of each country, each with `code` and `name`.
+    states: Mutex<BTreeMap<String, Vec<Value>>>,
+}
+
+impl WooCommerce {
+    pub(super) fn new(http: HttpClient, path: &str) -> Self {
+        Self {
+            client: Client::new(http, path),
+            products: Mutex::default(),
+            states: Mutex::default(),
+        }
+    }
+
+    pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
+        let LinkRequest { permit, call, order, link, .. } = *request;
+        let found = match (self.find(request).await?, call) {
+            (Some(found), LinkCall::Close) => self.close(request, found).await?,
+            (Some(found), LinkCall::Flag) if found.state(false) != LinkState::Closed => {
+                self.flag(permit, &found).await?
+            }
+            (Some(found), LinkCall::Release) if found.status == "on-hold" => {
+                self.add_note(permit, found.id, RELEASE_NOTE).await?;
+                self.set_status(permit, found.id, found.status_before_flag()).await?
+            }
+            (Some(found), _) => found,
+            (None, LinkCall::Open) => self.open(request).await?,
+            (None, _) => return Ok(Answer::NONE),
+        };
+        if found.has_unclear_status() {
+            self.client.http.notes.failed(STATUS, &found.status);
+        }
+        let (state, total) = (found.state(link.phase.is_flagged()), found.total_in(order.currency));
+        let reference = found.id.to_string();
+        let number = found.number.or_else(|| Some(reference.clone()));
+        Ok(Answer {
+            seen: Counterpart { state, reference, number, total, shop: None },
+            url: found.payment_url,
+        })
+    }
+
+    /// The order of a link. The same body twice would make two, so it is always looked for first.
+    async fn find(&self, request: &LinkRequest<'_>) -> Result<Option<WooOrder>, CallError> {
+        let Some(id) = request.link.seen.as_ref().and_then(|it| it.reference.parse::<u64>().ok())
+        else {
+            return match self.find_marked(request.permit, &marker(request)).await {
+                // Such a shop was given no link, so there is nothing to close or to read.
+                Err(error) if error.code == TOO_OLD.code && request.call != LinkCall::Open => {
+                    Ok(None)
+                }
+                found => found,
+            };
+        };
+        let response = self.client.read(request.permit, &format!("/orders/{id}"), &[]).await?;
+        // Any other 404 may come from a proxy, or from a shop whose API is switched off.
+        let code = response.code();
+        if response.status == StatusCode::NOT_FOUND
+            && code.starts_with("woocommerce_rest")
+            && code.ends_with("invalid_id")
+        {
+            return Ok(None);
+        }
+        let found: WooOrder = self.client.success(response)?;
+        if found.id == id { Ok(Some(found)) } else { Err(UNREADABLE) }
+    }
+
+    /// The first order whose `created_via` is this marker.
+    async fn find_marked(
+        &self,
+        permit: &Permit<'_>,
+        marker: &str,
+    ) -> Result<Option<WooOrder>, CallError> {
+        let all: Vec<WooOrder> =
+            self.client.get(permit, "/orders", &[("created_via", marker)]).await?;
+        if all.iter().any(|it| it.created_via != marker) {
+            return Err(self.too_old());
+        }
+        Ok(all.into_iter().min_by_key(|it| it.id))
+    }
+
+    async fn open(&self, request: &LinkRequest<'_>) -> Result<WooOrder, CallError> {
+        let (permit, marker, cart) = (request.permit, marker(request), Cart::of(request.order));
+        let made = self.create(permit, &marker, (&cart, &request.buyer)).await?;
+        if made.created_via != marker {
+            self.set_status(permit, made.id, "cancelled").await?;
+            return Err(self.too_old());
+        }
+        self.client.http.notes.worked(VERSION);
+        Ok(made)
+    }
+
+    /// Cancels an order unless it is paid. WooCommerce also cancels one that was paid since it was read,
+    /// and refunds nothing, so that is undone. This also repairs an earlier attempt that was cut short.
+    async fn close(
+        &self,
+        request: &LinkRequest<'_>,
+        found: WooOrder,
+    ) -> Result<WooOrder, CallError> {
+        let LinkRequest { permit, link, spares_transfer, .. } = *request;
+        let (canceled, was_finished_meanwhile) = match found.state(false) {
+            LinkState::Paid | LinkState::Fulfilled => return Ok(found),
+            LinkState::OnHold if spares_transfer => return Ok(found),
+            LinkState::Open | LinkState::OnHold => {
+                let canceled = self.set_status(permit, found.id, "cancelled").await?;
+                let has_changed = canceled.payment() != found.payment();
+                (canceled, has_changed)
+            }
+            LinkState::Closed => {
+                (found, matches!(link.state(), None | Some(LinkState::Open | LinkState::OnHold)))
+            }
+        };
+        let before = canceled.status_before_cancellation().filter(|_| was_finished_meanwhile);
+        match before.filter(|status| *status != "on-hold" || spares_transfer) {
+            Some(status) => self.set_status(permit, canceled.id, status).await,
+            None => Ok(canceled),
+        }
+    }
+
+    /// Puts a paid order on hold, so that it is not shipped. Its status is kept in a custom field, for the release.
+    async fn flag(&self, permit: &Permit<'_>, order: &WooOrder) -> Result<WooOrder, CallError> {
+        let mut change = json!({ "status": "on-hold" });
+        if order.status != "on-hold" {
+            change["meta_data"] = json!([{ "key": STATUS_BEFORE_FLAG, "value": order.status }]);
+        }
+        let route = format!("/orders/{}", order.id);
+        let flagged = self.client.write(permit, (Method::PUT, &route), change).await?;
+        self.add_note(permit, order.id, FLAG_NOTE).await?;
+        Ok(flagged)
+    }
+
+    async fn set_status(
+        &self,
+        permit: &Permit<'_>,
+        id: u64,
+        status: &str,
+    ) -> Result<WooOrder, CallError> {
+        let route = format!("/orders/{id}");
+        self.client.write(permit, (Method::PUT, &route), json!({ "status": status })).await
+    }
+
+    async fn add_note(&self, permit: &Permit<'_>, id: u64, note: &str) -> Result<(), CallError> {
+        let route = format!("/orders/{id}/notes");
+        let written =
+            self.client.write::<Value>(permit, (Method::POST, &route), json!({ "note": note }));
+        written.await.map(drop)
+    }
+
+    /// Versions before 9.9 neither store `created_via` nor filter by it. Payments would go unseen.
+    fn too_old(&self) -> CallError {
+        self.client.http.notes.failed(VERSION, TOO_OLD.code);
+        TOO_OLD
+    }
+}
+
+/// The `created_via` of a link.
+fn marker(request: &LinkRequest<'_>) -> String {
+    format!("{ORIGIN}{}:{}", request.order.payment_id(), request.number)
+}

@@ -1,0 +1,119 @@
+//! An order as WooCommerce reports it, and its state in our terms.
+
+use firstcome_domain::payment::link::LinkState;
+use firstcome_domain::value::Currency;
+use firstcome_input::price;
+use serde::Deserialize;
+use serde_json::Value;
+
+/// How `created_via` begins for our orders.
+pub(super) const ORIGIN: &str = "firstcome:";
+/// The custom field that keeps the status which an order had when we put it on hold.
+pub(super) const STATUS_BEFORE_FLAG: &str = "firstcome_status_before_hold";
+/// The ids of WooCommerce's own gateways that put an order on hold until staff confirm the money.
+pub(super) const TRANSFER_GATEWAYS: [&str; 2] = ["bacs", "cheque"];
+
+#[derive(Deserialize)]
+pub(super) struct WooOrder {
+    pub(super) id: u64,
+    pub(super) status: String,
+    #[serde(default)]
+    pub(super) created_via: String,
+    pub(super) date_modified_gmt: Option<String>,
+    pub(super) number: Option<String>,
+    #[serde(default)]
+    currency: String,
+    pub(super) total: Option<String>,
+    pub(super) payment_url: Option<String>,
+    payment_method: Option<String>,
+    date_paid: Option<String>,
+    #[serde(default)]
+    meta_data: Value,
+}
+
+impl WooOrder {
+    /// `is_flagged` means that we have put it on hold, so its payment does not count.
+    pub(super) fn state(&self, is_flagged: bool) -> LinkState {
+        match self.status.as_str() {
+            "processing" => LinkState::Paid,
+            "completed" => LinkState::Fulfilled,
+            "cancelled" | "refunded" | "trash" => LinkState::Closed,
+            "on-hold" if is_flagged || self.date_paid.is_none() => LinkState::OnHold,
+            // Plugins add statuses of their own, and a gateway can put a paid order back.
+            _ if self.date_paid.is_some() => LinkState::Paid,
+            _ => LinkState::Open,
+        }
+    }
+
+    /// Whether a plugin has given it a status that does not say whether it is paid.
+    pub(super) fn has_unclear_status(&self) -> bool {
+        self.state(false) == LinkState::Open && !matches!(&*self.status, "pending" | "failed")
+    }
+
+    /// Its total in minor units, if it is in this currency.
+    pub(super) fn total_in(&self, currency: Currency) -> Option<i64> {
+        let total = self.total.as_ref().filter(|_| self.currency == currency.as_str())?;
+        price::read_plain(total, Some(currency)).ok().map(|it| it.amount)
+    }
+
+    /// The status that an order gets back when our hold is lifted. A completed order must not be shipped again.
+    pub(super) fn status_before_flag(&self) -> &str {
+        let mut fields = self.meta_data.as_array().into_iter().flatten();
+        let kept =
+            fields.rfind(|it| it["key"] == STATUS_BEFORE_FLAG).and_then(|it| it["value"].as_str());
+        kept.filter(|it| !matches!(*it, "pending" | "failed")).unwrap_or("processing")
+    }
+
+    /// The fields that change when a buyer finishes the pay page.
+    pub(super) fn payment(&self) -> (Option<&str>, Option<&str>) {
+        (self.payment_method.as_deref(), self.date_paid.as_deref())
+    }
+
+    /// The status that a canceled order had, if its buyer had already finished the pay page. Cash on
+    /// delivery and transfers set no `date_paid`.
+    pub(super) fn status_before_cancellation(&self) -> Option<&'static str> {
+        match self.payment_method.as_deref().unwrap_or_default() {
+            _ if self.status != "cancelled" => None,
+            method if self.date_paid.is_some() || method == "cod" => Some("processing"),
+            method => TRANSFER_GATEWAYS.contains(&method).then_some("on-hold"),
+        }
+    }
+}
+
+/// The page that shows an order to its buyer, given its pay page. A bridge has one page for both.
+pub fn order_page(pay_page: &str) -> String {
+    if !pay_page.contains("pay_for_order=true&") {
+        return pay_page.to_owned();
+    }
+    if pay_page.contains("order-pay") {
+        return pay_page.replace("pay_for_order=true&", "").replace("order-pay", "order-received");
+    }
+    // The seller has renamed the checkout's endpoints, so only the shop's front page is known.
+    pay_page.split(['/', '?']).take(3).collect::<Vec<_>>().join("/")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_order_page_is_derived_from_the_pay_page() {
+        for (pay, order) in [
+            (
+                "/checkout/order-pay/7/?pay_for_order=true&key=k",
+                "/checkout/order-received/7/?key=k",
+            ),
+            (
+                "/?page_id=3&order-pay=7&pay_for_order=true&key=k",
+                "/?page_id=3&order-received=7&key=k",
+            ),
+            ("/kasse/bezahlen/7/?pay_for_order=true&key=k", ""),
+            ("/club/night/order/A1/secret/", "/club/night/order/A1/secret/"),
+        ] {
+            assert_eq!(
+                order_page(&format!("https://a.example{pay}")),
+                format!("https://a.example{order}")
+            );
+        }
+    }
+}

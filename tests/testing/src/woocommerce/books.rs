@@ -1,0 +1,185 @@
+//! The stand-in's database, and what staff, buyers and gateways do to it.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use super::Fault;
+
+/// How a buyer finishes the pay page.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Gateway {
+    /// It takes the money, and sets this status. Plugins can choose any.
+    Card(&'static str),
+    /// The order is `processing`, but has no `date_paid`.
+    CashOnDelivery,
+    /// The order is `on-hold` until staff see the money.
+    Transfer,
+}
+
+/// The shop's database and settings.
+#[derive(Default, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent settings of the shop")]
+pub struct Books {
+    /// Products and variations.
+    pub products: Vec<Value>,
+    /// An order's id is its position plus 1. A deleted one is `null`.
+    pub orders: Vec<Value>,
+    /// The tax that it adds.
+    pub tax_basis_points: u32,
+    /// The rates that replace it, by the code of a state.
+    pub state_taxes: BTreeMap<&'static str, u32>,
+    /// Taxes are off in a new shop.
+    pub has_taxes_off: bool,
+    /// A new shop shows a placeholder instead of its pay page.
+    pub is_coming_soon: bool,
+    /// The ids of the payment methods that are turned on.
+    pub gateways: Vec<&'static str>,
+    /// The shop's own currency.
+    pub currency: String,
+    /// Before 9.9, `created_via` can be neither set nor searched.
+    pub version: (u32, u32, u32),
+    /// The password was revoked.
+    pub refuses_key: bool,
+    /// The key is accepted only for `GET`.
+    pub is_key_read_only: bool,
+    /// The API is only at `?rest_route=`.
+    pub has_plain_permalinks: bool,
+    /// The origin that every request is redirected to.
+    pub redirects_to: Option<String>,
+    /// What comes before the JSON of every response, such as a byte order mark.
+    pub output_of_plugins: &'static str,
+    /// The faults of requests, in turn and over and over.
+    pub faults: Vec<Fault>,
+    /// The order whose buyer finishes the pay page just before the API next changes a status.
+    pub before_update: Option<(usize, Gateway)>,
+    /// The most orders of one payment that could be paid at one time, among those whose page was opened.
+    pub most_payable: usize,
+    /// How many mails about canceled orders the seller has got.
+    pub mails_to_seller: usize,
+    /// The path and query of every `GET`.
+    pub reads: Vec<String>,
+    /// The responses that a page cache has kept, by their path.
+    pub page_cache: BTreeMap<String, String>,
+    /// Each order as it was before its last change, by its id.
+    pub(super) earlier: BTreeMap<usize, Value>,
+    pub(super) url: String,
+    requests: usize,
+}
+
+pub(super) fn now() -> String {
+    jiff::Timestamp::now().strftime("%Y-%m-%dT%H:%M:%S").to_string()
+}
+
+fn is_payable(order: &Value) -> bool {
+    (order["status"] == "pending" || order["status"] == "failed") && order["total"] != "0.00"
+}
+
+impl Books {
+    pub(super) fn new(url: &str) -> Self {
+        let (url, currency) = (url.to_owned(), "EUR".to_owned());
+        Self { url, currency, version: (11, 0, 1), gateways: vec!["card"], ..Self::default() }
+    }
+
+    /// Adds a private product, and returns its id.
+    pub fn add(&mut self, sku: &str, stock: i64) -> usize {
+        let id = 5_000 + self.products.len();
+        self.products.push(json!({
+            "id": id, "parent_id": 0, "sku": sku, "type": "simple", "status": "private", "stock_quantity": stock,
+        }));
+        id
+    }
+
+    /// Sets the status of an order, whatever it was. Marking it as paid sets `date_paid`, except for cash
+    /// on delivery.
+    pub fn set(&mut self, id: usize, status: &str) {
+        self.mails_to_seller += usize::from(status == "cancelled");
+        let order = self.change(id);
+        order["status"] = status.into();
+        let is_paid =
+            status == "completed" || (status == "processing" && order["payment_method"] != "cod");
+        if is_paid && order["date_paid"].is_null() {
+            order["date_paid"] = now().into();
+        }
+    }
+
+    /// Staff edit the lines of an order, which changes its total.
+    pub fn set_total(&mut self, id: usize, total: &str) {
+        self.change(id)["total"] = total.into();
+    }
+
+    /// A buyer opens the pay page of a link. Returns the order's id if the page has its form.
+    pub fn open(&mut self, url: &str) -> Option<usize> {
+        let at = self.orders.iter().position(|it| it["payment_url"] == url)?;
+        self.orders[at]["was_opened"] = true.into();
+        let payment = |order: &Value| {
+            order["created_via"]
+                .as_str()
+                .and_then(|it| it.rsplit_once(':'))
+                .map(|it| it.0.to_owned())
+        };
+        let same = self.orders.iter().filter(|it| {
+            it["was_opened"] == true && is_payable(it) && payment(it) == payment(&self.orders[at])
+        });
+        self.most_payable = self.most_payable.max(same.count());
+        (is_payable(&self.orders[at]) && !self.is_coming_soon).then_some(at + 1)
+    }
+
+    /// The gateway reports the money of a form that was sent.
+    pub fn pay(&mut self, id: usize) {
+        self.finish(id, Gateway::Card("processing"));
+    }
+
+    /// A form that was sent takes effect. That revives a canceled order, and ignores stock.
+    pub fn finish(&mut self, id: usize, gateway: Gateway) {
+        let order = self.change(id);
+        let (method, status) = match gateway {
+            Gateway::Card(status) => {
+                order["date_paid"] = now().into();
+                ("card", status)
+            }
+            Gateway::CashOnDelivery => ("cod", "processing"),
+            Gateway::Transfer => ("bacs", "on-hold"),
+        };
+        (order["payment_method"], order["status"]) = (method.into(), status.into());
+    }
+
+    /// The orders that the warehouse would ship. It leaves those alone that are on hold or closed.
+    pub fn to_ship(&self) -> impl Iterator<Item = &Value> {
+        self.orders.iter().filter(|it| match it["status"].as_str() {
+            Some("processing" | "completed") => true,
+            Some("on-hold" | "cancelled" | "refunded" | "trash") | None => false,
+            Some(_) => it["date_paid"].is_string(),
+        })
+    }
+
+    /// The status and the HTML of a page for visitors.
+    pub(super) fn page(&self, target: &str) -> (u16, &'static str) {
+        let is_it =
+            |it: &&Value| it["payment_url"].as_str().is_some_and(|url| url.ends_with(target));
+        match self.orders.iter().find(is_it) {
+            None => (404, "<h1>Page not found</h1>"),
+            Some(_) if self.is_coming_soon => (
+                200,
+                "<meta name='woo-coming-soon-page' content='yes'><script>update_order_review_nonce</script><h1>Great things are on the horizon</h1>",
+            ),
+            Some(order) if is_payable(order) => (
+                200,
+                r#"<form id="order_review"><input type="hidden" name="woocommerce_pay" value="1"></form>"#,
+            ),
+            Some(_) => (200, "<p>This order cannot be paid for.</p>"),
+        }
+    }
+
+    pub(super) fn next_fault(&mut self) -> Fault {
+        self.requests += 1;
+        self.requests.checked_rem(self.faults.len()).map_or(Fault::None, |at| self.faults[at])
+    }
+
+    fn change(&mut self, id: usize) -> &mut Value {
+        let order = &mut self.orders[id - 1];
+        self.earlier.insert(id, order.clone());
+        order["date_modified_gmt"] = now().into();
+        order
+    }
+}
