@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The example bridge in front of a real pretix: a draw, a link, a payment and two scans.
+"""The example bridge in front of a real pretix: a draw, a link, a payment, two scans, and a late payment.
 
     tests/tools/pretix.py PROGRAM FOLDER
 
@@ -19,6 +19,7 @@ import time
 import urllib.error
 import urllib.request
 import uuid
+from datetime import datetime
 from pathlib import Path
 
 VERSION = "2026.8.0"
@@ -36,6 +37,9 @@ with scopes_disabled():
     item = event.items.create(name="Ticket", internal_name="NIGHT", default_price=25, admission=True)
     event.quotas.create(name="All", size=10).items.add(item)
     event.checkin_lists.create(name="Door", all_products=True)
+    hook = organizer.webhooks.create(target_url=os.environ["WEBHOOK_TARGET"], all_events=True)
+    for action in ("paid", "canceled", "payment.confirmed"):
+        hook.listeners.create(action_type="pretix.event.order." + action)
     team = Team.objects.create(organizer=organizer, all_events=True, all_event_permissions=True, all_organizer_permissions=True)
     print(team.tokens.create(name="bridge").token)
 """
@@ -73,6 +77,7 @@ def main(here, stack):
     ours, theirs, bridge = (f"http://127.0.0.1:{it}" for it in ports)
     env = os.environ | {"no_proxy": "127.0.0.1", "DATA_DIR": str(here), "PRETIX_PRETIX_URL": theirs, "PRETIX_MAIL_PORT": str(free_port())}
     env |= {"FIRSTCOME_URL": ours, "FIRSTCOME_MASTER_KEY_FILE": "master.key", "BRIDGE_SECRET": "whsec_" + base64.b64encode(SECRET).decode()}
+    env |= {"WEBHOOK_TARGET": f"{bridge}/pretix", "PRETIX_PRETIX_ALLOW_HTTP_TO_PRIVATE_NETWORKS": "on"}
 
     def run(*command):
         done = subprocess.run(command, cwd=here, env=env, capture_output=True, text=True)
@@ -113,7 +118,12 @@ def main(here, stack):
     cli("settings set checkout=external")
     product = cli("product create --name Night --price 25EUR --stock 2 --no-shipping --sku NIGHT")["id"]
     sale = cli(f"sale create --product {product} --title Night --units 2 --opens-at +1h --opening draw --randomness local")["id"]
-    assert cli(f"sale test-checkout {sale}")["passed"]
+    tested = cli(f"sale test-checkout {sale} --order")
+    assert tested["passed"] and tested["ordered"] and not tested["warnings"], tested
+    product = cli("product create --name Day --price 25EUR --stock 2 --no-shipping --sku DAY")["id"]
+    unknown = cli(f"sale create --product {product} --title Day --units 2 --opens-at +1h")["id"]
+    done = subprocess.run([PROGRAM, "sale", "test-checkout", unknown, "--order"], cwd=here, env=env, capture_output=True, text=True)
+    assert done.returncode == 1 and "unknown_sku" in done.stdout, done
     buyers = [f"Bearer {it}" for it in run(PROGRAM, "token", "--role", "customer", "--count", "3").split()]
     for buyer in buyers:
         assert call(f"{ours}/v1/sales/{sale}/waitlist-entries", {"quantity": 1}, Authorization=buyer)["http"] == 201
@@ -133,6 +143,7 @@ def main(here, stack):
     winner, leaver = until("two have won", lambda: len(won := orders()) == 2 and won)
     number, other = (it["number"].replace("-", "U") for _, it in (winner, leaver))
     assert click(*winner) == pretix(f"orders/{number}/")["url"]
+    assert datetime.fromisoformat(pretix(f"orders/{number}/")["expires"]) == datetime.fromisoformat(winner[1]["pay_by"])
     ticket = pretix(f"orders/{number}/mark_paid/", {"send_email": False})["positions"][0]["secret"]
     news, sent_at = {"payment_id": winner[1]["payment"]["id"]}, str(int(time.time()))
     for key, status in ((b"another", 401), (SECRET, 200)):
@@ -149,6 +160,11 @@ def main(here, stack):
     cli("clock advance 5m")
     has_status(*leaver, "canceled")
     until("the unit goes to the third entrant", lambda: len(orders()) == 3)
+
+    # A closed link is not polled, so only pretix's webhook can bring this news.
+    late = {"state": "confirmed", "amount": "25.00", "provider": "manual", "send_email": False}
+    assert pretix(f"orders/{other}/payments/", late)["http"] == 201
+    until("the late payment has a review", lambda: cli(f"payment show {leaver[1]['payment']['id']}")["review"] == "paid_late")
     print("test result: ok. 1 passed; 0 failed")
 
 
