@@ -141,7 +141,7 @@ impl Pair {
             }
             Move::Cancel => drop(self.shop.ask(owner, Action::OrderCancel(OrderCancel { id }))),
             Move::StaffCancel => {
-                drop(self.shop.ask(ADMIN, Action::OrderCancel(OrderCancel { id })))
+                drop(self.shop.ask(ADMIN, Action::OrderCancel(OrderCancel { id })));
             }
             Move::Readdress => {
                 let address = ShipTo::Sent(Sealed(vec![8; 40]));
@@ -168,7 +168,7 @@ impl Pair {
             }
             Move::Set(state, age) => self.change(&order, age, |it| it.state = state),
             Move::Edit(factor, age) => {
-                self.change(&order, age, |it| it.total = order.total * factor)
+                self.change(&order, age, |it| it.total = order.total * factor);
             }
         }
     }
