@@ -90,6 +90,7 @@ impl Books {
             ["settings", "general", "woocommerce_calc_taxes"] => {
                 json!({ "value": if self.has_taxes_off { "no" } else { "yes" } })
             }
+            ["settings", "tax", "woocommerce_shipping_tax_class"] => json!({ "value": "inherit" }),
             ["system_status"] => json!({ "environment": { "version": self.version_text() } }),
             ["payment_gateways"] => ["card", "bacs", "cheque", "cod"]
                 .into_iter()

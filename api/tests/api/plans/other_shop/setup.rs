@@ -203,3 +203,15 @@ async fn a_fault_that_lasts_raises_an_alarm_and_makes_one_order_there_for_all_bu
     });
     futures_util::future::join_all(all).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_shipping_fee_follows_the_reduced_rate_of_the_goods() {
+    let pair = Pair::start().await;
+    let book =
+        pair.shop.lamp(json!({ "sku": "B-1", "price": euros(600), "tax_basis_points": 700 })).await;
+    pair.woo.books().add("B-1", 10);
+    pair.woo.books().tax_basis_points = 700;
+    let ann = pair.shop.person("ann").await;
+    let id = pair.form_of(&ann, &ann.order(&[line_of(&book, 2)]).await).await;
+    assert_eq!(pair.woo.books().orders[id - 1]["total"], "16.90");
+}

@@ -56,7 +56,8 @@ impl WooCommerce {
             body["billing"] = body["shipping"].clone();
         }
         if cart.shipping.amount > 0 {
-            let total = net(cart.currency, cart.shipping.amount, cart.shipping.tax_basis_points);
+            let total =
+                net(cart.currency, cart.shipping.amount, self.shipping_rate(permit, cart).await);
             body["shipping_lines"] =
                 json!([{ "method_id": "flat_rate", "method_title": "Shipping", "total": total }]);
         }
@@ -73,6 +74,18 @@ impl WooCommerce {
             }
         }
         self.client.success(post(body).await?)
+    }
+
+    /// The rate at which WooCommerce will tax the shipping fee. By default that is the rate of the goods.
+    async fn shipping_rate(&self, permit: &Permit<'_>, cart: &Cart) -> u16 {
+        let own = cart.shipping.tax_basis_points;
+        let of_goods = cart.lines.iter().map(|it| it.tax_basis_points).max().unwrap_or(own);
+        if of_goods == own {
+            return own;
+        }
+        let route = "/settings/tax/woocommerce_shipping_tax_class";
+        let class = self.client.get_optional(permit, route, &[]).await;
+        if class["value"] == "inherit" { of_goods } else { own }
     }
 
     async fn line_items(&self, permit: &Permit<'_>, cart: &Cart) -> Result<Vec<Value>, CallError> {
