@@ -60,7 +60,7 @@ pub(crate) struct Parameter {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Form {
     Text,
-    /// Text like this example.
+    /// A free-form string, documented with this example value.
     Sample(&'static str),
     /// Text, in a parameter that may be repeated.
     Texts,

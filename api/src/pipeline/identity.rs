@@ -25,7 +25,7 @@ use crate::problem::{Code, Problem};
 
 /// How long a request waits for this node to apply the log entry that opened its session.
 const OPENED_WAIT: Duration = Duration::from_millis(500);
-/// Far longer than a transfer of leadership takes.
+/// How long a request waits for a new leader. A transfer of leadership takes far less.
 const HANDOVER_TIME: Duration = Duration::from_secs(2);
 /// After this long without a leader, a node no longer knows which sessions are open.
 const SILENCE_MAX: Duration = Duration::from_secs(10);

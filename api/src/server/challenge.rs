@@ -6,7 +6,7 @@ use firstcome_services::names::{CHALLENGE_PATH, Site};
 use http::StatusCode;
 use http::header::CACHE_CONTROL;
 
-/// Far more than the 128 bits that a token needs.
+/// The longest challenge token that is answered. Real tokens need only 128 bits.
 const TOKEN_CHARS_MAX: usize = 256;
 
 /// The response to a request for this path; `None` if that is not the path of a challenge.

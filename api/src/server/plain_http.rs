@@ -22,7 +22,7 @@ pub(super) fn router(site: Arc<Site>) -> Router {
     })
 }
 
-/// Browsers must not remember the redirect, because the shop's address can change.
+/// Redirects a request to the shop. Browsers must not cache it, because the shop's address can change.
 fn redirect(uri: &Uri, shop: &str) -> Response {
     let rest = uri.path_and_query().map(PathAndQuery::as_str).filter(|it| it.starts_with('/'));
     let location = format!("{shop}{}", rest.unwrap_or("/"));

@@ -123,7 +123,8 @@ async fn renew(remote: &Remote, format: Format) -> anyhow::Result<Exit> {
     } else {
         output::write(&own_certificate(&first));
         for other in client()?.get(op::get_certificates()).await?.other_names {
-            // An order that waits for its addresses may do so for minutes, and says so already.
+            // An order can wait minutes for its name to answer, so its reported problem is shown instead of
+            // waiting here.
             let is_waiting = other.expires_at.is_none() && other.problem.is_some();
             let other =
                 if is_waiting { other } else { await_order(&client, Some(&other.name)).await? };

@@ -27,7 +27,7 @@ pub(super) const READY_TIME: Duration = Duration::from_mins(10);
 /// Longer than `RestartSec` of the unit: before that, systemd may still show an earlier failure.
 const RESTART_TIME: Duration = Duration::from_secs(4);
 const RESPONSE_TIME: Duration = Duration::from_secs(15);
-/// Longer than any of the commands waits.
+/// The lifetime of the local client's token, which is longer than any command waits.
 const TOKEN_SECONDS: u64 = 3600;
 
 /// With this many hosts, any one may fail.

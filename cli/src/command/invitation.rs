@@ -66,7 +66,8 @@ fn table(all: &List<ListedInvitation>) -> String {
     })
 }
 
-/// Keeps a token that was pasted by mistake out of the request's path, which is logged.
+/// Validates an invitation's id. This keeps a secret token that was pasted by mistake out of the request's
+/// path, which is logged.
 fn parse_id(text: &str) -> Result<String, &'static str> {
     let id = text.trim().to_ascii_lowercase();
     if id.starts_with("inv_") {

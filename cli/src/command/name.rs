@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use super::certs::await_order;
 use super::consent::confirm;
 
-/// A node may wait 15 s for DNS and for the addresses of a name.
+/// The request timeout. A node may wait 15 s for DNS and for the addresses of a name before it responds.
 const RESPONSE_TIME: Duration = Duration::from_secs(20);
 
 #[derive(clap::Args)]
@@ -106,7 +106,7 @@ pub(crate) async fn run(Args { remote, verb }: Args, format: Format) -> anyhow::
         }
         Verb::Remove { name, yes } => {
             let client = of_key()?;
-            // The port of a pasted URL is not known here, so only a valid name is tidied.
+            // The shop's port is not known here, so a pasted URL is accepted only with the default port.
             let name = parse_name(&name, 443)
                 .map_err(|why| ExitError::new(Exit::Refused, format!("{name} {why}")))?;
             confirm(
@@ -137,7 +137,7 @@ async fn add(
         return Err(refusal.into());
     }
     let mut added: NameBody = response.parse()?;
-    // Times in this form sort as text.
+    // RFC 3339 timestamps in UTC can be compared as strings.
     let now = api_time::format(Millis::new(rfc3339::now_ms()));
     let is_valid = |expires_at: &Option<String>| expires_at.as_ref().is_some_and(|it| *it > now);
     if !is_valid(&added.certificate.expires_at) {

@@ -50,7 +50,7 @@ pub(crate) struct Args {
     dir: Option<PathBuf>,
 }
 
-/// What the node of this host is to its shop.
+/// Whether this host's node is still a member of a cluster.
 enum Membership {
     /// It has other members, which the client can ask to remove this one.
     Shared(Box<Client>, Box<InstallationBody>),
@@ -119,8 +119,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// What only `--purge` deletes. Backups on another disk or in another directory may be those of other hosts too,
-/// so they are never deleted.
+/// The paths that are kept unless `--purge` is given. Backups on another disk or in another directory are
+/// not included, because they may belong to other hosts too.
 fn kept_paths(paths: &InstallPaths, config: Option<&Config>) -> Vec<PathBuf> {
     let data = PathBuf::from(&paths.data);
     let own_data =

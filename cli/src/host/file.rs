@@ -8,14 +8,15 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use tempfile::NamedTempFile;
 
-/// The complete new content of a file, on the same disk, but not in its place yet.
+/// A temporary file with the complete new content of another file, ready to be renamed over it.
 pub(crate) struct Replacement {
     new: NamedTempFile,
     file: PathBuf,
 }
 
 impl Replacement {
-    /// Writes the content beside the file. If the disk is full, this fails, and `commit` does not.
+    /// Writes the content to a temporary file in the same directory. A full disk makes this step fail, and
+    /// never `commit`.
     pub(crate) fn prepare(
         file: &Path,
         mut content: impl Read,
@@ -38,7 +39,7 @@ impl Replacement {
     /// Puts the new content in the file's place.
     pub(crate) fn commit(self) -> anyhow::Result<()> {
         let Self { new, file } = self;
-        // Closed first: a program cannot be started while it is open for writing.
+        // The file is closed first, because a program cannot be started while it is open for writing.
         let renamed = new.into_temp_path().persist(&file).map_err(io::Error::from);
         let synced = renamed.and_then(|()| File::open(file.parent().unwrap_or(&file))?.sync_all());
         synced.with_context(|| format!("cannot write {}", file.display()))
@@ -74,7 +75,8 @@ pub(crate) fn mount_below(dir: &Path) -> Option<PathBuf> {
     mount_points().into_iter().find(|it| it.starts_with(&dir) && *it != dir)
 }
 
-/// Comparing devices would miss a bind mount from the same disk, so this asks the kernel.
+/// All mount points, as the kernel lists them. Comparing device numbers would miss a bind mount from the
+/// same disk.
 fn mount_points() -> Vec<PathBuf> {
     let table = fs::read_to_string("/proc/self/mounts").unwrap_or_default();
     table

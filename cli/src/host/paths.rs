@@ -70,7 +70,8 @@ impl InstallPaths {
         }
     }
 
-    /// Keeps a second `upgrade install` or `uninstall` out, until the result is dropped.
+    /// Takes a lock that blocks any other `upgrade install` or `uninstall` until the returned file is
+    /// dropped.
     pub(crate) fn lock(&self) -> anyhow::Result<File> {
         let lock =
             File::open(&self.dir).with_context(|| format!("cannot open {}", self.dir.display()))?;

@@ -9,7 +9,7 @@ use firstcome_terminal::exit::{Exit, ExitError};
 
 use super::template::{Template, quoted};
 
-/// Longer than `TimeoutStopSec` of the unit.
+/// How long a restart may take. It is longer than `TimeoutStopSec` of the unit.
 const RESTART_TIME: Duration = Duration::from_secs(90);
 
 pub(crate) const FILE: &str = "/etc/systemd/system/firstcome@.service";
@@ -26,7 +26,7 @@ pub(crate) fn text(program: &str, settings: &Path, writable: &[PathBuf]) -> anyh
         .replace("CapabilityBoundingSet=", "CapabilityBoundingSet=CAP_NET_BIND_SERVICE")?
         .replace("AmbientCapabilities=", "AmbientCapabilities=CAP_NET_BIND_SERVICE")?
         .replace("PrivateUsers=", "PrivateUsers=false")?
-        // Unlike `true`, this lets BindPaths name a directory for backups below /home.
+        // `ProtectHome=tmpfs`, unlike `true`, lets `BindPaths` name a backup directory below /home.
         .replace("ProtectHome=", "ProtectHome=tmpfs")?
         .remove(&["Environment="])?;
     Ok(unit.into_text())
@@ -82,13 +82,15 @@ pub(crate) fn stop(name: &str) -> anyhow::Result<()> {
     run("systemctl", &["disable", "--now", &format!("firstcome@{name}")]).map(drop)
 }
 
-/// Stops a node in order, and starts it from the unit as that is now. It does not wait until the node is ready.
+/// Stops a node gracefully, and starts it from the current unit file. It does not wait until the node is
+/// ready.
 ///
 /// Both steps are one job of systemd, so the node starts even if this command is interrupted.
 pub(crate) fn restart(name: &str) -> anyhow::Result<()> {
     let unit = format!("firstcome@{name}");
     run("systemctl", &["daemon-reload"])?;
-    // Otherwise an earlier failure would be taken for one of this start. This fails if there was none.
+    // Clears an earlier failure, which would be mistaken for a failure of this start. The command fails
+    // harmlessly if there was none.
     drop(run("systemctl", &["reset-failed", &unit]));
     let (before, since) = (property(name, "InvocationID"), Instant::now());
     run("systemctl", &["restart", "--no-block", &unit])?;

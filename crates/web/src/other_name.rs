@@ -1,8 +1,8 @@
 //! Pages that are requested under one of the shop's other names are redirected to its address.
 //!
-//! Cookies belong to one name, so a redirect signs the visitor out. What a buyer has begun under the old
-//! name therefore ends there: forms, the requests of an open page, the return from a payment, and the
-//! orders and places of a buyer who is signed in under that name.
+//! Cookies belong to one name, so a redirect signs the visitor out. Anything that a buyer has begun under
+//! the old name is therefore not redirected: forms, the requests of an open page, the return from a
+//! payment, and the orders and places of a buyer who is signed in under that name.
 
 use axum::response::{IntoResponse as _, Response};
 use firstcome_http::Host;

@@ -112,7 +112,7 @@ impl TcpStream {
         Ok(())
     }
 
-    /// Only joining hosts are asked for it, and no simulated node takes them.
+    /// Only joining hosts need this, and the simulation has none.
     #[expect(clippy::unused_self, reason = "the real one has an address")]
     pub(crate) fn peer_addr(&self) -> io::Result<SocketAddr> {
         Err(io::ErrorKind::Unsupported.into())

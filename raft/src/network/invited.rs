@@ -18,10 +18,10 @@ use super::socket::TcpStream;
 const REQUEST_BYTES_MAX: u64 = 4 << 10;
 const REPLY_BYTES_MAX: u64 = 16 << 20;
 const REQUEST_TIME: Duration = Duration::from_secs(5);
-/// The reply may take a check of the joining host's ports, and a log entry.
+/// How long the reply may take. It needs a check of the joining host's ports, and a log entry.
 const REPLY_TIME: Duration = Duration::from_secs(30);
 
-/// What a joining host asks.
+/// The request of a joining host, with the channel for its reply.
 #[derive(Debug)]
 pub struct JoinCall {
     /// The Ed25519 public key whose private half the joining host has proved.

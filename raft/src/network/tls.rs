@@ -134,7 +134,7 @@ impl PeerKeys {
         }
     }
 
-    /// Lets joining hosts call, and sends their requests there.
+    /// Accepts connections from joining hosts, and sends their requests to this channel.
     #[must_use]
     pub fn with_join_calls(self, requests: mpsc::Sender<JoinCall>) -> Self {
         let provider = Arc::new(aws_lc_rs::default_provider());
@@ -332,7 +332,8 @@ impl ResolvesServerCert for KeyResolver {
 /// Accepts these public keys, and nothing else.
 #[derive(Debug)]
 struct PinnedKeys {
-    /// `None` for joining hosts, whose keys are judged later. They still have to prove them.
+    /// The accepted keys. It is `None` for joining hosts: they must still prove that they hold their key,
+    /// but it is checked against the invitations later.
     keys: Option<Vec<CertificateDer<'static>>>,
     provider: Arc<CryptoProvider>,
 }

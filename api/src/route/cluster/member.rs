@@ -1,6 +1,7 @@
 //! Membership changes, and their effect on the quorum.
 //!
-//! Those that `upgrade install` and `uninstall` make accept the master key, so that root needs no login.
+//! The requests that `upgrade install` and `uninstall` send accept the master key, so that root needs no
+//! login.
 
 use std::num::NonZeroU64;
 

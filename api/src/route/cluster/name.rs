@@ -89,7 +89,7 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     short_list(&call, &bodies.collect::<Result<Vec<_>, _>>()?, read.revision.get())
 }
 
-/// The list, with every change that was decided before the request.
+/// Reads the list of names linearizably, and creates it first if it does not exist yet.
 async fn current(call: &Call) -> Result<Arc<ShopNames>, Problem> {
     let site = &call.app.options.site;
     if !site.orders_certificates() {
@@ -108,7 +108,7 @@ fn stored(call: &Call) -> Result<Arc<ShopNames>, Problem> {
     Ok(call.read_applied(|rows| call.app.options.site.names(rows))?.value.unwrap_or_default())
 }
 
-/// The entry of the name in the path.
+/// Looks up the name that the request's path gives, or fails with 404.
 fn named<'a>(call: &Call, names: &'a ShopNames) -> Result<&'a ListedName, Problem> {
     let name = parse_name(&call.path_id, call.app.options.site.port()).ok();
     name.and_then(|it| names.find(&it)).ok_or_else(|| {
@@ -140,8 +140,9 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
     respond(&call, &probe, &reply)
 }
 
-/// Whether a name leads only to addresses of the shop's certified name, and those that fail have never answered
-/// this node. The authority has reached them, so the failures come from the network inside.
+/// Whether a failed probe of a new name can be ignored, because only the local network is at fault. That is
+/// so if all its IP addresses also belong to the shop's certified name, which the certificate authority has
+/// reached, and the failing ones have never answered this node.
 async fn is_like_the_address(call: &Call, names: &ShopNames, probe: &NameProbe) -> bool {
     let (site, node) = (&call.app.options.site, &call.app.node);
     let address = names
@@ -162,7 +163,7 @@ async fn promote(call: Call) -> Result<ApiResponse, Problem> {
             "{name} has no valid certificate yet: `firstcome name list` says why"
         )));
     }
-    // Its records may have changed since it was added.
+    // The name is probed again, because its DNS records may have changed since it was added.
     let probe = Box::pin(options.site.probe(&call.app.node, name)).await;
     let is_reached = probe.addresses.iter().any(|it| it.http == names::Reply::Shop)
         || probe.is_inconclusive(&names, call.app.node.id());

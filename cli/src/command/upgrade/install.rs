@@ -75,7 +75,7 @@ pub(super) async fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// This host's service, as it is and as it will be.
+/// This host's service, with its program and unit before and after the upgrade.
 struct Host<'a> {
     name: &'a str,
     client: Client,
@@ -199,8 +199,8 @@ impl<'a> Host<'a> {
         file::replace(&saved_unit, &self.old_unit, 0o644, None)
     }
 
-    /// Waits until the node is ready and stays so. The inner error is the end of its log, if it has exited.
-    /// `level` follows the cluster's feature level meanwhile.
+    /// Waits until the node is ready and stays ready. If the node exits, the inner error holds the end of
+    /// its log. `level` is updated with the cluster's feature level during the wait.
     async fn await_ready(&self, level: &mut Option<u16>) -> anyhow::Result<Result<(), String>> {
         let (since, mut ready_since) = (Instant::now(), None);
         loop {
@@ -228,7 +228,7 @@ impl<'a> Host<'a> {
         }
     }
 
-    /// Puts the old program and unit back, and says in a sentence how that has ended.
+    /// Restores the old program and unit, and returns a sentence for the operator about the result.
     async fn roll_back(&self) -> anyhow::Result<String> {
         let [saved_program, saved_unit] = previous_files();
         if program::is_packaged(&self.path) {
@@ -270,7 +270,7 @@ impl<'a> Host<'a> {
 const STAYS_FINALIZED: &str =
     "The upgrade is finalized, so the earlier program cannot run the data, and the new one stays.";
 
-/// The saved program and the saved unit.
+/// The paths at which the replaced program and unit are saved.
 fn previous_files() -> [PathBuf; 2] {
     ["firstcome", "firstcome@.service"].map(|name| Path::new(program::PREVIOUS_DIR).join(name))
 }
@@ -297,7 +297,8 @@ fn require_newer(
     )))
 }
 
-/// What releases are compared by. A build that simulates a later release comes after its own.
+/// The sort key of a release number. A test build that simulates a later release sorts after the release
+/// that it is built from.
 fn release_order(release: &str) -> (Vec<u32>, bool) {
     let numbers = release.split('-').next().unwrap_or_default().split('.');
     (numbers.map_while(|it| it.parse().ok()).collect(), release.ends_with("-next"))
@@ -346,7 +347,8 @@ mod tests {
 
         let dir = tempfile::tempdir().unwrap();
         let installed = dir.path().join("firstcome");
-        // Written by another process: a file that a thread of this one has open for writing cannot be run.
+        // A child process writes the script, because a file cannot be executed while any thread of this
+        // process has it open for writing.
         let script = format!("printf '#!/bin/sh\\necho firstcome 99.0.0' >{}", installed.display());
         unit::run("sh", &["-c", &script]).unwrap();
         fs::set_permissions(&installed, fs::Permissions::from_mode(0o755)).unwrap();

@@ -14,9 +14,10 @@ use firstcome_services::names::is_ready_at;
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
 
-/// Long enough for another host to check the shop and to stop its node.
+/// How long each host waits for the one before it, which must check the shop and stop its node in that
+/// time.
 const TURN_TIME: Duration = Duration::from_secs(3);
-/// With fewer voters, a majority needs all of them.
+/// The fewest voters that keep a majority while one of them is down.
 const VOTERS_TO_SPARE_ONE: usize = 3;
 
 /// What a restart of this node does to the shop.

@@ -40,7 +40,7 @@ pub struct JoiningHost {
 }
 
 impl Invitation {
-    /// What operators call it: `inv_` and the first 8 bytes of its key, in hex.
+    /// The id that operators see: `inv_` and the first 8 bytes of the invitation's key, in hex.
     pub fn id(&self) -> String {
         let start = self.key.first_chunk().copied().unwrap_or_default();
         format!("inv_{:016x}", u64::from_be_bytes(start))

@@ -17,7 +17,7 @@ pub struct NameChange {
     pub default_url: Option<String>,
 }
 
-/// What a node has done or found.
+/// A node's report about the list of names, a certificate order or a probe.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum NameReport {
     /// Creates the list, unless it exists, and moves the shop's single certificate into it.
@@ -31,7 +31,7 @@ pub enum NameReport {
     Order {
         /// The name that it is for.
         name: String,
-        /// How far it has come.
+        /// The step that the certificate order has reached.
         step: OrderStep,
     },
     /// These addresses have answered a probe for the first time.
@@ -52,13 +52,13 @@ pub enum OrderStep {
     Waiting(String),
     /// The order is about to be sent.
     Begun,
-    /// It has succeeded.
+    /// The authority has issued the certificate.
     Issued(AcmeCertificate),
-    /// It has failed.
+    /// The order has failed.
     Failed {
-        /// Why, for an operator.
+        /// The reason, in words for an operator.
         problem: String,
-        /// Why, for the schedule.
+        /// The kind of failure, which decides when the order is retried.
         cause: FailureCause,
     },
 }
@@ -68,11 +68,11 @@ pub enum OrderStep {
 pub enum FailureCause {
     /// The authority could not be called, so the attempt counts against none of its limits.
     NotConnected,
-    /// It has refused, or sent something unusable.
+    /// The authority has refused the order, or sent something unusable.
     Refused,
-    /// It has refused, and an address of the name did not answer our own probe either.
+    /// The authority has refused the order, and an address of the name did not answer our own probe either.
     RefusedWhileUnreachable,
-    /// It has asked to wait for this many milliseconds.
+    /// The authority has asked us to wait for this many milliseconds.
     RetryAfter(i64),
 }
 

@@ -10,7 +10,8 @@ use crate::kernel::version::Versioned;
 /// The most names that a shop can have.
 pub const NAMES_MAX: usize = 10;
 
-/// The one row. It exists from feature level 5 on, in a shop that orders its own certificates.
+/// The shop's list of names. This single row exists from feature level 5 on, in a shop that orders its own
+/// certificates.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ShopNames {
     /// Never empty. The first is the shop's address.
@@ -34,7 +35,7 @@ pub struct ListedName {
     pub next_at: Millis,
     /// Orders that have failed since the last one that succeeded.
     pub failures: u32,
-    /// Those of them that may count against the authority's limits.
+    /// How many of those failures may count against the authority's rate limits.
     pub refusals: u32,
     /// Orders that were begun since the last result. A leader may have died during each.
     pub unfinished: u32,
@@ -61,8 +62,8 @@ pub struct ReachedAddress {
 pub struct NameFault {
     /// Which addresses fail, and how.
     pub problem: String,
-    /// Whether the leader has seen it repeatedly while all members served. Otherwise a restart may be
-    /// the cause.
+    /// Whether the leader has seen the fault repeatedly while all members were serving. Otherwise a restart
+    /// may be the cause.
     pub is_confirmed: bool,
 }
 
@@ -72,9 +73,9 @@ pub struct NameFault {
 pub enum ChangeKind {
     /// Appends the name.
     Add,
-    /// Makes it the first.
+    /// Makes the name the shop's address, by moving it to the front.
     Use,
-    /// Removes it.
+    /// Removes the name.
     Remove,
 }
 
@@ -85,12 +86,12 @@ pub struct RecordedChange {
     pub number: u64,
     /// What was done.
     pub kind: ChangeKind,
-    /// To which name.
+    /// The name that was added, made the address, or removed.
     pub name: String,
 }
 
 impl ListedName {
-    /// A name whose first order is due at once.
+    /// Creates an entry without a certificate, whose first order is due at once.
     pub fn new(name: &str) -> Self {
         Self { name: name.to_owned(), ..Self::default() }
     }
@@ -102,7 +103,7 @@ impl ListedName {
 }
 
 impl ShopNames {
-    /// The list of a shop that has none yet, from its single certificate and the name in a node's
+    /// Builds the list for a shop from before level 5, from its single certificate and the name in a node's
     /// settings. If the certificate is for another name, that name comes second.
     pub fn of_single(acme: &Acme, configured: &str) -> Self {
         let first = ListedName {

@@ -69,7 +69,8 @@ impl Rule for NameChange {
             row.changes.push(RecordedChange { number, kind: *kind, name: name.clone() });
             keep_newest(&mut row.changes, CHANGES_MAX);
             if *kind == ChangeKind::Remove {
-                // It may be about the removed name. The next probe finds it again if not.
+                // The recorded fault may concern the removed name. If it does not, the next probe records
+                // it again.
                 row.fault = None;
             }
             draft.put(row);
@@ -172,7 +173,7 @@ fn no_such_name() -> Refusal {
     field::invalid("/name", "not_found")
 }
 
-/// Names go into URLs and headers, so they may have only the characters of a host name.
+/// Refuses a name with characters that a host name cannot have, because names go into URLs and headers.
 fn require_name(name: &str) -> Result<(), Refusal> {
     let is_plain =
         |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-._".contains(&byte);

@@ -35,7 +35,8 @@ pub(super) struct OrderError {
     pub(super) drops_account: bool,
 }
 
-/// A failure that is noticed below `instant-acme`, which would hide its cause.
+/// An error of our HTTP client. It has its own type so that its cause can be recovered from the error of
+/// `instant-acme`.
 #[derive(Debug, thiserror::Error)]
 #[error("{problem}")]
 struct CallError {
@@ -196,8 +197,8 @@ impl Client {
     }
 }
 
-/// The error of a call after the challenge was started. Even if that call was lost, the order may have
-/// counted against the authority's limits, so it must not be repeated within seconds.
+/// Converts the error of a call that was made after the challenge had started. Even if that call was lost,
+/// the order may have counted against the authority's limits, so it must not be repeated within seconds.
 fn later(error: Error) -> OrderError {
     let error = OrderError::from(error);
     let cause =

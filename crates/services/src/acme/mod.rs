@@ -41,7 +41,7 @@ pub fn status(rows: &ReadView, entry: &ListedName, now: Millis) -> AcmeBody {
     }
 }
 
-/// Why a certificate is not renewed, once an operator must know.
+/// The alarm's text, if a certificate's renewal has failed for long enough that an operator must know.
 pub(crate) fn alarm(rows: &ReadView, now: Millis) -> Option<String> {
     let row = rows.get::<Acme>(()).unwrap_or_default();
     let Some(names) = rows.get::<ShopNames>(()) else {
@@ -54,7 +54,8 @@ pub(crate) fn alarm(rows: &ReadView, now: Millis) -> Option<String> {
     })
 }
 
-/// One failure is enough if there is no certificate, or it expires within a day.
+/// Describes the renewal problem of one name, if it deserves an alarm. One failure is enough if there is no
+/// certificate, or it expires within a day.
 fn trouble(entry: &ListedName, is_paused: bool, now: Millis) -> Option<String> {
     let certificate = entry.certificate.as_ref();
     let end = certificate.map_or_else(

@@ -21,15 +21,17 @@ use crate::certificate::Issued;
 use crate::names::{NameProbe, Site, create_list, one_line, propose, record_reached};
 
 const PERIOD: Duration = Duration::from_secs(1);
-/// How long a first order waits for every address: hosts are still joining.
+/// How long a name's first order waits for all its addresses to answer. Hosts may still be joining.
 const FIRST_WAIT: Duration = Duration::from_mins(10);
-/// How long an order waits if the certificate has expired: hosts are still booting.
+/// How long an order waits for the addresses if the certificate has expired. Hosts may still be booting.
 const EXPIRED_WAIT: Duration = Duration::from_mins(1);
-/// How long a renewal waits: for the others to learn of a new account, but not for a dead host.
+/// How long a renewal waits for the addresses. That is enough for the other nodes to apply a new account,
+/// but a dead host is not waited for.
 const RENEWAL_WAIT: Duration = Duration::from_secs(3);
-/// How often a result is proposed. A certificate that is lost counts against the authority's limits.
+/// How many times the result of an order is proposed before giving up. A lost certificate has to be ordered
+/// again, which counts against the authority's limits.
 const REPORTS_MAX: u32 = 60;
-/// What the two values are sealed for.
+/// The purposes under which the account's key and a certificate's key are encrypted.
 const ACCOUNT: &str = "acme_account";
 pub(super) const CERTIFICATE: &str = "acme_certificate";
 
@@ -43,7 +45,7 @@ pub(super) struct Orders<'a> {
 }
 
 impl Orders<'_> {
-    /// Runs for as long as the node does. Never returns.
+    /// Orders each certificate when it is due, while this node is the leader. Never returns.
     pub(super) async fn run(&self) {
         let mut has_warned = false;
         // When the order of each name began to wait for its addresses.
@@ -99,7 +101,8 @@ impl Orders<'_> {
         (is_blocked || self.is_due(&entry)).then_some(entry)
     }
 
-    /// Orders the certificate of a name if it is time. The order has `waited` for its addresses so far.
+    /// Orders the certificate of a name if it is due. `waited` is how long the order has already waited for
+    /// the name's addresses to answer.
     async fn attend_to(&self, name: &str, waited: Duration) -> Progress {
         // A new leader may not have applied the last result yet.
         if self.pending(name).is_none()

@@ -28,7 +28,7 @@ pub(crate) fn keep_certificates(
     (site, certificates): (Arc<Site>, Arc<Certificates>),
 ) -> impl Future<Output = ()> + use<> {
     let keyring = KeyLoader::new(node.clone(), keys);
-    // Before any port redirects with the name from the settings.
+    // This must happen before the ports open, or they would redirect to the outdated name in the settings.
     follow_names(&node, &site);
     async move {
         let orders =

@@ -29,8 +29,8 @@ pub use self::revocations::{Revocations, Revoked};
 /// How many rows are looked at in one step.
 const STEP_ROWS: usize = 256;
 
-/// The command that makes a name the address of a restored shop. `None` if it is already, or if the shop has
-/// no list of names, so that its settings decide.
+/// The command that makes a name the address of a restored shop. Returns `None` if it already is the
+/// address, or if the shop has no list of names and takes its address from the settings.
 pub fn use_name(rows: &ReadView, name: &str) -> Option<Command> {
     let is_needed = rows.get::<ShopNames>(())?.all.first()?.name != name;
     let change = NameChange { kind: ChangeKind::Use, name: name.to_owned(), default_url: None };

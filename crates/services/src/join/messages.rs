@@ -12,21 +12,22 @@ use crate::names::BrowserPorts;
 /// What a joining host asks.
 #[derive(Serialize, Deserialize)]
 pub struct JoinRequest {
-    /// Known only to this host. With it, the host may use its token again.
+    /// A random value that identifies this host, so that only it can use the same token again.
     pub secret: String,
-    /// Its address; `None` for the one that it calls from.
+    /// The host's IP address, or `None` to use the source address of this connection.
     pub address: Option<IpAddr>,
     /// Its port for the other hosts.
     pub peer_port: u16,
-    /// What the host says to callers while it waits, at its peer port and at `listening`.
+    /// The text with which the host answers the member's test connections, on its peer port and on the
+    /// `listening` ports.
     pub echo: String,
-    /// Ports for browsers at which it waits.
+    /// The ports for browsers on which the host accepts test connections.
     pub listening: Vec<u16>,
-    /// Ports for browsers that another program has.
+    /// The ports for browsers that another program is using.
     pub busy: Vec<u16>,
 }
 
-/// All that the host needs to start its node. `S` is the form of its settings.
+/// Everything that the joining host needs to start its node. `S` is the type of its settings.
 #[derive(Serialize, Deserialize)]
 pub struct JoinResponse<S> {
     /// The name of the new node.
@@ -41,15 +42,15 @@ pub struct JoinResponse<S> {
     pub ports: Option<BrowserPorts>,
     /// The settings that all hosts share.
     pub settings: S,
-    /// What the operator should know.
+    /// Warnings to print for the operator, such as a port that could not be reached.
     pub warnings: Vec<String>,
 }
 
 /// Why a host was not admitted.
 #[derive(Serialize, Deserialize)]
 pub enum JoinError {
-    /// Why no member would let it join, with the remedy.
+    /// A final refusal, with its reason and remedy. Asking another member would not help.
     Refused(String),
-    /// Why this member cannot answer now.
+    /// A temporary failure of this member, with its reason. The host may try again, or ask another member.
     Later(String),
 }

@@ -31,7 +31,7 @@ pub type SettingsSource = Box<dyn Fn() -> Result<Value, String> + Send + Sync>;
 
 /// Admits joining hosts, and gives each the master key and the settings.
 pub struct JoinServer {
-    /// The key that a host gets.
+    /// The master key, which is sent to each admitted host.
     pub master: MasterKey,
     /// Where this node serves browsers.
     pub ports: Option<BrowserPorts>,
@@ -151,7 +151,8 @@ fn expired() -> JoinError {
     ))
 }
 
-/// Calls the joining host back. Browsers may come another way, so their ports only cause warnings.
+/// Connects back to the joining host to test its ports. Browsers may take another route than this member,
+/// so an unreachable port for browsers is only a warning.
 async fn check_ports(
     own: &str,
     peer: SocketAddr,

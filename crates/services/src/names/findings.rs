@@ -8,12 +8,12 @@ use firstcome_domain::shop_name::ShopNames;
 
 use super::probe::{AddressProbe, NameProbe, Reply};
 
-/// What a probe of all names means.
+/// The result of probing all names, divided into an alarm and advice.
 #[derive(Default, Debug)]
 pub struct Findings {
-    /// What raises the alarm.
+    /// The failures that raise the alarm, in words.
     pub fault: Option<String>,
-    /// About the addresses that this node cannot judge.
+    /// Advice about failing addresses that this node may be unable to reach from inside its network.
     pub advice: Vec<String>,
 }
 
@@ -30,7 +30,8 @@ impl Findings {
         for probe in probes {
             let name = &probe.name;
             if probe.addresses.is_empty() {
-                // A name without a certificate says what its order waits for.
+                // A name without a certificate raises no alarm here, because its certificate's status
+                // reports the problem.
                 let is_in_use = names.find(name).is_some_and(|it| it.certificate.is_some());
                 faults.extend(probe.problem().filter(|_| is_in_use));
                 continue;
@@ -67,7 +68,8 @@ mod tests {
     use super::Reply::{Other, Shop, Silent};
     use super::*;
 
-    /// What node 1 makes of these replies of 203.0.113.1, after these nodes have reached these addresses.
+    /// The findings of node 1 if 203.0.113.1 gives these replies. `reached` lists which nodes have reached
+    /// which addresses before.
     fn judge(http: Reply, https: Reply, reached: &[(u64, &str)]) -> (Option<String>, usize) {
         let address = AddressProbe { ip: "203.0.113.1".parse().unwrap(), http, https: Some(https) };
         let probe =

@@ -25,7 +25,8 @@ use crate::alarm::HTTPS_CLOSED;
 
 const TICK: Duration = Duration::from_secs(1);
 const PERIOD_MS: i64 = 2 * 60_000;
-/// The leader's period while something fails, so that the alarm ends soon after a repair.
+/// The time between the leader's probes while one fails. It is short, so that the alarm ends soon after a
+/// repair.
 const FAULT_PERIOD_MS: i64 = 2_000;
 /// How long `doctor` waits for its probe, which may have to wait for another. It must not time out itself.
 const CHECK_TIME: Duration = Duration::from_secs(8);
@@ -118,7 +119,8 @@ pub async fn check_now(site: &Site, node: &Node) -> Option<Findings> {
     Some(findings)
 }
 
-/// Whether the names should lead to this node. Those of a restored copy lead to the real shop.
+/// Whether this node should probe the names. A restored copy does not, because its names lead to the real
+/// shop.
 fn is_active(site: &Site, node: &Node) -> bool {
     let is_paused = node.read(|rows| rows.get::<Acme>(()).is_some_and(|it| it.is_paused));
     site.thumbprint().is_some() && is_paused.is_ok_and(|it| !it)
@@ -140,7 +142,7 @@ pub(crate) async fn watch_names(site: Arc<Site>, node: Node) {
         }
         let is_suspect = node.is_leader() && (has_failed || names.fault.is_some());
         let period = if is_suspect { FAULT_PERIOD_MS } else { PERIOD_MS };
-        // A new name, a first certificate or a new member is worth a probe at once.
+        // A new name, a first certificate or a new member triggers a probe at once.
         let listed: Vec<_> =
             names.all.iter().map(|it| (it.name.clone(), it.certificate.is_some())).collect();
         let subject = Some((listed, member_addresses(&node).await));
@@ -201,7 +203,7 @@ pub(crate) async fn propose(node: &Node, action: Action) -> Option<bool> {
     Some(matches!(node.propose(command).await.ok()?.outcome, Outcome::Done(_)))
 }
 
-/// Makes a text from outside fit for a row and a log line.
+/// Shortens untrusted text to a single line that is safe to store and to log.
 pub(crate) fn one_line(text: &str) -> String {
     let plain = |c: char| if c.is_ascii_graphic() { c } else { ' ' };
     text.chars().map(plain).take(PROBLEM_CHARS_MAX).collect::<String>().trim().to_owned()

@@ -22,21 +22,21 @@ const ANSWER_TIME: Duration = Duration::from_secs(3);
 const ANSWER_BYTES_MAX: usize = 1024;
 const TOKEN: &str = "probe";
 
-/// What came back from one port of an address, from the worst to the best.
+/// The outcome of probing one port of an address. The variants are ordered from worst to best.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Reply {
     /// Nothing, or a server error, as from a node that is starting or from a CDN without an origin.
     Silent,
     /// A response of some other server.
     Other,
-    /// The answer of this shop.
+    /// The correct answer to the challenge, which only this shop knows.
     Shop,
 }
 
-/// One address of a name.
+/// The result of probing one IP address of a name.
 #[derive(Clone, Debug)]
 pub struct AddressProbe {
-    /// Which one.
+    /// The IP address that was probed.
     pub ip: IpAddr,
     /// What it replied on the port for challenges.
     pub http: Reply,
@@ -47,21 +47,21 @@ pub struct AddressProbe {
 /// The result of a probe of one name.
 #[derive(Clone, Debug)]
 pub struct NameProbe {
-    /// Which one.
+    /// The name that was probed.
     pub name: String,
-    /// Empty if the name has none.
+    /// The result for each IP address. It is empty if the name does not resolve.
     pub addresses: Vec<AddressProbe>,
     /// The port for challenges and the port for browsers, as an operator knows them.
     pub(super) ports: [u16; 2],
 }
 
-/// What a probe expects, and where.
+/// The expected answer of a probe, and the ports to which it is sent.
 pub(super) struct Prober {
     pub(super) thumbprint: String,
     /// The ports that this node listens on, for challenges and for browsers.
     pub(super) own_ports: [u16; 2],
-    /// The ports that the world calls. They may be forwarded to the others only from outside, so an
-    /// answer on either counts.
+    /// The public ports, for challenges and for browsers. A router may forward them to `own_ports` only for
+    /// traffic from outside, so an answer on either pair counts.
     pub(super) public_ports: [u16; 2],
     /// Whether the port for browsers should be open, and answer challenges.
     pub(super) checks_https: bool,
@@ -115,7 +115,7 @@ fn best_reply(responses: &[Response<String>], expected: &str) -> Reply {
 }
 
 impl AddressProbe {
-    /// The better of its two replies.
+    /// The better of the HTTP reply and the HTTPS reply.
     pub(super) fn best(&self) -> Reply {
         self.https.map_or(self.http, |it| it.max(self.http))
     }

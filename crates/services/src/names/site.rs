@@ -66,7 +66,7 @@ impl Site {
         Some(rows.get::<ShopNames>(()).unwrap_or_else(|| Arc::new(single())))
     }
 
-    /// Redirects by this list from now on, and answers challenges with this thumbprint.
+    /// Stores the list of names that redirects use, and the thumbprint with which challenges are answered.
     pub(crate) fn serve(&self, names: &ShopNames, thumbprint: String) {
         let address = names.address().map(|it| it.name.clone());
         let all = names.all.iter().map(|it| it.name.clone());
@@ -106,7 +106,8 @@ impl Site {
         served.address.as_deref().filter(|_| is_other).map(|it| self.url_of(it))
     }
 
-    /// What the answer to a challenge ends in; `None` while the node is starting, or without ACME.
+    /// The thumbprint of the ACME account, which ends each answer to a challenge. It is `None` while the
+    /// node is starting, and without ACME.
     pub fn thumbprint(&self) -> Option<String> {
         self.served.read().thumbprint.clone()
     }
