@@ -201,6 +201,7 @@ async function oneCommandRenames(world) {
   for (const host of world.hosts) await host.run(`echo 127.0.1.1 ${OLD} ${NEW} >>/etc/hosts`);
   await second.refuses("firstcome name use nwe.example", /nwe.example has no address/);
   await second.refuses("firstcome name use elsewhere.example", /10.77.0.100 is not a node of this shop on port 80/);
+  await second.refuses("firstcome name add localhost", /cannot be a name of a public shop/);
   await second.refuses(`firstcome name remove ${OLD}`, /is the shop's address/);
   assert.match(await second.run(`firstcome name use ${NEW}`), /sign in again.*address is https:\/\/new.example. Links in new mails lead there/s);
   assert.match(await first.run("firstcome name list"), /new.example +address +3 of 3 answer +until .*\nshop.example +redirect .*\nwww.shop.example +redirect/);

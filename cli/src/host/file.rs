@@ -26,7 +26,9 @@ impl Replacement {
         let mut write = || {
             let dir = file.parent().unwrap_or(file);
             fs::create_dir_all(dir)?;
-            let mut new = NamedTempFile::new_in(dir)?;
+            let prefix = format!(".{}.new-", file.file_name().unwrap_or_default().display());
+            remove_leftovers(dir, &prefix)?;
+            let mut new = NamedTempFile::with_prefix_in(prefix, dir)?;
             io::copy(&mut content, new.as_file_mut())?;
             new.as_file().set_permissions(Permissions::from_mode(mode))?;
             owner.map_or(Ok(()), |(user, group)| chown(new.path(), Some(user), Some(group)))?;
@@ -44,6 +46,14 @@ impl Replacement {
         let synced = renamed.and_then(|()| File::open(file.parent().unwrap_or(&file))?.sync_all());
         synced.with_context(|| format!("cannot write {}", file.display()))
     }
+}
+
+/// Deletes the temporary files that a killed command has left in this directory.
+fn remove_leftovers(dir: &Path, prefix: &str) -> io::Result<()> {
+    fs::read_dir(dir)?
+        .flatten()
+        .filter(|it| it.file_name().to_string_lossy().starts_with(prefix))
+        .try_for_each(|it| fs::remove_file(it.path()))
 }
 
 /// Replaces a file with this text.
@@ -83,4 +93,21 @@ fn mount_points() -> Vec<PathBuf> {
         .lines()
         .filter_map(|line| Some(line.split(' ').nth(1)?.replace("\\040", " ").into()))
         .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn replacing_a_file_removes_what_a_killed_command_left_of_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let (file, other) = (dir.path().join("unit"), dir.path().join("unit2"));
+        for path in [&file, &other] {
+            Replacement::prepare(path, &b"half"[..], 0o600, None).unwrap().new.keep().unwrap();
+        }
+        replace(&file, "whole", 0o600, None).unwrap();
+        assert_eq!(fs::read_to_string(&file).unwrap(), "whole");
+        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 2, "the other file's copy stays");
+    }
 }

@@ -128,6 +128,10 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
     if is_new && names.all.len() >= NAMES_MAX {
         return Err(rejected(format!("a shop has at most {NAMES_MAX} names: remove one first")));
     }
+    if !names.all.iter().any(|it| names::is_local(&it.name)) && names::is_local(&name) {
+        let why = "leads to each visitor's own machine, so it cannot be a name of a public shop";
+        return Err(Problem::field("/name", "invalid", why));
+    }
     let probe = Box::pin(site.probe(node, &name)).await;
     if let Some(problem) = probe.challenge_problem().filter(|_| is_new && !force)
         && !is_like_the_address(&call, &names, &probe).await

@@ -10,7 +10,7 @@ use std::time::Duration;
 const LOOKUP_TIME: Duration = Duration::from_secs(4);
 
 /// Whether the name stands for this machine by definition (RFC 6761).
-pub(super) fn is_local(name: &str) -> bool {
+pub fn is_local(name: &str) -> bool {
     name.rsplit('.').next() == Some("localhost")
 }
 

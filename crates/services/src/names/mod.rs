@@ -19,7 +19,7 @@ use firstcome_storage::query::ReadView;
 
 pub use self::advice::advice;
 pub use self::findings::Findings;
-pub use self::lookup::addresses_of;
+pub use self::lookup::{addresses_of, is_local};
 pub use self::monitor::{check_now, create_list, probe_all};
 pub(crate) use self::monitor::{one_line, propose, record_reached, watch_names};
 pub use self::probe::{CHALLENGE_PATH, NameProbe, Reply, answers_challenges, is_ready_at};
