@@ -56,7 +56,8 @@ async function waitingRoomsWitnessTheList(world) {
   const tokens = customers(4);
   const pages = [];
   for (const token of tokens) pages.push(await tab(world, token));
-  const opens_at = soon(15);
+  // All four waiting rooms must have loaded by then, also on a busy machine.
+  const opens_at = soon(30);
   const sale = await cluster.sale("Walnut lamp", 2, { opens_at, opening: { mode: "draw", randomness: "beacon" } });
   const path = `/sales/${sale.id}/draw`;
   const rooms = [];
