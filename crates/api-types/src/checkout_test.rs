@@ -41,10 +41,10 @@ pub struct CheckoutTestBody {
 /// One fault or warning.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 pub struct CheckoutFinding {
-    /// For a SKU: `missing`, `ambiguous`, `parent_product`, `on_public_sale` or `stock_too_low`. For the shop:
-    /// `key_refused`, `key_read_only`, `version_too_old`, `currency_differs`, `taxes_off`, `no_payment_method`,
-    /// `order_refused`, `total_differs`, `coming_soon`, `pay_page_unusable`, `transfer_not_held` or
-    /// `test_order_left`.
+    /// For a SKU: `missing`, `ambiguous`, `parent_product`, `any_option`, `on_public_sale` or `stock_too_low`.
+    /// For the shop: `key_refused`, `key_read_only`, `version_too_old`, `currency_differs`, `taxes_off`,
+    /// `no_payment_method`, `order_refused`, `total_differs`, `coming_soon`, `pay_page_unusable`,
+    /// `transfer_not_held` or `test_order_left`.
     #[schema(example = "missing")]
     pub code: Cow<'static, str>,
     /// Empty for a product that has none, and `null` for the shop.

@@ -37,13 +37,13 @@ use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::label::{LabelScope, Labels};
 use firstcome_domain::mailing::Audience;
 use firstcome_domain::order_archive::FileId;
-use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::{
     Charge, ChargeRefund, Dispute, DisputeStatus, RefundStatus, Unpayable,
 };
 use firstcome_domain::payment::incident::Incidents;
 use firstcome_domain::payment::link::{Counterpart, LinkCall, LinkState};
 use firstcome_domain::payment::reminder::Reminder;
+use firstcome_domain::payment::{Call, Provider};
 use firstcome_domain::product::{Options, ProductExtra, ProductImage};
 use firstcome_domain::reconciliation::{Difference, Finding, Report};
 use firstcome_domain::restore::RestorePurpose;
@@ -1172,6 +1172,8 @@ pub fn level_5_actions() -> Vec<Action> {
     let extra = SettingsExtra { buyer_mails_per_day: Some(272), ..SettingsExtra::default() };
     all.push(Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }));
     all.extend(name_actions());
+    let attempt = Attempt::RetryCall { call: Call::Void, wait_ms: 296, code: "open".into() };
+    all.push(Action::EffectReport(EffectReport { id: EffectId::new(297), attempts: 298, attempt }));
     all
 }
 

@@ -123,7 +123,7 @@ words! {
     PaymentReview {
         RefundFailed "refund_failed", RefundedAtProvider "refunded_at_provider", Disputed "disputed",
         PaidLate "paid_late", ClosedElsewhere "closed_elsewhere", TotalDiffers "total_differs",
-        UnpaidElsewhere "unpaid_elsewhere"
+        UnpaidElsewhere "unpaid_elsewhere", AddressDiffers "address_differs"
     }
     /// Why a provider does not take a payment.
     ProviderRefusal {

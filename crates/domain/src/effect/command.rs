@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::kernel::id::EffectId;
 use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
+use crate::payment::row::Call;
 
 /// What the leader reports of an attempt.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -28,6 +29,16 @@ pub enum Attempt {
     },
     /// Like `Done`, for a mail that has left at this instant. From level 4 on.
     Sent(Millis),
+    /// Like `Retry`, for one call to a payment provider. All calls of a payment share an effect, so this is
+    /// ignored if another call has taken the effect over meanwhile. From level 5 on.
+    RetryCall {
+        /// The call that was made.
+        call: Call,
+        /// How long to wait.
+        wait_ms: i64,
+        /// Why it has to be made again.
+        code: String,
+    },
 }
 
 /// Reports an attempt.

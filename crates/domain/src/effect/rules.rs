@@ -34,7 +34,10 @@ const HOUR: i64 = 60 * 60 * 1000;
 
 impl Rule for EffectReport {
     fn since(&self) -> Level {
-        Feature::LastingCodes.level_if(matches!(self.attempt, Attempt::Sent(_)))
+        match self.attempt {
+            Attempt::RetryCall { .. } => Feature::ComparedStates.level(),
+            _ => Feature::LastingCodes.level_if(matches!(self.attempt, Attempt::Sent(_))),
+        }
     }
 
     fn needs(&self) -> Needs {
@@ -217,7 +220,11 @@ fn report<V: View>(draft: &mut Draft<'_, V>, command: &EffectReport) -> Result<D
             }
             return Ok(Done::Accepted);
         }
-        (Attempt::Retry { wait_ms, code }, Some(_)) => {
+        (Attempt::RetryCall { call, .. }, Some(effect)) if !matches!(effect.work, Work::Payment(now) if now.call == *call) =>
+        {
+            return Ok(Done::Accepted);
+        }
+        (Attempt::Retry { wait_ms, code } | Attempt::RetryCall { wait_ms, code, .. }, Some(_)) => {
             field::require((0..=WAIT_MAX_MS).contains(wait_ms), "/wait_ms", "out_of_range")?;
             (code, Some(now.plus(*wait_ms)))
         }

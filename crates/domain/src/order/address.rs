@@ -15,6 +15,7 @@ use crate::kernel::value::{Money, Sealed};
 use crate::kernel::version::Level;
 use crate::label::rules as label;
 use crate::outcome::{Done, Kind, Refusal};
+use crate::payment::mismatch;
 use crate::payment::row::PaymentStatus;
 use crate::payment::state;
 use crate::permission::Needs;
@@ -73,6 +74,9 @@ impl Rule for OrderAddressSet {
         label::outdate(draft, &mut order);
         order.address = Some(new.sealed);
         order.payment.extra.external.iter_mut().for_each(|it| it.close());
+        if has_links && draft.has(Feature::ComparedStates) {
+            mismatch::after_new_address(&mut order);
+        }
         if lacked_address || order.total != total {
             ask_for_transfer(draft, &mut order, lacked_address);
         }

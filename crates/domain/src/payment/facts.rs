@@ -144,7 +144,10 @@ pub enum Review {
     PaidLate,
     /// The other shop has closed its order, which was paid.
     ClosedElsewhere,
-    /// It was paid in the other shop for another total. This and the next are from level 5 on.
+    /// It was paid in the other shop at a link that was made before its address changed here. This and the
+    /// following reviews are from level 5 on.
+    AddressDiffers,
+    /// It was paid in the other shop for another total.
     TotalDiffers,
     /// It is sold here, but the other shop no longer shows it as paid.
     UnpaidElsewhere,
@@ -159,6 +162,7 @@ impl Review {
             Self::Disputed => "disputed",
             Self::PaidLate => "paid_late",
             Self::ClosedElsewhere => "closed_elsewhere",
+            Self::AddressDiffers => "address_differs",
             Self::TotalDiffers => "total_differs",
             Self::UnpaidElsewhere => "unpaid_elsewhere",
         }

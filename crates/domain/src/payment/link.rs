@@ -208,6 +208,8 @@ pub struct Comparison {
     pub was_closed_there: bool,
     /// Several links have failed, so the next one is only made when the buyer asks again.
     pub awaits_click: bool,
+    /// The links up to this number were made before the order's address last changed.
+    pub last_link_with_old_address: u32,
 }
 
 /// The part of a payment that is made in the other shop.

@@ -49,7 +49,7 @@ pub fn spares_transfer(order: &Order, number: u32, transfer_ms: Option<i64>) -> 
     order.status == Status::PaymentPending && has_time && is_last && was_offered
 }
 
-/// Every mismatch of the order, also those that staff have accepted.
+/// Every mismatch of state or total, also those that staff have accepted.
 fn all(order: &Order) -> impl Iterator<Item = (Mismatch, &Link)> {
     let links = order.payment.extra.external.iter().flat_map(|it| (1..).zip(&it.links));
     links.filter_map(|(number, link)| {
@@ -69,10 +69,26 @@ fn all(order: &Order) -> impl Iterator<Item = (Mismatch, &Link)> {
     })
 }
 
+/// The paying link, if the other shop would ship it to an address that has since been changed here.
+fn old_address(order: &Order) -> Option<Mismatch> {
+    let last = order.payment.extra.comparison.as_ref()?.last_link_with_old_address;
+    let mut links = (1..=last).zip(&order.payment.extra.external.as_ref()?.links);
+    let (link, _) = links.find(|(_, it)| it.phase.pays())?;
+    Some(Mismatch { link, review: Review::AddressDiffers, total: None })
+}
+
+/// Records that the order's address has changed, so that all its links so far have an old one.
+pub(crate) fn after_new_address(order: &mut Order) {
+    let links = order.payment.extra.external.as_ref().map_or(0, |it| it.links.len());
+    order.payment.extra.comparison.get_or_insert_default().last_link_with_old_address =
+        u32::try_from(links).unwrap_or(u32::MAX);
+}
+
 /// The mismatch that staff have to decide about next. That of the paying link comes first.
 pub(super) fn open(order: &Order) -> Option<Mismatch> {
     let accepted = order.payment.extra.comparison.as_ref().map_or(&[][..], |it| &it.accepted);
-    all(order).map(|(it, _)| it).filter(|it| !accepted.contains(it)).max_by_key(|it| it.review)
+    let found = all(order).map(|(it, _)| it).chain(old_address(order));
+    found.filter(|it| !accepted.contains(it)).max_by_key(|it| it.review)
 }
 
 /// The review that the order should have.
@@ -93,7 +109,7 @@ pub(super) fn can_be_accepted(order: &Order, mismatch: Mismatch) -> bool {
         // The goods have left, so they can only be written off.
         Review::PaidLate => link.and_then(Link::state) == Some(LinkState::Fulfilled),
         Review::ClosedElsewhere => order.status == Status::Confirmed,
-        Review::TotalDiffers | Review::UnpaidElsewhere => true,
+        Review::AddressDiffers | Review::TotalDiffers | Review::UnpaidElsewhere => true,
         Review::RefundFailed | Review::RefundedAtProvider | Review::Disputed => false,
     }
 }

@@ -42,7 +42,11 @@ pub(crate) fn take_over<V: View>(
     order.extra.is_transfer_asked = false;
     if compares {
         order.payment.extra.comparison = late.payment.extra.comparison.as_ref().map(|it| {
-            Comparison { offered_totals: it.offered_totals.clone(), ..Comparison::default() }.into()
+            Box::new(Comparison {
+                offered_totals: it.offered_totals.clone(),
+                last_link_with_old_address: it.last_link_with_old_address,
+                ..Comparison::default()
+            })
         });
         order.payment.extra.review = mismatch::review_of(&order);
         late.payment.extra.review = mismatch::review_of(late);

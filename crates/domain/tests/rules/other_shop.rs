@@ -4,12 +4,13 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use firstcome_domain::command::*;
+use firstcome_domain::effect::Effect;
 use firstcome_domain::order::Status;
-use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::link::{Counterpart, LinkCall, LinkState};
+use firstcome_domain::payment::{Call, Provider};
 use firstcome_domain::settings::row::SettingsExtra;
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{Actor, Outcome};
+use firstcome_domain::{Actor, EffectId, Outcome, View as _};
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::TestRunner;
@@ -158,6 +159,25 @@ impl Pair {
     fn count(&self, id: u128, is_meant: impl Fn(&Theirs) -> bool) -> usize {
         self.there.iter().filter(|((of, _), it)| *of == id && is_meant(it)).count()
     }
+}
+
+#[test]
+fn the_wait_after_a_poll_does_not_delay_the_call_that_has_replaced_it() {
+    let mut pair = Pair::new();
+    for step in [Move::Order, Move::Click, Move::Call] {
+        pair.make(step, 0);
+    }
+    let id = EffectId::new(pair.shop.row(1).payment_id().get());
+    let wait_after = |pair: &mut Pair, call| {
+        let call = Call::Link { link: 1, call };
+        let attempt = Attempt::RetryCall { call, wait_ms: MINUTE, code: "open".into() };
+        pair.shop
+            .done(Actor::Node, Action::EffectReport(EffectReport { id, attempts: 0, attempt }));
+        pair.shop.memory.get::<Effect>(id).unwrap().next_at.get() - pair.shop.now
+    };
+    pair.make(Move::Cancel, 0);
+    assert!(wait_after(&mut pair, LinkCall::Poll) <= 0);
+    assert_eq!(wait_after(&mut pair, LinkCall::Close), MINUTE);
 }
 
 #[test]

@@ -173,7 +173,7 @@ pub(super) const CHECKS: &[Check] = &[
     Check {
         name: "payment_provider",
         test: Test::Rows(payment::alarms::provider),
-        remedy: "Repair the key, the account or the webhook at the provider",
+        remedy: "Correct the setting that the cause names, at the provider or in the other shop",
         page: "docs/sell/payments.md",
         mail_after: AT_ONCE,
     },

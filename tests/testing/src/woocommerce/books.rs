@@ -90,6 +90,21 @@ impl Books {
         id
     }
 
+    /// Turns the first product into a variation of a new parent that has these `options`. WooCommerce lists
+    /// only the options that are `chosen` in the variation, and leaves out those that are set to "Any".
+    pub fn make_variation(&mut self, options: &[&str], chosen: &[&str]) {
+        let parent_id = self.add("PARENT", 0);
+        let of_parent = options.iter().map(|name| json!({ "name": name, "variation": true }));
+        let of_child = chosen.iter().map(|name| json!({ "name": name, "option": "One" }));
+        if let [child, .., parent] = &mut self.products[..] {
+            parent["type"] = "variable".into();
+            parent["attributes"] = of_parent.collect();
+            child["type"] = "variation".into();
+            child["parent_id"] = parent_id.into();
+            child["attributes"] = of_child.collect();
+        }
+    }
+
     /// Sets the status of an order, whatever it was. Marking it as paid sets `date_paid`, except for cash
     /// on delivery.
     pub fn set(&mut self, id: usize, status: &str) {

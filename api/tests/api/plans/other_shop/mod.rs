@@ -255,6 +255,31 @@ async fn a_new_address_closes_the_link_before_there_is_another() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_payment_at_a_link_with_the_old_address_sells_the_order_and_opens_a_review() {
+    let pair = Pair::start().await;
+    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let [(raced, first), (renewed, _)] =
+        [pair.at_the_form(&ann).await, pair.at_the_form(&ann).await];
+    let mut moved = address();
+    moved["line1"] = "Sejong 2".into();
+    pair.woo.books().before_update = Some((first, Gateway::CashOnDelivery));
+    for order in [&raced, &renewed] {
+        let body = json!({ "address": moved });
+        ann.send("PUT", &path(order, "/v1/orders", "/address"), body).await.is(200);
+    }
+    pair.until(&raced, json!({ "order_status": "paid", "review": "address_differs" })).await;
+    pair.close_review(&raced).await;
+    pair.reads(&raced, json!({ "order_status": "paid", "review": null })).await;
+
+    // A link that is made after the change has the new address.
+    pair.until(&renewed, json!({ "external": { "state": "closed", "closing": false } })).await;
+    advance(&shop.site, 300).await;
+    let second = pair.form_of(&ann, &renewed).await;
+    pair.woo.books().pay(second);
+    pair.reads(&renewed, json!({ "order_status": "paid", "review": null })).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_shop_that_is_down_ends_the_order_after_15_minutes_and_is_closed_later() {
     let pair = Pair::start().await;
     let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
@@ -287,7 +312,7 @@ async fn no_link_is_offered_with_another_total_and_the_buyer_keeps_the_units_mea
     for reply in <[_; 2]>::from(replies) {
         reply.is_problem(503, "provider_unavailable");
     }
-    pair.alarm("payment_provider", "13593_instead_of_13480").await;
+    pair.alarm("payment_provider", "13593_instead_of_13480_in_order_w1").await;
     pair.alarm("payment_provider", "for a SKU (h1)").await;
     pair.until_there(1, "cancelled").await;
 

@@ -109,7 +109,7 @@ async fn plain_permalinks_warnings_of_plugins_and_a_page_cache_do_no_harm() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_test_order_shows_whether_buyers_can_pay_and_is_deleted() {
-    let cases: [(Change, &str, &str); 9] = [
+    let cases: [(Change, &str, &str); 11] = [
         (|_| {}, "", ""),
         (|it| it.gateways.push("bacs"), "", "transfer_not_held"),
         (|it| it.gateways.clear(), "no_payment_method", ""),
@@ -118,6 +118,8 @@ async fn a_test_order_shows_whether_buyers_can_pay_and_is_deleted() {
         (|it| it.is_coming_soon = true, "coming_soon", ""),
         (|it| it.is_key_read_only = true, "key_read_only", ""),
         (|it| it.products[0]["type"] = "variable".into(), "parent_product", ""),
+        (|it| it.make_variation(&["Size", "Colour"], &["Size", "Colour"]), "", ""),
+        (|it| it.make_variation(&["Size", "Colour"], &["Colour"]), "", "any_option"),
         (|it| it.version = (9, 8, 5), "version_too_old", ""),
     ];
     for (change, findings, warnings) in cases {

@@ -375,7 +375,19 @@ impl ProviderCall<'_> {
             CallKind::Refund | CallKind::Void | CallKind::Check => wait_ms(attempts),
         };
         let wait_ms = asked_ms.unwrap_or(backoff_ms).min(WAIT_MAX_MS);
-        self.report_attempt(Attempt::Retry { wait_ms, code: code.to_owned() }).await;
+        self.repeat_after(wait_ms, code).await;
+    }
+
+    /// Schedules the same call again. Below level 5 the report cannot name its call, so it may delay
+    /// another call that the order needs by the time the report is decided.
+    pub(super) async fn repeat_after(&self, wait_ms: i64, code: &str) {
+        let (call, code) = (self.wanted.call, code.to_owned());
+        let attempt = if self.compares_states() {
+            Attempt::RetryCall { call, wait_ms, code }
+        } else {
+            Attempt::Retry { wait_ms, code }
+        };
+        self.report_attempt(attempt).await;
     }
 
     /// Makes a call once the log has decided that it begins; `None` if it has not.
@@ -391,7 +403,7 @@ impl ProviderCall<'_> {
     }
 
     /// Reports on the effect, unless it stands for another call by now.
-    pub(super) async fn report_attempt(&self, attempt: Attempt) -> Option<Outcome> {
+    async fn report_attempt(&self, attempt: Attempt) -> Option<Outcome> {
         let (id, attempts) = (self.effect.id, self.effect.attempts);
         let effect = self.node.read(|rows| rows.get::<Effect>(id)).ok()??;
         let is_same = matches!(effect.work, Work::Payment(now) if now.call == self.wanted.call);

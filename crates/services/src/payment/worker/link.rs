@@ -1,6 +1,6 @@
 //! One call to the seller's other shop.
 
-use firstcome_domain::command::{Attempt, LinkReport};
+use firstcome_domain::command::LinkReport;
 use firstcome_domain::order::Order;
 use firstcome_domain::payment::link::{Counterpart, Link, LinkCall, LinkState, Phase};
 use firstcome_domain::payment::mismatch;
@@ -68,8 +68,7 @@ impl ProviderCall<'_> {
             let doublings =
                 if link.phase == Phase::Paid { self.effect.attempts.min(12) } else { 0 };
             let wait_ms = (shop.poll_ms() << doublings).min(POLL_MAX_MS);
-            self.report_attempt(Attempt::Retry { wait_ms, code: seen.state.as_str().to_owned() })
-                .await;
+            self.repeat_after(wait_ms, seen.state.as_str()).await;
             return Ok(Next::Nothing);
         }
         seen.number = seen
@@ -93,7 +92,8 @@ impl ProviderCall<'_> {
             if !fits {
                 let theirs =
                     seen.total.map_or_else(|| "another_currency".to_owned(), |it| it.to_string());
-                let code = format!("{theirs}_instead_of_{}", self.order.total);
+                let there = seen.number.as_deref().unwrap_or(&seen.reference);
+                let code = format!("{theirs}_instead_of_{}_in_order_{there}", self.order.total);
                 shop.own_notes().failed(TOTAL, &code);
                 shop.wrong_totals.remember(cart, self.node.log_time(), code);
             } else if url.is_none() {
@@ -116,7 +116,7 @@ impl ProviderCall<'_> {
                 || (has_right_review && (has_same_total || seen.state == LinkState::Closed)))
     }
 
-    fn compares_states(&self) -> bool {
+    pub(super) fn compares_states(&self) -> bool {
         self.node.read(View::level).is_ok_and(|level| level.has(Feature::ComparedStates))
     }
 

@@ -29,6 +29,7 @@ fn add_compared_order(all: &mut Values) {
         was_held_for_transfer: true,
         was_closed_there: false,
         awaits_click: true,
+        last_link_with_old_address: 295,
     }));
     add(all, "orders.compared", &order);
     let settings = SettingsExtra { external_transfer_ms: Some(294), ..Default::default() };

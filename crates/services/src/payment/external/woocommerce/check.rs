@@ -144,8 +144,13 @@ impl WooCommerce {
                 [] => "missing",
                 [product] if product.is_parent() => "parent_product",
                 [product] => {
-                    if self.is_public(permit, product).await? {
+                    let parent = self.parent_of(permit, product).await?;
+                    // A variation of a private product calls itself published.
+                    if parent.iter().chain([product]).all(|it| it.status == "publish") {
                         report.add("on_public_sale", sku);
+                    }
+                    if parent.is_some_and(|it| product.lacks_option_of(&it)) {
+                        report.warnings.push(CheckoutFinding::of("any_option", sku));
                     }
                     let units = f64::from(u32::try_from(*units).unwrap_or(u32::MAX));
                     if product.stock_quantity.is_some_and(|it| it < units) {
@@ -161,13 +166,16 @@ impl WooCommerce {
         Ok(can_order)
     }
 
-    /// A variation of a private product calls itself published.
-    async fn is_public(&self, permit: &Permit<'_>, product: &Product) -> Result<bool, CallError> {
-        if product.status != "publish" || product.parent_id == 0 {
-            return Ok(product.status == "publish");
+    async fn parent_of(
+        &self,
+        permit: &Permit<'_>,
+        product: &Product,
+    ) -> Result<Option<Product>, CallError> {
+        if product.parent_id == 0 {
+            return Ok(None);
         }
         let route = format!("/products/{}", product.parent_id);
-        Ok(self.client.get::<Product>(permit, &route, &[]).await?.status == "publish")
+        self.client.get(permit, &route, &[]).await.map(Some)
     }
 
     /// Makes a real order, examines it, and deletes it again.

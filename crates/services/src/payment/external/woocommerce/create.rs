@@ -29,9 +29,16 @@ pub(super) struct Product {
     kind: String,
     pub(super) status: String,
     pub(super) stock_quantity: Option<f64>,
+    attributes: Vec<Value>,
 }
 
 impl Product {
+    /// Whether this variation leaves one of its parent's options at "Any", which WooCommerce then omits.
+    pub(super) fn lacks_option_of(&self, parent: &Self) -> bool {
+        self.attributes.len()
+            < parent.attributes.iter().filter(|it| it["variation"] == true).count()
+    }
+
     /// Whether it only groups other products. An order for it would be accepted, without a size.
     pub(super) fn is_parent(&self) -> bool {
         self.kind.starts_with("variable") || self.kind == "grouped"
