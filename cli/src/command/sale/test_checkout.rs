@@ -36,7 +36,10 @@ pub(super) async fn run(
                 })
             }
         };
-        it.warnings.iter().fold(result, |text, it| text + "warning: " + &detail(it) + "\n")
+        it.warnings.iter().fold(result, |text, it| {
+            let sku = it.sku.as_ref().map(|sku| format!("{sku}: ")).unwrap_or_default();
+            format!("{text}warning: {sku}{}\n", detail(it))
+        })
     })?;
     Ok(if has_failed { Exit::Refused } else { exit })
 }

@@ -36,7 +36,10 @@ impl Rule for EffectReport {
     fn since(&self) -> Level {
         match self.attempt {
             Attempt::RetryCall { .. } => Feature::ComparedStates.level(),
-            _ => Feature::LastingCodes.level_if(matches!(self.attempt, Attempt::Sent(_))),
+            Attempt::Sent(_) => Feature::LastingCodes.level(),
+            Attempt::Begun | Attempt::Done | Attempt::Retry { .. } | Attempt::Failed { .. } => {
+                Level::FIRST
+            }
         }
     }
 
