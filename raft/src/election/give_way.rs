@@ -110,7 +110,11 @@ fn look(core: &Core, is_cut_off: bool) -> Option<(Fault, u64)> {
         |id| Some(Vitals { may_lead: true, last: admin::matched(core, id)?, ..Vitals::default() });
     let vitals = seen.voter_ids().filter_map(|id| {
         let told = if id == core.id() { Some(core.vitals()) } else { core.links.vitals(id) };
-        Some((id, told.or_else(|| assumed(id).filter(|_| core.links.is_heard(id)))?))
+        let mut vitals = told.or_else(|| assumed(id).filter(|_| core.links.is_heard(id)))?;
+        // Vitals arrive with pings, so those of a follower are older than the last commit of a busy
+        // leader. Judged by them alone, no follower would ever qualify as its successor.
+        vitals.last = vitals.last.max(admin::matched(core, id).unwrap_or_default());
+        Some((id, vitals))
     });
     let situation = Situation {
         id: core.id(),

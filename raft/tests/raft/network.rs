@@ -57,6 +57,31 @@ async fn a_leader_that_cannot_be_called_gives_way() {
     cluster.assert_equal_hashes().await;
 }
 
+/// The others' vitals are always older than the last commit of a busy leader. That must not rule them out
+/// as its successors.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_leader_that_cannot_be_called_gives_way_while_it_keeps_selling() {
+    let (cluster, leader, others) = selling().await;
+    let (old, other) = (cluster.node(leader), cluster.node(others[0]));
+    let busy = old.clone();
+    let buyer = async |first: u128| {
+        for n in first.. {
+            drop(busy.propose(order(n)).await);
+            tokio::task::yield_now().await;
+        }
+    };
+    relay::set(&cluster, &others, &[leader], Some(Fault::Silent));
+
+    let has_given_way = eventually("another node leads", || async {
+        other.leader_name().filter(|name| name != old.name())
+    });
+    tokio::select! {
+        _ = has_given_way => {}
+        _ = join_all([1 << 32, 2 << 32, 3 << 32].map(buyer)) => unreachable!(),
+    }
+    assert!(is_order(&other.propose(order(1)).await));
+}
+
 /// Story: every purchase got 504, and all three were ready.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_leader_whose_large_packets_are_lost_gives_way_despite_its_longer_log() {
