@@ -150,6 +150,7 @@ async function previousReleaseSetsUp(world) {
 
 async function refusedUpgradesChangeNothing({ hosts: [first, , third] }) {
   const unit = await first.run(`cat ${UNIT}`);
+  await first.refuses("/root/new/firstcome name list", /runs an earlier release/);
   await third.run("systemctl stop firstcome@n3");
   await first.refuses(`${UPGRADE} --yes`, /cannot spare n1 now, so nothing was changed: n3 does not answer/);
   await third.run("systemctl start firstcome@n3");

@@ -16,6 +16,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::operation::{Call, Document, JSON, Request, Verb};
 use firstcome_api_types::problem::ProblemBody;
 use firstcome_domain::Role;
+use firstcome_domain::kernel::version::Level;
 use firstcome_secrets::keys::Keys;
 use http::header::RETRY_AFTER;
 use http::{HeaderMap, StatusCode};
@@ -77,6 +78,8 @@ pub struct Response {
     is_write: bool,
     /// Whether the request was sent with a session.
     by_session: bool,
+    /// Whether a 404 means that the node runs an earlier release.
+    is_new_route: bool,
 }
 
 impl Response {
@@ -116,8 +119,20 @@ impl Response {
         if self.by_session && self.has_code(Code::StaleNode) {
             stop.message.push_str(outage::ADVICE);
         }
+        if self.is_new_route && self.has_code(Code::NotFound) {
+            stop.message.push_str(
+                "\n  the node runs an earlier release, which lacks this command: see docs/operate/upgrade.md",
+            );
+        }
         stop
     }
+}
+
+/// Whether the route came with this release and has no id in its path, so that only a node of an earlier
+/// release answers it with 404.
+fn is_new_route(Call { operation, .. }: &Call) -> bool {
+    let previous = Level(Level::NEWEST.0 - 1);
+    operation.missing_feature(previous, |_| false).is_some() && !operation.path.contains('{')
 }
 
 impl Client {
@@ -281,6 +296,7 @@ impl Client {
                 body,
                 is_write,
                 by_session: false,
+                is_new_route: is_new_route(request),
             })
         };
         let timed = tokio::time::timeout(self.limit, work).await;
