@@ -259,7 +259,8 @@ impl External {
         seen.max_by_key(|it| (it.phase.pays(), is_paid(it)))?.seen.as_ref()
     }
 
-    /// Whether the buyer has chosen a bank transfer at the last link, which has not been closed yet.
+    /// Whether the order waits for a bank transfer that its buyer has chosen in the other shop. Only the
+    /// newest payment link counts, and only until it is closed.
     pub fn awaits_transfer(&self) -> bool {
         !self.is_final
             && self.links.last().is_some_and(|it| {

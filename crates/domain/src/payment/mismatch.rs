@@ -69,7 +69,8 @@ fn all(order: &Order) -> impl Iterator<Item = (Mismatch, &Link)> {
     })
 }
 
-/// The paying link, if the other shop would ship it to an address that has since been changed here.
+/// Returns a mismatch if the order was paid at a link that was made before its address changed. The other
+/// shop would ship to the old address.
 fn old_address(order: &Order) -> Option<Mismatch> {
     let last = order.payment.extra.comparison.as_ref()?.last_link_with_old_address;
     let mut links = (1..=last).zip(&order.payment.extra.external.as_ref()?.links);
@@ -84,7 +85,8 @@ pub(crate) fn after_new_address(order: &mut Order) {
         u32::try_from(links).unwrap_or(u32::MAX);
 }
 
-/// The mismatch that staff have to decide about next. That of the paying link comes first.
+/// The most serious difference between the two shops that staff have not accepted yet. A difference in the
+/// link that paid for the order ranks above a late payment at another link.
 pub(super) fn open(order: &Order) -> Option<Mismatch> {
     let accepted = order.payment.extra.comparison.as_ref().map_or(&[][..], |it| &it.accepted);
     let found = all(order).map(|(it, _)| it).chain(old_address(order));

@@ -102,7 +102,8 @@ impl Rule for PaymentLook {
     }
 }
 
-/// The other shop knows a link by its first order, so its news may be about one that reinstated that order.
+/// Schedules a new read for the links of the orders that reinstated an order. The other shop knows a link
+/// only by the original order, so its notification may concern one of these.
 fn read_reinstated_again<V: View>(draft: &mut Draft<'_, V>, mut next: Option<OrderId>) {
     while let Some(order) = next.and_then(|id| draft.get::<Order>(id)) {
         let mut order = Arc::unwrap_or_clone(order);

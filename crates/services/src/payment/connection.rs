@@ -76,7 +76,7 @@ impl Account {
 }
 
 impl Providers {
-    /// What would keep buyers from paying for a sale in the other shop.
+    /// Tests a sale against the other shop, and reports every fault that would keep buyers from paying.
     pub async fn test_checkout(&self, sale: &SampleSale) -> Result<CheckoutReport, TestFailure> {
         let link = self.link(Provider::External);
         let detail = "No other shop is set: run `firstcome connection set external`.".to_owned();

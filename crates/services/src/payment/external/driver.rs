@@ -37,7 +37,8 @@ pub(in crate::payment) fn note_reach<T>(
     answer
 }
 
-/// A state as the cluster's feature level can record it. Level 4 knows no orders on hold.
+/// Converts a link's state to one that the cluster's feature level can store. Level 4 has no `OnHold`
+/// state.
 pub(in crate::payment) fn state_at(node: &Node, state: LinkState) -> LinkState {
     let compares = node.read(View::level).is_ok_and(|it| it.has(Feature::ComparedStates));
     if state == LinkState::OnHold && !compares { LinkState::Open } else { state }
@@ -87,7 +88,7 @@ impl Cart {
     }
 }
 
-/// A sale whose checkout is tested, as an order for one unit of each variant.
+/// The input of a checkout test: a sample order with one unit of each variant of a sale.
 pub struct SampleSale {
     pub(in crate::payment) cart: Cart,
     /// How many units the sale can sell, for each line of the cart.

@@ -113,7 +113,7 @@ impl OtherShop {
         if matches!(self.driver, Driver::Bridge(_)) { 15_000 } else { 60_000 }
     }
 
-    /// What would keep buyers from paying for a sale.
+    /// Runs the checkout test with the driver of the connected shop.
     pub(super) async fn test_sale(
         &self,
         permit: &Permit<'_>,

@@ -60,7 +60,7 @@ impl WooCommerce {
         })
     }
 
-    /// What would keep buyers from paying for a sale.
+    /// Checks WooCommerce's settings and products for a sale, and makes a test order if that was requested.
     pub(in crate::payment) async fn test_sale(
         &self,
         permit: &Permit<'_>,

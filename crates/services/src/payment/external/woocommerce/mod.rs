@@ -80,7 +80,8 @@ impl WooCommerce {
         })
     }
 
-    /// The order of a link. The same body twice would make two, so it is always looked for first.
+    /// Fetches the WooCommerce order of a payment link. Creating an order is not idempotent, so every call
+    /// looks for an existing one first.
     async fn find(&self, request: &LinkRequest<'_>) -> Result<Option<WooOrder>, CallError> {
         let Some(id) = request.link.seen.as_ref().and_then(|it| it.reference.parse::<u64>().ok())
         else {
@@ -105,7 +106,8 @@ impl WooCommerce {
         if found.id == id { Ok(Some(found)) } else { Err(UNREADABLE) }
     }
 
-    /// The first order whose `created_via` is this marker.
+    /// Searches WooCommerce for the oldest order whose `created_via` field holds this marker, which
+    /// identifies one payment link. Fails if the shop is too old to filter by that field.
     async fn find_marked(
         &self,
         permit: &Permit<'_>,
@@ -130,8 +132,9 @@ impl WooCommerce {
         Ok(made)
     }
 
-    /// Cancels an order unless it is paid. WooCommerce also cancels one that was paid since it was read,
-    /// and refunds nothing, so that is undone. This also repairs an earlier attempt that was cut short.
+    /// Cancels a WooCommerce order unless it is paid. A buyer may pay between our read and our
+    /// cancellation, and WooCommerce then cancels the order without a refund. In that case the order gets
+    /// its paid status back, also if an earlier call was interrupted before it could do so.
     async fn close(
         &self,
         request: &LinkRequest<'_>,

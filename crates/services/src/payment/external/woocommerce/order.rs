@@ -56,7 +56,8 @@ impl WooOrder {
         price::read_plain(total, Some(currency)).ok().map(|it| it.amount)
     }
 
-    /// The status that an order gets back when our hold is lifted. A completed order must not be shipped again.
+    /// The status to restore when we take an order off hold: the one that was saved when we put it on hold,
+    /// or else `processing`. Restoring `completed` keeps the order from being shipped twice.
     pub(super) fn status_before_flag(&self) -> &str {
         let mut fields = self.meta_data.as_array().into_iter().flatten();
         let kept =

@@ -1,6 +1,8 @@
-//! The leader asks WooCommerce what has changed. Its webhooks wait for cron, and hold the address.
+//! The leader polls WooCommerce for changed orders. Its webhooks are not used, because they wait for cron
+//! and contain the buyer's address.
 //!
-//! A list is never recorded as a fact: a link that differs from it is read by its own call.
+//! Nothing from a list response is stored. If an order in it differs from our link, that order is fetched
+//! separately.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -72,7 +74,8 @@ async fn pass(
     let statuses = statuses_to_name(shop, permit).await;
     for page in 1_u32.. {
         let (per_page, page) = (PAGE_ORDERS.to_string(), page.to_string());
-        // By id, an order that changes meanwhile moves no other to a page that was read.
+        // Sorting by id keeps an order that changes during paging from pushing another onto a page that was
+        // read already.
         let query = [
             ("modified_after", after),
             ("dates_are_gmt", "true"),
@@ -120,7 +123,7 @@ async fn compare(
     let Some((order, link)) = ours(node, &theirs.created_via) else { return Ok(true) };
     let Some(seen) = link.seen.as_ref().filter(|_| link.news.is_none()) else { return Ok(false) };
     if !seen.reference.is_empty() && seen.reference != theirs.id.to_string() {
-        // A request that was given up has made a twin after all. No units are held for it.
+        // A create request that timed out has made a duplicate order after all. No units are held for it.
         match theirs.state(true) {
             LinkState::Open => drop(shop.set_status(permit, theirs.id, "cancelled").await?),
             LinkState::Paid => drop(shop.flag(permit, theirs).await?),
