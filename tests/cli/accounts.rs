@@ -198,6 +198,36 @@ fn stale_node_refuses_auth() {
     assert_eq!(anyone.status, 200, "the catalogue needs no session");
 }
 
+#[test]
+fn no_node_refuses_a_session_while_leadership_is_handed_over() {
+    let cluster = Cluster::start(&[]);
+    let tokens = logged_in(&cluster, "handover@example.com");
+    let token = text(&tokens, "access_token");
+    let read =
+        |address: &str| Request::get("/v1/products").by(token).send(address).expect("an answer");
+    let addresses = [0, 1, 2].map(|at| cluster.api(at));
+    for address in addresses {
+        until("the node has the session", || (read(address).status == 200).then_some(()));
+    }
+
+    let admin = &cluster.admin;
+    thread::scope(|scope| {
+        let handovers = scope.spawn(|| {
+            for member in (1..=3).cycle().take(12) {
+                let to = json!({ "to": member }).to_string();
+                until("leadership is handed over", || {
+                    let ask = Request::post("/v1/cluster/leader-transfers", &to).by(admin);
+                    ask.send(addresses[0]).ok().filter(|it| it.status < 300)
+                });
+            }
+        });
+        for address in addresses.iter().cycle().take_while(|_| !handovers.is_finished()) {
+            let response = read(address);
+            assert_eq!(response.status, 200, "{response:?}");
+        }
+    });
+}
+
 /// A user of the command line: a directory with the file of the session and that of the password.
 struct Terminal<'d> {
     directory: &'d Path,

@@ -25,8 +25,6 @@ use crate::problem::{Code, Problem};
 
 /// How long a request waits for this node to apply the log entry that opened its session.
 const OPENED_WAIT: Duration = Duration::from_millis(500);
-/// How long a request waits for a new leader. A transfer of leadership takes far less.
-const HANDOVER_TIME: Duration = Duration::from_secs(2);
 /// After this long without a leader, a node no longer knows which sessions are open.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 
@@ -85,17 +83,14 @@ fn of_issuer(app: &App, External { id, issued_at, claim }: External) -> Result<C
 
 /// Fails if this node's rows may be stale, and so show a closed session or a revoked key as valid.
 ///
-/// While leadership is handed over, as in a rolling restart, a node knows no leader for a moment. A request
-/// waits for the next one then.
-async fn require_fresh(app: &App) -> Result<(), Problem> {
-    let node = &app.node;
-    let is_fresh = node.heard_leader_within(SILENCE_MAX)
-        || (node.had_quorum_within(HANDOVER_TIME) && node.finds_leader_within(HANDOVER_TIME).await);
+/// A node that knows no leader for a moment, as during an election or a handover, is not stale yet.
+fn require_fresh(app: &App) -> Result<(), Problem> {
+    let is_fresh = app.node.had_quorum_within(SILENCE_MAX);
     if is_fresh { Ok(()) } else { Err(Problem::new(Code::StaleNode)) }
 }
 
 async fn of_session(app: &App, claim: SessionClaim) -> Result<Caller, Problem> {
-    require_fresh(app).await?;
+    require_fresh(app)?;
     if app.node.applied().revision < claim.revision {
         app.node.wait_applied(claim.revision, OPENED_WAIT).await?;
     }
@@ -125,7 +120,7 @@ pub(super) fn in_session(
 
 /// A program with an API key.
 async fn of_key(app: &App, claim: KeyClaim, from: Option<IpAddr>) -> Result<Caller, Problem> {
-    require_fresh(app).await?;
+    require_fresh(app)?;
     let row = || app.node.read(|rows| rows.get::<ApiKey>(claim.id));
     let mut key = row()?;
     if key.is_none() {

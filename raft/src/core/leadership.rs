@@ -34,6 +34,8 @@ pub(crate) struct Leadership {
     voters: AtomicUsize,
     /// When the last append or heartbeat arrived.
     heard_leader: Mutex<Option<Instant>>,
+    /// The latest evidence of a quorum that the progress monitor has seen, as a leader or as a follower.
+    quorum_seen: Mutex<Option<Instant>>,
     /// When this node last presumed its leader dead.
     lease_ended: Mutex<Option<Instant>>,
     /// The latest leader. Unlike openraft's metrics, it does not wake its readers with each append.
@@ -61,6 +63,7 @@ impl Leadership {
             server: raft.server_metrics(),
             voters: AtomicUsize::new(usize::MAX),
             heard_leader: Mutex::new(None),
+            quorum_seen: Mutex::new(None),
             lease_ended: Mutex::new(None),
             latest: watch::Sender::new(None),
             history: Mutex::default(),
@@ -208,6 +211,24 @@ impl Leadership {
             return Some(Duration::ZERO);
         }
         self.metrics.borrow_watched().last_quorum_acked.map(|acked| acked.elapsed())
+    }
+
+    /// Keeps the time of a contact with a quorum, so that it still counts after this node's role has changed.
+    pub(crate) fn record_quorum_contact(&self, ago: Option<Duration>) {
+        let mut seen = self.quorum_seen.lock();
+        *seen = (*seen).max(ago.and_then(|ago| Instant::now().checked_sub(ago)));
+    }
+
+    /// Whether this node has had evidence of a quorum within `span`, in its present role or an earlier one.
+    ///
+    /// A new leader has no acknowledgements yet, and a former leader has not heard its successor yet, so
+    /// [`Self::since_quorum_contact`] alone would make both look cut off.
+    pub(crate) fn had_quorum_within(&self, span: Duration) -> bool {
+        let is_recent =
+            |at: &Mutex<Option<Instant>>| at.lock().is_some_and(|at| at.elapsed() < span);
+        is_recent(&self.heard_leader)
+            || is_recent(&self.quorum_seen)
+            || self.since_quorum_contact().is_some_and(|since| since < span)
     }
 
     fn was_acked(&self, metrics: &Metrics, span: Duration) -> bool {

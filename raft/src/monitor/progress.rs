@@ -37,6 +37,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         let stays = core.is_in_sync() && !core.is_stuck(core.apply_stall());
         let ago = core.leadership.since_quorum_contact();
         let contact = ago.and_then(|ago| Instant::now().checked_sub(ago));
+        core.leadership.record_quorum_contact(ago);
         let mut at = progress.in_sync_at.lock();
         *at = (*at).max(contact).filter(|_| stays);
     }

@@ -381,7 +381,7 @@ impl Node {
 
     /// Whether this node has had evidence of a quorum within `span`, even if it knows no leader right now.
     pub fn had_quorum_within(&self, span: Duration) -> bool {
-        self.core.leadership.since_quorum_contact().is_some_and(|since| since < span)
+        self.core.leadership.had_quorum_within(span)
     }
 
     /// Whether this node knows a leader, or learns of one before `limit` has passed.
