@@ -213,7 +213,8 @@ fn no_node_refuses_a_session_while_leadership_is_handed_over() {
     let admin = &cluster.admin;
     thread::scope(|scope| {
         let handovers = scope.spawn(|| {
-            for member in (1..=3).cycle().take(12) {
+            // A node is between roles for only milliseconds, so it takes many handovers to meet that moment.
+            for member in (1..=3).cycle().take(90) {
                 let to = json!({ "to": member }).to_string();
                 until("leadership is handed over", || {
                     let ask = Request::post("/v1/cluster/leader-transfers", &to).by(admin);
