@@ -213,7 +213,7 @@ fn no_node_refuses_a_session_while_leadership_is_handed_over() {
     let admin = &cluster.admin;
     thread::scope(|scope| {
         let handovers = scope.spawn(|| {
-            // A node is between roles for only milliseconds, so it takes many handovers to meet that moment.
+            // A change of role takes only milliseconds, so many handovers are needed for a request to hit one.
             for member in (1..=3).cycle().take(90) {
                 let to = json!({ "to": member }).to_string();
                 until("leadership is handed over", || {

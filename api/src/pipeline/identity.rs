@@ -81,9 +81,8 @@ fn of_issuer(app: &App, External { id, issued_at, claim }: External) -> Result<C
     Ok(Caller { claim, is_new, ..Caller::new(id, Role::Customer) })
 }
 
-/// Fails if this node's rows may be stale, and so show a closed session or a revoked key as valid.
-///
-/// A node that knows no leader for a moment, as during an election or a handover, is not stale yet.
+/// Fails with `stale_node` if this node has had no contact with a quorum for [`SILENCE_MAX`], because its rows
+/// could then show a closed session or a revoked key as valid. A shorter gap, such as an election, is allowed.
 fn require_fresh(app: &App) -> Result<(), Problem> {
     let is_fresh = app.node.had_quorum_within(SILENCE_MAX);
     if is_fresh { Ok(()) } else { Err(Problem::new(Code::StaleNode)) }

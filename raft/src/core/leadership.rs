@@ -213,7 +213,8 @@ impl Leadership {
         self.metrics.borrow_watched().last_quorum_acked.map(|acked| acked.elapsed())
     }
 
-    /// Keeps the time of a contact with a quorum, so that it still counts after this node's role has changed.
+    /// Records that this node was last in contact with a quorum this long `ago`. The time is kept when the node
+    /// becomes the leader or steps down, for [`Self::had_quorum_within`].
     pub(crate) fn record_quorum_contact(&self, ago: Option<Duration>) {
         let mut seen = self.quorum_seen.lock();
         *seen = (*seen).max(ago.and_then(|ago| Instant::now().checked_sub(ago)));
@@ -221,8 +222,8 @@ impl Leadership {
 
     /// Whether this node has had evidence of a quorum within `span`, in its present role or an earlier one.
     ///
-    /// A new leader has no acknowledgements yet, and a former leader has not heard its successor yet, so
-    /// [`Self::since_quorum_contact`] alone would make both look cut off.
+    /// [`Self::since_quorum_contact`] is not enough, because it covers only the present role: a new leader has
+    /// no acknowledgements yet, and a former leader has not yet heard from its successor.
     pub(crate) fn had_quorum_within(&self, span: Duration) -> bool {
         let is_recent =
             |at: &Mutex<Option<Instant>>| at.lock().is_some_and(|at| at.elapsed() < span);

@@ -134,7 +134,7 @@ impl WooCommerce {
 
     /// Cancels a WooCommerce order unless it is paid. A buyer may pay between our read and our
     /// cancellation, and WooCommerce then cancels the order without a refund. In that case the order gets
-    /// its paid status back, also if an earlier call was interrupted before it could do so.
+    /// its paid status back, even if an earlier call was interrupted before it could do so.
     async fn close(
         &self,
         request: &LinkRequest<'_>,
