@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::support::cluster::until;
 use crate::support::http::Request;
 use crate::support::process::{Running, code, firstcome, run, stderr, stdout};
-use crate::support::serve::{SERVE, serving};
+use crate::support::serve::{SERVE, serving, terminate};
 
 const SUBJECT: [&str; 2] = ["--subject", "usr_00000000000000000000000001"];
 
@@ -82,6 +82,26 @@ fn log_time_ahead_of_the_clocks_is_reported() {
     warned(&url, "ahead of the clocks");
     let status = run(here.path(), &["cluster", "status", "--url", &url]);
     assert!(stdout(&status).contains("warning: log time is 3"), "{}", stdout(&status));
+}
+
+#[test]
+fn an_advanced_test_clock_is_not_reported_after_a_restart() {
+    let here = tempfile::tempdir().expect("a directory");
+    let (running, url) = node(here.path(), &["--test-clock"]);
+    until("it is ready", || {
+        (code(&run(here.path(), &["health", "--url", &url])) == 0).then_some(())
+    });
+    shown(here.path(), &url, &["clock", "advance", "24h"]);
+    create_lamp(here.path(), &url);
+    assert_eq!(terminate(running), 0);
+
+    let (_running, url) = node(here.path(), &["--test-clock"]);
+    let address = url.trim_start_matches("http://");
+    // A node leads only after it has checked its clock.
+    let ready = until("it is ready", || {
+        Request::get("/readyz").send(address).ok().filter(|ready| ready.status == 200)
+    });
+    assert!(!ready.body.to_string().contains("ahead of the clocks"), "{}", ready.body);
 }
 
 #[test]

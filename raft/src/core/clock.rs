@@ -77,8 +77,13 @@ impl Clock {
 
     /// The time to stamp with.
     pub(crate) fn now(&self) -> Millis {
+        self.now_plus(self.ahead_ms.load(Ordering::Relaxed))
+    }
+
+    /// The time to stamp with if the test clock is this far ahead.
+    pub(crate) fn now_plus(&self, ahead_ms: i64) -> Millis {
         let now = self.read(self.wall(), Instant::now());
-        Millis::new(now.saturating_add(self.ahead_ms.load(Ordering::Relaxed)).max(0))
+        Millis::new(now.saturating_add(ahead_ms).max(0))
     }
 
     fn read(&self, wall: i64, at: Instant) -> i64 {

@@ -88,7 +88,14 @@ pub(crate) async fn run(core: Arc<Core>) {
 /// never goes back, so only waiting fixes that.
 fn note_log_time(core: &Core, max_ms: i64) {
     let log_time = core.state.applied().now.get();
-    let ahead_ms = log_time - core.clock.now().get();
+    // The clock learns of the test clock's advances with a delay, so they are read from the rows.
+    let advanced_ms = if core.options.follows_test_clock {
+        let Ok(ms) = core.read(|rows| core.application.ahead_ms(rows)) else { return };
+        ms
+    } else {
+        0
+    };
+    let ahead_ms = log_time - core.clock.now_plus(advanced_ms).get();
     let was_ahead = core.clock.log_time_ahead_ms() > 0;
     let ahead_ms = if ahead_ms > max_ms { ahead_ms } else { 0 };
     core.clock.set_log_time_ahead(ahead_ms);
