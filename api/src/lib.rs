@@ -22,7 +22,6 @@
 
 mod app;
 mod caller;
-mod import;
 mod limit;
 mod openapi;
 mod pipeline;

@@ -62,10 +62,7 @@ pub fn main() -> ExitCode {
         .map_err(|wrong| ExitError::new(Exit::Usage, wrong).into())
         .and_then(|()| cli.run());
     match ended {
-        Ok(exit) => {
-            output::flush_deferred();
-            exit.into()
-        }
+        Ok(exit) => exit.into(),
         Err(error) => {
             let exit = Exit::of(&error);
             output::error(json, exit, &error);

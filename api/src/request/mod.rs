@@ -9,6 +9,5 @@ pub(crate) mod paging;
 pub(crate) mod picture;
 pub(crate) mod profile;
 pub(crate) mod query;
-pub(crate) mod search_text;
 pub(crate) mod sheet;
 pub(crate) mod tidy;

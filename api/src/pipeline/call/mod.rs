@@ -2,7 +2,6 @@
 
 mod customer;
 mod features;
-mod order_version;
 mod pass;
 mod propose;
 mod read;

@@ -13,7 +13,6 @@ pub(crate) mod node_proof;
 pub(crate) mod second_factor;
 pub(crate) mod sign_in;
 mod tokens;
-mod withdrawal_code;
 
 const TAG: &str = "accounts and sessions";
 
@@ -29,5 +28,4 @@ pub(super) static TABLES: &[&[Route]] = &[
     node_proof::ROUTES,
     second_factor::ROUTES,
     sign_in::ROUTES,
-    withdrawal_code::ROUTES,
 ];

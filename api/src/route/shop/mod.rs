@@ -14,7 +14,7 @@ pub(crate) mod profile;
 mod sale_events;
 pub(crate) mod waitlist;
 pub(crate) mod wishlist;
-pub(crate) mod withdrawal;
+mod withdrawal;
 
 use super::table::Route;
 

@@ -26,7 +26,6 @@ impl Rule for EmailCodeRequest {
             CodePurpose::SignUp | CodePurpose::PasswordReset => Level::FIRST,
             CodePurpose::EmailChange => Level::SECOND,
             CodePurpose::SignIn => Feature::CodeLogin.level(),
-            CodePurpose::Withdrawal => Feature::LegalPeriods.level(),
         }
     }
 
@@ -40,10 +39,7 @@ impl Rule for EmailCodeRequest {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         // The other purposes have their own commands.
-        let is_plain = matches!(
-            self.purpose,
-            CodePurpose::SignUp | CodePurpose::PasswordReset | CodePurpose::Withdrawal
-        );
+        let is_plain = matches!(self.purpose, CodePurpose::SignUp | CodePurpose::PasswordReset);
         field::require(is_plain, "/purpose", "invalid")?;
         request(draft, self)
     }

@@ -6,7 +6,6 @@ mod address;
 mod alarms;
 mod api_keys;
 mod audit;
-mod balances;
 mod changed_drop;
 mod commands;
 mod corrections;

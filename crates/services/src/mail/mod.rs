@@ -21,7 +21,6 @@ pub mod alarms;
 mod block;
 mod bulk;
 mod connection;
-mod digest;
 mod email;
 mod error;
 mod file;

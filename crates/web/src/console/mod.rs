@@ -17,7 +17,6 @@ mod checkout_test;
 mod choices;
 mod cluster;
 mod confirmation;
-mod conflict;
 mod connections;
 mod consequence;
 mod customers;
@@ -35,7 +34,6 @@ mod ledger;
 mod local_time;
 mod member;
 mod message;
-mod month;
 mod names;
 mod navigation;
 mod new_drop;
@@ -43,10 +41,8 @@ mod new_sale;
 mod order;
 mod order_address;
 mod order_lookup;
-mod order_search;
 mod orders;
 mod outbox;
-mod packing_slips;
 mod payments;
 pub(crate) mod pictures;
 mod product;
@@ -59,7 +55,6 @@ mod stock;
 mod today;
 mod totals;
 mod traffic;
-mod transfers;
 mod users;
 mod variant_order;
 mod waitlist;
@@ -121,8 +116,6 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         }
         (true, ["orders", id, "return-receipts", "lines"]) => return_receipt::submit(v, id).await,
         (true, ["order-acknowledgements"]) => attention::acknowledge(v).await,
-        (true, ["packing-slips"]) => packing_slips::show(v).await,
-        (false, ["month"]) => month::show(v).await,
         (false, ["files"]) => files(v).await,
         (true, ["exports", what]) => export::download(v, what).await,
         (true, ["imports", what]) => import::submit(v, what).await,

@@ -107,10 +107,7 @@ impl<S: Store> Script<S> {
     }
 
     /// All arguments that are left, as `sale=quantity` or `product=quantity`.
-    pub(super) fn lines(
-        &mut self,
-        args: &mut ArgumentConsumer<'_>,
-    ) -> Result<Vec<RequestedLine>, Fail> {
+    fn lines(&mut self, args: &mut ArgumentConsumer<'_>) -> Result<Vec<RequestedLine>, Fail> {
         let mut lines = Vec::new();
         while let Some((target, quantity)) = args.next_key() {
             lines.push(RequestedLine { target: self.pool(target), quantity: quantity.parse()? });

@@ -37,7 +37,6 @@ impl<S: Store> Script<S> {
             "numbers" => self.numbers(args)?,
             "report" => self.report(args)?,
             "tax" => self.tax(args)?,
-            "money" => self.money(args)?,
             "prices" => self.prices(args)?,
             "actors" => self.actors()?,
             "timers" => self.timers(),
