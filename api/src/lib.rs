@@ -22,6 +22,7 @@
 
 mod app;
 mod caller;
+mod import;
 mod limit;
 mod openapi;
 mod pipeline;

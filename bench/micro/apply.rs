@@ -39,9 +39,7 @@ fn opening() -> Vec<Committed> {
     [product, sale]
         .into_iter()
         .zip(1..)
-        .map(|(action, revision)| {
-            committed(revision, Command { actor: staff, receipt: None, newcomer: None, action })
-        })
+        .map(|(action, revision)| committed(revision, Command::new(staff, action)))
         .collect()
 }
 
@@ -55,6 +53,7 @@ fn purchase(revision: u64) -> Committed {
         actor: Actor::User { id: UserId::new(spread), role: Role::Customer },
         receipt: Some(ReceiptKey { scope: ReceiptScope(scope), fingerprint: [5; 32] }),
         newcomer: None,
+        if_version: None,
         action: Action::OrderCreate(OrderCreate {
             id: OrderId::new((u128::from(revision) << 64) | (spread >> 64)),
             lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 1 }],

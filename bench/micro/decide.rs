@@ -15,12 +15,7 @@ use firstcome_testing::fixture;
 use firstcome_testing::memory::Memory;
 
 fn staff(action: Action) -> Command {
-    Command {
-        actor: Actor::User { id: UserId::new(1), role: Role::Operator },
-        receipt: None,
-        newcomer: None,
-        action,
-    }
+    Command::new(Actor::User { id: UserId::new(1), role: Role::Operator }, action)
 }
 
 /// A sale with this many units, and one unpaid order by each of `orders` customers.
@@ -52,6 +47,7 @@ fn order(number: u32) -> Command {
         actor: Actor::User { id: UserId::new(bits), role: Role::Customer },
         receipt: Some(ReceiptKey { scope: ReceiptScope(scope), fingerprint: [7; 32] }),
         newcomer: None,
+        if_version: None,
         action: Action::OrderCreate(OrderCreate {
             id: OrderId::new(bits),
             lines: vec![RequestedLine { target: PoolId::Sale(SaleId::new(1)), quantity: 1 }],

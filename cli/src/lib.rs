@@ -62,7 +62,10 @@ pub fn main() -> ExitCode {
         .map_err(|wrong| ExitError::new(Exit::Usage, wrong).into())
         .and_then(|()| cli.run());
     match ended {
-        Ok(exit) => exit.into(),
+        Ok(exit) => {
+            output::flush_deferred();
+            exit.into()
+        }
         Err(error) => {
             let exit = Exit::of(&error);
             output::error(json, exit, &error);

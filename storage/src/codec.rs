@@ -161,18 +161,25 @@ fn unknown_version(what: &str, version: u8) -> DecodeError {
 /// Bytes before the actor of an encoded command: tag and version.
 const COMMAND_HEAD_BYTES: usize = 3;
 
+/// The bit of a command's version byte that says that `if_version` follows the envelope. Releases before
+/// 0.5.0 see an unknown version, and so know that a later release wrote the command.
+const HAS_IF_VERSION: u8 = 0x80;
+
 /// What every command has in front of its fields.
 type CommandEnvelope = (Actor, Option<ReceiptKey>, Option<Box<NewCustomer>>);
 
 /// Encodes a command: tag (u16, little endian), version of its fields, actor, receipt key and
-/// newcomer, fields.
+/// newcomer, `if_version` if there is one, fields.
 pub fn encode_command(command: &Command, level: Level) -> Bytes {
-    let Command { actor, receipt, newcomer, action } = command;
+    let Command { actor, receipt, newcomer, if_version, action } = command;
     let version = action.version_at(level);
     let mut bytes = Vec::with_capacity(ENCODE_BYTES_GUESS);
     bytes.extend_from_slice(&action.tag().to_le_bytes());
-    bytes.push(version);
+    bytes.push(if if_version.is_some() { version | HAS_IF_VERSION } else { version });
     AppendEncoder(&mut bytes).value(&(actor, receipt, newcomer));
+    if let Some(if_version) = if_version {
+        AppendEncoder(&mut bytes).value(if_version);
+    }
     action.encode(version, AppendEncoder(&mut bytes));
     bytes.into()
 }
@@ -181,15 +188,20 @@ pub fn encode_command(command: &Command, level: Level) -> Bytes {
 pub fn decode_command(bytes: &[u8]) -> Result<Command, DecodeError> {
     let (tag, version, body) = command_head(bytes)?;
     let ((actor, receipt, newcomer), used): (CommandEnvelope, usize) = decode_prefix(body)?;
-    let fields = body.get(used..).unwrap_or_default();
+    let (mut fields, mut if_version) = (body.get(used..).unwrap_or_default(), None);
+    if version & HAS_IF_VERSION != 0 {
+        let (seen, used) = decode_prefix(fields)?;
+        (fields, if_version) = (fields.get(used..).unwrap_or_default(), Some(seen));
+    }
     let unknown = || Err(unknown_version(&format!("command {tag}"), version));
-    let action = Action::decode(tag, version, ExactDecoder(fields)).unwrap_or_else(unknown)?;
-    Ok(Command { actor, receipt, newcomer, action })
+    let action = Action::decode(tag, version & !HAS_IF_VERSION, ExactDecoder(fields))
+        .unwrap_or_else(unknown)?;
+    Ok(Command { actor, receipt, newcomer, if_version, action })
 }
 
 /// Whether the bytes begin like a command that this release knows; the rest is not checked.
 pub fn is_known_command(bytes: &[u8]) -> bool {
-    command_head(bytes).is_ok_and(|(tag, version, _)| Action::knows(tag, version))
+    command_head(bytes).is_ok_and(|(tag, version, _)| Action::knows(tag, version & !HAS_IF_VERSION))
 }
 
 fn command_head(bytes: &[u8]) -> Result<(u16, u8, &[u8]), DecodeError> {
@@ -231,12 +243,7 @@ mod tests {
     #[test]
     fn version_0_is_damage_and_an_unknown_version_is_a_later_release() {
         let row = encode_at(&Settings::default(), Level::FIRST);
-        let tick = Command {
-            actor: Actor::Node,
-            receipt: None,
-            newcomer: None,
-            action: Action::Tick(Tick),
-        };
+        let tick = Command::by_node(Action::Tick(Tick));
         let command = encode_command(&tick, Level::FIRST).to_vec();
         let with = |bytes: &[u8], place: usize, version: u8| {
             let mut bytes = bytes.to_vec();

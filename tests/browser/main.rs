@@ -48,6 +48,11 @@ fn a_phone_pays_by_transfer_and_withdraws() {
 }
 
 #[test]
+fn staff_record_transfers_resolve_conflicts_and_print_slips() {
+    run("desk");
+}
+
+#[test]
 fn a_phone_pays_in_the_other_shop() {
     run("other-shop");
 }

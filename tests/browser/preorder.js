@@ -78,7 +78,7 @@ async function staffShipAndRefundOneUnit({ staff, order }) {
   await logIn(staff, ADMIN, `/console${order}`);
   await sees(staff, "Haeundae-ro 264");
   await submit(staff, "/shipments", { carrier: "CJ Logistics", tracking_no: "6890-1234-5678" });
-  await submit(staff, "/refunds", { units0: "1", reason: "One shade arrived cracked." });
+  await submit(staff, "/refunds", { units0: "1", restock: "true", reason: "One shade arrived cracked." });
   await sees(staff, "₩89,000");
   await submit(staff, "/refunds");
 }

@@ -7,7 +7,7 @@ const [PHONE_SIZE, DESK_SIZE] = [{ width: 360, height: 740 }, { width: 1200, hei
 /** Errors in the console (violations of the CSP among them), requests to other hosts, and the like. */
 const complaints = new Set();
 // Chromium also logs the refusals and the broken connections that these tests provoke.
-const PROVOKED = /^Failed to load resource: .*(status of (401|404|409|422|503|504)|ERR_(CONNECTION|EMPTY|INCOMPLETE))/;
+const PROVOKED = /^Failed to load resource: .*(status of (401|404|409|412|422|503|504)|ERR_(CONNECTION|EMPTY|INCOMPLETE))/;
 // Its name for a new connection that was closed before the request was written. A dying node does that
 // to those in its backlog; a living one must not.
 const wasCutByDeath = (message) => message.text().includes("ERR_SOCKET_NOT_CONNECTED") && doomed.has(new URL(message.location().url).origin);

@@ -56,7 +56,8 @@ fn a_login_remembers_its_nodes_and_their_authority() {
     let shown = elsewhere.current_dir("/").output().expect("it starts");
     assert!(stdout(&shown).contains("ann@example.com"), "{shown:?}");
     eventually(here, &format!("cluster status --url {}", urls[1]));
-    assert_eq!(stderr(&attempt(here, "whoami --ca certs/ca.pem")), "");
+    let noted = stderr(&attempt(here, "whoami --ca certs/ca.pem"));
+    assert!(noted.lines().count() == 1 && noted.contains(&format!("using {}", urls[0])), "{noted}");
 
     // A password goes only where the authority was named.
     let refused = attempt(here, &format!("login {ANN} --url {}", urls[1]));

@@ -125,6 +125,36 @@ fn staff_record_a_short_transfer_and_decide_about_a_withdrawal() {
 }
 
 #[test]
+fn staff_find_an_order_correct_its_transfers_and_record_its_withdrawal() {
+    let shop = Shop::start();
+    shop.exits(0, "shop set withdrawal=true time_zone=UTC");
+    let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4", "id");
+    let order = shop.field(&format!("order create --product {lamp} --address {HOME}"), "number");
+    assert_eq!(
+        shop.json(&format!("order search Order {order} thanks"))["orders"][0]["number"],
+        order
+    );
+    assert!(shop.exits(0, "order search nobody").contains("searched 1 order back to"));
+
+    let missing = |line: &str| shop.json(line)["payment"]["missing"]["amount"].take();
+    assert!(shop.exits(1, &format!("order waive {order}")).contains("nothing_received"));
+    for _retry in 0..2 {
+        assert_eq!(missing(&format!("order transfer {order} --amount 0.90 --key first")), 910);
+    }
+    assert_eq!(missing(&format!("order transfer {order} --amount 9.00")), 10);
+    assert_eq!(missing(&format!("order reverse-transfer {order} --number 1")), 100);
+    assert_eq!(missing(&format!("order reverse-transfer {order} --number 2 --amount 9.50")), 50);
+    let paid = shop.json(&format!("order waive {order}"));
+    let day = &paid["paid_at"].as_str().expect("a time")[..10];
+    let month = &day[..7];
+    let summary = shop.exits(0, &format!("export month-summary --month {month}"));
+    assert!(summary.contains(",9.50,0.00,9.50"), "{summary}");
+    let statement =
+        shop.json(&format!("order record-withdrawal {order} --name Ann --received-at {day}"));
+    assert_eq!(statement["effect"], "refunded");
+}
+
+#[test]
 fn a_withdrawn_code_is_refused() {
     let shop = Shop::start();
     let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4 --no-shipping", "id");

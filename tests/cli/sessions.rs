@@ -260,6 +260,21 @@ fn a_session_holds_for_every_url_of_its_login() {
 }
 
 #[test]
+fn a_command_without_a_url_names_the_shop_of_the_last_login() {
+    let here = tempfile::tempdir().expect("a directory");
+    let (here, node) = (here.path(), StandIn::start(node(&["a0"])));
+    log_in(here, &node);
+    for arguments in [&["order", "list"][..], &["order", "list", "--json"]] {
+        let output = run(here, arguments);
+        assert_eq!(stderr(&output), format!("using {}, from the last login\n", node.url));
+        assert_eq!((code(&output), node.asked()), (0, vec![orders_by("a0")]));
+    }
+    // The command fails while it reads the order. Scripts then expect only JSON on standard error.
+    let failed = stderr(&run(here, &["order", "transfer", "V0000F", "--amount", "1", "--json"]));
+    assert!(failed.is_empty() || serde_json::from_str::<Value>(&failed).is_ok(), "{failed}");
+}
+
+#[test]
 fn a_generated_token_is_used_where_one_is_asked_for() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();

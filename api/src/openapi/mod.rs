@@ -161,7 +161,7 @@ fn headers(spec: &Spec) -> Vec<(Parameter, bool)> {
         KeyRule::Accepted => headers.push((KEY, false)),
         KeyRule::Required => headers.push((KEY, true)),
     }
-    match spec.if_match {
+    match spec.if_match_rule() {
         IfMatch::Unused => {}
         IfMatch::Accepted => headers.push((IF_MATCH, false)),
         IfMatch::Required => headers.push((IF_MATCH, true)),

@@ -202,6 +202,19 @@ impl Spec {
             || self.operation.name == op::get_draw::OPERATION.name
     }
 
+    /// Whether it changes the order that its path names, or that order's payment. Each such route accepts the
+    /// order's `ETag` in `If-Match`.
+    pub(crate) fn changes_an_order(&self) -> bool {
+        let Operation { path, verb, name, .. } = *self.operation;
+        let is_about_an_order = path.contains("/orders/{id}/") || path.contains("/payments/{id}/");
+        is_about_an_order && verb != Verb::Get && name != op::reveal_order::OPERATION.name
+    }
+
+    /// What it does with `If-Match`.
+    pub(crate) fn if_match_rule(&self) -> IfMatch {
+        if self.changes_an_order() { IfMatch::Accepted } else { self.if_match }
+    }
+
     /// The media type and the schema of its request. A POST without fields may take `{}`.
     pub(crate) fn body(&self) -> Option<(&'static str, SchemaOf)> {
         let takes_empty = self.body_optional && self.operation.verb == Verb::Post;
@@ -290,7 +303,7 @@ impl Spec {
                 Code::IdempotencyKeyReused,
             ]),
         }
-        match self.if_match {
+        match self.if_match_rule() {
             IfMatch::Unused => {}
             IfMatch::Accepted => codes.push(Code::VersionMismatch),
             IfMatch::Required => {

@@ -31,6 +31,7 @@ pub(super) async fn refuse(orders: &DirectRoute, click: Click<'_>) -> Option<()>
         // If this key has any receipt, the API handles the click, whatever the original request was.
         receipt: Some(ReceiptKey { scope, fingerprint: [0; 32] }),
         newcomer: None,
+        if_version: None,
         action: Action::OrderCreate(OrderCreate {
             id: OrderId::new(0),
             lines: vec![click.line],

@@ -139,6 +139,9 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
             new(C::HandledElsewhere).member("external_number", number.clone())
         }
         Refusal::MessageSent => new(C::MessageSent),
+        Refusal::NotReversible => new(C::NotReversible),
+        Refusal::NothingReceived => new(C::NothingReceived),
+        Refusal::TooManyTransfers => new(C::TooManyTransfers),
         Refusal::RefundExceedsPayment { left } => {
             let left = json!({ "amount": left.amount, "currency": left.currency.as_str() });
             new(C::RefundExceedsPayment).member("refundable", left)
@@ -440,6 +443,9 @@ mod tests {
         Refusal::WithdrawalOff => Refusal::WithdrawalOff, "withdrawal_off", 409, &[];
         Refusal::NothingToWithdraw => Refusal::NothingToWithdraw, "nothing_to_withdraw", 409, &[];
         Refusal::WithdrawalOpen => Refusal::WithdrawalOpen, "withdrawal_open", 409, &[];
+        Refusal::NotReversible => Refusal::NotReversible, "not_reversible", 409, &[];
+        Refusal::NothingReceived => Refusal::NothingReceived, "nothing_received", 409, &[];
+        Refusal::TooManyTransfers => Refusal::TooManyTransfers, "too_many_transfers", 409, &[];
         Refusal::HandledElsewhere { .. } => Refusal::HandledElsewhere { number: Some("7".into()) },
             "handled_elsewhere", 409, &["external_number"];
         Refusal::MessageSent => Refusal::MessageSent, "message_sent", 409, &[];

@@ -114,7 +114,8 @@ impl Fields {
     /// Normalises a text to its stored form. The command validates it.
     pub(crate) fn tidy(&mut self, pointer: &str, text: &str, multiline: bool) -> String {
         let trimmed = blank::trim(text);
-        let lines = (multiline && trimmed.contains('\r')).then(|| trimmed.replace("\r\n", "\n"));
+        let lines = (multiline && trimmed.contains('\r'))
+            .then(|| trimmed.replace("\r\n", "\n").replace('\r', "\n"));
         let trimmed = lines.as_deref().unwrap_or(trimmed);
         if multiline && trimmed.contains(|c| !is_allowed(c, true)) {
             // The check will refuse this text, and must report line numbers as they were sent.

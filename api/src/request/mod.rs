@@ -9,5 +9,6 @@ pub(crate) mod paging;
 pub(crate) mod picture;
 pub(crate) mod profile;
 pub(crate) mod query;
+pub(crate) mod search_text;
 pub(crate) mod sheet;
 pub(crate) mod tidy;

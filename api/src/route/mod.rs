@@ -102,6 +102,8 @@ mod tests {
         assert_eq!(
             long,
             [
+                "export_month_summary",
+                "get_month_summary",
                 "get_product_audience",
                 "get_sale_audience",
                 "get_sale_totals",
@@ -203,6 +205,7 @@ mod tests {
                 .chain(["stock-adjustments", "allotments", "settlements", "extensions"])
                 .chain(["payments", "confirmations", "refunds", "exchanges"])
                 .chain(["/withdrawals", "withdrawal-decisions"])
+                .chain(["/transfers", "transfer-reversals", "waivers"])
                 .any(|last| spec.operation.path.ends_with(last));
             let demanded = spec.key == KeyRule::Required;
             assert_eq!(

@@ -209,7 +209,7 @@ async fn an_upload_loses_its_location_and_an_older_picture_is_marked() {
     let add = ImageAdd { id, format: ImageFormat::Jpeg, bytes, width: 24, height: 16 };
     for action in [Action::ImageChunkPut(ImageChunkPut { chunk }), Action::ImageAdd(add)] {
         let actor = Actor::User { id: UserId::new(900), role: Role::Admin };
-        site.node.propose(Command { actor, receipt: None, newcomer: None, action }).await.unwrap();
+        site.node.propose(Command::new(actor, action)).await.unwrap();
     }
     let image = upload(&site, photo).send().await.is(201);
     let served = site.get(image["url"].as_str().unwrap()).send().await.body;

@@ -245,7 +245,7 @@ async fn accounts_of_level_1_get_their_mailbox_although_one_is_damaged() {
     let action =
         Action::AdminBootstrap(AdminBootstrap { id, data_key, account: copied, mailbox: None });
     let actor = Actor::User { id, role: Role::Admin };
-    let made = site.node.propose(Command { actor, receipt: None, newcomer: None, action }).await;
+    let made = site.node.propose(Command::new(actor, action)).await;
     assert!(matches!(made.unwrap().outcome, Outcome::Done(_)));
 
     site.post("/v1/cluster/upgrade/finalizations").token(&site.admin()).send().await.is(201);

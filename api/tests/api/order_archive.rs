@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use firstcome_api::ApiOptions;
 use firstcome_domain::command::Tick;
-use firstcome_domain::{Action, Actor, Command};
+use firstcome_domain::{Action, Command};
 use firstcome_services::payment::Providers;
 use serde_json::{Value, json};
 
@@ -22,10 +22,7 @@ async fn archive(site: &Site) -> Value {
     advance(site, 31 * DAY).await;
     // Drops old events now, instead of within a minute.
     let action = Action::Tick(Tick);
-    site.node
-        .propose(Command { actor: Actor::Node, receipt: None, newcomer: None, action })
-        .await
-        .unwrap();
+    site.node.propose(Command::by_node(action)).await.unwrap();
     let month =
         json!({ "order_retention_seconds": 30 * DAY, "ledger_retention_seconds": 30 * DAY });
     let ask = site.ask("PATCH", "/v1/admin/settings").header("If-Match", "\"0\"");

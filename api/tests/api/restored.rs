@@ -17,7 +17,7 @@ use crate::webhooks::{self, Receiver};
 async fn hold(site: &Site) {
     let actor = Actor::User { id: UserId::new(0), role: Role::Admin };
     let action = Action::EffectsHold(EffectsHold { source: RestoreSource::Backup });
-    site.node.propose(Command { actor, receipt: None, newcomer: None, action }).await.unwrap();
+    site.node.propose(Command::new(actor, action)).await.unwrap();
 }
 
 async fn clear(site: &Site, token: &str, force: bool) -> Reply {

@@ -14,6 +14,7 @@ use firstcome_services::application::Shop;
 use firstcome_services::beacon::Beacon;
 use firstcome_services::connection::Connections;
 use firstcome_services::countries::fill_countries;
+use firstcome_services::digest::mail_digests;
 use firstcome_services::draws::DrawWorker;
 use firstcome_services::issuer::Issuers;
 use firstcome_services::key_rotation::KeyRotation;
@@ -230,6 +231,7 @@ impl Site {
         let archive = archive_orders(node.clone());
         let countries = fill_countries(node.clone(), KeyLoader::new(node.clone(), &keys));
         let pictures = make_picture_sizes(node.clone());
+        let digests = mail_digests(node.clone(), Arc::clone(&mailer));
         let draws = DrawWorker::new(node.clone(), &keys, Arc::new(Beacon::without_relays()));
         let (feed, watched) = (Arc::clone(&options.sale_feed), node.clone());
         let workers = async move {
@@ -242,6 +244,7 @@ impl Site {
                 archive,
                 countries,
                 pictures,
+                digests,
                 draws.run(),
                 feed.run(&watched)
             )

@@ -81,6 +81,12 @@ enum Verb {
         #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
         before: Option<String>,
     },
+    /// A month's net, tax and gross amounts by country and tax rate, with refunds.
+    MonthSummary {
+        /// A month such as 2026-12, in the shop's time zone [default: the current one].
+        #[arg(long)]
+        month: Option<String>,
+    },
     /// All products with their general stock.
     Products,
     /// The entries in the line of a sale, with their places in its draw.
@@ -116,6 +122,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Transactions { after, before } => op::export_transactions()
             .filter("after", time::resolve(&client, "--after", after.clone(), format).await?)
             .filter("before", time::resolve(&client, "--before", before.clone(), format).await?),
+        Verb::MonthSummary { month } => op::export_month_summary().filter("month", month.as_ref()),
         Verb::Products => op::export_products(),
         Verb::Entries { sale } => op::export_waitlist_entries().query("sale_id", sale),
         Verb::Ledger => op::export_ledger(),

@@ -49,6 +49,9 @@ enum Verb {
         /// [default: refuse].
         #[arg(long, value_name = "ACTION")]
         same_name: Option<SameName>,
+        /// Publish the products that the file made drafts of, or would, unless it says that they are drafts.
+        #[arg(long)]
+        publish: bool,
     },
     /// Mark the order of each line as shipped, or correct its tracking number and carrier.
     Shipments(Source),
@@ -80,8 +83,11 @@ struct Source {
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
+    let publish = matches!(args.verb, Verb::Products { publish: true, .. }).then_some(true);
     let (import, source, same_name) = match args.verb {
-        Verb::Products { source, same_name } => (op::import_products::OPERATION, source, same_name),
+        Verb::Products { source, same_name, .. } => {
+            (op::import_products::OPERATION, source, same_name)
+        }
         Verb::Shipments(source) => (op::import_shipments::OPERATION, source, None),
     };
     let file = crate::file::read(&source.file, FILE_BYTES_MAX)?;
@@ -98,7 +104,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         .iter()
         .fold(import, |import, pair| import.query("column", pair))
         .filter("sheet", source.sheet);
-    let response = client.send(import.filter("same_name", same_name)).await?;
+    let response =
+        client.send(import.filter("same_name", same_name).filter("publish", publish)).await?;
     let exit = print(&response, format, done)?;
     let is_partial =
         response.parse_success::<ImportBody>()?.is_some_and(|it| !it.refused.is_empty());

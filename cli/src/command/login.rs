@@ -34,7 +34,9 @@ Examples:
 The session holds for every node of the cluster. It is kept in FIRSTCOME_SESSION_FILE or, without it,
 in ~/.local/state/firstcome/session.json (below XDG_STATE_HOME if that is set), readable only by you.
 Commands use it unless they get --token, --subject, --as or --key-file. They also remember the
---url of the last login, and the files of --ca, --cert and --cert-key, until you log out.")]
+--url of the last login, and the files of --ca, --cert and --cert-key, until you log out.
+With one of the four flags above, or in the directory of a development node, the default is
+http://127.0.0.1:7400 instead.")]
 pub(crate) struct Args {
     #[command(flatten)]
     endpoint: Endpoint,

@@ -12,8 +12,10 @@ use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 
 use super::shop;
 
-/// The flags whose time begins something, so that a date alone is the start of that day.
-const BEGINNINGS: [&str; 3] = ["--opens-at", "--entries-open-at", "--placed-after"];
+/// The flags for which a date alone means the start of that day: their time begins something, or only its
+/// day matters.
+const BEGINNINGS: [&str; 4] =
+    ["--opens-at", "--entries-open-at", "--placed-after", "--received-at"];
 
 /// The value of `flag` in RFC 3339.
 ///

@@ -121,6 +121,9 @@ codes! {
     WithdrawalOpen "withdrawal_open" 409 final;
     HandledElsewhere "handled_elsewhere" 409 final;
     MessageSent "message_sent" 409 final;
+    NotReversible "not_reversible" 409 final;
+    NothingReceived "nothing_received" 409 final;
+    TooManyTransfers "too_many_transfers" 409 final;
     NotSoldOut "not_sold_out" 409 final;
     WaitlistFull "waitlist_full" 409 final;
     NotEnoughUnits "not_enough_units" 409 final;

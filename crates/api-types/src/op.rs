@@ -11,10 +11,10 @@ use crate::list::List;
 use crate::{
     access_code, address, api_key, audit, auth, certificate, checkout_test, cluster, connection,
     diagnosis, draw, effect, empty, event, extension, file, health, host, image, import, keyring,
-    ledger, me, membership, message, money, name, operations, order, order_archive, outcome,
-    payment, payment_method, product, reconciliation, refund, revenue, sale, sale_totals,
-    second_factor, session, settings, setup, shop, stock, time, upgrade, user, waitlist, webhook,
-    wishlist, withdrawal,
+    ledger, me, membership, message, money, month, name, operations, order, order_archive,
+    order_search, outcome, payment, payment_method, product, reconciliation, refund, revenue, sale,
+    sale_totals, second_factor, session, settings, setup, shop, stock, time, transfer, upgrade,
+    user, waitlist, webhook, wishlist, withdrawal, withdrawal_channel,
 };
 
 operations! {
@@ -56,6 +56,13 @@ operations! {
     #[since(Withdrawals)]
     decide_withdrawal(id): Post "/v1/admin/orders/{id}/withdrawal-decisions",
         withdrawal::WithdrawalDecision => order::OrderBody;
+    #[since(LegalPeriods)]
+    record_withdrawal(id): Post "/v1/admin/orders/{id}/withdrawals", withdrawal_channel::RecordedWithdrawal
+        => withdrawal::WithdrawalBody;
+    #[since(LegalPeriods)]
+    request_withdrawal_code(): Post "/v1/auth/withdrawal-codes", auth::EmailRequest => auth::CodeQueuedBody;
+    #[since(LegalPeriods)]
+    withdraw_with_code(): Post "/v1/auth/withdrawals", withdrawal_channel::WithdrawalWithCode => withdrawal::WithdrawalBody;
     confirm_order(id): Post "/v1/orders/{id}/receptions" => order::OrderBody;
     #[since(OrderCorrections)]
     set_order_address(id): Put "/v1/orders/{id}/address", order::OrderAddress => order::OrderBody;
@@ -191,6 +198,10 @@ operations! {
     export_parcels(): Get "/v1/admin/exports/parcels" as "text/csv";
     #[since(Revenue)]
     get_revenue(): Get "/v1/admin/revenue" => revenue::RevenueBody;
+    #[since(TaxSums)]
+    get_month_summary(): Get "/v1/admin/month-summary" => month::MonthBody;
+    #[since(TaxSums)]
+    export_month_summary(): Get "/v1/admin/exports/month-summary" as "text/csv";
     export_products(): Get "/v1/admin/exports/products" as "text/csv";
     export_ledger(): Get "/v1/admin/exports/ledger" as "text/csv";
     #[since(DrawReports)]
@@ -233,6 +244,16 @@ operations! {
     #[since(Transfers: amount, received_at, accept_difference, late)]
     settle_order(id): Post "/v1/admin/orders/{id}/settlements", order::PaidOutside
         => order::OrderBody;
+    #[since(Balances)]
+    record_transfer(id): Post "/v1/admin/orders/{id}/transfers", transfer::NewTransfer => order::OrderBody;
+    #[since(Balances)]
+    reverse_transfer(id): Post "/v1/admin/orders/{id}/transfer-reversals", transfer::TransferReversal
+        => order::OrderBody;
+    #[since(Balances)]
+    waive_rest(id): Post "/v1/admin/orders/{id}/waivers" => order::OrderBody;
+    #[since(OrderSearch)]
+    search_orders(): Post "/v1/admin/order-searches", order_search::NewOrderSearch
+        => order_search::OrderSearchBody;
     #[since(ExactRefunds: restock)]
     cancel_any_order(id): Post "/v1/admin/orders/{id}/cancellations", order::NewCancellation
         => order::OrderBody;
@@ -326,6 +347,7 @@ operations! {
     #[since(CodeLogin: code_login)]
     #[since(OrderListReveals: show_customers)]
     #[since(MailCap: buyer_mails_per_day)]
+    #[since(DailyMail: daily_mail)]
     #[since(OtherShop: checkout, external_total)]
     #[since(ComparedStates: external_transfer_seconds)]
     update_settings(): Patch "/v1/admin/settings", settings::SettingsChange

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use firstcome_domain::order::tax::TaxShare;
 use firstcome_domain::order::{Line, Order, Status};
 use firstcome_domain::stock::PoolId;
 use serde::{Deserialize, Serialize};
@@ -15,7 +16,7 @@ use crate::product::yes;
 use crate::rfc3339;
 use crate::shop::SellerBody;
 use crate::variant::{Options, full_name};
-use crate::withdrawal::WithdrawalBody;
+use crate::withdrawal::{PeriodBody, WithdrawalBody};
 use crate::words::{self, end_reason_word, source_word};
 
 /// A purchase.
@@ -62,6 +63,9 @@ pub struct OrderBody {
     #[serde(default)]
     #[schema(required = true)]
     pub taxes: Vec<TaxBody>,
+    /// Present if staff have waived a part of the total: the same for the money that was paid.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub paid_taxes: Vec<TaxBody>,
     /// The tax of the refunds that are confirmed.
     #[serde(default, deserialize_with = "crate::lenient::money")]
     #[schema(required = true)]
@@ -126,6 +130,9 @@ pub struct OrderBody {
     /// The buyer's statements of withdrawal, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub withdrawals: Vec<WithdrawalBody>,
+    /// When the goods arrived, and when the period for a withdrawal ends or ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub withdrawal_period: Option<PeriodBody>,
     /// Why it is listed for staff.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attention: Vec<words::OrderConcern>,
@@ -295,11 +302,13 @@ impl OrderBody {
     pub fn of(order: &Order) -> Self {
         let has_window = order.status == Status::Delivered && order.is_returnable();
         let money = |amount| MoneyBody::of(amount, order.currency);
-        let taxes = order.tax_shares().into_iter().map(|share| TaxBody {
+        let tax_body = |share: TaxShare| TaxBody {
             basis_points: share.basis_points,
             gross: money(share.gross),
             amount: money(share.tax),
-        });
+        };
+        let paid_taxes =
+            if order.payment.waived() > 0 { order.paid_tax_shares() } else { Vec::new() };
         Self {
             object: "order".into(),
             id: order.id.to_string(),
@@ -314,7 +323,8 @@ impl OrderBody {
             shipping: money(order.extra.shipping.amount),
             tax: money(order.tax()),
             refunded_tax: money(order.refunded_tax()),
-            taxes: taxes.collect(),
+            taxes: order.tax_shares().into_iter().map(tax_body).collect(),
+            paid_taxes: paid_taxes.into_iter().map(tax_body).collect(),
             total: money(order.total),
             pay_by: order.pay_by.map(rfc3339::format),
             placed_at: rfc3339::format(order.ticket.now),
@@ -339,6 +349,7 @@ impl OrderBody {
                 .iter()
                 .map(|it| WithdrawalBody::of(order, it))
                 .collect(),
+            withdrawal_period: order.extra.withdrawal_period.map(PeriodBody::of),
             attention: order.concerns().map(|it| it.as_str().into()).collect(),
             paid_lines: order
                 .extra
@@ -423,14 +434,14 @@ pub struct PaidOutside {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 200)]
     pub reference: Option<String>,
-    /// What came, in minor units; by default the order's total.
+    /// What came, in minor units; by default what is still to be paid, or else the order's total.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, nullable = false)]
     pub amount: Option<i64>,
     /// When it came, up to 366 days ago; by default now. Revenue counts it on that day.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub received_at: Option<String>,
-    /// Accepts another `amount` than the total. No refund then exceeds what came.
+    /// Accepts another `amount`. A missing rest is waived, and a surplus is owed back.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub accept_difference: bool,
     /// If the order has ended or is paid already, records the money all the same, as owed back.

@@ -10,6 +10,7 @@ use utoipa::ToSchema;
 
 use crate::money::MoneyBody;
 use crate::rfc3339;
+use crate::transfer::TransferBody;
 use crate::words::{self, payment_word, refund_word};
 
 /// The payment of an order.
@@ -51,6 +52,15 @@ pub struct PaymentBody {
     #[schema(required = true)]
     pub refunds: Vec<RefundBody>,
     pub dispute: Option<DisputeBody>,
+    /// The bank transfers that staff have recorded, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub transfers: Vec<TransferBody>,
+    /// Present while transfers have paid only a part of an unpaid order: what is still to be paid.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub missing: Option<MoneyBody>,
+    /// Present if staff have waived a part of the total.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waived: Option<MoneyBody>,
     /// Providers that have refused this payment for good. Do not offer them again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refusals: Vec<RefusalBody>,
@@ -273,6 +283,9 @@ impl PaymentBody {
             refunds: refunds::listed(order).iter().map(refund).collect(),
             dispute,
             refusals: refusals.collect(),
+            transfers: TransferBody::all_of(order, false),
+            missing: (payment.deposit() > 0).then(|| money(order.amount_missing())),
+            waived: (payment.waived() > 0).then(|| money(payment.waived())),
             checkout: None,
             external: payment.extra.external.as_ref().and_then(|all| {
                 let main = all.main()?;
@@ -305,7 +318,10 @@ impl PaymentDetailsBody {
     pub fn of(order: &Order) -> Self {
         let captures = order.payment.captures.iter();
         Self {
-            payment: PaymentBody::of(order),
+            payment: PaymentBody {
+                transfers: TransferBody::all_of(order, true),
+                ..PaymentBody::of(order)
+            },
             customer_id: order.customer.to_string(),
             order_number: order.number().map(|number| number.to_string()),
             test: order.is_test(),

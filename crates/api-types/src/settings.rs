@@ -45,6 +45,10 @@ pub struct SettingsBody {
     #[serde(default = "buyer_mails_default")]
     #[schema(required = true)]
     pub buyer_mails_per_day: u32,
+    /// Whether admins get a mail each morning on which something is waiting for staff.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub daily_mail: bool,
     /// Whether customers can sign in with a code from a mail.
     #[serde(default)]
     #[schema(required = true)]
@@ -116,6 +120,7 @@ impl SettingsBody {
             limit_by: limit_by_words(settings.limit_by),
             line_mails: extra.line_mails,
             buyer_mails_per_day: extra.buyer_mails_max(),
+            daily_mail: !extra.is_daily_mail_off,
             code_login: extra.code_login,
             show_customers: extra.show_customers,
             checkout: if extra.is_checkout_external {
@@ -177,6 +182,7 @@ patch! {
         pub limit_by: Vec<Identity> as Vec<words::Identity>,
         pub line_mails: bool,
         pub buyer_mails_per_day: u32,
+        pub daily_mail: bool,
         pub code_login: bool,
         pub show_customers: bool,
         pub checkout: words::CheckoutPlace,
@@ -215,8 +221,9 @@ impl SettingsChange {
         let flags = line_mails.or(code_login).or(show_customers).or(is_external).or(adds_tax);
         let transfer_ms =
             self.external_transfer_seconds.map(|it| it.map(|seconds| seconds.saturating_mul(1000)));
-        let is_named =
-            flags.is_some() || self.buyer_mails_per_day.is_some() || transfer_ms.is_some();
+        let is_named = flags.or(self.daily_mail).is_some()
+            || self.buyer_mails_per_day.is_some()
+            || transfer_ms.is_some();
         is_named.then(|| SettingsExtra {
             external_transfer_ms: transfer_ms.unwrap_or(old.external_transfer_ms),
             is_checkout_external: is_external.unwrap_or(old.is_checkout_external),
@@ -225,6 +232,7 @@ impl SettingsChange {
             code_login: code_login.unwrap_or(old.code_login),
             show_customers: show_customers.unwrap_or(old.show_customers),
             buyer_mails_per_day: self.buyer_mails_per_day.or(old.buyer_mails_per_day),
+            is_daily_mail_off: self.daily_mail.map_or(old.is_daily_mail_off, |is_on| !is_on),
         })
     }
 

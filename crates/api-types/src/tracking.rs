@@ -1,35 +1,55 @@
 //! Where a parcel can be followed.
 
-/// A word of the carrier's name in lower case, and the URL that takes the number. The first match counts.
-const CARRIERS: [(&str, &str); 12] = [
-    ("dhl", "https://www.dhl.com/global-en/home/tracking.html?tracking-id="),
-    ("ups", "https://www.ups.com/track?tracknum="),
-    ("usps", "https://tools.usps.com/go/TrackConfirmAction?qtc_tLabels1="),
-    ("fedex", "https://www.fedex.com/fedextrack/?trknbr="),
-    ("dpd", "https://tracking.dpd.de/status/en_US/parcel/"),
-    ("gls", "https://gls-group.eu/track/"),
-    ("hermes", "https://www.myhermes.de/empfangen/sendungsverfolgung/sendungsinformation#"),
-    ("royal", "https://www.royalmail.com/track-your-item#/tracking-results/"),
-    ("cj", "https://trace.cjlogistics.com/next/tracking.html?wblNo="),
+/// The names of each carrier, and the URL that takes the number. Names are in lower case, without spaces or
+/// punctuation.
+const CARRIERS: [(&[&str], &str); 12] = [
     (
-        "\u{d55c}\u{c9c4}",
+        &["dhl", "dhlexpress", "dhlpaket", "dhlparcel", "dhlecommerce", "deutschepostdhl"],
+        "https://www.dhl.com/global-en/home/tracking.html?tracking-id=",
+    ),
+    (
+        &["ups", "upsground", "upsstandard", "upsexpress", "unitedparcelservice"],
+        "https://www.ups.com/track?tracknum=",
+    ),
+    (
+        &["usps", "uspsprioritymail", "unitedstatespostalservice"],
+        "https://tools.usps.com/go/TrackConfirmAction?qtc_tLabels1=",
+    ),
+    (&["fedex", "fedexexpress", "fedexground"], "https://www.fedex.com/fedextrack/?trknbr="),
+    (
+        &["dpd", "dpdclassic", "dpddeutschland", "dpdgermany"],
+        "https://tracking.dpd.de/status/en_US/parcel/",
+    ),
+    (&["gls", "glsgermany", "glsdeutschland"], "https://gls-group.eu/track/"),
+    (
+        &["hermes", "hermesgermany", "hermesdeutschland"],
+        "https://www.myhermes.de/empfangen/sendungsverfolgung/sendungsinformation#",
+    ),
+    (&["royalmail"], "https://www.royalmail.com/track-your-item#/tracking-results/"),
+    (
+        &["cj", "cjlogistics", "cj대한통운", "대한통운", "cj택배"],
+        "https://trace.cjlogistics.com/next/tracking.html?wblNo=",
+    ),
+    (
+        &["한진", "한진택배"],
         "https://www.hanjin.com/kor/CMS/DeliveryMgr/WaybillResult.do?mCode=MN038&schLang=KR&wblnumText2=",
     ),
-    ("\u{b86f}\u{b370}", "https://www.lotteglogis.com/home/reservation/tracking/linkView?InvNo="),
     (
-        "\u{c6b0}\u{ccb4}\u{ad6d}",
+        &["롯데", "롯데택배", "롯데글로벌로지스"],
+        "https://www.lotteglogis.com/home/reservation/tracking/linkView?InvNo=",
+    ),
+    (
+        &["우체국", "우체국택배", "우체국소포"],
         "https://service.epost.go.kr/trace.RetrieveDomRigiTraceList.comm?sid1=",
     ),
 ];
 
-/// The carrier's page for a number, if the carrier is known and the number is a single one.
+/// The carrier's page for a number, if the number is a single one and the carrier's whole name is known. A
+/// similar name may belong to another company, whose parcel the page would not find.
 pub fn url(carrier: Option<&str>, number: &str) -> Option<String> {
     let (carrier, number) = (carrier?.to_lowercase(), number.replace([' ', '-'], ""));
-    let has = |name: &str| {
-        carrier.split(|c: char| !c.is_ascii_alphabetic()).any(|word| word == name)
-            || (!name.is_ascii() && carrier.contains(name))
-    };
-    let (_, start) = CARRIERS.into_iter().find(|(name, _)| has(name))?;
+    let name: String = carrier.chars().filter(|c| c.is_alphanumeric()).collect();
+    let (_, start) = CARRIERS.into_iter().find(|(names, _)| names.contains(&name.as_str()))?;
     number.bytes().all(|it| it.is_ascii_alphanumeric()).then(|| format!("{start}{number}"))
 }
 
@@ -46,6 +66,10 @@ mod tests {
         assert!(
             url(Some("CJ\u{b300}\u{d55c}\u{d1b5}\u{c6b4}"), "1").unwrap().contains("cjlogistics")
         );
+        assert!(url(Some("Royal Mail"), "1").unwrap().contains("royalmail"));
+        for other in ["Royal Express", "Hermes Logistik Wien", "CJ Cargo"] {
+            assert_eq!(url(Some(other), "1"), None, "{other}");
+        }
         for (carrier, number) in
             [(None, "1"), (Some("Pickups Ltd"), "1"), (Some("DHL"), "1&x=2"), (Some("DHL"), "1, 2")]
         {

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use firstcome_domain::order::Order;
-use firstcome_domain::order::statement::Withdrawal;
+use firstcome_domain::order::statement::{Withdrawal, WithdrawalPeriod};
 use firstcome_domain::stock::PoolId;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -105,4 +105,25 @@ pub struct WithdrawalDecision {
     /// With `accept`: the parcel has left, although the order is not marked as shipped.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub shipped: bool,
+}
+
+/// The period in which the buyer of a delivered order can withdraw.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = WithdrawalPeriod)]
+pub struct PeriodBody {
+    /// When the order was marked as delivered.
+    #[schema(format = DateTime)]
+    pub arrived_at: String,
+    /// The first instant after the period. Public holidays are not taken into account.
+    #[schema(format = DateTime)]
+    pub ends_at: String,
+}
+
+impl PeriodBody {
+    pub fn of(period: WithdrawalPeriod) -> Self {
+        Self {
+            arrived_at: rfc3339::format(period.arrived_at),
+            ends_at: rfc3339::format(period.ends_at),
+        }
+    }
 }

@@ -15,13 +15,14 @@ pub use crate::acme::command::{AcmeReport, CertificateRenew};
 pub use crate::address::command::{AddressAdd, AddressRemove, AddressUpdate, CountriesFill};
 pub use crate::alarm::command::AlarmReport;
 pub use crate::api_key::command::{ApiKeyCreate, ApiKeyRevoke};
-pub use crate::audit::command::OrdersReveal;
 pub use crate::audit::command::{
     AddressExport, AddressExportExtra, AutomaticChange, ClusterChange, ClusterRequest, OrderReveal,
     UserReveal,
 };
+pub use crate::audit::command::{OrdersReveal, OrdersSearch};
 pub use crate::cluster::command::FeatureLevelRaise;
 pub use crate::connection::command::{ConnectionRemove, ConnectionSet};
+pub use crate::digest::command::DigestSend;
 use crate::draft::Draft;
 pub use crate::draw::command::DrawThrow;
 pub use crate::effect::command::{Attempt, EffectReport, MailResend};
@@ -46,14 +47,15 @@ pub use crate::order::command::{
     OrderAddressSet, OrderCancel, OrderCancelWithRestock, OrderConfirm, OrderCreate,
     OrderCreateFor, OrderDeliver, OrderExchange, OrderRefund, OrderReinstate, OrderReturn,
     OrderReturnLines, OrderShip, OrderWithdraw, OrdersAcknowledge, ReceivedLine, RequestedLine,
-    ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw, ShipTo, WithdrawalDecide,
+    ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw, ShipTo, WithdrawalByCode,
+    WithdrawalDecide, WithdrawalRecord,
 };
 pub use crate::order_archive::command::ArchiveCommit;
 use crate::outcome::{Done, Refusal};
 pub use crate::payment::command::{
     LinkReport, PaymentBegin, PaymentLook, PaymentReport, PaymentResolve, PaymentReview,
     PaymentSelect, PaymentSettle, ProviderReport, RefundRetry, Resolution, SaleRefundRetry,
-    Settlement, TransferRecord,
+    Settlement, TransferAdd, TransferRecord, TransferReverse, TransferWaive,
 };
 pub use crate::payment::incident::IncidentReport;
 use crate::permission::Needs;
@@ -79,7 +81,7 @@ pub use crate::session::command::{
     SessionClose, SessionIssue, SessionOpen, SessionOpenWithCode, SessionRotate,
 };
 pub use crate::settings::command::{SettingsExtraUpdate, SettingsUpdate};
-pub use crate::shop::command::ShopUpdate;
+pub use crate::shop::command::{ShopUpdate, ZoneOffsetsSet};
 pub use crate::shop_name::command::{FailureCause, NameChange, NameReport, OrderStep};
 pub use crate::sign_in::command::{SignIn, SignInCode, SignInConfirm, SignInRequest};
 pub use crate::stock::command::{Adjustment, StockAdjust};
@@ -107,8 +109,22 @@ pub struct Command {
     pub receipt: Option<ReceiptKey>,
     /// Present when the customer has no stored data yet, and this command stores some.
     pub newcomer: Option<Box<NewCustomer>>,
+    /// The version that the sender saw of the order that the action changes. From level 5 on.
+    pub if_version: Option<u64>,
     /// The requested action.
     pub action: Action,
+}
+
+impl Command {
+    /// A command without an idempotency key or a precondition.
+    pub const fn new(actor: Actor, action: Action) -> Self {
+        Self { actor, receipt: None, newcomer: None, if_version: None, action }
+    }
+
+    /// A command that a node sends by itself, such as a worker's report.
+    pub const fn by_node(action: Action) -> Self {
+        Self::new(Actor::Node, action)
+    }
 }
 
 /// Lists the commands: tag, type, and the type of its `extra` if it has one.
@@ -380,6 +396,14 @@ macro_rules! list_commands {
     253 NameChange,
     254 NameReport,
     255 InvitationRevoke,
+    256 TransferAdd,
+    257 TransferReverse,
+    258 TransferWaive,
+    259 WithdrawalRecord,
+    260 WithdrawalByCode,
+    261 ZoneOffsetsSet,
+    262 DigestSend,
+    263 OrdersSearch,
     $($more)*
     } };
 }

@@ -16,13 +16,14 @@ use crate::extension::rules as extension;
 use crate::journal::event::Event;
 use crate::journal::receipt::{OutcomeBytes, Receipt, ReceiptKey, ReceiptScope};
 use crate::journal::row::{Journal, ReceiptsByScope};
+use crate::kernel::feature::Feature;
 use crate::kernel::key::Key;
 use crate::kernel::row::Row as _;
 use crate::kernel::value::{LINE_QUANTITY_MAX, Millis, Revision, Stamp};
 use crate::kernel::version::Level;
 use crate::keyring::rules as keyring;
 use crate::mailing::notices;
-use crate::order::{create, unpaid};
+use crate::order::{create, precondition, unpaid};
 use crate::outcome::{Done, Outcome, Refusal};
 use crate::payment::{calls, elsewhere, transfer};
 use crate::permission::Needs;
@@ -136,7 +137,7 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
     // The waitlist is served before the sender of this command.
     promotion::run(&mut draft);
     draft.act_as(actor);
-    let since = action.since();
+    let since = action.since().max(Feature::OrderVersions.level_if(command.if_version.is_some()));
     // Most commands exist at level 1, and can skip reading the level.
     if since > Level::FIRST && since > draft.level() {
         return refuse(draft, Refusal::FeatureUnavailable { level: since.0 });
@@ -171,7 +172,8 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
         return refuse(draft, Refusal::Backlog);
     }
     let background = draft.changes();
-    let decided = elsewhere::refuse(&mut draft, actor, action, &touches)
+    let decided = precondition::require(&mut draft, actor, command.if_version, &touches)
+        .and_then(|()| elsewhere::refuse(&mut draft, actor, action, &touches))
         .and_then(|()| action.decide(&mut draft, actor));
     let (outcome, is_lasting) = match decided {
         Ok(done) => {
@@ -307,7 +309,8 @@ pub fn adds_rows(view: &impl View, command: &Command, now: Millis) -> bool {
             | Action::SaleVariantAdd(_)
             | Action::MessageSend(_)
             | Action::ImageChunkPut(_)
-    ) || matches!(&command.action, Action::SignIn(it) if it.creates_account(view, now));
+    ) || matches!(&command.action, Action::TransferAdd(it) if it.reinstate_as.is_some())
+        || matches!(&command.action, Action::SignIn(it) if it.creates_account(view, now));
     adds && receipt_key(command).is_none_or(|key| find_receipt(view, key.scope).is_none())
 }
 

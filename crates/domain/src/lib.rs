@@ -50,6 +50,7 @@
 //! | reconciliation, finding | a provider's transaction list for one day, compared with the orders; a difference |
 //! | extension; outage | a later payment deadline; a period without a quorum |
 //! | capture, void, refund | a provider takes the money; releases an authorisation; gives money back |
+//! | transfer; deposit; waiver | money that staff saw arrive at the bank; the transfers for an order that is still unpaid; the rest that staff did without |
 //! | granted; owed | a partial refund that staff decided on; money to refund that is not yet confirmed as refunded |
 //! | revenue | the money taken and refunded, summed by time |
 //! | shop | the public profile of the shop, with its shipping rules and tax rate |
@@ -62,6 +63,7 @@
 //! | event | a published fact, numbered (revision, offset) |
 //! | webhook, delivery | an endpoint of the shop's own server that receives events; one attempt to send one |
 //! | alarm; all-clear | a condition that needs an operator; the mail which says that it has ended |
+//! | digest | the daily mail to admins about what is waiting |
 //! | sweep, Tick, `due_at` | handling due rows; the command that only sweeps; when a row is due |
 //! | catch-up | running the due timers of the rows that a command touches, before deciding it |
 
@@ -88,6 +90,7 @@ pub mod api_key;
 pub mod audit;
 pub mod cluster;
 pub mod connection;
+pub mod digest;
 pub mod draw;
 pub mod effect;
 pub mod email_code;

@@ -493,6 +493,13 @@ pub enum Refusal {
         /// What that shop calls it.
         number: Option<String>,
     },
+    /// The transfer was reversed already, or its money was spent or paid back. This and the later ones are
+    /// from level 5 on.
+    NotReversible,
+    /// No transfer has arrived for the order, so there is no rest to waive.
+    NothingReceived,
+    /// The order has the maximum number of transfers.
+    TooManyTransfers,
 }
 
 impl Refusal {
@@ -602,6 +609,9 @@ impl Refusal {
             Self::WithdrawalOpen => "withdrawal_open",
             Self::HandledElsewhere { .. } => "handled_elsewhere",
             Self::MessageSent => "message_sent",
+            Self::NotReversible => "not_reversible",
+            Self::NothingReceived => "nothing_received",
+            Self::TooManyTransfers => "too_many_transfers",
             Self::WaitlistOff => "waitlist_off",
             Self::AlreadyWaiting { .. } => "already_waiting",
             Self::NotSoldOut => "not_sold_out",

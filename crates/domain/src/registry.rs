@@ -16,6 +16,7 @@ use crate::api_key::row::{ApiKey, ApiKeysByEnd, ApiKeysByTicket};
 use crate::audit::row::{AuditEntry, AuditHead};
 use crate::cluster::row::FeatureLevel;
 use crate::connection::row::Connection;
+use crate::digest::row::Digest;
 use crate::draw::report::act::DrawActs;
 use crate::draw::report::row::{
     ClosedPlaces, DrawPlace, DrawReport, DrawsPastEntrants, EarlyStatus, RemovedAhead,
@@ -58,6 +59,7 @@ use crate::product::row::{
 use crate::reconciliation::row::{Reconciliation, ReconciliationsWanted};
 use crate::restore::row::{RestorePurpose, Restored};
 use crate::revenue::row::Revenue;
+use crate::revenue::tax_sums::TaxSums;
 use crate::revenue::transaction::Transaction;
 use crate::sale::row::{Sale, SalesByClosed, SalesByProduct, SalesByTicket};
 use crate::session::row::{IssuedByUser, LoginsByUser, Session, SessionsByEnd};
@@ -66,6 +68,7 @@ use crate::settings::row::SettingsExtra;
 use crate::shop::FormerSeller;
 use crate::shop::row::Shop;
 use crate::shop::terms::Terms;
+use crate::shop::zone::ZoneOffsets;
 use crate::shop_name::row::ShopNames;
 use crate::stock::row::{Pool, Usage};
 use crate::test_clock::row::TestClock;
@@ -292,7 +295,7 @@ rows! {
     MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawReport, DrawPlace, EarlyStatus,
     RemovedAhead, EntryRemoval, Revenue, SmallImage, Incidents, Connection, Invitations, Acme,
     IssuedCodes, Labels, Reminder, Transaction, DrawActs, AlarmMails, RestorePurpose, ImageSizes,
-    BuyerMails, ShopNames, ClosedPlaces,
+    BuyerMails, ShopNames, ClosedPlaces, ZoneOffsets, TaxSums, Digest,
     #[cfg(feature = "next")]
     OrderNote
 }

@@ -9,7 +9,11 @@ impl Locale {
     ///
     /// `exponent` is the currency's number of decimals.
     pub fn money(self, amount: i64, exponent: u8, currency: &str) -> String {
-        let number = self.decimal(amount.unsigned_abs(), exponent);
+        let mut number = self.decimal(amount.unsigned_abs(), exponent);
+        if currency == "CHF" && self.format("format-decimal-separator", None) == "," {
+            // The Swiss write francs with a decimal point, also in languages that use a comma.
+            number = number.replace('.', "’").replace(',', ".");
+        }
         let text = self
             .pattern("format-money", [("amount", number.into()), ("currency", currency.into())]);
         if amount < 0 { format!("-{text}") } else { text }

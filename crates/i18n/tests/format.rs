@@ -36,6 +36,13 @@ fn money_has_the_symbol_and_the_decimals_of_its_currency() {
 }
 
 #[test]
+fn swiss_francs_have_a_decimal_point_in_german_too() {
+    let german = Locale::from_tag("de").expect("the catalogue has German");
+    assert!(german.money(123_450, 2, "CHF").contains("1’234.50"));
+    assert!(german.money(123_450, 2, "EUR").contains("1.234,50"));
+}
+
+#[test]
 fn a_rate_has_the_decimals_that_it_needs() {
     let shown = [0, 5, 770, 1900, 2125, 10_000].map(|rate| EN.percent(rate));
     assert_eq!(shown, ["0%", "0.05%", "7.7%", "19%", "21.25%", "100%"]);

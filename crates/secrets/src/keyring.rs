@@ -13,7 +13,7 @@ use std::time::Duration;
 use firstcome_domain::command::{KeyringCreate, MasterCheck, MasterVersionAdd};
 use firstcome_domain::keyring::{self, ClusterKey, KeyringEntry, MasterState, Purpose};
 use firstcome_domain::value::RowStamp;
-use firstcome_domain::{Action, Actor, Command, Outcome, View as _};
+use firstcome_domain::{Action, Command, Outcome, View as _};
 use firstcome_raft::{Failure, FailureReason, Node, Reply};
 use tokio::sync::Mutex;
 
@@ -257,8 +257,7 @@ impl KeyLoader {
     /// Proposes as the node. The reply may be a refusal, which is logged.
     pub async fn propose(&self, action: Action) -> Result<Reply, Failure> {
         let name = action.name();
-        let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
-        let reply = self.node.propose(command).await?;
+        let reply = self.node.propose(Command::by_node(action)).await?;
         if let Outcome::Refused(refusal) = &reply.outcome {
             tracing::warn!(name, code = refusal.code(), "the cluster refused a change of keys");
         }

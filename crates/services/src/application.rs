@@ -24,8 +24,7 @@ use firstcome_storage::query::ReadView;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Shop;
 
-const TICK: Command =
-    Command { actor: Actor::Node, receipt: None, newcomer: None, action: Action::Tick(Tick) };
+const TICK: Command = Command::by_node(Action::Tick(Tick));
 
 /// Whether the cluster has an admin who is not blocked.
 pub fn has_admin(rows: &ReadView) -> bool {
@@ -78,7 +77,7 @@ impl Application for Shop {
     fn audit(&self, change: AutomaticChange) -> Option<Command> {
         let action =
             Action::ClusterChange(ClusterChange { request: ClusterRequest::Automatic(change) });
-        Some(Command { actor: Actor::Node, receipt: None, newcomer: None, action })
+        Some(Command::by_node(action))
     }
 
     /// A cluster is new if it has no keyring, which is the first thing that it stores.
@@ -90,7 +89,7 @@ impl Application for Shop {
         let actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
         let action = Action::FeatureLevelRaise(raise);
         let is_new = rows.get::<Keyring>(()).is_none();
-        is_new.then_some(Command { actor, receipt: None, newcomer: None, action })
+        is_new.then_some(Command::new(actor, action))
     }
 
     fn is_unclaimed(&self, rows: &ReadView) -> bool {
@@ -119,7 +118,7 @@ impl Application for Shop {
         let length_ms = now.get().saturating_sub(since.get());
         let matters = length_ms > rows.settings().outage_grace_min_ms && lazy::has_holds(rows);
         let action = Action::OutageEnd(OutageEnd { since });
-        matters.then_some(Command { actor: Actor::Node, receipt: None, newcomer: None, action })
+        matters.then_some(Command::by_node(action))
     }
 
     fn is_unfinished(&self, outcome: &Outcome) -> bool {

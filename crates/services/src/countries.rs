@@ -10,9 +10,7 @@ use firstcome_domain::kernel::version::Level;
 use firstcome_domain::user::User;
 use firstcome_domain::value::{CountryCode, Sealed};
 use firstcome_domain::waitlist::row::{WaitingWithoutCountry, WaitlistEntry};
-use firstcome_domain::{
-    Action, Actor, AddressId, Command, Outcome, UserId, View as _, WaitlistEntryId,
-};
+use firstcome_domain::{Action, AddressId, Command, Outcome, UserId, View as _, WaitlistEntryId};
 use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
@@ -35,8 +33,7 @@ pub async fn fill_countries(node: Node, keyring: KeyLoader) {
         let mut pause = PERIOD;
         if let Some(batch) = batch {
             let action = Action::CountriesFill(batch);
-            let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
-            match node.propose(command).await.map(|reply| reply.outcome) {
+            match node.propose(Command::by_node(action)).await.map(|reply| reply.outcome) {
                 Ok(Outcome::Done(_)) => pause = PAUSE,
                 other => tracing::warn!(?other, "countries of addresses were not filled in"),
             }

@@ -13,7 +13,7 @@ use firstcome_domain::draw::command::DrawThrow;
 use firstcome_domain::draw::row::DrawsAwaited;
 use firstcome_domain::restore::Restored;
 use firstcome_domain::sale::Sale;
-use firstcome_domain::{Action, Actor, Command, Millis, Outcome, SaleId, View as _};
+use firstcome_domain::{Action, Command, Millis, Outcome, SaleId, View as _};
 use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
@@ -102,8 +102,7 @@ impl DrawWorker {
         let (sale, mut pause) = (draw.sale, RETRY_MIN);
         loop {
             let action = Action::DrawThrow(DrawThrow { sale, round, proof: proof.clone() });
-            let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
-            match self.node.propose(command).await.map(|reply| reply.outcome) {
+            match self.node.propose(Command::by_node(action)).await.map(|reply| reply.outcome) {
                 Ok(Outcome::Done(_)) => tracing::debug!(%sale, round, "a sale is drawn"),
                 other => tracing::warn!(%sale, ?other, "a sale was not drawn"),
             }

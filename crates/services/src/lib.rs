@@ -21,6 +21,7 @@ pub mod beacon;
 pub mod certificate;
 pub mod connection;
 pub mod countries;
+pub mod digest;
 pub mod draws;
 pub mod issuer;
 pub mod join;
@@ -38,6 +39,7 @@ pub mod sale_feed;
 mod start;
 pub mod webhook;
 mod workers;
+pub mod zone_offsets;
 
 pub use start::Services;
 pub use workers::{WorkerEnded, Workers};

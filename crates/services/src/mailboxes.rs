@@ -9,7 +9,7 @@ use std::time::Duration;
 use firstcome_domain::command::MailboxesFill;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::user::row::{User, UsersWithoutMailbox};
-use firstcome_domain::{Action, Actor, Command, Outcome, UserId, View as _};
+use firstcome_domain::{Action, Command, Outcome, UserId, View as _};
 use firstcome_raft::Node;
 use firstcome_secrets::account::{UnlockedAccount, mailbox};
 use firstcome_secrets::keyring::KeyLoader;
@@ -59,8 +59,7 @@ fn batch_from(
 /// Whether the batch was applied.
 async fn propose(node: &Node, batch: MailboxesFill) -> bool {
     let action = Action::MailboxesFill(batch);
-    let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
-    let outcome = node.propose(command).await.map(|reply| reply.outcome);
+    let outcome = node.propose(Command::by_node(action)).await.map(|reply| reply.outcome);
     let is_done = matches!(outcome, Ok(Outcome::Done(_)));
     if !is_done {
         tracing::warn!(?outcome, "mailboxes of accounts were not filled in");

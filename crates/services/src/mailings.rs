@@ -5,7 +5,7 @@ use std::time::Duration;
 use firstcome_domain::command::MailingStep;
 use firstcome_domain::mailing::row::MailingsUnderWay;
 use firstcome_domain::mailing::{Mailing, Stage, walk};
-use firstcome_domain::{Action, Actor, Command, MessageId, Millis, Outcome, View as _};
+use firstcome_domain::{Action, Command, MessageId, Millis, Outcome, View as _};
 use firstcome_raft::Node;
 use firstcome_storage::query::ReadView;
 use tokio::time::{Instant, sleep};
@@ -66,8 +66,7 @@ fn ready(rows: &ReadView, now: Millis, per_day: Option<u32>) -> Vec<MessageId> {
 /// Whether the step was taken, and this node's rows show it.
 async fn step(node: &Node, step: MailingStep) -> bool {
     let action = Action::MailingStep(step);
-    let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
-    match node.propose(command).await {
+    match node.propose(Command::by_node(action)).await {
         Ok(reply) if matches!(reply.outcome, Outcome::Done(_)) => {
             node.wait_applied(reply.decided.revision, STEP_TIME).await.is_ok()
         }

@@ -12,7 +12,7 @@ use firstcome_domain::order_archive::select::Search;
 use firstcome_domain::order_archive::{
     ArchiveFile, ArchivedByCustomer, ArchivedOrder, Contents, FileId,
 };
-use firstcome_domain::{Action, Actor, Command, OrderId, Outcome, Refusal, UserId, View as _};
+use firstcome_domain::{Action, Command, OrderId, Outcome, Refusal, UserId, View as _};
 use firstcome_raft::{Failure, Node};
 
 use crate::after_restore::runs_effects;
@@ -68,8 +68,7 @@ async fn step(node: &Node, search: &mut Search) -> Result<bool, StepError> {
     let file =
         node.store_archive_file(number, contents.clone()).await.ok_or(StepError::NotStored)?;
     let action = Action::ArchiveCommit(contents.commit(file));
-    let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
-    match node.propose(command).await?.outcome {
+    match node.propose(Command::by_node(action)).await?.outcome {
         Outcome::Done(_) => Ok(true),
         Outcome::Refused(refusal) => Err(StepError::Refused(refusal)),
     }

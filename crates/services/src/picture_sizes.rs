@@ -10,7 +10,7 @@ use firstcome_domain::command::{ImageResize, ResizeStep};
 use firstcome_domain::image::row::ImagesByTicket;
 use firstcome_domain::image::sizes::{ImageSizes, SizeFile};
 use firstcome_domain::image::{CHUNK_BYTES, ChunkBytes, Image, ImageChunk, file_of, full_sizes};
-use firstcome_domain::{Action, Actor, Command, Feature, ImageId, Outcome, Revision, View as _};
+use firstcome_domain::{Action, Command, Feature, ImageId, Outcome, Revision, View as _};
 use firstcome_pictures::{Made, make_sizes};
 use firstcome_raft::Node;
 use sha2::{Digest as _, Sha256};
@@ -124,7 +124,7 @@ async fn store(node: &Node, picture: ImageId, made: Made) -> Option<SizeFile> {
 /// Proposes a step, and repeats it through a change of leader. `None` if it was not accepted.
 async fn report(node: &Node, id: ImageId, step: ResizeStep) -> Option<()> {
     let action = Action::ImageResize(ImageResize { id, step });
-    let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+    let command = Command::by_node(action);
     let deadline = Instant::now() + REPORT_TIME;
     loop {
         match node.propose(&command).await {

@@ -15,6 +15,7 @@ use crate::beacon::Beacon;
 use crate::certificate::Certificates;
 use crate::connection::Connections;
 use crate::countries::fill_countries;
+use crate::digest::mail_digests;
 use crate::draws::DrawWorker;
 use crate::issuer::Issuers;
 use crate::key_rotation::KeyRotation;
@@ -28,6 +29,7 @@ use crate::picture_sizes::make_picture_sizes;
 use crate::sale_feed::SaleFeed;
 use crate::webhook::{WebhookSender, WebhookWorker};
 use crate::workers::Workers;
+use crate::zone_offsets;
 
 /// What a node's workers and its API share.
 #[derive(Clone, Debug)]
@@ -97,6 +99,8 @@ impl Services {
             workers.spawn("acme", keep_certificates(node.clone(), keys, authority, served));
         }
         workers.spawn("alarm mail", mail_alarms(node.clone(), Arc::clone(&mailer)));
+        workers.spawn("daily mail", mail_digests(node.clone(), Arc::clone(&mailer)));
+        workers.spawn("zone offsets", zone_offsets::keep(node.clone()));
         let keyring = KeyLoader::new(node.clone(), keys);
         let outage = OutageMail::new(node.clone(), keyring, Arc::clone(&mailer), data_dir);
         workers.spawn("outage mail", outage.run());

@@ -145,6 +145,8 @@ fn by_code(locale: Locale, code: &str) -> String {
         "in_the_future" => text!(locale, "field-in-the-future"),
         "too_long_ago" => text!(locale, "field-too-long-ago"),
         "would_end_places" => text!(locale, "field-would-end-places"),
+        "no_such_transfer" => text!(locale, "field-no-such-transfer"),
+        "before_the_order" => text!(locale, "field-before-the-order"),
         "already_recorded" => text!(locale, "field-already-recorded"),
         "more_than_announced" => text!(locale, "field-more-than-announced"),
         "only_lower" => text!(locale, "field-only-lower"),

@@ -29,6 +29,11 @@ pub(super) fn exact_time(v: &Visit, at: &str) -> Markup {
     instant(at, |ms| v.locale.exact_date_time(ms, &v.shop.zone))
 }
 
+/// The last minute of a period that ends at this instant. Midnight would look like the next day.
+pub(super) fn last_moment(v: &Visit, end: &str) -> Markup {
+    instant(end, |ms| v.locale.date_time(ms - 1, &v.shop.zone))
+}
+
 fn instant(at: &str, write: impl FnOnce(i64) -> String) -> Markup {
     let text = rfc3339::parse(at).map_or_else(|| at.to_owned(), |ms| write(ms.get()));
     html! { time datetime=(at) { (text) } }

@@ -4,6 +4,8 @@ use firstcome_api_types::order::{LineBody, NewLine, OrderBody};
 use firstcome_api_types::withdrawal::WithdrawnLine;
 use firstcome_api_types::words::OrderStatus;
 
+use crate::visit::Visit;
+
 /// The units that are not refunded.
 pub(super) const fn units_left(line: &LineBody) -> u32 {
     line.quantity.saturating_sub(line.refunded_quantity)
@@ -20,6 +22,14 @@ pub(super) fn units_of(order: &OrderBody) -> Vec<u32> {
 pub(super) fn has_parcel(order: &OrderBody) -> bool {
     let has_none = order.lines.iter().all(|line| units_left(line) == 0);
     order.lines.iter().any(|line| !line.no_shipping && (has_none || units_left(line) > 0))
+}
+
+/// Whether the API would accept a withdrawal. An order that was paid in the other shop is handled there.
+pub(super) fn may_withdraw(v: &Visit, order: &OrderBody) -> bool {
+    let is_elsewhere = order.external && order.status != OrderStatus::PaymentPending;
+    (v.shop.details.withdrawal || order.withdrawal_offered)
+        && !is_elsewhere
+        && units_of(order).iter().any(|it| *it > 0)
 }
 
 /// The line that a statement of withdrawal names.

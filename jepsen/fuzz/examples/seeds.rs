@@ -1013,6 +1013,8 @@ fn resealed(shop: &[u8]) -> std::io::Result<()> {
         let (image_sizes, buyer_mails) = samples::crowd_rows();
         records.rows.extend([record(&image_sizes), record(&buyer_mails)]);
         records.rows.extend([record(&samples::shop_names()), record(&samples::closed_places())]);
+        let (zone, tax_sums, digest) = samples::order_desk_rows();
+        records.rows.extend([record(&zone), record(&tax_sums), record(&digest)]);
     })?;
     write("resealed_without_an_index", &|records| records.leave_out(OrdersByTicket::TABLE.0))?;
     write("resealed_with_an_unknown_index", &|records| {

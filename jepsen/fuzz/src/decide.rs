@@ -93,7 +93,7 @@ impl World {
         };
         let keyed = what >= 128 && matches!(actor, Actor::User { .. });
         let receipt = keyed.then(|| key(which, what));
-        Command { actor, receipt, newcomer: None, action }
+        Command { actor, receipt, newcomer: None, if_version: None, action }
     }
 
     /// The naive opinion keeps no accounts: it adds up the lines of all orders.

@@ -34,7 +34,7 @@ pub const fn customer(n: u8) -> Actor {
 
 /// A command without a key.
 pub const fn by(actor: Actor, action: Action) -> Command {
-    Command { actor, receipt: None, newcomer: None, action }
+    Command::new(actor, action)
 }
 
 /// A receipt key by number, with a fingerprint by number.

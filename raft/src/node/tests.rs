@@ -38,7 +38,7 @@ fn peer(name: &str, peer: &str) -> crate::Peer {
 }
 
 fn tick() -> Command {
-    Command { actor: Actor::Node, receipt: None, newcomer: None, action: Action::Tick(Tick) }
+    Command::by_node(Action::Tick(Tick))
 }
 
 /// Asks for a decision until there is one.
@@ -254,6 +254,7 @@ async fn a_repeat_is_not_answered_early_while_the_first_copy_is_under_way() {
         actor: Actor::User { id: UserId::new(1), role: Role::Customer },
         receipt: Some(ReceiptKey { scope: ReceiptScope([n; 32]), fingerprint: [n; 32] }),
         newcomer: None,
+        if_version: None,
         action: Action::OrderConfirm(OrderConfirm { id: OrderId::new(1) }),
     };
     let mut first = Box::pin(node.propose(keyed(1)));

@@ -198,7 +198,7 @@ pub(crate) fn customer(n: u128) -> Actor {
 }
 
 pub(crate) fn command(actor: Actor, action: Action) -> Command {
-    Command { actor, receipt: None, newcomer: None, action }
+    Command::new(actor, action)
 }
 
 pub(crate) const SALE: SaleId = SaleId::new(77);

@@ -4,14 +4,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use firstcome_domain::command::Tick;
-use firstcome_domain::{Action, Actor, Command, Millis, Outcome};
+use firstcome_domain::{Action, Command, Millis, Outcome};
 use firstcome_raft::{Application, EarlyAnswer, Node, Options};
 use firstcome_storage::query::ReadView;
 
 use crate::cluster::{eventually, revision};
 
-const TICK: Command =
-    Command { actor: Actor::Node, receipt: None, newcomer: None, action: Action::Tick(Tick) };
+const TICK: Command = Command::by_node(Action::Tick(Tick));
 
 /// Work that takes three commands, once it is due.
 #[derive(Clone, Default)]

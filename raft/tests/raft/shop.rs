@@ -17,8 +17,7 @@ use crate::cluster::{PRODUCT, command};
 #[derive(Clone, Copy)]
 pub(crate) struct Shop;
 
-const TICK: Command =
-    Command { actor: Actor::Node, receipt: None, newcomer: None, action: Action::Tick(Tick) };
+const TICK: Command = Command::by_node(Action::Tick(Tick));
 
 impl Application for Shop {
     fn answer_early(

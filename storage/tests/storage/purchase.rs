@@ -57,6 +57,7 @@ fn purchase(revision: u64) -> Command {
         actor: Actor::User { id: UserId::new(spread), role: Role::Customer },
         receipt: Some(ReceiptKey { scope: ReceiptScope(scope), fingerprint: [5; 32] }),
         newcomer: None,
+        if_version: None,
         action: Action::OrderCreate(OrderCreate {
             id: OrderId::new((u128::from(revision) << 64) | (spread >> 64)),
             lines: vec![RequestedLine { target: PoolId::Sale(sale(1)), quantity: 1 }],

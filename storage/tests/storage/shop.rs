@@ -109,7 +109,7 @@ fn money(amount: i64) -> Money {
 
 pub(crate) fn by_staff(action: Action) -> Command {
     let actor = Actor::User { id: UserId::new(1), role: Role::Admin };
-    Command { actor, receipt: None, newcomer: None, action }
+    Command::new(actor, action)
 }
 
 /// Raises the feature level by one. The release is a constant, so that all builds store the same.
@@ -126,7 +126,7 @@ pub(crate) fn by_customer(n: u128, key: Option<u64>, action: Action) -> Command 
         scope[31] = u8::try_from(n % 256).unwrap();
         ReceiptKey { scope: ReceiptScope(scope), fingerprint: [5; 32] }
     });
-    Command { actor, receipt, newcomer: None, action }
+    Command { actor, receipt, newcomer: None, if_version: None, action }
 }
 
 pub(crate) fn create_product(n: u128, stock: u64) -> Command {
@@ -193,11 +193,11 @@ pub(crate) fn discontinue(id: ProductId) -> Command {
 }
 
 pub(crate) fn tick() -> Command {
-    Command { actor: Actor::Node, receipt: None, newcomer: None, action: Action::Tick(Tick) }
+    Command::by_node(Action::Tick(Tick))
 }
 
 fn by_anyone(action: Action) -> Command {
-    Command { actor: Actor::Anyone, receipt: None, newcomer: None, action }
+    Command::new(Actor::Anyone, action)
 }
 
 fn session(n: u128) -> SessionId {
@@ -231,7 +231,7 @@ fn reconcile(revision: u64) -> Command {
     let begun_at = Millis::new(i64::try_from(revision).unwrap());
     let report = Report { begun_at, compared: revision, findings: Vec::new(), more: 0 };
     let action = Action::ReconciliationReport(ReconciliationReport { day, provider, report });
-    Command { actor: Actor::Node, receipt: None, newcomer: None, action }
+    Command::by_node(action)
 }
 
 /// A repeatable stream of commands that hit each other: few products, sales and customers.
@@ -383,7 +383,7 @@ impl Stream {
         let (user, id, account) = (customer(n.into()), session(n.into()), account(n));
         let email = account.email_index;
         let ours = Actor::Session { user, session: id, role: Role::Customer };
-        let by_user = |action| Command { actor: ours, receipt: None, newcomer: None, action };
+        let by_user = |action| Command::new(ours, action);
         let password_version = 1 + u32::from(self.below(4) == 0);
         match step {
             0 | 13 => {
@@ -403,7 +403,7 @@ impl Stream {
                 };
                 let id = EffectId::new(self.mail.into());
                 let action = Action::EffectReport(EffectReport { id, attempts: 0, attempt });
-                Command { actor: Actor::Node, receipt: None, newcomer: None, action }
+                Command::by_node(action)
             }
             2 | 3 => {
                 let mac = if step == 2 { [99; 32] } else { [n; 32] };

@@ -13,6 +13,7 @@ use firstcome_domain::alarm::{AlarmMails, AlarmText, MailedAlarm};
 use firstcome_domain::api_key::Network;
 use firstcome_domain::command::*;
 use firstcome_domain::connection::{Connection, Service};
+use firstcome_domain::digest::{Digest, Waiting};
 use firstcome_domain::draw::report::act::{Act, ActKind, DrawActs};
 use firstcome_domain::draw::report::row::{
     ClosedPlaces, DrawPlace, DrawReport, DrawTerms, EarlyStatus, PlaceStatus, RemovedAhead,
@@ -47,11 +48,13 @@ use firstcome_domain::payment::{Call, Provider};
 use firstcome_domain::product::{Options, ProductExtra, ProductImage};
 use firstcome_domain::reconciliation::{Difference, Finding, Report};
 use firstcome_domain::restore::RestorePurpose;
+use firstcome_domain::revenue::tax_sums::{TaxGroup, TaxLine, TaxSums};
 use firstcome_domain::revenue::transaction::{Transaction, TransactionKind};
 use firstcome_domain::revenue::{Revenue, Sums};
 use firstcome_domain::sale::{Admission, AdmissionChanges, Disclosure};
 use firstcome_domain::second_factor::Credentials;
 use firstcome_domain::settings::{Settings, SettingsExtra};
+use firstcome_domain::shop::zone::ZoneOffsets;
 use firstcome_domain::shop::{Pages, Profile, Seller, ShippingRule};
 use firstcome_domain::shop_name::{
     ChangeKind, ListedName, NameFault, ReachedAddress, RecordedChange, ShopNames,
@@ -1174,10 +1177,61 @@ pub fn level_5_actions() -> Vec<Action> {
     all.extend(name_actions());
     let attempt = Attempt::RetryCall { call: Call::Void, wait_ms: 296, code: "open".into() };
     all.push(Action::EffectReport(EffectReport { id: EffectId::new(297), attempts: 298, attempt }));
+    all.extend(order_desk_actions());
     all
 }
 
 /// The places of a draw that were closed in the other shop.
 pub const fn closed_places() -> ClosedPlaces {
     ClosedPlaces { sale: SALE, count: 289 }
+}
+
+/// The rows of feature level 5 that the order desk needs.
+pub fn order_desk_rows() -> (ZoneOffsets, TaxSums, Digest) {
+    let zone = ZoneOffsets { zone: "Europe/Berlin".into(), offsets: vec![(Millis::new(300), 301)] };
+    let (currency, country) = (money(0).currency, Some(country()));
+    let group = TaxGroup { currency, country, rate: Some(302), is_refund: true, is_test: false };
+    let lines = vec![TaxLine { group, gross: -303, tax: -304 }];
+    let sums = TaxSums { from: Millis::new(305), since: Revision::new(306), lines };
+    let waiting =
+        Waiting { to_ship: 1, withdrawals: 2, listed: 3, returns: 4, reviews: 5, owed: 6 };
+    (zone, sums, Digest { morning: Millis::new(307), waiting })
+}
+
+/// The commands of the order desk, which feature level 5 added.
+fn order_desk_actions() -> Vec<Action> {
+    let (zone, _, digest) = order_desk_rows();
+    let statement = || OrderWithdraw { id: ORDER, name: Sealed(vec![19; 40]), lines: Vec::new() };
+    let (email, mac) = (EmailIndex([20; 32]), [21; 32]);
+    vec![
+        Action::TransferAdd(TransferAdd {
+            order: ORDER,
+            amount: 308,
+            received_at: Some(Millis::new(309)),
+            reference: Some("Statement 12".into()),
+            reinstate_as: Some(OrderId::new(310)),
+        }),
+        Action::TransferReverse(TransferReverse {
+            order: ORDER,
+            number: 311,
+            amount: Some(324),
+            received_at: Some(Millis::new(325)),
+        }),
+        Action::TransferWaive(TransferWaive { order: ORDER }),
+        Action::WithdrawalRecord(WithdrawalRecord {
+            statement: statement(),
+            received_at: Some(Millis::new(312)),
+        }),
+        Action::WithdrawalByCode(WithdrawalByCode { statement: statement(), email, mac }),
+        Action::EmailCodeRequest(EmailCodeRequest {
+            purpose: CodePurpose::Withdrawal,
+            email,
+            mac,
+            effect: EffectId::new(313),
+            letter: Sealed(vec![22; 40]),
+        }),
+        Action::ZoneOffsetsSet(ZoneOffsetsSet(zone)),
+        Action::DigestSend(DigestSend(digest)),
+        Action::OrdersSearch(OrdersSearch { found: vec![ORDER] }),
+    ]
 }

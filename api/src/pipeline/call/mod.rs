@@ -2,6 +2,7 @@
 
 mod customer;
 mod features;
+mod order_version;
 mod pass;
 mod propose;
 mod read;

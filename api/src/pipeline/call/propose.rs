@@ -99,10 +99,14 @@ impl Call {
 
     /// Boxed, because a command is large and each future that it passes through would hold a copy.
     fn command(&self, actor: Actor, receipt: Option<ReceiptKey>, action: Action) -> Box<Command> {
-        Box::new(Command { actor, receipt, newcomer: self.newcomer.lock().take(), action })
+        let newcomer = self.newcomer.lock().take();
+        Box::new(Command { actor, receipt, newcomer, if_version: None, action })
     }
 
-    async fn decide(&self, command: Box<Command>) -> Result<Reply, Problem> {
+    async fn decide(&self, mut command: Box<Command>) -> Result<Reply, Problem> {
+        if command.actor != Actor::Node && self.names_order_version() {
+            Box::pin(self.require_order_version(&mut command)).await?;
+        }
         // Skip new products: they are not in any draw, and an import creates thousands.
         if self.route.operation.is_staff_write()
             && self.headers.contains_key(INTERVENTIONS)

@@ -51,9 +51,19 @@ impl CodeScope {
         Self { purpose: CodePurpose::SignIn, email, address: index, context }
     }
 
-    /// Sign-in codes are longer: one is enough to log in, and anybody can request one.
+    /// Withdrawing from an order of the account with this address.
+    pub(super) fn withdrawal(email: EmailIndex) -> Self {
+        Self {
+            purpose: CodePurpose::Withdrawal,
+            email,
+            address: email,
+            context: "withdrawal".to_owned(),
+        }
+    }
+
+    /// A code is longer if anybody can request it, and it alone is enough to act for an account.
     pub(super) fn digits(&self) -> u8 {
-        if self.purpose == CodePurpose::SignIn { 8 } else { 6 }
+        if matches!(self.purpose, CodePurpose::SignIn | CodePurpose::Withdrawal) { 8 } else { 6 }
     }
 
     /// A new code, and its MAC.

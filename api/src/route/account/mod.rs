@@ -13,6 +13,7 @@ pub(crate) mod node_proof;
 pub(crate) mod second_factor;
 pub(crate) mod sign_in;
 mod tokens;
+mod withdrawal_code;
 
 const TAG: &str = "accounts and sessions";
 
@@ -28,4 +29,5 @@ pub(super) static TABLES: &[&[Route]] = &[
     node_proof::ROUTES,
     second_factor::ROUTES,
     sign_in::ROUTES,
+    withdrawal_code::ROUTES,
 ];

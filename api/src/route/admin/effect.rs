@@ -56,9 +56,10 @@ fn effect_body(effect: &Effect, resendable: bool) -> EffectBody {
                 }
                 Notice::Promoted { order } => ("promoted", Some(*order)),
                 Notice::Mailing(_) => ("mailing", None),
-                Notice::Admin(_) | Notice::AlarmRaised(_) | Notice::AlarmEnded(_) => {
-                    ("admin_notice", None)
-                }
+                Notice::Admin(_)
+                | Notice::AlarmRaised(_)
+                | Notice::AlarmEnded(_)
+                | Notice::Digest(_) => ("admin_notice", None),
                 Notice::PlaceEnded(_) => ("place_ended", None),
             };
             ("mail", subject, Some(user.to_string()), order)

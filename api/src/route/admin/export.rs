@@ -26,10 +26,10 @@ use firstcome_storage::query::{Direction, OrderCursor};
 use futures_util::{Stream, StreamExt as _, stream};
 
 use super::audit::{REASON_CHARS_MAX, customer_of};
-use super::import::options;
 use super::ledger;
 use super::order_columns::{DOOR, OrderColumns, PARCEL, at_the_door, parcel};
-use super::order_search::{FILTERS, OrderSearch, PRE_ORDER};
+use super::order_filter::{FILTERS, OrderSearch, PRE_ORDER};
+use crate::import::options;
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, Parameter, Spec, parameter};
 use crate::pipeline::call::Call;
@@ -219,9 +219,7 @@ async fn parcels(call: Call) -> Result<ApiResponse, Problem> {
         search,
         FileKind { layout, labeled_at, has_numbers: true },
         PARCEL.to_vec(),
-        |order, customer| {
-            Vec::from_iter(customer.and_then(|it| parcel(order, it.address.as_ref()?)))
-        },
+        |order, customer| Vec::from_iter(customer.and_then(|it| parcel(order, it))),
     )
     .await
 }

@@ -16,8 +16,10 @@ pub(crate) mod import;
 pub(crate) mod keys;
 pub(crate) mod ledger;
 pub(crate) mod message;
+mod month;
 pub(crate) mod order;
 mod order_columns;
+mod order_filter;
 mod order_search;
 pub(crate) mod payment;
 pub(crate) mod product;
@@ -30,6 +32,7 @@ pub(crate) mod second_factor;
 pub(crate) mod settings;
 pub(crate) mod stock;
 mod transaction;
+mod transfer;
 pub(crate) mod user;
 pub(crate) mod waitlist;
 pub(crate) mod webhook;
@@ -53,7 +56,10 @@ pub(super) static TABLES: &[&[Route]] = &[
     ledger::ROUTES,
     waitlist::ROUTES,
     message::ROUTES,
+    month::ROUTES,
     order::ROUTES,
+    order_search::ROUTES,
+    transfer::ROUTES,
     payment::ROUTES,
     product::ROUTES,
     reconciliation::ROUTES,

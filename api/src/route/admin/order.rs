@@ -20,7 +20,7 @@ use firstcome_domain::value::NOTE_CHARS_MAX;
 use firstcome_domain::{Action, Permission, View as _};
 use firstcome_secrets::account::external_name;
 
-use super::order_search::{FILTERS, OrderSearch};
+use super::order_filter::{FILTERS, OrderSearch};
 use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, Customer, PageRequest};
 use crate::problem::{Code, Problem};
@@ -60,6 +60,7 @@ routes! {
             AmountDiffers,
             RefundLimitExceeded,
             TooManyRefunds,
+            TooManyTransfers,
         ],
     } => settle;
 
@@ -131,7 +132,7 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 /// An order as staff see it. The customer's external name is shown only with `pii:reveal`.
-fn shown(call: &Call, order: &Order) -> Result<OrderBody, Problem> {
+pub(super) fn shown(call: &Call, order: &Order) -> Result<OrderBody, Problem> {
     let mut body = OrderBody::of(order);
     if !call.caller()?.may(Permission::PiiReveal) {
         return Ok(body);

@@ -64,7 +64,7 @@ const BOOKKEEPING: [&str; 24] = [
 const CUSTOMER: [&str; 2] = ["customer_name", "customer_email"];
 
 /// The courier's file, which comes back with `carrier` and `tracking_no` filled in.
-pub(super) const PARCEL: [&str; 13] = [
+pub(super) const PARCEL: [&str; 14] = [
     "order_number",
     "recipient",
     "phone",
@@ -78,6 +78,7 @@ pub(super) const PARCEL: [&str; 13] = [
     "carrier",
     "tracking_no",
     "ships_from",
+    "email",
 ];
 
 /// The list of people at the door of an event.
@@ -111,7 +112,8 @@ fn name_of(order: &Order) -> Cell {
 }
 
 /// The line of an order in that file; `None` if it has no parcel.
-pub(super) fn parcel(order: &Order, address: &DeliveryAddress) -> Option<Vec<Cell>> {
+pub(super) fn parcel(order: &Order, customer: &OrderCustomerBody) -> Option<Vec<Cell>> {
+    let address = customer.address.as_ref()?;
     let lines = order.lines.iter().filter(|line| line.units_left() > 0 && !line.extra.no_shipping);
     let item =
         |it: &Line| format!("{} x {}", it.units_left(), full_name(&it.name, &it.extra.options));
@@ -121,6 +123,7 @@ pub(super) fn parcel(order: &Order, address: &DeliveryAddress) -> Option<Vec<Cel
         Cell::default(),
         Cell::default(),
         optional(order.ships_from().map(rfc3339::format_date)),
+        optional(customer.email.as_ref()),
     ];
     (!items.is_empty())
         .then(|| [name_of(order)].into_iter().chain(address_cells(address)).chain(rest).collect())

@@ -1,202 +1,162 @@
-//! Staff: the filters of the order list and of the export.
+//! Staff: finding an order by whatever a buyer or a bank has quoted.
+//!
+//! An order number is looked up directly. Names and phone numbers are encrypted and have no index, so any
+//! other text is compared with a bounded number of recent orders.
 
-use std::str::FromStr;
 use std::sync::Arc;
 
-use firstcome_domain::kernel::date::Date;
-use firstcome_domain::label::LabelScope;
-use firstcome_domain::order::{Concern, Order, OrderNumber};
-use firstcome_domain::stock::PoolId;
-use firstcome_domain::{Permission, Revision, UserId};
-use firstcome_secrets::account;
-use firstcome_secrets::email::EmailAddress;
-use firstcome_storage::query::{Direction, OrderCursor, OrderFilter, Page, ReadView};
+use firstcome_api_types::order_search::{NewOrderSearch, OrderSearchBody, TEXT_CHARS_MAX};
+use firstcome_api_types::{op, rfc3339};
+use firstcome_domain::command::OrdersSearch;
+use firstcome_domain::order::Order;
+use firstcome_domain::user::User;
+use firstcome_domain::{Action, OrderId, Permission, View as _};
+use firstcome_storage::query::{Direction, OrderCursor, OrderFilter};
 
-use super::revenue::zone_of;
-use crate::openapi::spec::{Form, Parameter, parameter};
+use super::audit::address_of;
+use super::order::shown;
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::Call;
-use crate::problem::{Code, Problem};
-use crate::request::fields::refused;
-use crate::request::query::wrong;
-use crate::route::shop::order::{STATUS, status_of};
+use crate::problem::Problem;
+use crate::request::fields::Fields;
+use crate::request::search_text::SearchText;
+use crate::response::success::ApiResponse;
+use crate::response::user::user_body;
+use crate::route::shop::order::current;
+use crate::route::table::routes;
 
-/// More than the number of orders that one log entry can create.
-const PER_TICKET_MAX: usize = 256;
+/// The most orders that one search compares.
+const SEARCHED_MAX: u32 = 5_000;
+/// A search stops once it has found this many.
+const FOUND_MAX: usize = 30;
+/// Orders that are compared before other requests get their turn.
+const PAGE_ROWS: usize = 100;
 
-const CONCERNS: [(&str, &[Concern]); 5] = [
-    ("any", &Concern::ALL),
-    ("withdrawal", &[Concern::Withdrawal]),
-    ("label_outdated", &[Concern::LabelOutdated]),
-    ("called_off", &[Concern::CalledOff]),
-    ("refund_held", &[Concern::RefundHeld]),
-];
+routes! {
+    // With an idempotency key, a retry would be replayed without an entry in the audit log.
+    with { tag: "staff: orders", permission: OrdersRead, budget: Admin, key: KeyRule::Unused, status: 200 }
 
-pub(super) const PRE_ORDER: Parameter = parameter(
-    "pre_order",
-    Form::Flag,
-    "Only orders whose parcel may not leave before a later day than today, or only the others.",
-);
-
-/// Which orders staff want.
-pub(crate) const FILTERS: [Parameter; 14] = [
-    parameter("number", Form::Text, "Only the order with this number."),
-    parameter(
-        "email",
-        Form::Text,
-        "Only orders of the account with this e-mail address; needs `pii:reveal`.",
-    ),
-    parameter("status", STATUS, "Only orders in this status."),
-    parameter("sale_id", Form::Id("sale"), "Only orders with a line of this sale."),
-    parameter("product_id", Form::Id("product"), "Only orders with a line of this product."),
-    parameter("customer_id", Form::Id("customer"), "Only orders of this customer."),
-    parameter(
-        "external_subject",
-        Form::Text,
-        "Only orders of the customer whom the shop calls so.",
-    ),
-    parameter(
-        "issuer",
-        Form::Text,
-        "Whose `external_subject` it is; needed if several are configured.",
-    ),
-    parameter(
-        "parcel",
-        Form::Flag,
-        "Only orders with goods that are shipped, or only those without.",
-    ),
-    PRE_ORDER,
-    parameter(
-        "attention",
-        Form::Words(&["any", "withdrawal", "label_outdated", "called_off", "refund_held"]),
-        "Only orders that are listed for staff, for any reason or for this one.",
-    ),
-    parameter("ticket_after", Form::Whole(0, u64::MAX), "Only orders with a higher ticket."),
-    parameter("placed_after", Form::Instant, "Only orders placed later than this instant."),
-    parameter("placed_before", Form::Instant, "Only orders placed earlier than this instant."),
-];
-
-/// What [`FILTERS`] ask for.
-#[derive(Clone, Copy)]
-pub(crate) struct OrderSearch {
-    pub(crate) filter: OrderFilter,
-    pub(crate) number: Option<OrderNumber>,
-    /// No account has the e-mail address, so no order matches.
-    pub(crate) is_unknown_email: bool,
+    /// Finds the orders whose numbers or ids a text contains. If there are none, compares the text with the tracking
+    /// numbers and payment references of the latest 5000 orders. With `pii:reveal`, it also compares names and
+    /// phone numbers, and adds an entry to the audit log.
+    search_orders => search;
 }
 
-impl OrderSearch {
-    /// Reads the query of a request.
-    pub(crate) async fn of(call: &Call) -> Result<Self, Problem> {
-        let query = &call.query;
-        let mut customers = ["customer_id", "email", "external_subject"]
-            .into_iter()
-            .filter(|name| query.get(name).is_some());
-        if let (Some(first), Some(second)) = (customers.next(), customers.next()) {
-            return Err(wrong(first, "invalid", &format!("must not be sent with {second}")));
-        }
-        let pre_order = query.word("pre_order", &[("true", true), ("false", false)])?;
-        let mut filter = OrderFilter {
-            pre_order: pre_order
-                .map(|wanted| Ok::<_, Problem>((wanted, today(call)?)))
-                .transpose()?,
-            concerns: query.word("attention", &CONCERNS)?,
-            customer: id_of(call, "customer_id")?.or(external_customer(call)?),
-            status: status_of(query)?,
-            pool: id_of(call, "sale_id")?.map(PoolId::Sale),
-            product: id_of(call, "product_id")?,
-            has_parcel: query.word("parcel", &[("true", true), ("false", false)])?,
-            ticket_after: query.typed("ticket_after", "a ticket")?.map(Revision::new),
-            placed_after: query.instant("placed_after")?,
-            placed_before: query.instant("placed_before")?,
-        };
-        let number = query.typed("number", "the number of an order; check it for typing errors")?;
-        let email = query.get("email");
-        if let Some(email) = email {
-            filter.customer = account_of(call, email).await?;
-        }
-        Ok(Self { filter, number, is_unknown_email: email.is_some() && filter.customer.is_none() })
-    }
-
-    /// The orders of an export for labels, as the rules remember them.
-    pub(super) fn label_scope(&self) -> Option<LabelScope> {
-        let OrderFilter {
-            customer, pool, product, ticket_after, placed_after, placed_before, ..
-        } = self.filter;
-        let has_parcels = self.filter.has_parcel != Some(false) && !self.is_unknown_email;
-        has_parcels.then(|| LabelScope {
-            pool,
-            product,
-            customer,
-            number: self.number.map(|it| (it.ticket, it.position)),
-            ticket_after,
-            placed_after,
-            placed_before,
-            due_by: self.filter.pre_order.filter(|(wanted, _)| !wanted).map(|(_, day)| day),
-        })
-    }
-
-    /// A page of the orders that match.
-    pub(crate) fn page(
-        &self,
-        view: &ReadView,
-        direction: Direction,
-        after: Option<OrderCursor>,
-        limit: usize,
-    ) -> Page<Arc<Order>, OrderCursor> {
-        if self.is_unknown_email {
-            return Page { items: Vec::new(), next: None };
-        }
-        let Some(number) = self.number else {
-            return view.orders(self.filter, direction, after, limit);
-        };
-        // An order number contains its ticket, and the orders of a ticket are adjacent.
-        let before = Revision::new(number.ticket.get().saturating_sub(1));
-        let ticket_after = self.filter.ticket_after.max(Some(before));
-        let filter = OrderFilter { ticket_after, ..self.filter };
-        let mut items = view.orders(filter, Direction::Ascending, None, PER_TICKET_MAX).items;
-        items.retain(|order| order.number() == Some(number));
-        Page { items, next: None }
-    }
+/// What a search has found, and how far it went.
+#[derive(Default)]
+struct Progress {
+    found: Vec<Arc<Order>>,
+    searched: u32,
+    oldest: Option<Arc<Order>>,
+    has_more: bool,
 }
 
-/// The day that it is in the shop's time zone.
-fn today(call: &Call) -> Result<Date, Problem> {
-    let (zone, now) = (call.read_applied(zone_of)?.value, call.now());
-    let offset =
-        jiff::Timestamp::from_millisecond(now.get()).map_or(0, |at| zone.to_offset(at).seconds());
-    Ok(Date::of(now.plus(i64::from(offset) * 1_000)))
-}
-
-/// An id in a filter. One of another kind is an invalid value, not an empty list.
-pub(super) fn id_of<T: FromStr>(call: &Call, name: &str) -> Result<Option<T>, Problem> {
-    call.query.typed(name, "an ID of the right kind")
-}
-
-/// The account with an e-mail address. That links a person to their orders, so it is only for callers
-/// who may see personal data.
-async fn account_of(call: &Call, typed: &str) -> Result<Option<UserId>, Problem> {
-    if !call.caller()?.may(Permission::PiiReveal) {
-        let detail = "Searching by e-mail address needs the permission pii:reveal.";
-        return Err(Problem::new(Code::PermissionDenied).detail(detail));
-    }
-    let invalid = |why| Problem::validation(vec![refused("/query/email", why)]);
-    let email = EmailAddress::for_lookup(typed).map_err(invalid)?;
-    let find = |rows: &ReadView| {
-        let ring = call.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))?;
-        Ok(account::find(rows, &ring.own, &email).map(|user| user.id))
+async fn search(call: Call) -> Result<ApiResponse, Problem> {
+    let NewOrderSearch { text, before } = call.json()?;
+    let mut fields = Fields::default();
+    // Text from a bank statement is often pasted with its line breaks.
+    let text = SearchText::new(&fields.text("/text", &text, TEXT_CHARS_MAX, true));
+    fields.finish()?;
+    let read = call.read_current(|rows| {
+        let find = |id: OrderId| rows.get::<Order>(id);
+        let start =
+            before.as_ref().map(|id| id.parse().ok().and_then(find).map(|it| OrderCursor::of(&it)));
+        let by_id: Vec<_> = text.ids.iter().copied().filter_map(find).collect();
+        let by_number = || text.find_by_numbers(|number| find(number.find(rows)?));
+        (if by_id.is_empty() { by_number() } else { by_id }, start)
+    });
+    let read = read.await?;
+    let (quoted, start) = read.value;
+    let unknown =
+        || Problem::field("/before", "invalid", "must be the continue_before of an earlier search");
+    let start = start.map(|it| it.ok_or_else(unknown)).transpose()?;
+    let searched_names = quoted.is_empty() && call.caller()?.may(Permission::PiiReveal);
+    let progress = if quoted.is_empty() {
+        scan(&call, &text, start, searched_names).await?
+    } else {
+        Progress { found: quoted, ..Progress::default() }
     };
-    call.read(find).await?.value
+    if searched_names {
+        let found = progress.found.iter().map(|it| it.id).collect();
+        call.propose(Action::OrdersSearch(OrdersSearch { found })).await?;
+    }
+    let found: Vec<_> = call
+        .read_applied(|rows| progress.found.iter().map(|it| current(rows, it)).collect())?
+        .value;
+    let body = OrderSearchBody {
+        object: "order_search".into(),
+        orders: found.iter().map(|it| shown(&call, it)).collect::<Result<_, _>>()?,
+        searched: progress.searched,
+        searched_back_to: progress.oldest.as_ref().map(|it| rfc3339::format(it.ticket.now)),
+        searched_names,
+        continue_before: progress.oldest.filter(|_| progress.has_more).map(|it| it.id.to_string()),
+    };
+    call.shown(&body, read.revision)
 }
 
-/// The customer that the filter names by issuer and external subject.
-fn external_customer(call: &Call) -> Result<Option<UserId>, Problem> {
-    let (issuer, subject) = (call.query.get("issuer"), call.query.get("external_subject"));
-    let Some(subject) = subject else {
-        let detail = "must be sent with issuer";
-        let missing = || Problem::field("/query/external_subject", "required", detail);
-        return issuer.map_or(Ok(None), |_| Err(missing()));
-    };
-    let name = call.app.options.issuers.customer(issuer, subject);
-    let invalid = |(field, detail)| Problem::field(format!("/query/{field}"), "invalid", detail);
-    Ok(Some(name.map_err(invalid)?.id()))
+/// Compares the orders before `after` with the text, newest first.
+async fn scan(
+    call: &Call,
+    text: &SearchText,
+    mut after: Option<OrderCursor>,
+    with_names: bool,
+) -> Result<Progress, Problem> {
+    let mut progress = Progress::default();
+    loop {
+        let page = call
+            .read_applied(|rows| {
+                rows.orders(OrderFilter::default(), Direction::Descending, after, PAGE_ROWS)
+            })?
+            .value;
+        for order in page.items {
+            if progress.searched == SEARCHED_MAX || progress.found.len() == FOUND_MAX {
+                return Ok(Progress { has_more: true, ..progress });
+            }
+            if references(&order).any(|it| text.matches_reference(it))
+                || (with_names && is_of_person(call, text, &order)?)
+            {
+                progress.found.push(Arc::clone(&order));
+            }
+            (progress.searched, progress.oldest) = (progress.searched + 1, Some(order));
+        }
+        after = page.next;
+        if after.is_none() {
+            return Ok(progress);
+        }
+        tokio::task::yield_now().await;
+    }
+}
+
+/// What carriers, banks, providers and the other shop call the order.
+fn references(order: &Order) -> impl Iterator<Item = &str> {
+    let payment = &order.payment;
+    let transfers = payment
+        .extra
+        .balance
+        .iter()
+        .flat_map(|it| &it.transfers)
+        .filter_map(|it| it.reference.as_deref());
+    // A capture without a reference has a name that is the same for all orders.
+    let captures = payment
+        .captures
+        .iter()
+        .map(|it| it.provider_ref.as_str())
+        .filter(|it| !it.starts_with("outside"));
+    let elsewhere = payment.extra.external.as_ref().and_then(|it| it.main()?.number.as_deref());
+    transfers.chain(captures).chain(elsewhere).chain(order.tracking_no.as_deref())
+}
+
+/// Whether the text names the order's recipient or its customer.
+fn is_of_person(call: &Call, text: &SearchText, order: &Order) -> Result<bool, Problem> {
+    let user = call.app.node.read(|rows| rows.get::<User>(order.customer))?;
+    let address = address_of(call, order, user.as_deref())?;
+    if address.is_some_and(|it| text.matches_name(&it.recipient) || text.matches_phone(&it.phone)) {
+        return Ok(true);
+    }
+    let account = user.map(|it| user_body(&call.app.keys, &it)).transpose()?;
+    Ok(account.is_some_and(|it| {
+        it.name.is_some_and(|name| text.matches_name(&name))
+            || it.email.is_some_and(|email| text.matches_email(&email))
+            || it.phone.is_some_and(|phone| text.matches_phone(&phone))
+    }))
 }

@@ -3,6 +3,8 @@
 //! Transactions are stored from feature level 4 on. Earlier ones are rebuilt from their orders, and
 //! come first.
 
+use std::borrow::Cow;
+
 use firstcome_api_types::{op, rfc3339};
 use firstcome_domain::kernel::currency::format_price;
 use firstcome_domain::order::OrderNumber;
@@ -50,17 +52,29 @@ routes! {
 
 /// Where a page begins.
 #[derive(Clone, Copy)]
-enum Place {
+pub(super) enum Place {
     Rebuilt(Option<OrderCursor>),
     Stored((Revision, u16)),
 }
 
 const FIRST: (Revision, u16) = (Revision::new(0), 0);
 
+/// The instant from which transactions are stored.
+pub(super) async fn stored_from(call: &Call) -> Result<Millis, Problem> {
+    let first = call.read(|view| view.rows::<Transaction>(FIRST, 1).pop()).await?.value;
+    Ok(first.map_or_else(|| call.now(), |it| it.stamp.now))
+}
+
+/// An amount as a plain decimal number, with a minus sign if it is negative.
+pub(super) fn signed(amount: i64, currency: &str) -> Cow<'static, str> {
+    let (sign, price) =
+        (if amount < 0 { "-" } else { "" }, format_price(amount.saturating_abs(), currency));
+    text(&format_args!("{sign}{}", price.trim_end_matches(currency)))
+}
+
 async fn export(call: Call) -> Result<ApiResponse, Problem> {
     let (after, before) = (call.query.instant("after")?, call.query.instant("before")?);
-    let first = call.read(|view| view.rows::<Transaction>(FIRST, 1).pop()).await?.value;
-    let stored_from = first.map_or_else(|| call.now(), |it| it.stamp.now);
+    let stored_from = stored_from(&call).await?;
     let is_production = call.app.options.production;
     let is_wanted = move |it: &&Transaction| {
         after.is_none_or(|at| at <= it.at)
@@ -73,20 +87,13 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
         let ((rows, next), zone) = read.map_err(|problem| cut_off(&problem))?.value;
         for it in rows.iter().filter(is_wanted) {
             let currency = it.currency.as_str();
-            let plain = |amount: i64| {
-                let sign = if amount < 0 { "-" } else { "" };
-                text(&format_args!(
-                    "{sign}{}",
-                    format_price(amount.saturating_abs(), currency).trim_end_matches(currency)
-                ))
-            };
             sheet.line_with_numbers([
                 text(&rfc3339::format(it.at)),
                 optional(day_in(&zone, it.at)),
                 it.kind.as_str().into(),
                 text(&it.order),
-                plain(it.amount),
-                plain(it.tax),
+                signed(it.amount, currency),
+                signed(it.tax, currency),
                 text(&currency),
                 optional(it.number.map(|(ticket, position)| OrderNumber { ticket, position })),
                 optional(it.tax_country.as_ref().map(|it| it.as_str().to_owned())),
@@ -100,7 +107,7 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
     .await
 }
 
-fn page(
+pub(super) fn page(
     view: &ReadView,
     place: Place,
     stored_from: Millis,

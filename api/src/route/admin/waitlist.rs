@@ -15,7 +15,7 @@ use firstcome_domain::{Action, SaleId, View as _};
 use firstcome_storage::query::{Direction, ReadView};
 
 use super::export::{EXPORT, PAGE_ROWS, cut_off, file};
-use super::order_search::id_of;
+use super::order_filter::id_of;
 use crate::openapi::spec::{Form, parameter};
 use crate::pipeline::call::{Call, PageRequest};
 use crate::problem::Problem;

@@ -14,7 +14,7 @@ pub(crate) mod profile;
 mod sale_events;
 pub(crate) mod waitlist;
 pub(crate) mod wishlist;
-mod withdrawal;
+pub(crate) mod withdrawal;
 
 use super::table::Route;
 

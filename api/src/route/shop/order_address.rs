@@ -9,6 +9,7 @@ use firstcome_domain::{Action, Done, OrderId, Outcome, View as _};
 
 use super::delivery::Delivery;
 use super::order::read_order;
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, Customer, unexpected};
 use crate::problem::Problem;
 use crate::request::fields::Fields;
@@ -16,7 +17,7 @@ use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
 routes! {
-    with { codes: &[WrongStatus, CountryNotServed, CurrencyMixed, PriceChanged, PaymentInProgress] }
+    with { key: KeyRule::Accepted, codes: &[WrongStatus, CountryNotServed, CurrencyMixed, PriceChanged, PaymentInProgress] }
 
     /// Gives an order its address, or another one, until it is shipped. Before the payment, the
     /// shipping fee follows, and a changed total voids the chosen payment.

@@ -12,7 +12,7 @@ use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::Unpayable;
 use firstcome_domain::user::User;
 use firstcome_domain::value::Money;
-use firstcome_domain::{Action, Actor, Command, Done, Feature, Outcome, Revision, View};
+use firstcome_domain::{Action, Command, Done, Feature, Outcome, Revision, View};
 use firstcome_raft::{Executed, Reply};
 use firstcome_secrets::account::UnlockedAccount;
 use firstcome_services::payment::{
@@ -160,9 +160,7 @@ async fn replace_if_canceled(call: &Call, order: &Order) -> Result<(), Problem> 
     {
         let report = ProviderReport::Canceled { reference: reference.to_owned() };
         let action = Action::PaymentReport(PaymentReport { order: order.id, provider, report });
-        call.app
-            .propose(Command { actor: Actor::Node, receipt: None, newcomer: None, action })
-            .await?;
+        call.app.propose(Command::by_node(action)).await?;
     }
     Ok(())
 }

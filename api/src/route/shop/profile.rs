@@ -8,6 +8,7 @@ use firstcome_domain::command::ShopUpdate;
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::shop::Terms;
 use firstcome_domain::{Action, Done, Outcome, View};
+use firstcome_services::zone_offsets;
 use firstcome_storage::query::ReadView;
 
 use crate::openapi::spec::{Form, parameter};
@@ -61,9 +62,16 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let change: ShopChange = call.json()?;
     // If the profile has changed since the editor read it, the version check refuses the command.
     let mut profile = call.read_current(View::shop).await?.value.profile.clone();
+    let zone = profile.time_zone.clone();
     profile::apply(change, &mut profile)?;
+    let has_new_zone = zone != profile.time_zone;
     let reply = call.propose(Action::ShopUpdate(ShopUpdate { if_version, profile })).await?;
     let Outcome::Done(Done::Shop(shop)) = &reply.outcome else { return Err(unexpected(&reply)) };
+    if has_new_zone {
+        // The next delivery should already count its days in the new zone. If this fails, the leader catches up.
+        call.await_applied(&reply).await?;
+        zone_offsets::store(&call.app.node).await;
+    }
     let settings = call.app.node.read(extra).unwrap_or_default();
     Ok(call.wrote(&ShopBody::of(shop, &settings), &reply)?.tagged(shop.row.version))
 }

@@ -1,13 +1,16 @@
 //! Withdrawal from the contract: the buyer's statement, and the decision of staff.
 
 use firstcome_api_types::op;
-use firstcome_api_types::order::NewWithdrawal;
+use firstcome_api_types::order::{NewLine, NewWithdrawal};
 use firstcome_api_types::withdrawal::{NAME_CHARS_MAX, WithdrawalBody, WithdrawalDecision};
-use firstcome_domain::command::{OrderWithdraw, WithdrawalDecide};
-use firstcome_domain::{Action, Done, Outcome};
-use firstcome_secrets::seal::AccountField;
+use firstcome_api_types::withdrawal_channel::RecordedWithdrawal;
+use firstcome_domain::command::{OrderWithdraw, RequestedLine, WithdrawalDecide, WithdrawalRecord};
+use firstcome_domain::order::Order;
+use firstcome_domain::{Action, Done, OrderId, Outcome, View as _};
+use firstcome_raft::Reply;
+use firstcome_secrets::seal::{AccountField, DataKey};
 
-use super::order::{answer, lines_of_order};
+use super::order::{answer, lines_of_order, read_order};
 use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, Customer, unexpected};
 use crate::problem::Problem;
@@ -22,6 +25,13 @@ routes! {
     /// and acknowledged by mail, whatever its `effect`.
     withdraw_from_order { tag: "orders", codes: &[WithdrawalOff, NothingToWithdraw] } => withdraw;
 
+    /// Records a withdrawal that the buyer has sent by letter or mail. It has the same effects as their own,
+    /// and they get the same acknowledgement.
+    record_withdrawal {
+        tag: "staff: orders", permission: RefundsCreate, budget: Admin,
+        codes: &[WithdrawalOff, NothingToWithdraw, RefundLimitExceeded],
+    } => record;
+
     /// Accepts or rejects the withdrawals of an order that were left to staff.
     decide_withdrawal {
         tag: "staff: orders",
@@ -34,20 +44,61 @@ routes! {
 async fn withdraw(call: Call) -> Result<ApiResponse, Problem> {
     let (id, NewWithdrawal { name, lines }) = (call.id()?, call.json()?);
     let mut fields = Fields::default();
-    let name = fields.text("/name", &name, NAME_CHARS_MAX, false);
-    let lines = lines.map(|lines| lines_of_order(&lines, &mut fields)).unwrap_or_default();
+    let statement = Statement::read(&name, lines.as_deref(), &mut fields);
     fields.finish()?;
     let make = || {
         let owner = call.data_key_or_create(Customer::caller(&call)?)?;
-        let name = owner.seal(AccountField::Signature, name.as_bytes())?;
-        Ok(Action::OrderWithdraw(OrderWithdraw { id, name, lines: lines.clone() }))
+        Ok(Action::OrderWithdraw(statement.sealed(id, &owner)?))
     };
-    let reply = call.propose_sealed(make).await?;
-    let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Err(unexpected(&reply)) };
-    let statement = order.extra.withdrawals.last().ok_or_else(|| unexpected(&reply))?;
-    Ok(call
-        .wrote(&WithdrawalBody::of(order, statement), &reply)?
-        .located(format!("/v1/orders/{id}")))
+    Ok(recorded(&call, &call.propose_sealed(make).await?)?.located(format!("/v1/orders/{id}")))
+}
+
+async fn record(call: Call) -> Result<ApiResponse, Problem> {
+    let (id, RecordedWithdrawal { name, lines, received_at }) =
+        (call.order_id().await?, call.json()?);
+    let mut fields = Fields::default();
+    let statement = Statement::read(&name, lines.as_deref(), &mut fields);
+    let received_at = received_at.map(|text| fields.instant("/received_at", &text));
+    fields.finish()?;
+    let customer = match call.read_current(|rows| rows.get::<Order>(id)).await?.value {
+        Some(order) => order.customer,
+        // `read_order` tells an archived order from a missing one.
+        None => read_order(&call, id, None).await?.value.customer,
+    };
+    let make = || {
+        let owner = call.data_key_or_create(Customer { id: customer, name: None })?;
+        Ok(Action::WithdrawalRecord(WithdrawalRecord {
+            statement: statement.sealed(id, &owner)?,
+            received_at,
+        }))
+    };
+    Ok(recorded(&call, &call.propose_sealed(make).await?)?
+        .located(format!("/v1/admin/orders/{id}")))
+}
+
+/// The checked fields of a statement, before its name is sealed.
+pub(crate) struct Statement {
+    name: String,
+    lines: Vec<RequestedLine>,
+}
+
+impl Statement {
+    pub(crate) fn read(name: &str, lines: Option<&[NewLine]>, fields: &mut Fields) -> Self {
+        let name = fields.text("/name", name, NAME_CHARS_MAX, false);
+        Self { name, lines: lines.map(|lines| lines_of_order(lines, fields)).unwrap_or_default() }
+    }
+
+    pub(crate) fn sealed(&self, id: OrderId, owner: &DataKey) -> Result<OrderWithdraw, Problem> {
+        let name = owner.seal(AccountField::Signature, self.name.as_bytes())?;
+        Ok(OrderWithdraw { id, name, lines: self.lines.clone() })
+    }
+}
+
+/// The response with the statement that a command has added to its order.
+pub(crate) fn recorded(call: &Call, reply: &Reply) -> Result<ApiResponse, Problem> {
+    let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Err(unexpected(reply)) };
+    let statement = order.extra.withdrawals.last().ok_or_else(|| unexpected(reply))?;
+    call.wrote(&WithdrawalBody::of(order, statement), reply)
 }
 
 async fn decide(call: Call) -> Result<ApiResponse, Problem> {

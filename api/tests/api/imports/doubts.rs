@@ -31,7 +31,7 @@ async fn an_unread_column_that_could_hide_price_or_vary_a_product_makes_it_a_dra
         ("Lieferant", ["Ton & Glas", "Messing AG"], ""),
     ] {
         let file =
-            format!("name;price;stock;{title}\nMug;8;4;{}\nLamp;20;3;{}", cells[0], cells[1]);
+            format!("Name;price;stock;{title}\nMug;8;4;{}\nLamp;20;3;{}", cells[0], cells[1]);
         let done = import(&site, "products?dry_run=true", &file).await.is(200);
         assert_eq!(notes(&done).concat(), expected, "{title}");
         let drafts: Vec<_> = offers(&done).iter().map(|it| it.ends_with("draft")).collect();
@@ -52,7 +52,7 @@ async fn an_unread_column_that_could_hide_price_or_vary_a_product_makes_it_a_dra
 #[tokio::test]
 async fn sending_the_file_again_publishes_nothing_and_an_update_raises_no_doubt() {
     let site = shop_in("EUR").await;
-    let file = "name,sku,price,stock,published,Versteckt\nLamp,L-1,20,3,yes,ja";
+    let file = "Name,SKU,Price,Stock,Published,Versteckt\nLamp,L-1,20,3,yes,ja";
     assert_eq!(offers(&imported(&site, "products", file).await), ["Lamp 2000 3 draft"]);
     assert_eq!(counts(&imported(&site, "products", file).await), [0, 1, 0]);
     let done = imported(&site, "products", &file.replace("20", "21")).await;
@@ -69,8 +69,8 @@ async fn a_price_that_is_empty_or_0_is_never_guessed_in_silence() {
             "sale_price [4]",
         ),
         ("name,price,stock\nFlyer,0,9", "Flyer 0 9 listed", "free [2]"),
-        ("name,price,stock,Retail price\nLamp,0,3,20", "Lamp 0 3 draft", "may_price [2]|free [2]"),
-        ("name,price,stock,MSRP\nLamp,15,3,20", "Lamp 1500 3 listed", "other_price [2]"),
+        ("Name,price,stock,Retail price\nLamp,0,3,20", "Lamp 0 3 draft", "may_price [2]|free [2]"),
+        ("Name,price,stock,MSRP\nLamp,15,3,20", "Lamp 1500 3 listed", "other_price [2]"),
         (
             "name,price,stock,options\nBoot,,5,Leather: Plain\nBoot,950.00,3,Leather: Gold",
             "Boot (Leather: Plain) 95000 5 draft|Boot (Leather: Gold) 95000 3 draft",
@@ -154,9 +154,9 @@ async fn a_courier_ships_only_what_is_ours_and_a_parcel() {
         "it may be the wrong column"
     );
     let file = format!(
-        "{others}940010000003,Voided,{id}\n940010000004,Return label,{id}\nDHL 940010000005,Purchased,{id}"
+        "{others}940010000003,Voided,{id}\n940010000004,Return label,{id}\nDHL 940010000005,Not returned,{id}\n940010000003,Created,{id}"
     );
     let done = imported(&site, "shipments", &file).await;
-    assert_eq!(notes(&done), ["not_ours [2,3]", "no_parcel [4,5]"]);
-    assert_eq!((counts(&done), &done["lines"][0]["name"]), ([1, 0, 4], &json!("DHL 940010000005")));
+    assert_eq!(notes(&done), ["not_ours [2,3]", "no_parcel [4,5,7]"]);
+    assert_eq!((counts(&done), &done["lines"][0]["name"]), ([1, 0, 5], &json!("DHL 940010000005")));
 }

@@ -6,6 +6,7 @@ mod guesses;
 mod mapping;
 mod matching;
 mod other_shops;
+mod publishing;
 mod round_trip;
 mod shipments;
 

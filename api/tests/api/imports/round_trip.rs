@@ -5,7 +5,8 @@ use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Value, json};
 
 use super::{catalogue, counts, imported, notes, patch};
-use crate::files::export;
+use crate::back_office::step;
+use crate::files::{errors, export, import};
 use crate::site::Site;
 
 /// All but `created_at`.
@@ -101,4 +102,56 @@ async fn an_export_of_the_first_release_is_imported() {
     assert_eq!(done["ignored_columns"], json!(["held", "sold", "scrapped", "created_at"]));
     let products = catalogue(&site, "product_id,name,status,available,sold").await;
     assert_eq!(products, [format!("{id}|'=Pen|discontinued|3|0")]);
+}
+
+/// Story: the line for a "Void Hoodie" was skipped as a voided label, and its order could ship twice.
+#[tokio::test]
+async fn every_exported_parcel_is_shipped_by_its_line_whatever_its_texts_say() {
+    const ORDERS: u64 = 40;
+    let (site, mut rng) = (Site::start().await, StdRng::seed_from_u64(82));
+    let mut words = || {
+        let word = ["Void", "Return", "canceled", "Storno", "반품", "Total", "yes"]
+            [rng.random_range(0..7)];
+        [word.to_owned(), format!("{word} {}", text(&mut rng)), text(&mut rng)]
+            [rng.random_range(0..3)]
+        .clone()
+    };
+    for user in 1..=ORDERS {
+        let product = site.product_of(&words(), 1, &json!({ "no_shipping": false })).await;
+        let address = json!({ "recipient": words(), "phone": "010-1234-5678", "line1": words(), "line2": words(), "city": words() });
+        let body = json!({ "lines": [{ "product_id": product["id"], "quantity": 1 }], "address": address });
+        let order = site
+            .post("/v1/orders")
+            .token(&site.customer(user.into()))
+            .key("k")
+            .json(&body)
+            .send()
+            .await
+            .is(201);
+        step(&site, &order, "settlements", json!({})).await;
+    }
+    for (what, counted) in [
+        ("parcels?reason=courier", [ORDERS, 0, 0]),
+        ("orders?addresses=true&reason=packing", [0, ORDERS, 0]),
+    ] {
+        let file = export(&site, what, &site.admin()).await.join("\r\n");
+        let mut reader = csv::Reader::from_reader(file.as_bytes());
+        let (titles, mut filled) =
+            (reader.headers().unwrap().clone(), csv::Writer::from_writer(Vec::new()));
+        assert!(titles.iter().any(|it| it.ends_with("email")));
+        filled.write_record(&titles).unwrap();
+        for (line, record) in reader.records().enumerate() {
+            let (number, record) = (format!("9400{line:08}"), record.unwrap());
+            let cells = titles
+                .iter()
+                .zip(&record)
+                .map(|(title, cell)| if title == "tracking_no" { &number } else { cell });
+            filled.write_record(cells).unwrap();
+        }
+        let file = String::from_utf8(filled.into_inner().unwrap()).unwrap();
+        assert_eq!(counts(&imported(&site, "shipments", &file).await), counted, "{file}");
+        let first = file.lines().nth(1).unwrap().split(',').next().unwrap();
+        let mistyped = file.replacen(first, &first.replacen('0', "7", 1), 1);
+        assert!(errors(&import(&site, "shipments", &mistyped).await)[0].0.starts_with("/lines/2/"));
+    }
 }

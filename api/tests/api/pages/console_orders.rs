@@ -113,11 +113,12 @@ async fn no_more_goes_back_than_was_confirmed() {
     let other = json!({ "lines": [{ "sale_id": sale["id"], "quantity": 1 }], "amount": 100 });
     step(&site, &order, "refunds", other).await;
     browser.submit(&refunds, &[]).await;
-    assert_eq!(read(&site, &order).await["payment"]["refunds"][1]["amount"]["amount"], 1250);
+    assert_eq!(browser.status, 412);
+    assert_eq!(read(&site, &order).await["payment"]["refunds"].as_array().unwrap().len(), 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_lost_parcel_is_not_restocked_unless_staff_choose_so() {
+async fn staff_must_say_whether_a_refunded_parcel_goes_back_on_sale() {
     let site = shop().await;
     let (order, sale, page) = paid_lamps(&site, 2).await;
     step(&site, &order, "shipments", json!({})).await;
@@ -125,6 +126,8 @@ async fn a_lost_parcel_is_not_restocked_unless_staff_choose_so() {
     let mut browser = staff(&site, Role::Operator);
     browser.open(&page).await;
     browser.submit(&refunds, &[("amount", ""), ("units0", ""), ("restock", "")]).await;
+    assert_eq!(browser.status, 422);
+    browser.submit(&refunds, &[("restock", "false")]).await;
     for text in ["Refund €25.00?", "are scrapped", "This ends the order."] {
         browser.shows(text);
     }

@@ -74,7 +74,7 @@ async fn the_profile_is_saved_whole_or_shown_again_as_typed() {
     );
 
     other.submit(SHOP, &[("name", "Südkick")]).await;
-    other.shows("differs from it in: Name.");
+    other.shows("and yours to: Name.");
     assert_eq!(read(&site, "/v1/shop").await, saved);
     other.submit(SHOP, &[("name", "Südkick")]).await;
     assert_eq!(read(&site, "/v1/shop").await["name"], "Südkick");

@@ -226,7 +226,7 @@ async fn the_address_changes_until_the_order_is_shipped() {
     let shipment = json!({ "carrier": "<DHL>", "tracking_no": "1Z999" });
     staff(&site, &format!("{order}/shipments"), shipment).await;
     browser.submit(&address, &ADDRESS).await;
-    assert_eq!(browser.status, 409);
+    assert_eq!(browser.status, 412);
     let number = format!("Order {}", corrected["number"].as_str().unwrap());
     for text in ["was not changed", "Ringstrasse 1", "&lt;DHL&gt;", "1Z999", "Test order", &number]
     {

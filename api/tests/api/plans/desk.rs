@@ -73,10 +73,13 @@ async fn the_door_gets_names_and_the_courier_one_row_for_each_parcel() {
     let file = export(&shop.site, "parcels?reason=Courier", &admin).await;
     assert_eq!(
         file[0],
-        "order_number,recipient,phone,country,postcode,region,city,line1,line2,items,carrier,tracking_no,ships_from"
+        "order_number,recipient,phone,country,postcode,region,city,line1,line2,items,carrier,tracking_no,ships_from,email"
     );
-    assert!(file.len() == 2 && file[1].ends_with(",Sejong 1,,2 x Lamp; 1 x Shade,,,"), "{file:?}");
-    let filled = format!("{}\r\n{},DHL,123,\r\n", file[0], file[1].trim_end_matches(','));
+    assert!(
+        file.len() == 2 && file[1].ends_with(",Sejong 1,,2 x Lamp; 1 x Shade,,,,ann@example.com"),
+        "{file:?}"
+    );
+    let filled = format!("{}\r\n{}\r\n", file[0], file[1].replace("Shade,,", "Shade,DHL,123"));
     import(&shop.site, "shipments", &filled).await.is(200);
     has(
         &ann.get("/v1/orders", &parcel).await,

@@ -1,5 +1,7 @@
 //! When plans change: what staff can correct, and what the people concerned are told.
 
+mod balances;
+mod daily_mail;
 mod desk;
 mod line;
 mod lines;
@@ -8,6 +10,7 @@ mod orders;
 mod other_shop;
 mod outcome;
 mod prices;
+mod search;
 mod transfers;
 mod withdrawals;
 

@@ -2,9 +2,9 @@
 
 use super::*;
 
-const BANK: &str = "IBAN DE02 1203 0000 0000 2020 51";
+pub(super) const BANK: &str = "IBAN DE02 1203 0000 0000 2020 51";
 
-async fn bank_shop() -> Shop {
+pub(super) async fn bank_shop() -> Shop {
     let shop = Shop::start().await;
     let rule = |country: &str, fee: i64, tax: u16| json!({ "countries": [country], "fee": won(fee), "tax_basis_points": tax });
     let shipping = [rule("KR", 3_000, 1_000), rule("JP", 9_000, 800)];

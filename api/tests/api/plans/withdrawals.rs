@@ -74,7 +74,7 @@ async fn anything_else_holds_the_order_until_staff_decide() {
         shop.act(ORDERS, &old, step, json!({})).await.is(201);
     }
     shop.table("parcels?reason=courier").await;
-    advance(&shop.site, 15 * DAY).await;
+    advance(&shop.site, 18 * DAY).await;
     has_status(&shop, &old, "confirmed").await;
     let made = ann.buy(&[line_of(&custom, 1)]).await;
     decide(&shop, &made, json!({ "accept": true })).await.is_problem(409, "wrong_status");
@@ -158,7 +158,7 @@ async fn an_order_keeps_the_function_and_a_wrong_statement_changes_nothing() {
 
 /// Story: a buyer who repeated a withdrawal 50 times got 50 mails.
 #[tokio::test]
-async fn repeated_statements_stop_at_the_daily_limit_but_a_first_one_is_always_acknowledged() {
+async fn a_repeated_statement_gets_no_mail_and_other_ones_stop_at_the_daily_limit() {
     let shop = offering().await;
     for wrong in [0, 1001] {
         shop.set(json!({ "buyer_mails_per_day": wrong }))
@@ -170,12 +170,95 @@ async fn repeated_statements_stop_at_the_daily_limit_but_a_first_one_is_always_a
         3
     );
     let (ann, custom) = (shop.person("ann").await, shop.lamp(json!({ "returnable": false })).await);
-    let one = [line_of(&custom, 1)];
-    let (first, second) = (ann.buy(&one).await, ann.buy(&one).await);
+    let (first, second) =
+        (ann.buy(&[line_of(&custom, 8)]).await, ann.buy(&[line_of(&custom, 1)]).await);
     ann.mails().await;
+    let say = async |units| {
+        let body = json!({ "name": "Ann", "lines": [line_of(&custom, units)] });
+        ann.act(&first, "/withdrawals", body).await.is(201)
+    };
     for _ in 0..10 {
-        ann.act(&first, "/withdrawals", json!({ "name": "Ann" })).await.is(201);
+        say(1).await;
     }
-    assert_eq!(ann.mails().await.len(), 1 + 3);
+    ann.mail().await;
+    for units in 2..=8 {
+        say(units).await;
+    }
+    assert_eq!(ann.mails().await.len(), 3);
     assert_eq!(ann.withdraw(&second).await.0, "with_staff");
+}
+
+#[tokio::test]
+async fn the_period_ends_at_midnight_in_the_shops_zone_and_never_on_a_weekend() {
+    let shop = offering().await;
+    shop.set_profile(json!({ "time_zone": "Europe/Berlin" })).await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let local = |at: &Value| {
+        at.as_str().unwrap().parse::<jiff::Timestamp>().unwrap().in_tz("Europe/Berlin").unwrap()
+    };
+    // Eight deliveries that are 50 days apart meet every day of the week, and both summer and winter time.
+    for _ in 0..8 {
+        let order = ann.buy(&[line_of(&lamp, 1)]).await;
+        shop.act(ORDERS, &order, "/shipments", json!({})).await.is(201);
+        let period =
+            shop.act(ORDERS, &order, "/deliveries", json!({})).await.is(201)["withdrawal_period"]
+                .take();
+        let mut last_day = local(&period["arrived_at"]).date() + jiff::Span::new().days(14);
+        while last_day.weekday().to_monday_one_offset() > 5 {
+            last_day = last_day.tomorrow().unwrap();
+        }
+        assert_eq!(
+            local(&period["ends_at"]).datetime(),
+            last_day.tomorrow().unwrap().at(0, 0, 0, 0)
+        );
+        advance(&shop.site, 50 * DAY).await;
+    }
+}
+
+#[tokio::test]
+async fn a_blocked_buyer_withdraws_with_a_mailed_code_that_works_once_and_for_their_own_orders() {
+    let shop = offering().await;
+    let (ann, bo, lamp) =
+        (shop.person("ann").await, shop.person("bo").await, shop.lamp(json!({})).await);
+    let (own, foreign) = (ann.buy(&[line_of(&lamp, 1)]).await, bo.buy(&[line_of(&lamp, 1)]).await);
+    let account = format!("/v1/admin/users/{}", ann.id);
+    shop.patch_at(&account, &account, json!({ "blocked": true })).await.is(200);
+    advance(&shop.site, 120).await;
+    ann.mails().await;
+    shop.site
+        .post("/v1/auth/withdrawal-codes")
+        .json(&json!({ "email": ann.email }))
+        .send()
+        .await
+        .is(202);
+    let mail = ann.mail().await;
+    let code = mail
+        .0
+        .lines()
+        .map(str::trim)
+        .find(|it| it.len() == 8 && it.parse::<u32>().is_ok())
+        .unwrap();
+    let say = async |code: &str, order: &Value| {
+        let body =
+            json!({ "email": ann.email, "code": code, "order": order["number"], "name": "Ann" });
+        shop.site
+            .post("/v1/auth/withdrawals")
+            .key(&rand::random::<u64>().to_string())
+            .json(&body)
+            .send()
+            .await
+    };
+    say(if code == "12345678" { "87654321" } else { "12345678" }, &own)
+        .await
+        .is_problem(400, "code_invalid");
+    say(code, &foreign).await.is_problem(404, "not_found");
+    has(&say(code, &own).await.is(201), &json!({ "effect": "refunded", "refund": won(15_000) }));
+    ann.mail().await.says(&["I, Ann, withdraw"]);
+    say(code, &own).await.is_problem(400, "code_invalid");
+
+    let letter = async |at: String| {
+        shop.act(ORDERS, &foreign, "/withdrawals", json!({ "name": "Bo", "received_at": at })).await
+    };
+    is_invalid(&letter(shop.site.instant(-48 * HOUR_MS)).await, "/received_at", "before_the_order");
+    has(&letter(shop.site.instant(0)).await.is(201), &json!({ "effect": "refunded" }));
 }

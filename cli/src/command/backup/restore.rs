@@ -231,7 +231,7 @@ impl Choices {
 fn raise_level(from: Level) -> Command {
     let raise = FeatureLevelRaise { to: from.0 + 1, release: RELEASE.to_owned() };
     let actor = Actor::User { id: credentials::fresh_user(), role: Role::Admin };
-    Command { actor, receipt: None, newcomer: None, action: Action::FeatureLevelRaise(raise) }
+    Command::new(actor, Action::FeatureLevelRaise(raise))
 }
 
 /// Says what a restore for this purpose switches off, if anything.

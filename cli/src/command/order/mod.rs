@@ -4,7 +4,10 @@ pub(super) mod list;
 mod name;
 pub(super) mod place;
 mod refund;
+mod search;
 mod settle;
+mod transfer;
+mod withdrawal;
 
 use clap::{ArgGroup, Subcommand};
 use firstcome_api_types::audit::OrdersRevealRequest;
@@ -43,7 +46,8 @@ Examples:
   firstcome order list --staff --sale sal_...
   firstcome order list --staff --email ann@example.com
   firstcome order list --staff --external-subject alice the customer whom the shop calls so
-  firstcome order settle K0F3QZ                         staff: record an external payment
+  firstcome order search Order K0F3QZ thanks            staff: or by name, phone or tracking number
+  firstcome order transfer K0F3QZ --amount 24.90        staff: record a bank transfer
   firstcome order ship K0F3QZ --tracking-no 1Z999 --carrier UPS
   firstcome order refund K0F3QZ --amount 5.00EUR
 
@@ -124,16 +128,11 @@ enum Verb {
         lines: Vec<(PoolId, u32)>,
     },
     /// Withdraw from the contract, in a shop that offers this function.
-    Withdraw {
-        #[arg(help = ORDER)]
-        id: OrderName,
-        /// Your name, for the statement.
-        #[arg(long)]
-        name: String,
-        /// Only for these units of a sale or product, such as sal_...=1; repeat it for more.
-        #[arg(long = "line", value_name = "ID=QUANTITY", value_parser = refund::parse_line)]
-        lines: Vec<(PoolId, u32)>,
-    },
+    Withdraw(withdrawal::Statement),
+    /// Withdraw from the contract with a mailed code, if you cannot log in.
+    WithdrawWithCode(withdrawal::WithCode),
+    /// Staff: record a withdrawal that came by letter or mail.
+    RecordWithdrawal(withdrawal::Record),
     /// Staff: accept or reject a withdrawal that waits for a decision.
     #[command(group(ArgGroup::new("verdict").required(true)))]
     DecideWithdrawal {
@@ -165,6 +164,17 @@ enum Verb {
     },
     /// Staff: mark an order as paid, after an external payment.
     Settle(settle::Args),
+    /// Staff: record money that arrived by bank transfer, in any status of the order.
+    Transfer(transfer::Args),
+    /// Staff: reverse or correct a transfer that was entered by mistake.
+    ReverseTransfer(transfer::Reversal),
+    /// Staff: accept the transfers so far as the full payment.
+    Waive {
+        #[arg(help = ORDER)]
+        id: OrderName,
+    },
+    /// Staff: find orders by what a buyer or a bank quotes.
+    Search(search::Args),
     /// Staff: show the delivery address; who asks and why goes into the audit log.
     Reveal {
         #[arg(help = ORDER)]
@@ -267,7 +277,7 @@ impl Verb {
             | Self::Pay { id, .. }
             | Self::Confirm { id }
             | Self::Return { id, .. }
-            | Self::Withdraw { id, .. }
+            | Self::Withdraw(withdrawal::Statement { id, .. })
             | Self::WithdrawReturn { id } => Some(id),
             _ => None,
         }
@@ -278,6 +288,7 @@ impl Verb {
         match self {
             Self::Create(order) => order.is_for_another() && order.key.is_some(),
             Self::Refund(refund) => refund.key.is_some(),
+            Self::Transfer(transfer) => transfer.key.is_some(),
             _ => false,
         }
     }
@@ -297,6 +308,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let is_own = own_order.is_some();
     let client = match own_order {
         Some(order) => args.remote.client_of_buyer(op::get_any_order(order.as_str())).await?,
+        None if matches!(args.verb, Verb::WithdrawWithCode(_)) => {
+            args.remote.anonymous_client(None)?
+        }
         None if args.verb.has_key_of_staff() => args.remote.client_for_retries()?,
         None => args.remote.client(args.verb.role())?,
     };
@@ -349,9 +363,15 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         }
         Verb::WithdrawReturn { id } => op::withdraw_return(&id_of(&id).await?).call,
         Verb::Settle(settle) => return settle.run(&client, format).await,
-        Verb::Withdraw { id, name, lines } => {
-            let lines = (!lines.is_empty()).then(|| lines.into_iter().map(refund::line).collect());
-            op::withdraw_from_order(&id_of(&id).await?, &NewWithdrawal { name, lines }).call
+        Verb::Transfer(transfer) => return transfer.run(&client, format).await,
+        Verb::ReverseTransfer(reversal) => return reversal.run(&client, format).await,
+        Verb::Waive { id } => op::waive_rest(id.as_str()).call,
+        Verb::Search(search) => return search.run(&client, format).await,
+        Verb::WithdrawWithCode(statement) => return statement.run(&client, format).await,
+        Verb::RecordWithdrawal(record) => return record.run(&client, format).await,
+        Verb::Withdraw(statement) => {
+            let body = NewWithdrawal { lines: statement.lines(), name: statement.name };
+            op::withdraw_from_order(&id_of(&statement.id).await?, &body).call
         }
         Verb::DecideWithdrawal { id, accept, reason, shipped, .. } => {
             op::decide_withdrawal(id.as_str(), &WithdrawalDecision { accept, reason, shipped }).call

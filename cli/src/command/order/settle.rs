@@ -18,13 +18,13 @@ pub(super) struct Args {
     /// Payment reference to record.
     #[arg(long)]
     reference: Option<String>,
-    /// What came, such as 49.90 or 49.90EUR [default: the order's total].
+    /// What came, such as 49.90 or 49.90EUR [default: what is still to be paid].
     #[arg(long)]
     amount: Option<Price>,
     /// When it came: 2026-12-04 or 2026-12-04T10:00 in the shop's time zone, or -2d [default: now].
     #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
     received_at: Option<String>,
-    /// Accept an amount that is not the order's total.
+    /// Accept another amount: a missing rest is waived, and a surplus is owed back.
     #[arg(long, requires = "amount")]
     accept_difference: bool,
     /// The order has ended or is paid already: record the money as owed back.

@@ -101,6 +101,9 @@ words! {
         Canceled "canceled", Refunded "refunded", ReturnRequested "return_requested",
         WithStaff "with_staff"
     }
+    /// `received`: staff recorded it. `reversed`: it was a mistake, and does not count. `carried_over`: it is
+    /// the money of the order that this one reinstates.
+    TransferStatus { Received "received", Reversed "reversed", CarriedOver "carried_over" }
     /// Why an order is listed for staff: a withdrawal awaits their decision, its parcel has changed
     /// since its address was exported, its sale was called off after they handed it over, or the
     /// provider holds a refund for lack of balance.

@@ -33,6 +33,14 @@ impl OrdersReveal {
     }
 }
 
+/// `POST /v1/admin/order-searches`: records a search that decrypted names and phone numbers. The search text
+/// is personal data, so it is not recorded.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OrdersSearch {
+    /// The orders that were found; at most 100.
+    pub found: Vec<OrderId>,
+}
+
 /// `POST /v1/admin/users/{id}/reveals`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UserReveal {
@@ -125,4 +133,5 @@ impl Versioned for AddressExport {}
 impl Versioned for ClusterChange {}
 impl Versioned for OrderReveal {}
 impl Versioned for OrdersReveal {}
+impl Versioned for OrdersSearch {}
 impl Versioned for UserReveal {}

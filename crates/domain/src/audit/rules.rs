@@ -1,9 +1,9 @@
 //! Adding to the audit log.
 
-use super::command::OrdersReveal;
 use super::command::{
     AddressExport, AutomaticChange, ClusterChange, ClusterRequest, OrderReveal, UserReveal,
 };
+use super::command::{OrdersReveal, OrdersSearch};
 use super::row::{AuditEntry, AuditHead};
 use crate::draft::Draft;
 use crate::field;
@@ -58,6 +58,19 @@ impl Rule for OrdersReveal {
             .as_ref()
             .map_or_else(|| field::require(is_shown, "/reason", "required"), require_reason)?;
         Ok(Done::Noted(self.target()))
+    }
+}
+
+impl Rule for OrdersSearch {
+    const SINCE: Level = Feature::OrderSearch.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::PiiReveal)
+    }
+
+    fn decide<V: View>(&self, _: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        field::check().range("/found", self.found.len(), 0..=100).refuse()?;
+        Ok(Done::Noted(self.found.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")))
     }
 }
 

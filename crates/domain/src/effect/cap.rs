@@ -79,6 +79,8 @@ fn is_change_counted(order: &Order, change: OrderNotice) -> bool {
         OrderNotice::Refund(_)
         | OrderNotice::RefundFailed(_)
         | OrderNotice::LateTransfer(_)
+        | OrderNotice::BalanceChanged
+        | OrderNotice::TransferReversed
         | OrderNotice::PaidLate
         // Only staff can cause these.
         | OrderNotice::Extended

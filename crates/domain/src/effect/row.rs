@@ -125,6 +125,8 @@ pub enum Notice {
     AlarmRaised(u64),
     /// The mailed alarm with this number has ended. From level 5 on.
     AlarmEnded(u64),
+    /// What was waiting for staff on this morning. From level 5 on.
+    Digest(Millis),
 }
 
 /// What all admins are told, because it could redirect money or sign-in codes.
@@ -178,6 +180,10 @@ pub enum OrderNotice {
     WithdrawalRejected(Millis),
     /// They paid in the other shop after their link had ended.
     PaidLate,
+    /// A transfer arrived or was reversed, and the order is still unpaid. From level 5 on.
+    BalanceChanged,
+    /// A transfer was reversed, so less is owed back than they were told. From level 5 on.
+    TransferReversed,
 }
 
 /// One effect row.

@@ -101,6 +101,8 @@ impl Request<'_> {
             CodePurpose::SignUp | CodePurpose::EmailChange => owner.is_none(),
             CodePurpose::SignIn => owner.is_none_or(User::takes_codes),
             CodePurpose::PasswordReset => owner.is_some_and(User::is_active),
+            // Every address gets one, so that the limits do not reveal which addresses have an account.
+            CodePurpose::Withdrawal => true,
         }
     }
 
@@ -114,7 +116,7 @@ impl Request<'_> {
         match self.command.purpose {
             CodePurpose::SignUp | CodePurpose::EmailChange => Some(Notice::AlreadyRegistered),
             CodePurpose::SignIn => Some(Notice::UsePassword),
-            CodePurpose::PasswordReset => None,
+            CodePurpose::PasswordReset | CodePurpose::Withdrawal => None,
         }
     }
 

@@ -32,11 +32,14 @@ pub enum CodePurpose {
     EmailChange,
     /// [Signing in](crate::sign_in): eight digits. From level 3 on.
     SignIn,
+    /// A withdrawal without a login: eight digits. From level 5 on.
+    Withdrawal,
 }
 
 impl CodePurpose {
     /// Every purpose whose rows are keyed by the address.
-    pub const ALL: [Self; 3] = [Self::SignUp, Self::PasswordReset, Self::EmailChange];
+    pub const ALL: [Self; 4] =
+        [Self::SignUp, Self::PasswordReset, Self::EmailChange, Self::Withdrawal];
 }
 
 /// Proof that a person controls an e-mail address.
@@ -103,6 +106,7 @@ impl EmailCode {
             CodePurpose::PasswordReset => 1,
             CodePurpose::EmailChange => 2,
             CodePurpose::SignIn => 3,
+            CodePurpose::Withdrawal => 4,
         };
         (place, email.0)
     }

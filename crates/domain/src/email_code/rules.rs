@@ -26,6 +26,7 @@ impl Rule for EmailCodeRequest {
             CodePurpose::SignUp | CodePurpose::PasswordReset => Level::FIRST,
             CodePurpose::EmailChange => Level::SECOND,
             CodePurpose::SignIn => Feature::CodeLogin.level(),
+            CodePurpose::Withdrawal => Feature::LegalPeriods.level(),
         }
     }
 
@@ -39,7 +40,10 @@ impl Rule for EmailCodeRequest {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         // The other purposes have their own commands.
-        let is_plain = matches!(self.purpose, CodePurpose::SignUp | CodePurpose::PasswordReset);
+        let is_plain = matches!(
+            self.purpose,
+            CodePurpose::SignUp | CodePurpose::PasswordReset | CodePurpose::Withdrawal
+        );
         field::require(is_plain, "/purpose", "invalid")?;
         request(draft, self)
     }

@@ -64,6 +64,8 @@ pub const EVENT_NAMES: &[&str] = &[
     "payment.disputed",
     "payment.dispute_closed",
     "payment.reviewed",
+    "payment.received",
+    "payment.transfer_reversed",
     "stock.changed",
     "sale.created",
     "sale.updated",
@@ -336,6 +338,10 @@ pub enum PaymentEvent {
     DisputeClosed,
     /// Staff closed a review; the code says what it was for.
     Reviewed,
+    /// A transfer arrived that neither paid the order nor is owed back. From level 5 on.
+    Received,
+    /// Staff reversed a transfer. From level 5 on.
+    TransferReversed,
 }
 
 /// What happened to a sale.
@@ -418,6 +424,8 @@ impl Event {
                 PaymentEvent::Disputed => "payment.disputed",
                 PaymentEvent::DisputeClosed => "payment.dispute_closed",
                 PaymentEvent::Reviewed => "payment.reviewed",
+                PaymentEvent::Received => "payment.received",
+                PaymentEvent::TransferReversed => "payment.transfer_reversed",
             },
             Self::StockChanged { .. } => "stock.changed",
             Self::Sale { what, .. } => match what {

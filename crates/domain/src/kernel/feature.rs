@@ -148,6 +148,21 @@ features! {
     /// Every report of the other shop is compared with the order here, and a mismatch opens a review. A
     /// bank transfer there holds its units, and a free order needs no link.
     ComparedStates,
+    /// The bank transfers of an order add up, and staff can reverse one or waive the rest.
+    Balances,
+    /// A command about an order can name the version that its sender saw.
+    OrderVersions,
+    /// The period for a withdrawal is counted in whole days. A withdrawal can come with a mailed code or
+    /// through staff, and a repeated one is not acknowledged again.
+    LegalPeriods,
+    /// An order that staff place for one variant counts as an act in the draws of all variants.
+    WholeSaleActs,
+    /// Transactions are summed by country and tax rate.
+    TaxSums,
+    /// Admins get a daily mail about what is waiting.
+    DailyMail,
+    /// Staff search recent orders by name, phone number, tracking number or reference.
+    OrderSearch,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

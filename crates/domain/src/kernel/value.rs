@@ -149,6 +149,9 @@ pub struct Money {
 }
 
 impl Money {
+    /// More than any order can cost: 2000 units at the highest price.
+    pub const TOTAL_MAX: i64 = 2_000 * 1_000_000_000_000;
+
     /// The largest unit price: 10^12 minor units.
     pub const UNIT_PRICE_MAX: i64 = 1_000_000_000_000;
 

@@ -15,9 +15,8 @@ use crate::kernel::value::{Money, Sealed};
 use crate::kernel::version::Level;
 use crate::label::rules as label;
 use crate::outcome::{Done, Kind, Refusal};
-use crate::payment::mismatch;
 use crate::payment::row::PaymentStatus;
-use crate::payment::state;
+use crate::payment::{deposit, mismatch, state};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 use crate::shop::row::Shop;
@@ -71,6 +70,10 @@ impl Rule for OrderAddressSet {
             // A free order gets no link, and the old link could still take the shipping fee.
             return Err(Refusal::PaymentInProgress);
         }
+        if order.total == 0 && order.payment.deposit() > 0 {
+            // A free order has no payment from which the deposit could be paid back.
+            return Err(Refusal::PaymentInProgress);
+        }
         label::outdate(draft, &mut order);
         order.address = Some(new.sealed);
         order.payment.extra.external.iter_mut().for_each(|it| it.close());
@@ -86,6 +89,7 @@ impl Rule for OrderAddressSet {
             notify_of_change(draft, &order, OrderNotice::AddressChanged);
         }
         let order = amend(draft, order, OrderEvent::AddressChanged);
+        let order = deposit::pay_if_covered(draft, order);
         Ok(done(pay_if_free(draft, order)))
     }
 }
@@ -96,7 +100,7 @@ fn ask_for_transfer<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, is_fir
     let takes_transfers =
         draft.get::<Shop>(()).is_some_and(|it| it.profile.payment_instructions.is_some());
     if status != Status::PaymentPending
-        || order.total == 0
+        || order.amount_missing() == 0
         || order.is_external()
         || !takes_transfers
         || !draft.has(Feature::Transfers)

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{AddressId, OrderId, UserId};
 use crate::kernel::identity::Pass;
-use crate::kernel::value::{CountryCode, Money, Sealed};
+use crate::kernel::value::{CountryCode, EmailIndex, Millis, Money, Sealed};
 use crate::kernel::version::{Level, Versioned};
 use crate::stock::row::PoolId;
 
@@ -224,6 +224,26 @@ pub struct OrderWithdraw {
     pub lines: Vec<RequestedLine>,
 }
 
+/// `POST /v1/admin/orders/{id}/withdrawals`: staff record a statement that came by letter or mail.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct WithdrawalRecord {
+    /// The statement.
+    pub statement: OrderWithdraw,
+    /// When the buyer made it; by default now.
+    pub received_at: Option<Millis>,
+}
+
+/// `POST /v1/auth/withdrawals`: a statement with a mailed code instead of a login.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct WithdrawalByCode {
+    /// The statement.
+    pub statement: OrderWithdraw,
+    /// The e-mail address of the buyer's account.
+    pub email: EmailIndex,
+    /// The MAC of the code that was typed.
+    pub mac: [u8; 32],
+}
+
 /// `POST /v1/admin/orders/{id}/withdrawal-decisions`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WithdrawalDecide {
@@ -285,6 +305,8 @@ impl Versioned for OrderCancelWithRestock {}
 impl Versioned for OrderReturnLines {}
 impl Versioned for OrderExchange {}
 impl Versioned for OrderWithdraw {}
+impl Versioned for WithdrawalRecord {}
+impl Versioned for WithdrawalByCode {}
 impl Versioned for WithdrawalDecide {}
 impl Versioned for OrdersAcknowledge {}
 impl Versioned for OrderCancel {}

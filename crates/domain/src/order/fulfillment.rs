@@ -4,10 +4,10 @@ use super::command::{OrderCancel, OrderCancelWithRestock, OrderConfirm, OrderDel
 use super::lifecycle::{
     amend, done, load, load_own, reachable, release_units, require_status, stay_ms, transition,
 };
+use super::period;
 use super::refund::require_within_limit;
 use super::row::{EndReason, Order, Status};
 use super::unpaid_end;
-use super::withdrawal;
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
@@ -179,7 +179,7 @@ impl Rule for OrderConfirm {
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
         let mut order = load_own(draft, user(actor)?, self.id)?;
         require_status(&order, Status::Delivered)?;
-        if withdrawal::is_offered(draft, &order) {
+        if period::is_offered(draft, &order) {
             order.extra.is_assumed = false;
             return Ok(done(draft.put(order)));
         }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::period;
 use super::row::{EndReason, Line, Order, Status};
 use crate::access_code::uses;
 use crate::draft::Draft;
@@ -16,7 +17,7 @@ use crate::label::rules as label;
 use crate::order_archive::row::ArchivedOrder;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::payment::row::PaymentStatus;
-use crate::payment::{mismatch, state};
+use crate::payment::{captures, mismatch, state};
 use crate::permission::{may, user};
 use crate::person::limit as person;
 use crate::seeded::orders as seeded;
@@ -58,6 +59,16 @@ pub(crate) fn fail<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<O
     order.reason = Some(EndReason::PaymentRefused);
     release_units(draft, &mut order, Reason::Release);
     transition(draft, order, Status::PaymentFailed)
+}
+
+/// Cancels a paid order as staff, because the money that paid for it never arrived.
+pub(crate) fn cancel_as_unpaid<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+    order.reason = Some(EndReason::ByStaff);
+    release_units(draft, &mut order, Reason::Cancel);
+    let mut order = Arc::unwrap_or_clone(transition(draft, order, Status::Canceled));
+    order.extra.paid_at = None;
+    order.lines.iter_mut().for_each(|line| line.extra.refunded_quantity = 0);
+    draft.put(order)
 }
 
 /// Turns the hold of an unpaid order into sold units.
@@ -177,12 +188,14 @@ pub(super) fn enter<V: View>(
         external.close();
     }
     order.status = to;
+    captures::owe_deposit(draft, &mut order);
     if to.is_terminal() && !to.is_sold() && draft.has(Feature::ComparedStates) {
         mismatch::after_end(&mut order);
     }
     order.entered_at = draft.now();
     let start = seeded::timer_start(draft.now(), &order);
     order.due_at = stay_ms(draft, &order).map(|span_ms| start.plus(span_ms));
+    period::apply(draft, &mut order);
     seeded::keep_timer(&mut order);
     let order = draft.put(order);
     draft.publish(Event::OrderStatus {

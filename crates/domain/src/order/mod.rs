@@ -16,7 +16,9 @@ mod lines;
 mod lookup;
 pub(crate) mod mailing_steps;
 pub mod number;
+mod period;
 mod place;
+pub(crate) mod precondition;
 pub mod price;
 pub(crate) mod refund;
 pub(crate) mod reinstate;
@@ -29,6 +31,7 @@ pub(crate) mod timer;
 pub(crate) mod unpaid;
 pub(crate) mod unpaid_end;
 mod withdrawal;
+mod withdrawal_channels;
 
 pub use number::OrderNumber;
 pub use row::{Concern, EndReason, Line, LineExtra, Order, OrderExtra, Source, Status};

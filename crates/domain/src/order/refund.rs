@@ -312,7 +312,7 @@ pub(crate) fn require_within_limit<V: View>(
     order: &Order,
     amount: i64,
 ) -> Result<(), Refusal> {
-    let waived = order.payment.extra.difference.min(0).saturating_neg();
+    let waived = order.payment.waived();
     let sum = order.payment.refunded_or_pending(0).saturating_add(waived).saturating_add(amount);
     let counts = amount > 0 && draft.level() >= Level::SECOND;
     let exceeded = limit_of(draft, actor).filter(|limit| counts && sum > *limit);

@@ -20,10 +20,12 @@ use crate::effect::rules::notify_of_change;
 use crate::journal::event::OrderEvent;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
+use crate::kernel::id::OrderId;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::payment::facts::Review;
 use crate::payment::paid_elsewhere;
+use crate::payment::{deposit, reversal};
 use crate::permission::Needs;
 use crate::person::limit::Buyer;
 use crate::product::row::Product;
@@ -51,77 +53,115 @@ impl Rule for OrderReinstate {
         } else {
             expired.payment.extra.review == Some(Review::PaidLate) && expired.paid_at().is_none()
         };
-        if !(is_paid && expired.status == Status::Canceled) {
+        if expired.status != Status::Canceled || !(is_paid || expired.is_canceled_after_reversal())
+        {
             require_status(&expired, Status::Expired)?;
         }
-        if let Some(order) = expired.extra.reinstated_as {
-            return Err(Refusal::AlreadyReinstated { order });
-        }
-        let offers = expired.lines.iter().map(|line| create::target(draft, line.pool));
-        let offers = offers.collect::<Result<Vec<_>, _>>()?;
-        check(draft, &expired, &offers)?;
-        if draft.get::<Order>(self.id).is_some() {
-            return Err(Refusal::IdInUse);
-        }
-
-        let mut lines = expired.lines.clone();
-        for (line, offer) in lines.iter_mut().zip(&offers) {
-            // If the order was paid before it was canceled, its units count as given back.
-            line.extra.refunded_quantity = 0;
-            let source = source_of(line, offer);
-            if source != line.pool {
-                let cause = Cause::order(self.id);
-                transfer(draft, (source, line.pool), Reason::Allot, line.quantity.into(), cause);
-            }
-            if expired.number().is_none() {
-                // Orders of level 1 store no terms.
-                line.extra = terms_of(draft, &offer.0, offer.1.as_deref());
-            } else if draft.has(Feature::Mailings) {
-                // The shipping day may have changed while the order was expired.
-                (line.extra.ships_from, line.extra.ordered_ships_from) =
-                    (offer.0.extra.ships_from, None);
-                line.extra.is_from_exchange = false;
-            }
-        }
-        let default_ms = draft.settings().pay_within_ms;
-        let holds =
-            offers.iter().map(|(_, sale)| sale.as_ref().and_then(|sale| sale.pay_within_ms));
-        let pay_within_ms = holds.map(|own| own.unwrap_or(default_ms)).min().unwrap_or(default_ms);
-        let placement = Placement {
-            id: self.id,
-            customer: expired.customer,
-            lines,
-            terms: Terms {
-                total: expired.total,
-                shipping: expired.extra.shipping,
-                currency: expired.currency,
-                pay_within_ms,
-                access_code: expired.extra.access_code,
-            },
-            address: expired.address.clone(),
-            tax_country: expired.extra.tax_country,
-            source: Source::Direct,
-            reinstates: Some(expired.id),
-        };
+        let offers = offers(draft, &expired, self.id)?;
         let order = if is_paid {
-            let order = draft.quietly(|draft| place(draft, placement));
+            let order = draft.quietly(|draft| place_again(draft, &expired, self.id, &offers));
             paid_elsewhere::take_over(draft, Arc::unwrap_or_clone(order), &mut expired)
         } else {
-            let order = place(draft, placement);
+            let mut order = place_again(draft, &expired, self.id, &offers);
+            // A part payment moves to the new order, so that the buyer is only asked for the rest.
+            if expired.payment.owed() < order.total
+                && !order.is_external()
+                && let Some(earlier) = reversal::carry_over(&mut expired)
+            {
+                let mut credited = Arc::unwrap_or_clone(order);
+                deposit::credit(&mut credited, earlier);
+                order = draft.put(credited);
+            }
             notify_of_change(draft, &order, OrderNotice::Reinstated);
             order
         };
-        if expired.payment.was_closed_there() {
-            places::count_closed_elsewhere(draft, &expired, -1);
-        }
-        expired.extra.reinstated_as = Some(self.id);
-        amend(draft, expired, OrderEvent::Reinstated(self.id));
+        link(draft, expired, self.id);
         Ok(done(order))
     }
 }
 
+/// The offer behind each line of an order that has ended, if it can be placed again under this id.
+pub(crate) fn offers<V: View>(
+    draft: &mut Draft<'_, V>,
+    ended: &Order,
+    id: OrderId,
+) -> Result<Vec<Offer>, Refusal> {
+    if let Some(order) = ended.extra.reinstated_as {
+        return Err(Refusal::AlreadyReinstated { order });
+    }
+    let offers = ended.lines.iter().map(|line| create::target(draft, line.pool));
+    let offers = offers.collect::<Result<Vec<_>, _>>()?;
+    check(draft, ended, &offers)?;
+    if draft.get::<Order>(id).is_some() {
+        return Err(Refusal::IdInUse);
+    }
+    Ok(offers)
+}
+
+/// Places a new, unpaid order with the lines, prices and address of one that has ended.
+pub(crate) fn place_again<V: View>(
+    draft: &mut Draft<'_, V>,
+    ended: &Order,
+    id: OrderId,
+    offers: &[Offer],
+) -> Arc<Order> {
+    let mut lines = ended.lines.clone();
+    for (line, offer) in lines.iter_mut().zip(offers) {
+        // If the order was paid before it was canceled, its units count as given back.
+        line.extra.refunded_quantity = 0;
+        let source = source_of(line, offer);
+        if source != line.pool {
+            transfer(
+                draft,
+                (source, line.pool),
+                Reason::Allot,
+                line.quantity.into(),
+                Cause::order(id),
+            );
+        }
+        if ended.number().is_none() {
+            // Orders of level 1 store no terms.
+            line.extra = terms_of(draft, &offer.0, offer.1.as_deref());
+        } else if draft.has(Feature::Mailings) {
+            // The shipping day may have changed since the order ended.
+            (line.extra.ships_from, line.extra.ordered_ships_from) =
+                (offer.0.extra.ships_from, None);
+            line.extra.is_from_exchange = false;
+        }
+    }
+    let default_ms = draft.settings().pay_within_ms;
+    let holds = offers.iter().map(|(_, sale)| sale.as_ref().and_then(|sale| sale.pay_within_ms));
+    let pay_within_ms = holds.map(|own| own.unwrap_or(default_ms)).min().unwrap_or(default_ms);
+    let placement = Placement {
+        id,
+        customer: ended.customer,
+        lines,
+        terms: Terms {
+            total: ended.total,
+            shipping: ended.extra.shipping,
+            currency: ended.currency,
+            pay_within_ms,
+            access_code: ended.extra.access_code,
+        },
+        address: ended.address.clone(),
+        tax_country: ended.extra.tax_country,
+        source: Source::Direct,
+        reinstates: Some(ended.id),
+    };
+    place(draft, placement)
+}
+
+/// Records on an order that has ended which order took its place.
+pub(crate) fn link<V: View>(draft: &mut Draft<'_, V>, mut ended: Order, id: OrderId) {
+    if ended.payment.was_closed_there() {
+        places::count_closed_elsewhere(draft, &ended, -1);
+    }
+    ended.extra.reinstated_as = Some(id);
+    amend(draft, ended, OrderEvent::Reinstated(id));
+}
+
 /// The product and the sale of an order line.
-type Offer = (Arc<Product>, Option<Arc<Sale>>);
+pub(crate) type Offer = (Arc<Product>, Option<Arc<Sale>>);
 
 /// What a new order of the same lines touches.
 pub(crate) fn touches(expired: &Order) -> Vec<Touch> {

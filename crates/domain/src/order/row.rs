@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::number::OrderNumber;
-use super::statement::Withdrawal;
+use super::statement::{Withdrawal, WithdrawalPeriod};
 use crate::kernel::date::Date;
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{OrderId, PaymentId, ProductId, SaleId, UserId};
@@ -349,6 +349,8 @@ optional_fields! {
         pub is_label_outdated: bool,
         /// See [`Concern::CalledOff`].
         pub is_listed_by_call_off: bool,
+        /// The period for a withdrawal, once the goods have arrived. From level 5 on.
+        pub withdrawal_period: Option<WithdrawalPeriod>,
         /// When something was last noted on it.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,
@@ -476,6 +478,20 @@ impl Order {
     /// The amount that pays for it: its total, unless staff accepted another.
     pub const fn amount_due(&self) -> i64 {
         self.total.saturating_add(self.payment.extra.difference)
+    }
+
+    /// What its buyer still has to pay: the total less the deposit, or 0 unless it is unpaid.
+    pub fn amount_missing(&self) -> i64 {
+        let is_unpaid = self.status == Status::PaymentPending;
+        if is_unpaid { self.total.saturating_sub(self.payment.deposit()).max(0) } else { 0 }
+    }
+
+    /// Whether staff canceled it as unpaid, after they had recorded a transfer for it by mistake.
+    pub fn is_canceled_after_reversal(&self) -> bool {
+        self.status == Status::Canceled
+            && self.reason == Some(EndReason::ByStaff)
+            && self.paid_at().is_none()
+            && self.payment.extra.balance.as_ref().is_some_and(|it| it.has_reversal())
     }
 
     /// Whether it cannot be paid yet, because its address is to follow.

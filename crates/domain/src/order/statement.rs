@@ -8,6 +8,15 @@ use crate::stock::row::PoolId;
 /// The most statements that an order keeps. A further one takes the place of the last.
 pub const WITHDRAWALS_MAX: usize = 20;
 
+/// The period in which the buyer of a delivered order can withdraw.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct WithdrawalPeriod {
+    /// When the order was marked as delivered.
+    pub arrived_at: Millis,
+    /// The first instant after the period.
+    pub ends_at: Millis,
+}
+
 /// One statement.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Withdrawal {

@@ -29,6 +29,24 @@ pub struct TaxShare {
     pub tax: i64,
 }
 
+/// Gross amounts and the tax that they include, by tax rate.
+pub(crate) type Taxed = BTreeMap<u16, (i64, i64)>;
+
+/// One refund, as all that was given back before it and after it.
+struct RefundPart {
+    id: RefundId,
+    status: RefundStatus,
+    before: ByRate,
+    after: ByRate,
+}
+
+impl RefundPart {
+    /// What the refund adds to a measure of all refunds, such as their tax.
+    fn of(&self, measure: fn(&ByRate) -> i64) -> i64 {
+        measure(&self.after).saturating_sub(measure(&self.before))
+    }
+}
+
 impl Line {
     /// Applies the tax rate of the shipping rule for the new address, or restores the line's own
     /// rate.
@@ -53,6 +71,12 @@ impl Order {
         taxed.map(share).collect()
     }
 
+    /// What paid for it by tax rate, which is less than [`Self::tax_shares`] if staff waived a part.
+    pub fn paid_tax_shares(&self) -> Vec<TaxShare> {
+        let taxed = self.paid_by_rate().into_iter().filter(|(rate, part)| *rate > 0 && part.0 > 0);
+        taxed.map(|(basis_points, (gross, tax))| TaxShare { basis_points, gross, tax }).collect()
+    }
+
     /// The tax that its total includes.
     pub fn tax(&self) -> i64 {
         tax_of(&self.gross())
@@ -60,7 +84,7 @@ impl Order {
 
     /// The tax that one of its refunds includes.
     pub fn refund_tax(&self, refund: RefundId) -> i64 {
-        self.refund_taxes().into_iter().find(|it| it.0 == refund).map_or(0, |it| it.2)
+        self.refund_parts().iter().find(|it| it.id == refund).map_or(0, |it| it.of(tax_of))
     }
 
     /// The part of its total that has no tax.
@@ -71,14 +95,14 @@ impl Order {
     /// The tax-free part of one of its refunds; `None` for the refund of a late or duplicate
     /// payment.
     pub fn refund_tax_free(&self, refund: RefundId) -> Option<i64> {
-        self.refund_taxes().into_iter().find(|it| it.0 == refund).map(|it| it.3)
+        self.refund_parts().iter().find(|it| it.id == refund).map(|it| it.of(tax_free))
     }
 
     /// The tax of the refunds that are confirmed.
     pub fn refunded_tax(&self) -> i64 {
         let confirmed =
-            self.refund_taxes().into_iter().filter(|it| it.1 == RefundStatus::Succeeded);
-        confirmed.map(|it| it.2).fold(0, i64::saturating_add)
+            self.refund_parts().into_iter().filter(|it| it.status == RefundStatus::Succeeded);
+        confirmed.map(|it| it.of(tax_of)).fold(0, i64::saturating_add)
     }
 
     /// The tax collected, less the tax refunded; 0 if it was never paid.
@@ -89,6 +113,24 @@ impl Order {
     /// The tax of the money that paid for it; 0 if it was never paid.
     pub fn paid_tax(&self) -> i64 {
         self.paid_at().map_or(0, |_| self.tax().saturating_sub(tax_of(&self.waived())))
+    }
+
+    /// What paid for it, by tax rate. Empty if it was never paid.
+    pub(crate) fn paid_by_rate(&self) -> Taxed {
+        if self.paid_at().is_some() { taxed(&self.gross(), &self.waived()) } else { Taxed::new() }
+    }
+
+    /// What paid for it and was not given back, by tax rate.
+    pub(crate) fn kept_by_rate(&self) -> Taxed {
+        let standing =
+            self.refund_parts().into_iter().rfind(|it| it.status != RefundStatus::Failed);
+        standing.map_or_else(|| self.paid_by_rate(), |last| taxed(&self.gross(), &last.after))
+    }
+
+    /// What one of its refunds gives back, by tax rate. Empty for the refund of a late or duplicate payment.
+    pub(crate) fn refund_by_rate(&self, refund: RefundId) -> Taxed {
+        let part = self.refund_parts().into_iter().find(|it| it.id == refund);
+        part.map(|it| taxed(&it.after, &it.before)).unwrap_or_default()
     }
 
     /// What staff did without when they accepted a smaller transfer. It lowers each rate's part.
@@ -121,11 +163,11 @@ impl Order {
         )
     }
 
-    /// The tax and the tax-free part of each refund. Late and duplicate payments have neither.
-    fn refund_taxes(&self) -> Vec<(RefundId, RefundStatus, i64, i64)> {
+    /// What each refund gives back. Late and duplicate payments are not listed.
+    fn refund_parts(&self) -> Vec<RefundPart> {
         let extra = &self.payment.extra;
         let refunds = extra.refunds.iter().filter(|it| it.capture == 0 && self.paid_at().is_some());
-        let (mut given, mut failed, mut taxes) = (self.waived(), ByRate::new(), Vec::new());
+        let (mut given, mut failed, mut parts) = (self.waived(), ByRate::new(), Vec::new());
         for refund in refunds {
             // A refund without units first covers the units whose refund failed.
             let named =
@@ -142,16 +184,30 @@ impl Order {
                 let rest = refund.amount.saturating_sub(sum(&after).saturating_sub(sum(&given)));
                 after = added(after, split(rest.min(sum(&left)), &left));
             }
-            let part = |of: fn(&ByRate) -> i64| of(&after).saturating_sub(of(&given));
-            taxes.push((refund.id, refund.status, part(tax_of), part(tax_free)));
+            parts.push(RefundPart {
+                id: refund.id,
+                status: refund.status,
+                before: given.clone(),
+                after: after.clone(),
+            });
             if refund.status == RefundStatus::Failed {
                 failed = added(failed, named);
             } else {
                 given = after;
             }
         }
-        taxes
+        parts
     }
+}
+
+/// The difference between two amounts, and between their taxes, for each rate of the first.
+fn taxed(amounts: &ByRate, less: &ByRate) -> Taxed {
+    let of_rate = |(rate, gross): (&u16, &i64)| {
+        let less = less.get(rate).copied().unwrap_or(0);
+        let tax = included_tax(*gross, *rate).saturating_sub(included_tax(less, *rate));
+        (*rate, (gross.saturating_sub(less), tax))
+    };
+    amounts.iter().map(of_rate).collect()
 }
 
 fn added(mut amounts: ByRate, more: impl IntoIterator<Item = (u16, i64)>) -> ByRate {
@@ -175,7 +231,7 @@ fn tax_of(amounts: &ByRate) -> i64 {
 }
 
 /// Splits an amount in proportion to weights: by largest remainder, ties to the higher rate.
-fn split(amount: i64, weights: &ByRate) -> ByRate {
+pub(crate) fn split(amount: i64, weights: &ByRate) -> ByRate {
     let total = i128::from(sum(weights));
     let (mut parts, mut remainders) = (ByRate::new(), Vec::new());
     for (rate, weight) in weights {

@@ -1,9 +1,9 @@
 //! What an order does when its timer runs out.
 
 use super::lifecycle::{enter, expire, stay_ms, transition};
-use super::returns;
 use super::row::{Order, Status};
 use super::unpaid_end;
+use super::{period, returns};
 use crate::draft::Draft;
 use crate::extension::lazy::catch_up;
 use crate::kernel::date::Date;
@@ -50,7 +50,16 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
             None => drop(enter(draft, order, Status::Shipping, true)),
         },
         Status::Shipping => drop(enter(draft, order, Status::Delivered, true)),
-        Status::Delivered => drop(transition(draft, order, Status::Confirmed)),
+        Status::Delivered => {
+            // The period of an order that was delivered before level 5 may not have been counted yet.
+            let mut order = order;
+            period::apply(draft, &mut order);
+            if order.due_at.is_some_and(|at| draft.now() < at) {
+                draft.put(order);
+            } else {
+                transition(draft, order, Status::Confirmed);
+            }
+        }
         Status::ReturnRequested => {
             let is_back = order.has_arrived() || !draft.has(Feature::ExactRefunds);
             returns::accept(

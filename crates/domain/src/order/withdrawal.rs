@@ -8,25 +8,25 @@ use super::lifecycle::{amend, done, load, load_own, transition};
 use super::refund::{
     named_units, needless_fee, price_of, require_lines, require_within_limit, units_left,
 };
-use super::returns;
 use super::row::{EndReason, Line, Order, Status};
 use super::statement::{Verdict, WITHDRAWALS_MAX, Withdrawal, WithdrawalEffect};
 use super::take_back::take_back;
+use super::{period, returns};
 use crate::draft::Draft;
+use crate::draw::report::places;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::field::{self, Errors};
 use crate::journal::event::{EventLine, OrderEvent};
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
-use crate::kernel::value::{NOTE_CHARS_MAX, SEALED_BYTES_MAX, Sealed};
+use crate::kernel::value::{Millis, NOTE_CHARS_MAX, SEALED_BYTES_MAX, Sealed};
 use crate::kernel::version::Level;
 use crate::label::rules as label;
 use crate::outcome::{Done, Refusal};
 use crate::payment::refunds::{REFUNDS_MAX, refundable};
 use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
-use crate::shop::row::Shop;
 use crate::view::View;
 
 impl Rule for OrderWithdraw {
@@ -45,37 +45,76 @@ impl Rule for OrderWithdraw {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
-        field::require(self.name.0.len() <= SEALED_BYTES_MAX, "/name", "too_long")?;
-        require_lines(&self.lines)?;
+        self.check()?;
         let order = load_own(draft, user(actor)?, self.id)?;
-        if !is_offered(draft, &order) {
-            return Err(Refusal::WithdrawalOff);
-        }
-        let units = self.units(&order)?;
-        let lines = order.lines.iter().zip(&units).filter(|(_, units)| **units > 0);
-        let lines: Vec<_> = lines.map(|(line, units)| EventLine::of(line, *units)).collect();
-        let (effect, before) =
-            (effect_of(draft, &order, &units), order.payment.refunded_or_pending(0));
-        // The acknowledgement is the only mail.
-        let mut order =
-            Arc::unwrap_or_clone(draft.quietly(|draft| apply(draft, order, units, effect)));
-        let statements = &mut order.extra.withdrawals;
-        statements.truncate(WITHDRAWALS_MAX.saturating_sub(1));
-        let position = u8::try_from(statements.len()).unwrap_or(u8::MAX);
-        statements.push(Withdrawal {
-            at: draft.now(),
-            name: self.name.clone(),
-            units: lines.iter().map(|line| (line.pool, line.quantity)).collect(),
-            effect,
-            refund: order.payment.refunded_or_pending(0).saturating_sub(before),
-            verdict: None,
-        });
-        notify_of_change(draft, &order, OrderNotice::Withdrawn(position));
-        Ok(done(amend(draft, order, OrderEvent::Withdrawn(lines, effect))))
+        let units = self.accepted_units(draft, &order)?;
+        Ok(done(self.record(draft, order, units, draft.now())))
     }
 }
 
 impl OrderWithdraw {
+    pub(super) fn check(&self) -> Result<(), Refusal> {
+        field::require(self.name.0.len() <= SEALED_BYTES_MAX, "/name", "too_long")?;
+        require_lines(&self.lines)
+    }
+
+    /// The units of each line that it withdraws from, if the order accepts such a statement.
+    pub(super) fn accepted_units<V: View>(
+        &self,
+        draft: &mut Draft<'_, V>,
+        order: &Order,
+    ) -> Result<Vec<u32>, Refusal> {
+        if period::is_offered(draft, order) {
+            self.units(order)
+        } else {
+            Err(Refusal::WithdrawalOff)
+        }
+    }
+
+    /// Records the statement as made at `at`, lets it take effect, and acknowledges it by mail.
+    pub(super) fn record<V: View>(
+        &self,
+        draft: &mut Draft<'_, V>,
+        order: Order,
+        units: Vec<u32>,
+        at: Millis,
+    ) -> Arc<Order> {
+        let lines = order.lines.iter().zip(&units).filter(|(_, units)| **units > 0);
+        let lines: Vec<_> = lines.map(|(line, units)| EventLine::of(line, *units)).collect();
+        let named: Vec<_> = lines.iter().map(|line| (line.pool, line.quantity)).collect();
+        let (effect, before) = (effect_of(draft, &order, &units, at), order.clone());
+        if draft.is_staff_act_on(order.customer) {
+            let removes = matches!(effect, WithdrawalEffect::Canceled | WithdrawalEffect::Refunded);
+            for (line, _) in order.lines.iter().zip(&units).filter(|(_, units)| **units > 0) {
+                places::note_withdrawal_by_staff(draft, line, removes);
+            }
+        }
+        // The acknowledgement is the only mail.
+        let mut order =
+            Arc::unwrap_or_clone(draft.quietly(|draft| apply(draft, order, units, effect)));
+        let is_repeat = draft.has(Feature::LegalPeriods)
+            && (order.status, &order.lines) == (before.status, &before.lines)
+            && order.extra.withdrawals.iter().any(|it| it.units == named);
+        let statements = &mut order.extra.withdrawals;
+        statements.truncate(WITHDRAWALS_MAX.saturating_sub(1));
+        let position = u8::try_from(statements.len()).unwrap_or(u8::MAX);
+        statements.push(Withdrawal {
+            at,
+            name: self.name.clone(),
+            units: named,
+            effect,
+            refund: order
+                .payment
+                .refunded_or_pending(0)
+                .saturating_sub(before.payment.refunded_or_pending(0)),
+            verdict: None,
+        });
+        if !is_repeat {
+            notify_of_change(draft, &order, OrderNotice::Withdrawn(position));
+        }
+        amend(draft, order, OrderEvent::Withdrawn(lines, effect))
+    }
+
     /// The units of each line that it withdraws from. An unpaid order can only end whole.
     fn units(&self, order: &Order) -> Result<Vec<u32>, Refusal> {
         let all: Vec<_> = order.lines.iter().map(|line| order.units_of(line)).collect();
@@ -93,21 +132,26 @@ impl OrderWithdraw {
     }
 }
 
-/// Whether the shop offers the function now, or did when the order was placed.
-pub(super) fn is_offered<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
-    order.extra.offers_withdrawal || draft.get::<Shop>(()).is_some_and(|it| it.profile.withdrawal)
-}
-
 fn all_named(order: &Order, units: &[u32], holds: impl Fn(&Line, u32) -> bool) -> bool {
     order.lines.iter().zip(units).all(|(line, units)| *units == 0 || holds(line, *units))
 }
 
-fn effect_of<V: View>(draft: &mut Draft<'_, V>, order: &Order, units: &[u32]) -> WithdrawalEffect {
+fn effect_of<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &Order,
+    units: &[u32],
+    at: Millis,
+) -> WithdrawalEffect {
     let is_returning = order.status == Status::ReturnRequested;
     let stage = order.extra.before_return.map_or(order.status, |before| before.status);
-    let end = order.extra.before_return.map_or(order.due_at, |before| before.due_at);
+    let mut end = order.extra.before_return.map_or(order.due_at, |before| before.due_at);
+    if stage == Status::Delivered && draft.has(Feature::LegalPeriods) {
+        let arrived_at =
+            order.extra.before_return.map_or(order.entered_at, |before| before.entered_at);
+        end = Some(period::end(draft, order, arrived_at, end));
+    }
     let is_in_time = matches!(stage, Status::Paid | Status::Shipping)
-        || (stage == Status::Delivered && end.is_none_or(|end| draft.now() < end));
+        || (stage == Status::Delivered && end.is_none_or(|end| at < end));
 
     if order.status == Status::PaymentPending {
         WithdrawalEffect::Canceled
@@ -125,6 +169,25 @@ fn effect_of<V: View>(draft: &mut Draft<'_, V>, order: &Order, units: &[u32]) ->
     } else {
         WithdrawalEffect::Refunded
     }
+}
+
+/// The money that taking back these units gives back.
+fn refund_for(order: &Order, units: &[u32]) -> i64 {
+    let (price, left) =
+        (price_of(order, units).saturating_add(needless_fee(order, units)), refundable(order));
+    if units == units_left(order) { left } else { price.min(left) }
+}
+
+/// Refuses a statement that staff record, if it would at once refund more than they may.
+pub(super) fn require_refund_within_limit<V: View>(
+    draft: &mut Draft<'_, V>,
+    actor: Actor,
+    order: &Order,
+    units: &[u32],
+    at: Millis,
+) -> Result<(), Refusal> {
+    let refunds = effect_of(draft, order, units, at) == WithdrawalEffect::Refunded;
+    require_within_limit(draft, actor, order, if refunds { refund_for(order, units) } else { 0 })
 }
 
 fn apply<V: View>(
@@ -182,12 +245,8 @@ impl Rule for WithdrawalDecide {
             order.is_outstanding(line) && (line.extra.no_shipping || !has_left)
         });
         if self.accept && refunds {
-            let price = price_of(&order, &units).saturating_add(needless_fee(&order, &units));
-            let left = refundable(&order);
-            let amount = if units == units_left(&order) { left } else { price.min(left) };
-            require_within_limit(draft, actor, &order, amount)?;
+            require_within_limit(draft, actor, &order, refund_for(&order, &units))?;
         }
-
         order.lines.iter_mut().for_each(|line| line.extra.withdrawn_quantity = 0);
         let verdict =
             Verdict { at: draft.now(), is_accepted: self.accept, reason: self.reason.clone() };

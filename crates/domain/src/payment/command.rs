@@ -110,6 +110,41 @@ pub struct TransferRecord {
     pub late: bool,
 }
 
+/// `POST /v1/admin/orders/{id}/transfers`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct TransferAdd {
+    /// The order that the money is for.
+    pub order: OrderId,
+    /// In minor units.
+    pub amount: i64,
+    /// When it arrived; by default now.
+    pub received_at: Option<Millis>,
+    /// The bank's reference; 1..=200 characters.
+    pub reference: Option<String>,
+    /// A fresh id, if an order that has ended is to be placed again and paid with this money.
+    pub reinstate_as: Option<OrderId>,
+}
+
+/// `POST /v1/admin/orders/{id}/transfer-reversals`
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct TransferReverse {
+    /// The order that has the transfer.
+    pub order: OrderId,
+    /// The transfer's position among those of the order, from 1.
+    pub number: u32,
+    /// The right amount, if the transfer is to be replaced by a corrected one.
+    pub amount: Option<i64>,
+    /// The right time of arrival, if the transfer is to be replaced by a corrected one.
+    pub received_at: Option<Millis>,
+}
+
+/// `POST /v1/admin/orders/{id}/waivers`: accepts the transfers so far as full payment.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct TransferWaive {
+    /// The unpaid order.
+    pub order: OrderId,
+}
+
 /// `POST /v1/admin/sales/{id}/refund-retries`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SaleRefundRetry {
@@ -252,4 +287,7 @@ impl Versioned for PaymentSettle {}
 impl Versioned for PaymentLook {}
 impl Versioned for PaymentResolve {}
 impl Versioned for TransferRecord {}
+impl Versioned for TransferAdd {}
+impl Versioned for TransferReverse {}
+impl Versioned for TransferWaive {}
 impl Versioned for SaleRefundRetry {}

@@ -33,6 +33,10 @@ pub(crate) fn refuse<V: View>(
         Action::PaymentBegin(_)
             | Action::PaymentSettle(_)
             | Action::TransferRecord(_)
+            | Action::TransferAdd(_)
+            | Action::TransferReverse(_)
+            | Action::TransferWaive(_)
+            | Action::WithdrawalRecord(_)
             | Action::PaymentResolve(_)
             | Action::OrderRefund(_)
     );

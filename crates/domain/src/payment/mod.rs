@@ -13,11 +13,14 @@
 //! The next call to a provider is derived from the payment's row ([`Payment::next_call`]), and each
 //! decision keeps an effect in step with it ([`calls`]), so no rule has to remember to queue one.
 
+pub mod balance;
 pub mod calls;
+pub(crate) mod captures;
 pub(crate) mod checkout;
 pub(crate) mod closing;
 pub mod command;
 pub(crate) mod compare;
+pub(crate) mod deposit;
 pub(crate) mod elsewhere;
 pub(crate) mod external;
 pub mod facts;
@@ -30,11 +33,14 @@ pub(crate) mod paid_elsewhere;
 pub mod refunds;
 pub mod reminder;
 pub(crate) mod report;
+pub(crate) mod reversal;
 pub(crate) mod review;
 pub mod row;
 pub(crate) mod settle;
 pub(crate) mod state;
 pub mod transfer;
+mod transfer_checks;
+mod transfer_rules;
 
 pub use row::{
     Call, CallKind, Capture, Method, Payment, PaymentExtra, PaymentStatus, Provider, RefundState,

@@ -256,7 +256,7 @@ fn position_of(
 }
 
 /// Restores the module's invariant: refunds made at the provider reduce those still to be sent.
-fn trim(payment: &mut Payment, capture: u32) {
+pub(super) fn trim(payment: &mut Payment, capture: u32) {
     let mut excess =
         payment.refunded_or_pending(capture).saturating_sub(payment.amount_of(capture)).max(0);
     let mut refunds: Vec<&mut RefundEntry> = payment.extra.refunds.iter_mut().rev().collect();

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::balance::Balance;
 use super::facts::{Dispute, DisputeStatus, RefundEntry, RefundStatus, Review, Unpayable};
 use super::link::{Comparison, Ending, External, LinkCall};
 use crate::kernel::extra::optional_fields;
@@ -188,6 +189,8 @@ optional_fields! {
         pub external: Option<Box<External>>,
         /// What the comparison with the other shop remembers. From level 5 on.
         pub comparison: Option<Box<Comparison>>,
+        /// The bank transfers that staff have recorded. From level 5 on.
+        pub balance: Option<Box<Balance>>,
     }
 }
 
@@ -376,9 +379,29 @@ impl Payment {
         captures.find(|(_, it)| it.provider_ref == provider_ref).map(|(position, _)| position)
     }
 
-    /// All money that was taken, late and duplicate payments included.
+    /// All money that was taken, including late and duplicate payments and the deposit.
     pub fn captured(&self) -> i64 {
-        self.captures.iter().map(|capture| capture.amount).fold(0, i64::saturating_add)
+        self.captures.iter().map(|capture| capture.amount).fold(self.deposit(), i64::saturating_add)
+    }
+
+    /// The money that has arrived by transfer for an order that is still unpaid.
+    pub fn deposit(&self) -> i64 {
+        self.extra.balance.as_ref().map_or(0, |it| it.deposit)
+    }
+
+    /// The part of the total that staff have waived, and that the buyer has not paid since.
+    pub fn waived(&self) -> i64 {
+        self.extra.difference.min(0).saturating_neg()
+    }
+
+    /// Whether the capture at this position was made from the transfers in the balance.
+    pub(crate) fn is_from_balance(&self, position: u32) -> bool {
+        self.extra.balance.as_ref().is_some_and(|it| it.captures.contains(&position))
+    }
+
+    /// The balance, which is created if there is none yet.
+    pub(crate) fn balance_mut(&mut self) -> &mut Balance {
+        self.extra.balance.get_or_insert_default()
     }
 
     /// The money that must be refunded and is not yet confirmed as refunded. What a lost dispute

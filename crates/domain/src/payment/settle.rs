@@ -3,12 +3,12 @@
 
 use std::sync::Arc;
 
+use super::captures::{self, OUTSIDE};
 use super::checkout::require_address;
 use super::command::{PaymentLook, PaymentResolve, PaymentSettle, Resolution, Settlement};
-use super::facts::RefundReason;
-use super::refunds::{self, NewRefund};
 use super::row::{Capture, PaymentStatus, Provider, RefundState};
 use super::state::{PROVIDER_REF_CHARS_MAX, publish, release};
+use super::{deposit, refunds};
 use crate::audit::rules::require_reason;
 use crate::draft::Draft;
 use crate::effect::rules as effect;
@@ -137,8 +137,6 @@ impl Rule for PaymentResolve {
 /// The most characters in a provider's code for a decline or a failure.
 pub(super) const CODE_CHARS_MAX: usize = 64;
 
-/// The name of money from outside any provider that staff gave no reference.
-pub(super) const OUTSIDE: &str = "outside";
 /// The decline code for an attempt that staff resolved from the provider's transaction list.
 const RESOLVED: &str = "resolved_by_staff";
 
@@ -153,6 +151,11 @@ fn settle<V: View>(draft: &mut Draft<'_, V>, command: &PaymentSettle) -> Result<
                 return Err(Refusal::OrderNotPayable { status });
             }
             require_address(&order)?;
+            if status == Status::PaymentPending && draft.has(Feature::Balances) {
+                let transfer =
+                    deposit::arrived(draft, order.amount_missing(), None, reference.clone());
+                return Ok(order::done(deposit::receive(draft, order, transfer)));
+            }
             let amount = order.total;
             let reference = reference.as_deref().unwrap_or(OUTSIDE);
             return Ok(capture(draft, order, None, reference, amount));
@@ -194,8 +197,29 @@ fn settle<V: View>(draft: &mut Draft<'_, V>, command: &PaymentSettle) -> Result<
 pub(super) fn put_if_changed<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order> {
     match draft.get::<Order>(order.id) {
         Some(known) if *known == order => known,
+        // A lookup that finds nothing new keeps the version, so that it makes no open form stale.
+        Some(known)
+            if draft.has(Feature::OrderVersions)
+                && without_lookups(&known) == without_lookups(&order) =>
+        {
+            draft.put_unstamped(order)
+        }
         Some(_) | None => draft.put(order),
     }
+}
+
+/// A copy of the order without its requests to look the payment up at a provider or in the other shop.
+fn without_lookups(order: &Order) -> Order {
+    let mut order = order.clone();
+    order.payment.extra.checks.clear();
+    order
+        .payment
+        .extra
+        .external
+        .iter_mut()
+        .flat_map(|it| &mut it.links)
+        .for_each(|link| link.news = None);
+    order
 }
 
 fn require_fields(settlement: &Settlement) -> Result<(), Refusal> {
@@ -239,46 +263,15 @@ pub(super) fn capture<V: View>(
     let pays = first && (live || seeded::revive(draft, &order)) && amount == order.amount_due();
     let refund =
         if pays || seeded::forgets_refund() { RefundState::None } else { RefundState::Pending };
-    let is_level_2 = draft.level() >= Level::SECOND;
-    if is_level_2 {
-        refunds::adopt(&mut order);
-        follow_up_unless_named(draft, &mut order, provider_ref);
-    }
-    let position = u32::try_from(order.payment.captures.len()).unwrap_or(u32::MAX);
     let provider_ref = provider_ref.into();
-    order.payment.captures.push(Capture { provider, provider_ref, amount, refund });
-    if is_level_2 && refund == RefundState::Pending {
-        let unwanted =
-            NewRefund { capture: position, amount, reason: RefundReason::Unwanted, note: None };
-        refunds::request(draft, &mut order.payment, unwanted);
-    }
-    order.payment.is_unknown = false;
+    captures::add(draft, &mut order, Capture { provider, provider_ref, amount, refund });
     if pays {
         order.payment.status = PaymentStatus::Paid;
         publish(draft, &order, PaymentEvent::Paid, amount, None);
         return order::done(order::pay(draft, order));
     }
-    if first || order.payment.status != PaymentStatus::Paid {
-        order.payment.status = PaymentStatus::RefundPending;
-    }
-    let what = if first { PaymentEvent::RefundRequested } else { PaymentEvent::DuplicateCapture };
-    publish(draft, &order, what, amount, None);
+    captures::announce_unwanted(draft, &mut order, amount);
     if live { order::done(order::fail(draft, order)) } else { order::done(draft.put(order)) }
-}
-
-/// If the money came from elsewhere, follows up with the provider that the buyer selected, which
-/// may still capture its own payment or hold an authorisation.
-fn follow_up_unless_named<V: View>(draft: &Draft<'_, V>, order: &mut Order, provider_ref: &str) {
-    let payment = &mut order.payment;
-    let method = payment.method.as_ref().filter(|method| method.provider != Provider::Sandbox);
-    let method = method.filter(|method| method.reference.as_deref() != Some(provider_ref));
-    let Some(provider) = method.map(|method| method.provider) else { return };
-    if payment.status == PaymentStatus::Confirming {
-        payment.check(provider, draft.stamp().revision);
-    }
-    if payment.captures.is_empty() {
-        release(payment);
-    }
 }
 
 /// Records a decline. The buyer may try again a few times while the order holds its units. Once the

@@ -4,10 +4,13 @@
 //! same however many orders it had. The sums are derived from the orders that a decision has
 //! written, whichever rule wrote them.
 
+mod booking;
 mod movements;
 pub mod row;
 pub(crate) mod rules;
+pub mod tax_sums;
 pub mod transaction;
 
+pub use booking::Booking;
 pub use row::{Revenue, Sums};
 pub use transaction::Transaction;

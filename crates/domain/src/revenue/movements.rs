@@ -18,7 +18,13 @@ fn lost(order: &Order) -> i64 {
 }
 
 impl Transaction {
-    fn new(order: &Order, capture: u32, kind: TransactionKind, at: Millis, amount: i64) -> Self {
+    pub(super) fn new(
+        order: &Order,
+        capture: u32,
+        kind: TransactionKind,
+        at: Millis,
+        amount: i64,
+    ) -> Self {
         Self {
             stamp: Stamp::default(),
             position: 0,
@@ -52,16 +58,22 @@ impl Transaction {
         Self { tax, refund: Some(refund.id), ..Self::new(order, refund.capture, kind, at, amount) }
     }
 
-    /// The movements between two states of an order. They add up to the change of its revenue.
+    /// The movements between two states of an order, other than those of its balance of transfers.
     pub(super) fn between(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Self> {
         let known = before.map_or(0, |it| it.payment.captures.len());
         let captures =
             (0u32..).zip(&order.payment.captures).skip(known).map(|(position, _)| position);
+        // The transfers themselves are the transactions, not the captures that were made from them.
+        let captures = captures.filter(|it| !order.payment.is_from_balance(*it));
         let mut all: Vec<_> = captures
             .map(|it| Self::payment(order, it, order.payment.received_at(it).unwrap_or(now)))
             .collect();
 
         let mut rest = going_back(order).saturating_sub(before.map_or(0, going_back));
+        for reversal in before.map(|it| Self::no_longer_owed(it, order)).unwrap_or_default() {
+            rest = rest.saturating_add(reversal.amount);
+            all.push(reversal);
+        }
         let standing =
             |it: &RefundEntry| if it.status == RefundStatus::Failed { 0 } else { it.amount };
         let earlier = before.map(refunds::listed).unwrap_or_default();
@@ -81,6 +93,23 @@ impl Transaction {
         all
     }
 
+    /// Reverses the refunds that have shrunk or gone because their money was taken out of the balance. Each
+    /// reversal has the date of its refund, so that the two cancel out in every period.
+    fn no_longer_owed(before: &Order, order: &Order) -> Vec<Self> {
+        let refunds = before
+            .payment
+            .extra
+            .refunds
+            .iter()
+            .filter(|it| before.payment.is_from_balance(it.capture));
+        let reversal = |refund: &RefundEntry| {
+            let left = order.payment.extra.refunds.iter().find(|it| it.id == refund.id);
+            let part = left.map_or(0, |it| it.amount).saturating_sub(refund.amount);
+            (part < 0).then(|| Self::refund(before, refund, refund.created_at, part))
+        };
+        refunds.filter_map(reversal).collect()
+    }
+
     /// The movements of an order before `until`, as far as its row still tells: for the time when
     /// none were stored.
     pub fn rebuilt(order: &Order, until: Millis) -> Vec<Self> {
@@ -94,7 +123,8 @@ impl Transaction {
                 .filter(|_| capture == 0)
                 .or(refunded_at)
                 .unwrap_or(order.ticket.now);
-            let is_stored = order.payment.received_at(capture).is_some();
+            let is_stored = order.payment.received_at(capture).is_some()
+                || order.payment.is_from_balance(capture);
             all.extend((!is_stored).then(|| Self::payment(order, capture, at)));
         }
         let mut to_retry = BTreeMap::<u32, i64>::new();

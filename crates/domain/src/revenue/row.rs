@@ -6,6 +6,13 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::{Currency, Millis};
 use crate::kernel::version::Versioned;
 
+const QUARTER_MS: i64 = 15 * 60 * 1_000;
+
+/// The start of the quarter of an hour that an instant is in.
+pub const fn quarter_of(at: Millis) -> Millis {
+    Millis::new(at.get().saturating_sub(at.get().rem_euclid(QUARTER_MS)))
+}
+
 /// A quarter of an hour in which money moved.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Revenue {

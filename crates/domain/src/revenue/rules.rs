@@ -1,7 +1,11 @@
 //! Adding to the revenue.
 
+use std::sync::Arc;
+
+use super::booking::Booking;
 use super::movements::going_back;
-use super::row::{Revenue, Sums};
+use super::row::{Revenue, Sums, quarter_of};
+use super::tax_sums::{TaxLine, TaxSums};
 use super::transaction::{Transaction, TransactionKind};
 use crate::draft::Draft;
 use crate::kernel::feature::Feature;
@@ -9,53 +13,84 @@ use crate::kernel::value::{Currency, Millis};
 use crate::order::row::{Order, Status};
 use crate::view::View;
 
-const QUARTER_MS: i64 = 15 * 60 * 1_000;
+/// The currency of some sums, and whether they are play money of the sandbox.
+type Account = (Currency, bool);
 
 /// Adds the money that this decision has moved.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
-    let moved = draft.written::<Order>().filter(|(_, now)| now.status != Status::PaymentPending);
-    let (mut sums, mut transactions) = (Vec::new(), Vec::new());
+    let may_have_money =
+        |it: &Order| it.status != Status::PaymentPending || it.payment.extra.balance.is_some();
+    let moved = draft.written::<Order>().filter(|(_, now)| may_have_money(now));
+    let (mut sums, mut bookings, mut unpaid, now) =
+        (Vec::new(), Vec::new(), Vec::new(), draft.now());
     for (before, order) in moved {
         let Sums { orders, paid, refunded } = difference(before, order);
-        if (orders, paid, refunded) == (0, 0, 0) || !draft.has(Feature::Revenue) {
+        // A transfer whose date is corrected changes none of these sums, but moves to another day.
+        let is_unchanged =
+            (orders, paid, refunded) == (0, 0, 0) && order.payment.extra.balance.is_none();
+        if is_unchanged || !draft.has(Feature::Revenue) {
             continue;
         }
-        let own = if draft.has(Feature::Records) {
-            Transaction::between(before, order, draft.now())
-        } else {
-            Vec::new()
-        };
-        // Staff may say when a transfer came. It is then the only payment of the decision.
-        let paid_at = own
-            .iter()
-            .find(|it| it.kind == TransactionKind::Payment)
-            .map_or(draft.now(), |it| it.at);
-        let of = (order.currency, order.is_test());
-        sums.push((paid_at, of, Sums { orders, paid, refunded: 0 }));
-        sums.push((draft.now(), of, Sums { refunded, ..Sums::default() }));
-        transactions.extend(own);
+        let account = (order.currency, order.is_test());
+        // After a reversed transfer, the order may count as paid on another day, or not at all.
+        let was_paid_at = before
+            .and_then(Order::paid_at)
+            .filter(|at| order.payment.extra.balance.is_some() && order.paid_at() != Some(*at));
+        unpaid.extend(was_paid_at.map(|at| (at, account)));
+        let orders = if was_paid_at.is_some() { order.paid_at().is_some().into() } else { orders };
+        sums.push((order.paid_at().unwrap_or(now), account, Sums { orders, ..Sums::default() }));
+        if !draft.has(Feature::Records) {
+            sums.push((now, account, Sums { orders: 0, paid, refunded }));
+            continue;
+        }
+        // Money counts on the day of its transaction, which for a transfer may be an earlier one.
+        for booking in Booking::between(before, order, now) {
+            let Transaction { kind, at, amount, .. } = booking.transaction;
+            let is_income = matches!(kind, TransactionKind::Payment | TransactionKind::Correction);
+            let (paid, refunded) =
+                if is_income { (amount, 0) } else { (0, amount.saturating_neg()) };
+            sums.push((at, account, Sums { orders: 0, paid, refunded }));
+            bookings.push(booking);
+        }
     }
-    for (at, of, sums) in sums.into_iter().filter(|it| it.2 != Sums::default()) {
-        add(draft, at, of, sums);
+    for (at, account, new) in sums.into_iter().filter(|it| it.2 != Sums::default()) {
+        change(draft, at, account, |sums| sums.add(new));
     }
-    for (position, transaction) in (0..).zip(transactions) {
-        draft.put(Transaction { stamp: draft.stamp(), position, ..transaction });
+    for (at, account) in unpaid {
+        change(draft, at, account, |sums| sums.orders = sums.orders.saturating_sub(1));
+    }
+    for (position, booking) in (0..).zip(bookings) {
+        if draft.has(Feature::TaxSums) {
+            add_to_tax_sums(draft, &booking);
+        }
+        draft.put(Transaction { stamp: draft.stamp(), position, ..booking.transaction });
     }
 }
 
-fn add<V: View>(
+fn change<V: View>(
     draft: &mut Draft<'_, V>,
     at: Millis,
-    (currency, is_test): (Currency, bool),
-    new: Sums,
+    account: Account,
+    apply: impl FnOnce(&mut Sums),
 ) {
-    let from = Millis::new(at.get().saturating_sub(at.get().rem_euclid(QUARTER_MS)));
+    let from = quarter_of(at);
     let mut sums = draft.get::<Revenue>(from).map(|row| row.sums.clone()).unwrap_or_default();
-    match sums.iter_mut().find(|it| (it.0, it.1) == (currency, is_test)) {
-        Some((.., known)) => known.add(new),
-        None => sums.push((currency, is_test, new)),
+    if sums.iter().all(|it| (it.0, it.1) != account) {
+        sums.push((account.0, account.1, Sums::default()));
+    }
+    if let Some((.., known)) = sums.iter_mut().find(|it| (it.0, it.1) == account) {
+        apply(known);
     }
     draft.put(Revenue { from, sums });
+}
+
+fn add_to_tax_sums<V: View>(draft: &mut Draft<'_, V>, booking: &Booking) {
+    let (from, since) = (quarter_of(booking.transaction.at), draft.stamp().revision);
+    let mut row = draft
+        .get::<TaxSums>(from)
+        .map_or(TaxSums { from, since, lines: Vec::new() }, Arc::unwrap_or_clone);
+    TaxLine::all_of(booking).for_each(|line| line.add_to(&mut row.lines));
+    draft.put(row);
 }
 
 fn difference(before: Option<&Order>, now: &Order) -> Sums {

@@ -50,6 +50,9 @@ pub enum TransactionKind {
     Chargeback,
     /// Money that was counted as gone stays with the shop after all.
     Reversal,
+    /// Staff reversed a transfer, moved it to a reinstated order, or changed the day on which the order
+    /// counts as paid, and with it the day of its tax. From level 5 on.
+    Correction,
 }
 
 impl TransactionKind {
@@ -60,6 +63,7 @@ impl TransactionKind {
             Self::Refund => "refund",
             Self::Chargeback => "chargeback",
             Self::Reversal => "reversal",
+            Self::Correction => "correction",
         }
     }
 }

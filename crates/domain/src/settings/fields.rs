@@ -4,9 +4,7 @@ use super::row::{
     DAY, HOUR, MINUTE, PAY_WITHIN_MS, SECOND, Settings, SettingsExtra, WAITLIST_CAP_MAX,
 };
 use crate::field::{self, Errors};
-
-/// More than any order can cost: 2000 units at the highest price.
-const TOTAL_MAX: i64 = 2_000 * 1_000_000_000_000;
+use crate::kernel::value::Money;
 
 impl Settings {
     /// The fields that are out of range.
@@ -32,7 +30,7 @@ impl Settings {
             .range("/pay_attempts", self.pay_attempts, 1..=10)
             .range("/max_pending_orders", self.max_pending_orders, 1..=100)
             .range("/waitlist_cap", u64::from(self.waitlist_cap), 1..=u64::from(WAITLIST_CAP_MAX))
-            .range("/refund_limit", self.refund_limit, 0..=TOTAL_MAX)
+            .range("/refund_limit", self.refund_limit, 0..=Money::TOTAL_MAX)
     }
 }
 

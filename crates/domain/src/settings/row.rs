@@ -182,6 +182,9 @@ optional_fields! {
         /// for no longer than any other order.
         #[since(ComparedStates)]
         pub external_transfer_ms: Option<i64>,
+        /// Whether admins have turned the daily mail off.
+        #[since(DailyMail)]
+        pub is_daily_mail_off: bool,
     }
 }
 

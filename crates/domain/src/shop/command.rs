@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::row::Profile;
+use super::zone::ZoneOffsets;
 use crate::kernel::version::Versioned;
 
 /// `PATCH /v1/admin/shop`
@@ -15,3 +16,9 @@ pub struct ShopUpdate {
 }
 
 impl Versioned for ShopUpdate {}
+
+/// The leader stores the offsets of the shop's time zone.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ZoneOffsetsSet(pub ZoneOffsets);
+
+impl Versioned for ZoneOffsetsSet {}

@@ -5,6 +5,8 @@ mod former;
 pub mod row;
 pub(crate) mod rules;
 pub mod terms;
+pub mod zone;
+mod zone_rules;
 
 pub use row::{FormerSeller, Pages, Profile, Seller, ShippingRule, Shop};
 pub use terms::Terms;

@@ -151,7 +151,7 @@ fn an_unknown_address_is_refused_in_its_place() {
     assert_eq!(shop.refused(customer(1), nobodys(&[(free, 1)])), absent, "needed or not");
 
     let action = nobodys(&[(S, 1)]);
-    let command = Command { actor: customer(1), receipt: None, newcomer: None, action };
+    let command = Command::new(customer(1), action);
     let early = early_refusal(&shop.memory, &command, Millis::new(0), None).unwrap();
     assert_eq!(early, absent);
     assert!(early.needs_current_rows(), "the address may have been saved a moment ago");
@@ -166,7 +166,7 @@ fn commands_read_the_addresses_of_one_customer_only() {
     }
     for action in [save(99, 3), change(3, 1, 4, true), discard(3)] {
         let rows = Counting::new(&shop.memory);
-        let command = Command { actor: customer(3), receipt: None, newcomer: None, action };
+        let command = Command::new(customer(3), action);
         let stamp = Stamp { revision: Revision::new(1_000), now: Millis::new(0) };
         decide(&rows, &command, stamp);
         let reads = rows.reads.take();

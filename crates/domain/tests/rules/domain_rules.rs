@@ -106,12 +106,7 @@ fn only_log_time_decides() {
         ..sale_of(SALE, 5)
     };
     shop.done(STAFF, Action::SaleCreate(ask));
-    let command = Command {
-        actor: customer(1),
-        receipt: None,
-        newcomer: None,
-        action: order_of(1, &[(S, 1)]),
-    };
+    let command = Command::new(customer(1), order_of(1, &[(S, 1)]));
     for (now, expected) in
         [(999, "sale_not_open"), (1_000, "done"), (1_999, "done"), (2_000, "sale_closed")]
     {
@@ -353,6 +348,9 @@ fn every_payment_report_takes_one_path() {
     provider.captured(1, "outside", PRICE);
     let (by_staff, mut by_provider) = (outside.row(1), provider.row(1));
     by_provider.payment.captures[0].provider = None;
+    // What staff record is also listed as a transfer, with its time.
+    by_provider.payment.extra.balance.clone_from(&by_staff.payment.extra.balance);
+    by_provider.extra.paid_at = by_provider.paid_at();
     assert_eq!(by_staff, by_provider, "who reports does not matter");
     assert_eq!(outside.stock(S), provider.stock(S));
     assert_eq!(provider.code(STAFF, paid_outside(1)), "order_not_payable");
@@ -425,8 +423,7 @@ fn with_backlog(orders: u128) -> Shop {
 #[test]
 fn work_is_bounded() {
     let mut shop = with_backlog(60);
-    let tick =
-        Command { actor: Actor::Node, receipt: None, newcomer: None, action: Action::Tick(Tick) };
+    let tick = Command::by_node(Action::Tick(Tick));
     let mut ticks = 0;
     loop {
         let decision = shop.propose(&tick);
@@ -515,6 +512,7 @@ fn a_tick_deletes_old_receipts_and_events_in_bounded_steps() {
             actor: customer(1),
             receipt: Some(key),
             newcomer: None,
+            if_version: None,
             action: Action::OrderConfirm(OrderConfirm { id: oid(1) }),
         };
         shop.memory.step(&command, Millis::new(0));
@@ -541,6 +539,7 @@ fn early_refusal_says_what_the_rules_would_say() {
         actor: customer(id),
         receipt: Some(key(u8::try_from(id).unwrap(), 0)),
         newcomer: None,
+        if_version: None,
         action: order_of(id, &[(S, 1)]),
     };
     let early =
@@ -564,12 +563,7 @@ fn early_refusal_says_what_the_rules_would_say() {
 fn early_refusal_of_general_stock_waits_for_whatever_is_due() {
     let mut shop = Shop::with_product();
     shop.order(1, P, 10);
-    let ask = Command {
-        actor: customer(2),
-        receipt: None,
-        newcomer: None,
-        action: order_of(2, &[(P, 1)]),
-    };
+    let ask = Command::new(customer(2), order_of(2, &[(P, 1)]));
     let early = |now| early_refusal(&shop.memory, &ask, Millis::new(now), None);
     let sold_out = Some(Refusal::SoldOut { pool: P, available: Some(0), waitlist: false });
     assert_eq!(early(PAY_WITHIN - 1), sold_out);
@@ -582,12 +576,7 @@ fn early_refusal_knows_that_a_sale_is_over_by_its_time() {
     let mut shop = Shop::with_product();
     let closes_at = Some(Millis::new(MINUTE));
     shop.done(STAFF, Action::SaleCreate(SaleCreate { closes_at, ..sale_of(SALE, 5) }));
-    let ask = Command {
-        actor: customer(1),
-        receipt: None,
-        newcomer: None,
-        action: order_of(1, &[(S, 1)]),
-    };
+    let ask = Command::new(customer(1), order_of(1, &[(S, 1)]));
     let early = |now| early_refusal(&shop.memory, &ask, Millis::new(now), None);
     assert_eq!(early(MINUTE - 1), None);
     assert_eq!(early(MINUTE), Some(Refusal::SaleClosed { closes_at }));
@@ -598,7 +587,7 @@ fn early_refusal_is_for_those_who_want_more_than_there_is() {
     let shop = Shop::with_product();
     let ask = |quantity| {
         let action = order_of(1, &[(P, quantity)]);
-        let command = Command { actor: customer(1), receipt: None, newcomer: None, action };
+        let command = Command::new(customer(1), action);
         early_refusal(&shop.memory, &command, Millis::new(0), None).map(|refusal| refusal.code())
     };
     assert_eq!([ask(10), ask(11)], [None, Some("sold_out")]);
@@ -612,12 +601,7 @@ fn early_refusal_waits_for_a_return_that_is_due() {
     shop.order(1, S, 1);
     shop.deliver(1);
     shop.done(customer(1), Action::OrderReturn(OrderReturn { id: oid(1) }));
-    let ask = Command {
-        actor: customer(2),
-        receipt: None,
-        newcomer: None,
-        action: order_of(2, &[(S, 1)]),
-    };
+    let ask = Command::new(customer(2), order_of(2, &[(S, 1)]));
     let early = |now| early_refusal(&shop.memory, &ask, Millis::new(now), None);
     let due = shop.memory.next_due().expect("a return waits for its time");
     assert_eq!(early(due.get() - 1).map(|refusal| refusal.code()), Some("sold_out"));
@@ -631,12 +615,7 @@ fn early_refusal_does_not_wait_for_what_gives_nothing_to_the_sale() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.done(STAFF, paid_outside(1));
-    let ask = Command {
-        actor: customer(2),
-        receipt: None,
-        newcomer: None,
-        action: order_of(2, &[(S, 1)]),
-    };
+    let ask = Command::new(customer(2), order_of(2, &[(S, 1)]));
     let due = shop.memory.next_due().expect("a paid order is shipped in time");
     let early = early_refusal(&shop.memory, &ask, due, None);
     assert_eq!(early.map(|refusal| refusal.code()), Some("sold_out"));
@@ -648,12 +627,7 @@ fn early_refusal_takes_the_later_of_log_time_and_the_clock_but_closes_by_log_tim
     let mut shop = Shop::with_product();
     let (opens_at, closes_at) = (Millis::new(MINUTE), Some(Millis::new(2 * MINUTE)));
     shop.done(STAFF, Action::SaleCreate(SaleCreate { opens_at, closes_at, ..sale_of(SALE, 1) }));
-    let ask = Command {
-        actor: customer(2),
-        receipt: None,
-        newcomer: None,
-        action: order_of(2, &[(S, 1)]),
-    };
+    let ask = Command::new(customer(2), order_of(2, &[(S, 1)]));
     let code = |shop: &Shop, log_time, clock: Option<i64>| {
         early_refusal(&shop.memory, &ask, Millis::new(log_time), clock.map(Millis::new))
             .map(|refusal| refusal.code())
@@ -675,12 +649,7 @@ fn early_refusal_takes_the_later_of_log_time_and_the_clock_but_closes_by_log_tim
 #[test]
 fn early_refusal_knows_what_does_not_exist_and_what_is_no_order() {
     let shop = Shop::with_sale(1);
-    let mut ask = Command {
-        actor: customer(2),
-        receipt: None,
-        newcomer: None,
-        action: order_of(2, &[(S, 1)]),
-    };
+    let mut ask = Command::new(customer(2), order_of(2, &[(S, 1)]));
     let mut early = |change: fn(&mut OrderCreate)| {
         ask.action = order_of(2, &[(S, 1)]);
         let Action::OrderCreate(order) = &mut ask.action else { panic!("an order") };
@@ -759,6 +728,7 @@ fn an_order_reads_each_row_once() {
         actor: customer(2),
         receipt: Some(key(1, 1)),
         newcomer: None,
+        if_version: None,
         action: order_of(2, &[(S, 1)]),
     };
     let view = Counting::new(&shop.memory);

@@ -234,7 +234,7 @@ fn the_variants_of_a_paced_sale_take_turns() {
 fn a_long_walk_is_spread_over_log_entries() {
     let mut shop = shop_with(1, fixture::local_draw());
     let mut ask = |id, action| {
-        let command = Command { actor: customer(id), receipt: None, newcomer: None, action };
+        let command = Command::new(customer(id), action);
         shop.memory.step(&command, Millis::new(0));
     };
     for id in 1..=300 {
@@ -245,8 +245,7 @@ fn a_long_walk_is_spread_over_log_entries() {
     let order = Draw { randomness: Some(fixture::DRAW_SECRET), ..draw(&shop) }.shuffle().unwrap();
     let last = u128::from(order.index_at(299)) + 1;
     for id in (1..=300).filter(|id| *id != last) {
-        let command =
-            Command { actor: customer(id), receipt: None, newcomer: None, action: leave(id) };
+        let command = Command::new(customer(id), leave(id));
         shop.memory.step(&command, Millis::new(MINUTE));
     }
     open_and_throw(&mut shop);

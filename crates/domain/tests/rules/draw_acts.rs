@@ -5,12 +5,15 @@ use std::collections::BTreeSet;
 
 use firstcome_domain::command::*;
 use firstcome_domain::draw::report::act::DrawActs;
+use firstcome_domain::draw::report::{DrawPlace, PlaceStatus};
 use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::kernel::date::Date;
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::permission::Needs;
 use firstcome_domain::sale::Disclosure;
 use firstcome_domain::settings::{Settings, SettingsExtra};
 use firstcome_domain::shop::{Profile, ShippingRule};
+use firstcome_domain::stock::PoolId;
 use firstcome_domain::user::User;
 use firstcome_domain::value::{CountryCode, Currency, Money, Sealed};
 use firstcome_domain::{Millis, OrderId, UserId, View as _};
@@ -24,7 +27,7 @@ use crate::shop::*;
 /// new ones, which no draw depends on.
 const APART: &str = "ProductCreate VariantCreate SaleCreate SaleVariantAdd FeatureLevelRaise MasterVersionAdd \
     MasterVersionActivate MasterVersionRetire ClusterKeyAdd ClusterChange SessionIssue ApiKeyCreate ApiKeyRevoke \
-    EffectsRelease MailResend OrderReveal OrdersReveal UserReveal ClockAdvance ReconciliationRequest WebhookCreate \
+    EffectsRelease MailResend OrderReveal OrdersReveal OrdersSearch UserReveal ClockAdvance ReconciliationRequest WebhookCreate \
     WebhookUpdate WebhookRemove WebhookRotate WebhookTest WebhookReplay AddressExport ImageChunkPut ImageAdd \
     ImageRemove ImageShrink AccessCodesAdd AccessCodesRevoke MessageSend MessageStop ConnectionSet ConnectionRemove \
     InvitationCreate InvitationRevoke CertificateRenew AdminBootstrap CredentialsDrop EffectsHold SecondFactorReset SecondFactorRestore";
@@ -233,6 +236,39 @@ impl Tried {
         self.is(drop, close(SALE), "closing");
     }
 
+    fn with_transfers_and_letters(&mut self) {
+        let mut drop = collecting();
+        drop.shop.done(ADMIN, shipping(&drop, "DE", won(0)));
+        let drop = &mut drop.throw();
+        let (order, second) = (drop.won(0).id, drop.won(1).id);
+        let part = TransferAdd {
+            order,
+            amount: 1,
+            received_at: None,
+            reference: None,
+            reinstate_as: None,
+        };
+        self.is(drop, Action::TransferAdd(part), "");
+        self.is(drop, Action::TransferWaive(TransferWaive { order }), "");
+        self.is(
+            drop,
+            Action::TransferReverse(TransferReverse {
+                order,
+                number: 1,
+                amount: None,
+                received_at: None,
+            }),
+            "shown",
+        );
+        let statement = OrderWithdraw { id: second, name: Sealed(vec![9; 40]), lines: Vec::new() };
+        self.is(
+            drop,
+            Action::WithdrawalRecord(WithdrawalRecord { statement, received_at: None }),
+            "shown",
+        );
+        assert_eq!(drop.outcome().count(PlaceStatus::RemovedByShop), 2);
+    }
+
     fn after_shipping(&mut self) {
         let (mut drop, id) = shipped();
         self.is(&mut drop, Action::OrderRefund(OrderRefund::whole(id)), "");
@@ -279,6 +315,7 @@ fn every_command_of_staff_is_classified() {
     tried.before_the_opening();
     tried.while_winners_pay();
     tried.after_shipping();
+    tried.with_transfers_and_letters();
 
     let mut drop = drawn();
     let name = "shop.example".to_owned();
@@ -359,4 +396,27 @@ fn an_edit_that_would_end_places_is_refused() {
         drop.shop.code(ADMIN, product(&drop, |it| it.no_shipping = Some(false))),
         "invalid_field"
     );
+}
+
+/// The limit of 3 spans both sizes, so one unit of the other size cuts this entrant's share from 3 to 2.
+#[test]
+fn an_order_that_staff_place_for_another_size_is_an_act() {
+    let mut shop = crate::changed_drop::shop(true);
+    let [small, large] = shop.sale().extra.variants[..] else { panic!("two sizes") };
+    let units = |allotment, quantity| {
+        Action::SaleAllot(SaleAllot { id: small, allotment, quantity, note: None })
+    };
+    shop.done(STAFF, units(Allotment::Down, 2));
+    shop.done(customer(1), enter(1, PoolId::Sale(small), 3, Pass::default()));
+    shop.now = DAY;
+    shop.done(Actor::Node, Action::DrawThrow(firstcome_testing::fixture::throw(SALE)));
+    let order = order_for(1, 50, &[(PoolId::Sale(large), 1)]);
+    assert!(warning(&shop, STAFF, order.clone()).contains(&"acts"));
+    shop.done(STAFF, order);
+    shop.pay(50);
+    shop.done(STAFF, units(Allotment::UpFromGeneral, 3));
+    let place = shop.memory.get::<DrawPlace>((small, 0)).unwrap();
+    assert_eq!((place.fate, place.quantity), (PlaceStatus::Holding, 2));
+    let acts = shop.memory.get::<DrawActs>(small).unwrap();
+    assert_eq!(acts.acts.first().map(|it| it.kind.as_str()), Some("order"));
 }

@@ -49,7 +49,7 @@ pub(crate) const fn erase(id: u128) -> Action {
 /// What staff would be warned of.
 pub(crate) fn warning(shop: &Shop, actor: Actor, action: Action) -> Vec<&'static str> {
     let stamp = Stamp { revision: Revision::new(1 << 40), now: Millis::new(shop.now) };
-    let command = Command { actor, receipt: None, newcomer: None, action };
+    let command = Command::new(actor, action);
     preview::interventions(&shop.memory, &command, stamp).into_iter().map(|it| it.1).collect()
 }
 
@@ -355,7 +355,10 @@ fn an_entrant_who_buys_another_size_is_over_the_limit_unless_staff_ordered_it() 
         let first = u128::from(draw.shuffle().unwrap().index_at(0)) + 1;
         let lines = [(PoolId::Sale(large), 3)];
         if is_by_staff {
-            assert_eq!(warning(&shop, STAFF, order_for(first, 50, &lines)), ["removed_by_shop"]);
+            assert_eq!(
+                warning(&shop, STAFF, order_for(first, 50, &lines)),
+                ["acts", "removed_by_shop"]
+            );
             shop.done(STAFF, order_for(first, 50, &lines));
         } else {
             shop.done(customer(first), order_of(50, &lines));

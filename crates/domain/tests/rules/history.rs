@@ -391,7 +391,7 @@ impl Run {
     }
 
     fn staff(&mut self, action: Action) {
-        self.propose(Command { actor: STAFF, receipt: None, newcomer: None, action });
+        self.propose(Command::new(STAFF, action));
     }
 
     pub(crate) fn propose(&mut self, command: Command) -> &Decided {
@@ -520,7 +520,7 @@ impl Run {
             }
             _ => None,
         };
-        Command { actor, receipt, newcomer: None, action }
+        Command { actor, receipt, newcomer: None, if_version: None, action }
     }
 
     fn onward(&self, operation: &Operation, id: OrderId) -> Operation {

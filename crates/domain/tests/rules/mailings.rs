@@ -20,7 +20,7 @@ use crate::told::finish_mailings;
 
 /// Decides without looking at the invariants, which would take long with this many rows.
 fn quickly(shop: &mut Shop, actor: Actor, action: Action) {
-    let command = Command { actor, receipt: None, newcomer: None, action };
+    let command = Command::new(actor, action);
     assert_eq!(code(&shop.memory.step(&command, Millis::new(shop.now))), "done");
 }
 

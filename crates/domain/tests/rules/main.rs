@@ -6,6 +6,7 @@ mod address;
 mod alarms;
 mod api_keys;
 mod audit;
+mod balances;
 mod changed_drop;
 mod commands;
 mod corrections;

@@ -172,9 +172,7 @@ fn only_the_owner_and_staff_learn_that_an_order_is_archived() {
 fn files_are_bounded_and_orders_that_stay_hold_up_no_others() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 2_000)));
-    let mut step = |actor, action| {
-        shop.memory.step(&Command { actor, receipt: None, newcomer: None, action }, Millis::new(0))
-    };
+    let mut step = |actor, action| shop.memory.step(&Command::new(actor, action), Millis::new(0));
     for id in 1..=1_300 {
         step(customer(id), order_of(id, &[(P, 1)]));
         step(customer(id), Action::OrderCancel(OrderCancel { id: oid(id) }));

@@ -96,6 +96,7 @@ const PLAIN: &[(&str, &str, &str)] = &[
     ("shop", "time_zone", "public"),
     ("shop", "typeface", "public"),
     ("shop", "url", "public"),
+    ("shop", "zone", "public"),
     ("shop_name", "Waiting", "which addresses of the shop do not answer"),
     ("shop_name", "address", "that of a host"),
     ("shop_name", "addresses", "those of hosts"),

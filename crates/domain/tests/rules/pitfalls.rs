@@ -177,7 +177,7 @@ fn restart_keeps_holds() {
         (customer(1), order_of(2, &[(S, 1)])),
         (Actor::Node, Action::Tick(Tick)),
     ] {
-        let command = Command { actor, receipt: None, newcomer: None, action };
+        let command = Command::new(actor, action);
         for at in [Millis::new(0), now] {
             let stamp = Stamp { revision: Revision::new(99), now: at };
             assert_eq!(decide(&copy, &command, stamp), decide(&shop.memory, &command, stamp));
@@ -370,8 +370,7 @@ fn tick_reads_only_due_rows() {
         shop.order(id, P, 1);
     }
     let view = Counting::new(&shop.memory);
-    let tick =
-        Command { actor: Actor::Node, receipt: None, newcomer: None, action: Action::Tick(Tick) };
+    let tick = Command::by_node(Action::Tick(Tick));
     let stamp = Stamp { revision: Revision::new(9_999), now: Millis::new(PAY_WITHIN) };
     decide(&view, &tick, stamp);
     let reads = view.reads.into_inner();

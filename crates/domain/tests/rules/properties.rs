@@ -252,8 +252,8 @@ fn enough_demand_sells_every_unit() {
         // crowd in.
         run.now += MINUTE * 20;
         let offer = run.set_status(false);
-        run.propose(Command { actor: STAFF, receipt: None, newcomer: None, action: offer });
-        run.propose(Command { actor: STAFF, receipt: None, newcomer: None, action: resume(SALE) });
+        run.propose(Command::new(STAFF, offer));
+        run.propose(Command::new(STAFF, resume(SALE)));
         for pool in [S, P] {
             let free = run.memory.pool(pool).unwrap().balances.available;
             let open = pool == P || !run.memory.sale(SALE).unwrap().closed;
@@ -261,8 +261,7 @@ fn enough_demand_sells_every_unit() {
             for buyer in 0..60 {
                 let id = 1_000 + buyer + if pool == P { 100 } else { 0 };
                 let action = order_of(id, &[(pool, 1)]);
-                let command =
-                    Command { actor: customer(id), receipt: None, newcomer: None, action };
+                let command = Command::new(customer(id), action);
                 won += u64::from(code(run.propose(command)) == "done");
             }
             prop_assert_eq!(won, if open { free } else { 0 });
@@ -511,15 +510,7 @@ fn early_refusals_agree_with_the_rules_when_nothing_is_due() {
         for step in steps.iter().filter(|step| matches!(step.operation, Operation::Order { .. })) {
             let command = run.command(step);
             let now = Millis::new(run.now);
-            run.memory.step(
-                &Command {
-                    actor: Actor::Node,
-                    receipt: None,
-                    newcomer: None,
-                    action: Action::Tick(Tick),
-                },
-                now,
-            );
+            run.memory.step(&Command::by_node(Action::Tick(Tick)), now);
             if let Some(early) = early_refusal(&run.memory, &command, now, None) {
                 let revision = firstcome_domain::Revision::new(10_000);
                 let decision = decide(&run.memory, &command, Stamp { revision, now });

@@ -18,7 +18,7 @@ fn record(
 ) -> (Recorded, Vec<Outcome>) {
     let revision = Revision::new(memory.last().revision.get() + 1);
     let stamp = Stamp { revision, now: Millis::new(0) };
-    let command = Command { actor: customer(1), receipt, newcomer: None, action };
+    let command = Command { actor: customer(1), receipt, newcomer: None, if_version: None, action };
     let mut encoded = Vec::new();
     let recorded = decide(memory, &command, stamp).record(|outcome| {
         encoded.push(outcome.clone());

@@ -64,7 +64,7 @@ fn a_call_off_reaches_every_paid_unit() {
                 continue;
             }
             let (mut memory, sale) = (run.memory.clone(), S);
-            let command = |actor, action| Command { actor, receipt: None, newcomer: None, action };
+            let command = |actor, action| Command::new(actor, action);
             memory.step(&command(Actor::Node, Action::Tick(Tick)), Millis::new(run.now));
             let before = memory.clone();
             if code(&memory.step(&command(ADMIN, call_off(SALE)), Millis::new(run.now))) != "done" {

@@ -217,6 +217,10 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(buyer_mails);
     memory.put(firstcome_testing::samples::shop_names());
     memory.put(firstcome_testing::samples::closed_places());
+    let (zone, tax_sums, digest) = firstcome_testing::samples::order_desk_rows();
+    memory.put(zone);
+    memory.put(tax_sums);
+    memory.put(digest);
     memory.put(firstcome_testing::samples::issued_codes());
     let (labels, reminder, transaction) = firstcome_testing::samples::order_rows();
     memory.put(labels);

@@ -26,7 +26,8 @@ fn with_many_orders() -> Shop {
         scope[..16].copy_from_slice(&number.to_be_bytes());
         let receipt = Some(ReceiptKey { scope: ReceiptScope(scope), fingerprint: [0; 32] });
         let action = order_of(number, &[(P, 1)]);
-        let command = Command { actor: customer(number), receipt, newcomer: None, action };
+        let command =
+            Command { actor: customer(number), receipt, newcomer: None, if_version: None, action };
         assert_eq!(code(&shop.memory.step(&command, Millis::new(0))), "done");
     }
     shop.now = PAY_WITHIN;
@@ -230,8 +231,7 @@ fn a_tick_reads_what_it_drops_once() {
     let (mut shop, _) = with_two_entries(Settings::default());
     shop.now = WEEK;
     let view = Counting::new(&shop.memory);
-    let tick =
-        Command { actor: Actor::Node, receipt: None, newcomer: None, action: Action::Tick(Tick) };
+    let tick = Command::by_node(Action::Tick(Tick));
     let stamp = Stamp { revision: Revision::new(99), now: Millis::new(WEEK) };
     let changes = decide(&view, &tick, stamp).record(|_| Vec::new()).changes;
     assert!(changes.iter().any(|change| change.table == Journal::TABLE));

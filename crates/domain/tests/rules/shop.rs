@@ -362,11 +362,17 @@ impl Shop {
 
     /// Asks, and checks that every invariant holds afterwards.
     pub(crate) fn ask(&mut self, actor: Actor, action: Action) -> Step {
-        self.propose(&Command { actor, receipt: None, newcomer: None, action })
+        self.propose(&Command::new(actor, action))
     }
 
     pub(crate) fn ask_with_key(&mut self, actor: Actor, key: ReceiptKey, action: Action) -> Step {
-        self.propose(&Command { actor, receipt: Some(key), newcomer: None, action })
+        self.propose(&Command {
+            actor,
+            receipt: Some(key),
+            newcomer: None,
+            if_version: None,
+            action,
+        })
     }
 
     pub(crate) fn propose(&mut self, command: &Command) -> Step {

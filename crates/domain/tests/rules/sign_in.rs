@@ -35,11 +35,7 @@ fn only_a_right_code_for_a_new_account_waits_for_disk_space() {
             account: account(number),
             terms_version: None,
         });
-        adds_rows(
-            &shop.memory,
-            &Command { actor: Actor::Anyone, receipt: None, newcomer: None, action },
-            Millis::new(shop.now),
-        )
+        adds_rows(&shop.memory, &Command::new(Actor::Anyone, action), Millis::new(shop.now))
     };
     assert!(waits(2, 7), "it would create an account");
     assert!(!waits(1, 7), "a customer must be able to sign in and pay");

@@ -182,7 +182,7 @@ pub(crate) fn finish_mailings(memory: &mut Memory) {
         let next = memory.all::<Mailing>().find(|it| it.stage != Stage::Done);
         let Some(id) = next.map(|it| it.id) else { return };
         let action = Action::MailingStep(MailingStep { id, per_day: None });
-        let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+        let command = Command::by_node(action);
         memory.step(&command, memory.last().now);
     }
     panic!("a mailing does not end");

@@ -848,7 +848,13 @@ fn the_first_order_of_a_shops_own_user_leaves_their_key_and_name_behind() {
     let mut shop = Shop::with_sale(2);
     let ask = |shop: &mut Shop, id, newcomer| {
         let (newcomer, action) = (Some(Box::new(newcomer)), order_of(id, &[(P, 1)]));
-        shop.propose(&Command { actor: customer(7), receipt: None, newcomer, action })
+        shop.propose(&Command {
+            actor: customer(7),
+            receipt: None,
+            newcomer,
+            if_version: None,
+            action,
+        })
     };
     assert_eq!(code(&ask(&mut shop, 1, newcomer(7, 1, Some(2)))), "done");
     let row = user(&shop, 7);
@@ -871,7 +877,13 @@ fn the_first_order_of_a_shops_own_user_leaves_their_key_and_name_behind() {
 fn erasing_a_shops_own_user_drops_their_key_and_name() {
     let mut shop = Shop::with_product();
     let (newcomer, action) = (Some(Box::new(newcomer(7, 1, Some(2)))), save(1, 3));
-    shop.propose(&Command { actor: customer(7), receipt: None, newcomer, action });
+    shop.propose(&Command {
+        actor: customer(7),
+        receipt: None,
+        newcomer,
+        if_version: None,
+        action,
+    });
     shop.done(customer(7), Action::UserErase(UserErase { id: uid(7), if_version: None }));
     let row = user(&shop, 7);
     assert_eq!((row.status, row.data_key, row.external), (UserStatus::Erased, None, None));
@@ -998,12 +1010,7 @@ fn an_effect_keeps_its_id() {
 fn a_blocked_user_is_told_so_and_not_that_a_sale_is_sold_out() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
-    let late = Command {
-        actor: customer(7),
-        receipt: None,
-        newcomer: None,
-        action: order_of(2, &[(S, 1)]),
-    };
+    let late = Command::new(customer(7), order_of(2, &[(S, 1)]));
     let early = |shop: &Shop| {
         let now = Millis::new(shop.now);
         firstcome_domain::early_refusal(&shop.memory, &late, now, Some(now))

@@ -347,12 +347,7 @@ fn a_purchase_without_a_line_costs_nothing_more() {
     let mut shop = sold_out(1);
     add(&mut shop, S, 1);
     let view = Counting::new(&shop.memory);
-    let command = Command {
-        actor: customer(5),
-        receipt: None,
-        newcomer: None,
-        action: order_of(5, &[(S, 1)]),
-    };
+    let command = Command::new(customer(5), order_of(5, &[(S, 1)]));
     let stamp = Stamp { revision: Revision::new(99), now: Millis::new(0) };
     let decision = decide(&view, &command, stamp);
     assert_eq!(decided_code(&decision), "done");
@@ -370,7 +365,7 @@ fn a_newcomer_is_told_early_only_what_the_log_would_say() {
     }
     let early = |shop: &Shop| {
         let action = order_of(5, &[(S, 1)]);
-        let command = Command { actor: customer(5), receipt: None, newcomer: None, action };
+        let command = Command::new(customer(5), action);
         early_refusal(&shop.memory, &command, Millis::new(shop.now), None)
     };
     let refused = Some(Refusal::SoldOut { pool: S, available: Some(0), waitlist: true });

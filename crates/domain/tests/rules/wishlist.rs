@@ -264,7 +264,7 @@ fn only_a_target_that_does_not_exist_is_refused_early() {
     let mut shop = Shop::with_sale(0);
     shop.done(customer(1), wish(S, 1));
     let early = |action| {
-        let command = Command { actor: customer(1), receipt: None, newcomer: None, action };
+        let command = Command::new(customer(1), action);
         early_refusal(&shop.memory, &command, Millis::new(0), None)
     };
     let unknown = early(wish(NOBODY, 1)).unwrap();
@@ -286,7 +286,7 @@ fn commands_read_the_rows_of_one_list_only() {
     let own = list(&shop, 3).len();
     let reads = |action| {
         let rows = Counting::new(&shop.memory);
-        let command = Command { actor: customer(3), receipt: None, newcomer: None, action };
+        let command = Command::new(customer(3), action);
         let revision = firstcome_domain::Revision::new(1_000);
         decide(&rows, &command, Stamp { revision, now: Millis::new(0) });
         rows.reads.take()

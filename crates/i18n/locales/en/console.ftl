@@ -227,7 +227,7 @@ console-order-title = Order { $number }
 
 console-orders-by-customer = All orders of this customer
 console-orders-no-address = This order has no delivery address.
-console-orders-search-label = Order number, e-mail address, or an ID
+console-orders-search-label = Order number, name, e-mail, phone or tracking number
 
 console-outbox-intro = Mail and payment calls that are not done yet.
 console-outbox-latest-deliveries = Latest deliveries
@@ -258,7 +258,6 @@ console-product-variants = { $count ->
    *[other] { $count } variants
 }
 
-console-refund-default = Default ({ $choice })
 console-refund-fee-note = Refunding everything, or the last unit, includes the shipping fee of { $fee }.
 console-refund-fee-last-unit = The shipping fee of { $fee } goes back with the last unit, or as soon as nothing is left to ship.
 console-refund-invalid-amount = Write an amount above zero in the order's currency, such as { $example }.
@@ -280,7 +279,7 @@ console-ships-from = Ships from { $day }
 
 console-shop-brand = Name and look
 console-shop-brand-hint = Pages and mails show these. The URL is where buyers reach the shop, such as https://shop.example; mails link to it.
-console-shop-conflict = Somebody saved the profile while you were editing. Your form now differs from it in: { $fields }. Save again to overwrite these.
+console-shop-conflict = Somebody saved the profile while you were editing. The form now has their changes, and yours to: { $fields }. Save again to keep both.
 console-shop-country-twice = { $country } is named twice.
 console-shop-pages-hint = Every page and mail links to these. Write them in Markdown.
 console-shop-pick-colour = Pick a colour

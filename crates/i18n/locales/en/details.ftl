@@ -88,3 +88,5 @@ detail-already_recorded = already names money of this order; give another transf
 detail-more_than_announced = names more units than the return announced
 detail-only_with_accept = must be sent only with accept
 detail-would_end_places = would end the places of people who wait for a product in another currency than the shipping fees; close its sale first
+detail-no_such_transfer = must be the number of one of the order's transfers
+detail-before_the_order = must not be earlier than the order

@@ -98,3 +98,16 @@ mail-session-reuse-body =
     If you notice nothing else unusual, just log in again.
 
     If you are not sure, change your password: that logs out all your other devices, too.
+mail-withdrawal-code-subject = Your code for a withdrawal at { $shop }: { $code }
+mail-withdrawal-code-intro = Use this code to withdraw from an order at { $shop }:
+mail-withdrawal-code-outro = It works once, for 10 minutes, and allows nothing else. If you did not ask for it, ignore this mail.
+mail-digest-subject = Today at { $shop }
+mail-digest-heading = This is waiting for you:
+mail-digest-withdrawals = Withdrawals to decide
+mail-digest-to-ship = Orders to ship
+mail-digest-returns = Requested returns
+mail-digest-reviews = Payments to review
+mail-digest-owed = Orders with money to pay back
+mail-digest-listed = Other orders that need attention
+mail-digest-link = Open the console
+mail-digest-outro = You get this mail only on days when something is waiting. To stop it, turn off the daily mail in the console’s settings.

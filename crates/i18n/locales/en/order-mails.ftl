@@ -46,9 +46,9 @@ mail-order-extended-subject = More time to pay for order { $order } at { $shop }
 mail-order-extended = We are holding order { $order } for you a little longer:
 mail-order-extended-pay-by = You now have until { $time } to pay.
 
-# $expired is the number of the order that had expired.
+# $expired is the number of the order that had ended.
 mail-order-reinstated-subject = Your order at { $shop } was reinstated as { $order }
-mail-order-reinstated = Your order { $expired } had expired. We have placed it again for you, at the same prices, as order { $order }:
+mail-order-reinstated = Your order { $expired } had ended. We have placed it again for you, at the same prices, as order { $order }:
 mail-order-reinstated-pay-by = Please pay by { $time }. If you have already sent the money, do not pay again: we will write when we have recorded it.
 
 mail-order-address-missing = We still need your delivery address. Please add it before you pay.
@@ -63,7 +63,7 @@ mail-order-paid = Thank you! We have received your payment for order { $order }.
 mail-order-free-subject = We have received your order { $order } at { $shop }
 mail-order-free = Thank you for your order { $order }! There is nothing to pay.
 mail-order-won-free = You won the draw at { $shop }! Your order is { $order }, and there is nothing to pay.
-mail-order-replaces = It replaces order { $expired }, which had expired.
+mail-order-replaces = It replaces order { $expired }, which had ended.
 mail-order-placed = Ordered on { $time }:
 mail-order-until-shipped = We will write again when it is on its way. Until then, you can change the address or cancel the order.
 # $span is one of mail-days, mail-hours, mail-minutes and mail-seconds.
@@ -158,3 +158,12 @@ mail-order-accepted-amount = We have accepted { $amount } as full payment.
 mail-order-refund-failed-subject = The refund for your order { $order } at { $shop } is delayed
 mail-order-refund-again = We will try again, or ask you for another way to pay it back.
 order-all-waits = Everything is sent in one parcel, so it all waits for the pre-order.
+mail-order-balance-subject = Order { $order } at { $shop } is not fully paid yet
+mail-order-received-so-far = So far, we have received { $amount } for order { $order }.
+mail-order-still-missing = { $amount } is still missing.
+mail-order-rest-by = Please pay the rest by { $time }.
+mail-order-correction-subject = A correction to order { $order } at { $shop }
+mail-order-transfer-reversed = We had recorded a transfer for order { $order } by mistake, and have corrected that.
+mail-order-nothing-owed = No repayment to you is outstanding.
+mail-order-still-owed = The amount that we still have to pay back to you is { $amount }.
+mail-order-surplus = We have received { $amount } more than order { $order } costs, and are paying that back.

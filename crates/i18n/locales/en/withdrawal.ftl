@@ -28,3 +28,7 @@ console-withdrawal-reject-note = The buyer gets your reason by mail, and the ord
 checklist-withdrawal = Withdrawal function
 checklist-no-withdrawal = You sell in the EU, which asks for a function with which buyers withdraw from the contract. It is off.
 refusal-withdrawal-open = The buyer has withdrawn from this order. Accept or reject that first.
+withdrawal-without-login = I cannot log in
+withdrawal-code-intro = Enter the e-mail address that you ordered with. We will send you a code with which you can withdraw without logging in.
+withdrawal-code-whole = You withdraw from the contract for the whole order.
+withdrawal-code-unknown-order = This e-mail address has no order with that number. You can find the number in the mails about your order.

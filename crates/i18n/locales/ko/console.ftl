@@ -215,7 +215,7 @@ console-order-title = 주문 { $number }
 
 console-orders-by-customer = 고객의 모든 주문
 console-orders-no-address = 배송지가 없는 주문입니다.
-console-orders-search-label = 주문 번호, 이메일 또는 ID
+console-orders-search-label = 주문 번호, 이름, 이메일, 전화번호 또는 운송장 번호
 
 console-outbox-intro = 아직 끝나지 않은 메일과 결제 요청입니다.
 console-outbox-latest-deliveries = 최근 전송
@@ -243,7 +243,6 @@ console-product-general-stock = 판매에 배정되지 않은 재고
 console-product-publish = 공개
 console-product-variants = 옵션 { $count }개
 
-console-refund-default = 기본값 ({ $choice })
 console-refund-fee-note = 전액 또는 마지막 수량을 환불하면 배송비 { $fee }도 함께 환불됩니다.
 console-refund-fee-last-unit = 마지막 수량을 환불하거나 발송할 상품이 남지 않으면 배송비 { $fee }도 함께 환불됩니다.
 console-refund-invalid-amount = 0보다 큰 금액을 주문의 통화로 입력하세요 (예: { $example }).
@@ -265,7 +264,7 @@ console-ships-from = { $day }부터 발송
 
 console-shop-brand = 이름과 디자인
 console-shop-brand-hint = 페이지와 메일에 표시됩니다. URL은 구매자가 접속하는 주소이며 (예: https://shop.example), 메일의 링크에 사용됩니다.
-console-shop-conflict = 수정하는 동안 다른 사람이 쇼핑몰 정보를 저장했습니다. 저장된 내용과 다른 항목: { $fields }. 다시 저장하면 이 항목을 덮어씁니다.
+console-shop-conflict = 수정하는 동안 다른 사람이 쇼핑몰 정보를 저장했습니다. 그 변경 내용을 양식에 반영했습니다. 직접 변경한 항목: { $fields }. 다시 저장하면 둘 다 유지됩니다.
 console-shop-country-twice = 두 번 입력된 국가입니다: { $country }
 console-shop-pages-hint = 모든 페이지와 메일에 링크됩니다. 마크다운으로 작성하세요.
 console-shop-pick-colour = 색상 선택

@@ -88,3 +88,5 @@ detail-already_recorded = 이미 이 주문에 기록된 참조 번호입니다.
 detail-more_than_announced = 반품 요청된 수량보다 많습니다
 detail-only_with_accept = accept와 함께만 보낼 수 있습니다
 detail-would_end_places = 배송비와 통화가 다른 상품을 기다리는 고객의 대기가 종료됩니다. 먼저 해당 판매를 종료해 주세요
+detail-no_such_transfer = 이 주문의 입금 기록 번호여야 합니다
+detail-before_the_order = 주문 접수 이후여야 합니다

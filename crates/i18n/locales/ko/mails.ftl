@@ -89,3 +89,16 @@ mail-session-reuse-body =
     다른 이상한 점이 없다면 다시 로그인하시면 됩니다.
 
     확실하지 않다면 비밀번호를 변경하세요. 그러면 다른 모든 기기도 로그아웃됩니다.
+mail-withdrawal-code-subject = { $shop } 청약 철회 코드: { $code }
+mail-withdrawal-code-intro = 아래 코드로 { $shop }의 주문을 철회할 수 있습니다.
+mail-withdrawal-code-outro = 이 코드는 10분 동안 한 번만, 청약 철회에만 사용할 수 있습니다. 요청하지 않으셨다면 이 메일을 무시하세요.
+mail-digest-subject = { $shop } 오늘 할 일
+mail-digest-heading = 처리할 일
+mail-digest-withdrawals = 결정할 청약 철회
+mail-digest-to-ship = 발송할 주문
+mail-digest-returns = 반품 요청
+mail-digest-reviews = 검토할 결제
+mail-digest-owed = 환불할 주문
+mail-digest-listed = 그 밖에 확인할 주문
+mail-digest-link = 콘솔 열기
+mail-digest-outro = 이 메일은 처리할 일이 있는 날에만 발송됩니다. 받지 않으려면 콘솔 설정에서 일일 메일을 끄세요.

@@ -28,3 +28,7 @@ console-withdrawal-reject-note = 사유가 구매자에게 메일로 전달되�
 checklist-withdrawal = 청약 철회 기능
 checklist-no-withdrawal = EU에 판매하는 경우 청약 철회 기능이 필요하지만 현재 꺼져 있습니다.
 refusal-withdrawal-open = 구매자가 청약을 철회했습니다. 먼저 승인하거나 거절해 주세요.
+withdrawal-without-login = 로그인할 수 없어요
+withdrawal-code-intro = 주문할 때 사용한 이메일을 입력하세요. 로그인 없이 철회할 수 있는 코드를 보내 드립니다.
+withdrawal-code-whole = 주문 전체에 대한 청약을 철회합니다.
+withdrawal-code-unknown-order = 이 이메일로 접수된 주문 중 해당 번호가 없습니다. 주문 안내 메일에서 번호를 확인하세요.

@@ -145,12 +145,12 @@ impl AfterRestore {
             // `CredentialsDrop` pauses orders by a flag in this row, so the row has to exist.
             if purpose == RestorePurpose::Rehearsal && rows.get::<Acme>(()).is_none() {
                 let why = "a restored copy orders no certificate".to_owned();
-                commands.push(by_node(Action::AcmeReport(AcmeReport::Waiting(why))));
+                commands.push(Command::by_node(Action::AcmeReport(AcmeReport::Waiting(why))));
             }
             commands.push(by_staff(Action::CredentialsDrop(CredentialsDrop { keeps_connections })));
         }
         if level.has(Feature::RestorePurpose) {
-            commands.push(by_node(Action::RestoreDeclare(RestoreDeclare { purpose })));
+            commands.push(Command::by_node(Action::RestoreDeclare(RestoreDeclare { purpose })));
         }
         if purpose == RestorePurpose::Rehearsal {
             let webhooks = rows.rows::<Webhook>(WebhookId::new(0), usize::MAX);
@@ -180,10 +180,6 @@ pub(crate) fn may_mail_alarms(node: &Node) -> bool {
     !is_on_hold(node) || purpose().as_deref() == Some(&RestorePurpose::RealShop)
 }
 
-const fn by_node(action: Action) -> Command {
-    Command { actor: Actor::Node, receipt: None, newcomer: None, action }
-}
-
 const fn by_staff(action: Action) -> Command {
-    Command { actor: STAFF, receipt: None, newcomer: None, action }
+    Command::new(STAFF, action)
 }

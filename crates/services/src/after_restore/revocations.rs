@@ -15,7 +15,7 @@ use firstcome_domain::user::row::{UserStatus, UsersByMaster};
 use firstcome_domain::user::{User, may_be_erased};
 use firstcome_domain::value::Sealed;
 use firstcome_domain::webhook::Webhook;
-use firstcome_domain::{Action, Actor, Command, Role, UserId, View};
+use firstcome_domain::{Action, Command, Role, UserId, View};
 use firstcome_raft::LaterActions;
 use firstcome_secrets::keyring::{next_key, wrap_again};
 use firstcome_secrets::keys::Keys;
@@ -250,7 +250,7 @@ impl Revocations {
         };
         let activate = MasterVersionActivate { number, members: Vec::new(), keys };
         vec![
-            by_node(Action::MasterVersionAdd(add)),
+            Command::by_node(Action::MasterVersionAdd(add)),
             by_staff(Action::MasterVersionActivate(activate)),
         ]
     }
@@ -277,7 +277,8 @@ impl Revocations {
             Some(RekeyedUser { user: id, if_version: user.row.version, data_key, email: None })
         };
         let users: Vec<_> = found.into_iter().filter_map(rewrapped).collect();
-        let rekey = (!users.is_empty()).then(|| by_node(Action::UsersRekey(UsersRekey { users })));
+        let rekey =
+            (!users.is_empty()).then(|| Command::by_node(Action::UsersRekey(UsersRekey { users })));
         (rekey.into_iter().collect(), next)
     }
 
@@ -289,7 +290,7 @@ impl Revocations {
         let added = new.map(|key| Action::ClusterKeyAdd(ClusterKeyAdd { key, after_ms: 0 }));
         let step = (!self.rotated.is_empty()).then_some(Action::ClusterKeysStep(ClusterKeysStep));
         let retired = self.missing_in(rows).retired.into_iter().map(retire);
-        retired.chain(added).map(by_staff).chain(step.map(by_node)).collect()
+        retired.chain(added).map(by_staff).chain(step.map(Command::by_node)).collect()
     }
 
     fn active_in(&self, keyring: &Keyring) -> Option<u32> {
@@ -299,8 +300,4 @@ impl Revocations {
 
 fn keyring(rows: &impl View) -> Keyring {
     rows.get::<Keyring>(()).map(|row| (*row).clone()).unwrap_or_default()
-}
-
-const fn by_node(action: Action) -> Command {
-    Command { actor: Actor::Node, receipt: None, newcomer: None, action }
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use firstcome_domain::alarm::{AlarmMails, AlarmText};
 use firstcome_domain::command::AlarmReport;
-use firstcome_domain::{Action, Actor, Command, Feature, Millis, Outcome, View as _};
+use firstcome_domain::{Action, Command, Feature, Millis, Outcome, View as _};
 use firstcome_raft::{ClusterStatus, Node};
 
 use super::{Raised, find};
@@ -54,7 +54,7 @@ pub(crate) async fn mail_alarms(node: Node, mailer: Arc<Mailer>) {
         let raised = find(&node, &cluster, now);
         for report in history.due(&raised, &cluster, &row.unwrap_or_default(), now) {
             let action = Action::AlarmReport(report);
-            let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+            let command = Command::by_node(action);
             // After a failure the report is still due, so the next round repeats it.
             let Ok(reply) = node.propose(command).await else { break };
             if let Outcome::Refused(refusal) = reply.outcome {

@@ -92,8 +92,7 @@ impl JoinServer {
         let numbers_used = numbers.flatten().max().unwrap_or_default();
         let redeem = InvitationRedeem { key, host: id, address: address.to_string(), numbers_used };
         let action = Action::InvitationRedeem(redeem);
-        let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
-        match node.propose(command).await?.outcome {
+        match node.propose(Command::by_node(action)).await?.outcome {
             Outcome::Done(_) => node.linearize().await?,
             Outcome::Refused(Refusal::IdInUse) => return Err(used()),
             Outcome::Refused(_) => return Err(expired()),
@@ -126,7 +125,7 @@ async fn remove(node: &Node, member: &Member) -> Result<(), JoinError> {
         Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin },
         Action::ClusterChange(ClusterChange { request }),
     );
-    node.propose(Command { actor, receipt: None, newcomer: None, action }).await?;
+    node.propose(Command::new(actor, action)).await?;
     Ok(node.change(MembershipChange::Remove(member.id)).await?)
 }
 

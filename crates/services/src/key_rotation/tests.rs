@@ -56,7 +56,7 @@ fn start(own: &Runtime, folder: &std::path::Path) -> Vec<(Runtime, Node)> {
 }
 
 async fn done(node: &Node, actor: Actor, action: Action) {
-    let command = Command { actor, receipt: None, newcomer: None, action };
+    let command = Command::new(actor, action);
     let reply = node.propose(command).await.unwrap();
     assert!(matches!(reply.outcome, Outcome::Done(_)), "{:?}", reply.outcome);
 }

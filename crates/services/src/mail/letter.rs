@@ -46,6 +46,8 @@ pub enum Template {
     SecondFactorGuessed,
     /// The code that signs in.
     SignInCode { code: String },
+    /// The code that allows a withdrawal without a login.
+    WithdrawalCode { code: String },
     /// Somebody asked for a sign-in code, but the account requires its password.
     UsePassword,
     /// Something happened that every admin must know of.
@@ -67,6 +69,7 @@ impl Template {
             Self::SecondFactorChanged => "second_factor_changed",
             Self::SecondFactorGuessed => "second_factor_guessed",
             Self::SignInCode { .. } => "sign_in_code",
+            Self::WithdrawalCode { .. } => "withdrawal_code",
             Self::UsePassword => "use_password",
             Self::Admin(_) | Self::NameChanged { .. } => "admin",
         }

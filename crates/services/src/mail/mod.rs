@@ -21,6 +21,7 @@ pub mod alarms;
 mod block;
 mod bulk;
 mod connection;
+mod digest;
 mod email;
 mod error;
 mod file;

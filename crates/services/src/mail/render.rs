@@ -29,6 +29,7 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
     match template {
         Template::SignUpCode { code }
         | Template::SignInCode { code }
+        | Template::WithdrawalCode { code }
         | Template::EmailChangeCode { code } => variables.set("code", code.as_str()),
         Template::Admin(AdminNotice::ConnectionChanged(it)) => variables.set("name", it.as_str()),
         Template::Admin(AdminNotice::HostJoined(number)) => {
@@ -49,6 +50,13 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
             let code = Block::Code(code.clone());
             let body = vec![text("mail-sign-in-code-intro"), code, text("mail-sign-in-code-outro")];
             ("mail-sign-in-code-subject", body)
+        }
+        Template::WithdrawalCode { code } => {
+            let (intro, outro) = ("mail-withdrawal-code-intro", "mail-withdrawal-code-outro");
+            (
+                "mail-withdrawal-code-subject",
+                vec![text(intro), Block::Code(code.clone()), text(outro)],
+            )
         }
         Template::UsePassword => {
             ("mail-use-password-subject", vec![text("mail-use-password-body")])
@@ -119,6 +127,7 @@ const fn page_of(template: &Template) -> Option<(&'static str, Page)> {
     match template {
         Template::PasswordReset { .. }
         | Template::SignInCode { .. }
+        | Template::WithdrawalCode { .. }
         | Template::Admin(_)
         | Template::NameChanged { .. } => None,
         Template::SignUpCode { .. } | Template::EmailChangeCode { .. } | Template::EmailChanged => {

@@ -53,6 +53,8 @@ pub(super) enum Page {
     Place(WaitlistEntryId),
     /// The list of a buyer's waitlist entries.
     Places,
+    /// The start page of the console.
+    Console,
 }
 
 impl Storefront {
@@ -100,6 +102,7 @@ impl Storefront {
         let url = match page {
             Page::Home => format!("{url}/"),
             Page::Login => format!("{url}/login"),
+            Page::Console => format!("{url}/console"),
             Page::ForgotPassword => format!("{url}/password"),
             Page::Order(id) => format!("{url}/orders/{id}"),
             Page::Place(id) => format!("{url}/places/{id}"),

@@ -12,7 +12,7 @@ use firstcome_domain::acme::Acme;
 use firstcome_domain::acme::command::PROBLEM_CHARS_MAX;
 use firstcome_domain::command::NameReport;
 use firstcome_domain::shop_name::{NameFault, ShopNames};
-use firstcome_domain::{Action, Actor, Command, Feature, Millis, Outcome, View as _};
+use firstcome_domain::{Action, Command, Feature, Millis, Outcome, View as _};
 use firstcome_raft::{Member, Node};
 use futures_util::future::join_all;
 use tokio::time::{Instant, sleep, timeout};
@@ -199,8 +199,7 @@ async fn report(node: &Node, report: NameReport) -> Option<bool> {
 
 /// Proposes a report of this node, and returns whether the rules accepted it. `None` if it was not decided.
 pub(crate) async fn propose(node: &Node, action: Action) -> Option<bool> {
-    let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
-    Some(matches!(node.propose(command).await.ok()?.outcome, Outcome::Done(_)))
+    Some(matches!(node.propose(Command::by_node(action)).await.ok()?.outcome, Outcome::Done(_)))
 }
 
 /// Shortens untrusted text to a single line that is safe to store and to log.

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::incident::{IncidentReport, Incidents};
-use firstcome_domain::{Action, Actor, Command, Feature, Millis, View as _};
+use firstcome_domain::{Action, Command, Feature, Millis, View as _};
 use firstcome_raft::Node;
 use firstcome_storage::query::ReadView;
 use parking_lot::Mutex;
@@ -98,9 +98,7 @@ async fn record(node: &Node, report: IncidentReport) -> Option<()> {
     }
     if level.has(Feature::ProviderIncidents) {
         let action = Action::IncidentReport(report);
-        node.propose(Command { actor: Actor::Node, receipt: None, newcomer: None, action })
-            .await
-            .ok()?;
+        node.propose(Command::by_node(action)).await.ok()?;
     }
     Some(())
 }

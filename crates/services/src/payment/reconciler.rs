@@ -22,7 +22,7 @@ use firstcome_domain::reconciliation::row::{FINDINGS_MAX, ReconciliationsWanted}
 use firstcome_domain::reconciliation::{Difference, Finding, Reconciliation, Report};
 use firstcome_domain::restore::Restored;
 use firstcome_domain::value::Money;
-use firstcome_domain::{Action, Actor, Command, Millis, Outcome, View};
+use firstcome_domain::{Action, Command, Millis, Outcome, View};
 use firstcome_raft::{Failure as NodeFailure, Node};
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 
@@ -321,8 +321,7 @@ impl Reconciler {
 
     async fn propose(&self, action: Action) -> Result<(), ReconcileError> {
         let name = action.name();
-        let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
-        match self.node.propose(command).await?.outcome {
+        match self.node.propose(Command::by_node(action)).await?.outcome {
             // Money for an archived order stays a finding, for staff to refund.
             Outcome::Done(_) | Outcome::Refused(Refusal::Archived) => Ok(()),
             Outcome::Refused(refusal) => Err(ReconcileError::Refused(name, refusal)),

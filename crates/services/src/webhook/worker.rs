@@ -17,7 +17,7 @@ use firstcome_domain::id::EventId;
 use firstcome_domain::value::{Revision, Stamp, WEBHOOKS_MAX};
 use firstcome_domain::webhook::row::DELIVERIES_MAX;
 use firstcome_domain::webhook::{Webhook, WebhookProgress};
-use firstcome_domain::{Action, Actor, Command, Outcome, View, WebhookId};
+use firstcome_domain::{Action, Command, Outcome, View, WebhookId};
 use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
@@ -220,8 +220,7 @@ impl WebhookWorker {
         let mut failures = 0;
         while self.node.is_leader() {
             let action = Action::WebhookReport(report.clone());
-            let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
-            match self.node.propose(command).await {
+            match self.node.propose(Command::by_node(action)).await {
                 Ok(reply) => {
                     if let Outcome::Refused(refusal) = &reply.outcome {
                         let code = refusal.code();

@@ -1,13 +1,15 @@
 //! What logins remember for later commands: the URLs and the certificates.
 
+use std::path::Path;
 use std::sync::OnceLock;
 
 use super::http::proof::named_by_login;
 use super::tls::ClientTls;
+use crate::credentials::DEVELOPMENT_KEY;
 use crate::session::{SessionFile, StoredSession};
 
 /// Where a development node serves.
-const DEFAULT_URL: &str = "http://127.0.0.1:7400";
+pub(super) const DEFAULT_URL: &str = "http://127.0.0.1:7400";
 
 /// The logins as they were when the command began, the newest first. A file that cannot be read has
 /// none: that is an error only for commands that need a session.
@@ -19,10 +21,16 @@ fn all() -> &'static [StoredSession] {
     })
 }
 
-/// Where commands go without `--url`: to the newest login, or else to a development node.
+/// Where commands go without `--url`: to the last login, or else to a development node.
 pub fn default_urls() -> Vec<String> {
-    let Some(login) = all().first() else { return vec![DEFAULT_URL.to_owned()] };
-    [&login.url].into_iter().chain(&login.session.other_urls).cloned().collect()
+    last_urls().unwrap_or_else(|| vec![DEFAULT_URL.to_owned()])
+}
+
+/// The URLs of the last login. In the directory of a development node there are none, because a script that
+/// runs there means that node.
+pub(super) fn last_urls() -> Option<Vec<String>> {
+    let login = all().first().filter(|_| !Path::new(DEVELOPMENT_KEY).exists())?;
+    Some([&login.url].into_iter().chain(&login.session.other_urls).cloned().collect())
 }
 
 /// The certificates that were given, completed by the login that named one of these URLs.

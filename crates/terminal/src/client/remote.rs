@@ -1,6 +1,7 @@
 //! The arguments of every command that talks to a node: which node, and as which user.
 
 use std::path::PathBuf;
+use std::sync::Once;
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -12,13 +13,13 @@ use firstcome_secrets::keys::{Keys, MasterKey};
 use super::http::Client;
 use super::http::proof::named_by_login;
 use super::intervention::Interventions;
-use super::logins;
+use super::logins::{self, DEFAULT_URL};
 use super::tls::ClientTls;
 use super::url::{access_token, node_url};
 use crate::credentials::{self, fresh_user, parse_role};
 use crate::exit::{Exit, ExitError};
-use crate::parse;
 use crate::session::{SessionFile, StoredSession};
+use crate::{output, parse};
 
 /// Lifetime of a token generated for one command.
 const TOKEN_SECONDS: u64 = 600;
@@ -27,11 +28,12 @@ const TOKEN_SECONDS: u64 = 600;
 const RETRYING_STAFF: UserId = UserId::new(u128::MAX);
 
 /// Which node.
-#[derive(clap::Args)]
+#[derive(Clone, clap::Args)]
 #[command(next_help_heading = "Node")]
 pub struct Endpoint {
     /// URL of any node's REST API. With several, separated by commas, the next one is asked if one
-    /// cannot be reached [default: those of the last login, or `http://127.0.0.1:7400`].
+    /// cannot be reached [default: those of the last login; `http://127.0.0.1:7400` without one, with a
+    /// token, --key-file, --as or --subject, or in the directory of a development node].
     #[arg(long, env = "FIRSTCOME_URL", global = true, value_delimiter = ',')]
     url: Vec<String>,
     #[command(flatten)]
@@ -125,7 +127,15 @@ impl Endpoint {
 
     fn urls(&self) -> Result<Vec<String>, ExitError> {
         if self.url.is_empty() {
-            return Ok(logins::default_urls());
+            static NAMED: Once = Once::new();
+            let Some(urls) = logins::last_urls() else { return Ok(vec![DEFAULT_URL.to_owned()]) };
+            NAMED.call_once(|| {
+                output::note_unless_failing(format!(
+                    "using {}, from the last login",
+                    urls.join(", ")
+                ));
+            });
+            return Ok(urls);
         }
         self.url.iter().map(|url| node_url(url)).collect()
     }
@@ -140,8 +150,8 @@ impl Remote {
 
     /// A client without a token or a session, of this shop or else of `--url`.
     pub fn anonymous_client(&self, shop: Option<String>) -> anyhow::Result<Client> {
-        let Some(shop) = shop else { return self.endpoint.client() };
-        self.endpoint.client_of(&[node_url(&shop)?], None)
+        let Some(shop) = shop else { return self.endpoint().client() };
+        self.endpoint().client_of(&[node_url(&shop)?], None)
     }
 
     /// A client for staff who give an idempotency key. Keys belong to their user, so a generated
@@ -160,7 +170,9 @@ impl Remote {
                 Ok(client.with_outage_token(keys.map(mint)))
             }
             Some(client) => Ok(client),
-            None => self.endpoint.client_with(credentials::find(self.key_file.as_ref())?.map(mint)),
+            None => {
+                self.endpoint().client_with(credentials::find(self.key_file.as_ref())?.map(mint))
+            }
         }
     }
 
@@ -183,10 +195,10 @@ impl Remote {
     /// A client with a token from the master key, even if a user is logged in.
     pub fn client_of_key(&self, role: Role) -> anyhow::Result<Client> {
         if let Some(token) = self.token.clone() {
-            return self.endpoint.client_with(Some(token));
+            return self.endpoint().client_with(Some(token));
         }
         let keys = credentials::derive(&self.master_key()?)?;
-        self.endpoint.client_with(Some(self.mint(&keys, fresh_user(), role)))
+        self.endpoint().client_with(Some(self.mint(&keys, fresh_user(), role)))
     }
 
     /// A client of the customer who placed the order at this path for staff. Without a session or a
@@ -200,11 +212,26 @@ impl Remote {
             return self.client(Role::Customer);
         };
         let acting_as =
-            |user, role| self.endpoint.client_with(Some(keys.mint(user, role, TOKEN_SECONDS)));
+            |user, role| self.endpoint().client_with(Some(keys.mint(user, role, TOKEN_SECONDS)));
         let staff = acting_as(fresh_user(), Role::Support)?;
         let order = staff.get(order).await?;
         let buyer = order.customer_id.parse().unwrap_or_else(|_| fresh_user());
         acting_as(buyer, Role::Customer)
+    }
+
+    /// Whether the arguments ask for a token that is generated from a master key.
+    const fn generates_token(&self) -> bool {
+        self.key_file.is_some() || self.subject.is_some() || self.as_role.is_some()
+    }
+
+    /// The node to ask. A command that brings its own credentials never goes to the shop of the last login,
+    /// which may be production.
+    fn endpoint(&self) -> Endpoint {
+        let mut endpoint = self.endpoint.clone();
+        if endpoint.url.is_empty() && (self.token.is_some() || self.generates_token()) {
+            endpoint.url.push(DEFAULT_URL.to_owned());
+        }
+        endpoint
     }
 
     /// A token of this user and role, unless the arguments name others.
@@ -216,10 +243,9 @@ impl Remote {
     /// if a generated one is asked for.
     fn known(&self) -> anyhow::Result<Option<Client>> {
         if let Some(token) = self.token.clone() {
-            return self.endpoint.client_with(Some(token)).map(Some);
+            return self.endpoint().client_with(Some(token)).map(Some);
         }
-        let generates = self.key_file.is_some() || self.subject.is_some() || self.as_role.is_some();
-        if generates { Ok(None) } else { self.endpoint.session_client() }
+        if self.generates_token() { Ok(None) } else { self.endpoint().session_client() }
     }
 
     /// A client for what only makes sense as somebody.
@@ -230,10 +256,37 @@ impl Remote {
             None => {
                 let message = format!(
                     "not logged in at {}: run firstcome login, or pass --token",
-                    self.endpoint.client()?.base()
+                    self.endpoint().client()?.base()
                 );
                 Err(ExitError::new(Exit::Refused, message).into())
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Line {
+        #[command(flatten)]
+        remote: Remote,
+    }
+
+    #[test]
+    fn a_command_with_its_own_credentials_never_goes_to_the_last_login() {
+        let urls = |line: &str| Line::parse_from(line.split(' ')).remote.endpoint().url;
+        for line in [
+            "x --token t",
+            "x --key-file k",
+            "x --as admin",
+            "x --subject usr_01JDZ3M5QK7V8XABCDEFGHJKMN",
+        ] {
+            assert_eq!(urls(line), [DEFAULT_URL], "{line}");
+        }
+        assert_eq!(urls("x --token t --url https://shop.example"), ["https://shop.example"]);
     }
 }

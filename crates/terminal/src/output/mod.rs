@@ -115,6 +115,26 @@ pub fn remark(format: Format, text: &str) {
     }
 }
 
+/// A note that waits for the end of the command.
+static DEFERRED: OnceLock<String> = OnceLock::new();
+
+/// Writes a note that scripts should see too. With `--json` they expect only the error on stderr if the
+/// command fails, so the note then waits for [`flush_deferred`].
+pub fn note_unless_failing(text: String) {
+    if is_json() {
+        DEFERRED.get_or_init(|| text);
+    } else {
+        note(&text);
+    }
+}
+
+/// Writes the note that has waited for the command to succeed.
+pub fn flush_deferred() {
+    if let Some(text) = DEFERRED.get() {
+        note(text);
+    }
+}
+
 /// Fails if the user at the terminal does not agree.
 pub fn confirm(question: &str) -> anyhow::Result<()> {
     match ask(&format!("{question} [y/N] "))?.to_lowercase().as_str() {

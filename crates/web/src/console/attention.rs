@@ -8,10 +8,10 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use super::order_lookup::path_of;
-use super::{action, cell, table};
+use super::{action, cell, conflict, table};
 use crate::error::PageError;
 use crate::form;
-use crate::format::exact_time;
+use crate::format::{exact_time, last_moment};
 use crate::order_lines::line_of;
 use crate::page::Page;
 use crate::visit::Visit;
@@ -29,7 +29,7 @@ pub(super) fn notices(v: &Visit, order: &OrderBody) -> Markup {
             v,
             &format!("orders/{}/withdrawal-decisions/{verdict}", order.id),
             &path_of(order),
-            &html! {},
+            &conflict::seen(order),
         )
     };
     html! {
@@ -37,6 +37,16 @@ pub(super) fn notices(v: &Visit, order: &OrderBody) -> Markup {
             p.refused role="alert" data-attention=(it) {
                 strong { (word(v, format!("attention.{it}"))) ". " } (word(v, format!("hint.attention.{it}")))
             }
+        }
+        @if let Some(period) = order.withdrawal_period.as_ref().filter(|_| order.attention.contains(&OrderConcern::Withdrawal)) {
+            dl.pairs {
+                dt { (word(v, "arrived_at")) } dd { (exact_time(v, &period.arrived_at)) }
+                dt { (word(v, "period_ends_at")) } dd { (last_moment(v, &period.ends_at)) }
+                @if let Some(last) = order.withdrawals.last() {
+                    dt { (word(v, "withdrawn_at")) } dd { (exact_time(v, &last.received_at)) }
+                }
+            }
+            p.hint { (text!(v, "console-withdrawal-holidays")) }
         }
         @if !order.attention.is_empty() {
             div.steps {

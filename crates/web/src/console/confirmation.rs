@@ -8,7 +8,7 @@ use firstcome_i18n::text;
 use maud::html;
 
 use super::order_lookup::{load, path_of};
-use super::{action, cell, table, test_mark, titled};
+use super::{action, cell, conflict, table, test_mark, titled};
 use crate::error::PageError;
 use crate::format::money;
 use crate::page::Page;
@@ -80,12 +80,17 @@ pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Pag
     let units: Vec<_> =
         lines.map(|(line, left)| if is_return { line.returning_quantity } else { left }).collect();
     let amount = amount_for(v, &order, &units).min(order.payment.refundable.amount);
-    // An invalid `restock` is left to `action::submit`, which shows the form again.
-    let is_unreadable = form::flag(v, "restock").is_err();
+    // A `restock` that is invalid or unanswered is left to `action::submit`, which shows the form again.
+    let (restock, path) = (form::flag(v, "restock"), format!("orders/{id}/{step}"));
+    let is_asked = is_return || v.form().contains_key("restock");
+    let is_unreadable = restock.is_err() || (is_asked && restock == Ok(None));
     if is_confirmed(v) || !applies || amount == 0 || is_unreadable {
-        return action::submit(v, &format!("orders/{id}/{step}")).await;
+        return action::submit(v, &path).await;
     }
-    let restocks = form::flag(v, "restock").ok().flatten().unwrap_or(!is_return);
+    if conflict::is_stale(v, &order) {
+        return action::after_conflict(v, &path).await;
+    }
+    let restocks = restock != Ok(Some(false));
     Ok(Preview { order: &order, amount, units, restocks: Some(restocks) }.page(v))
 }
 

@@ -9,7 +9,7 @@ use maud::{Markup, html};
 use serde_json::json;
 
 use super::order_lookup::{load, path_of};
-use super::{action, redisplay, titled};
+use super::{action, conflict, redisplay, titled};
 use crate::error::PageError;
 use crate::form;
 use crate::page::Page;
@@ -37,6 +37,9 @@ pub(super) async fn page(v: &Visit, id: &str, is_form: bool) -> Result<Page, Pag
         Some(sent) => match sent.await {
             Ok(order) => return Ok(Page::Redirect(path_of(&order))),
             Err(PageError::Refused(problem)) if problem.is_about_input() => Some(problem),
+            Err(error) if conflict::is_conflict(v, &error) => {
+                return action::after_conflict(v, &path).await;
+            }
             Err(error) => return Err(error),
         },
     };
@@ -53,6 +56,7 @@ pub(super) async fn page(v: &Visit, id: &str, is_form: bool) -> Result<Page, Pag
     let quantity = if is_form { v.form_value("quantity").to_owned() } else { left.to_string() };
     let body = || {
         let given = html! {
+            @if is_form { (conflict::still_seen(v)) } @else { (conflict::seen(&order)) }
             (form::hidden("from", id_of(line)))
             div.field { label { span { (text!(v, "console-exchange-for")) }
                 select name="to" aria-invalid=[form::is_invalid(v, "to")] required { @for it in &others {

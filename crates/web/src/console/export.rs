@@ -129,6 +129,7 @@ pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
         "parcels" => ("parcels.csv", op::export_parcels().filter("pre_order", pre_order)),
         "door-list" => ("door-list.csv", op::export_door_list()),
         "transactions" => ("transactions.csv", op::export_transactions()),
+        "month-summary" => ("month-summary.csv", op::export_month_summary()),
         "products" => ("products.csv", op::export_products()),
         "line" => ("line.csv", op::export_waitlist_entries()),
         "ledger" => ("ledger.csv", op::export_ledger()),
@@ -151,7 +152,7 @@ pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
 
 /// Begins to read an export, with the filters of the form.
 async fn open(v: &Visit, mut export: Request<Document>) -> Result<Body, PageError> {
-    let texts = ["status", "sale_id", "reason"].map(|name| Field(name, Kind::Text));
+    let texts = ["status", "sale_id", "reason", "month"].map(|name| Field(name, Kind::Text));
     let fields = texts.into_iter().chain(PERIOD).chain(BOOKED);
     let entered = field::entered(v, fields.clone(), &[], None)?;
     for Field(name, _) in fields {

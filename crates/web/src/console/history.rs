@@ -24,23 +24,36 @@ const READS_MAX: usize = 10;
 
 /// The history; nothing for roles that may not read events.
 pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
-    let history = match search(v, order).await {
-        Err(PageError::Refused(problem)) if problem.status == 403 => return Ok(html! {}),
-        Err(PageError::Refused(problem)) if problem.code == Code::CursorExpired => {
-            html! { p.empty { (text!(v, "console-history-expired")) } }
-        }
-        history => history?,
-    };
-    Ok(html! { h2 { (text!(v, "console-history-history")) } (history) })
+    let history = since(v, order, order.ticket.saturating_sub(1)).await?;
+    Ok(
+        html! { @if let Some(history) = history { h2 { (text!(v, "console-history-history")) } (history) } },
+    )
 }
 
-async fn search(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
+/// The events after a log entry; `None` for roles that may not read events.
+pub(super) async fn since(
+    v: &Visit,
+    order: &OrderBody,
+    revision: u64,
+) -> Result<Option<Markup>, PageError> {
+    match search(v, order, revision.saturating_add(1)).await {
+        Err(PageError::Refused(problem)) if problem.status == 403 => Ok(None),
+        Err(PageError::Refused(problem)) if problem.code == Code::CursorExpired => {
+            // The older events are gone, but those of the latest change may still be there.
+            let latest = search(v, order, order.revision).await.unwrap_or_default();
+            Ok(Some(html! { p.empty { (text!(v, "console-history-expired")) } (latest) }))
+        }
+        history => history.map(Some),
+    }
+}
+
+async fn search(v: &Visit, order: &OrderBody, first: u64) -> Result<Markup, PageError> {
     let from = |revision: u64| {
         op::list_events().query("order_id", &order.id).query("after", revision.saturating_sub(1))
     };
     let (mut events, mut cursor) = (Vec::new(), v.query_param("cursor"));
     for _ in 0..READS_MAX {
-        let page = v.send(from(order.ticket).page(100, cursor.take())).await?;
+        let page = v.send(from(first).page(100, cursor.take())).await?;
         events.extend(page.data);
         let is_whole = events.last().is_some_and(|event| event.revision >= order.revision);
         match page.next_cursor.filter(|_| !is_whole) {

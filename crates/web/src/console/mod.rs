@@ -17,6 +17,7 @@ mod checkout_test;
 mod choices;
 mod cluster;
 mod confirmation;
+mod conflict;
 mod connections;
 mod consequence;
 mod customers;
@@ -34,6 +35,7 @@ mod ledger;
 mod local_time;
 mod member;
 mod message;
+mod month;
 mod names;
 mod navigation;
 mod new_drop;
@@ -41,8 +43,10 @@ mod new_sale;
 mod order;
 mod order_address;
 mod order_lookup;
+mod order_search;
 mod orders;
 mod outbox;
+mod packing_slips;
 mod payments;
 pub(crate) mod pictures;
 mod product;
@@ -55,6 +59,7 @@ mod stock;
 mod today;
 mod totals;
 mod traffic;
+mod transfers;
 mod users;
 mod variant_order;
 mod waitlist;
@@ -116,6 +121,8 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         }
         (true, ["orders", id, "return-receipts", "lines"]) => return_receipt::submit(v, id).await,
         (true, ["order-acknowledgements"]) => attention::acknowledge(v).await,
+        (true, ["packing-slips"]) => packing_slips::show(v).await,
+        (false, ["month"]) => month::show(v).await,
         (false, ["files"]) => files(v).await,
         (true, ["exports", what]) => export::download(v, what).await,
         (true, ["imports", what]) => import::submit(v, what).await,

@@ -10,7 +10,7 @@ use crate::words::word;
 
 /// The pages, in groups with their headings.
 const SECTIONS: [(Option<&str>, &[&str]); 3] = [
-    (None, &["today", "orders", "sales", "products", "payments", "messages", "files"]),
+    (None, &["today", "orders", "sales", "products", "payments", "month", "messages", "files"]),
     (Some("setup"), &["shop", "settings", "users", "second-factor", "checklist"]),
     (
         Some("system"),
@@ -30,6 +30,7 @@ pub(crate) fn navigation(v: &Visit) -> Markup {
             "second-factor" => op::get_second_factor::OPERATION,
             "messages" => op::list_messages::OPERATION,
             "payments" => op::list_payments::OPERATION,
+            "month" => op::get_month_summary::OPERATION,
             "shop" | "settings" => op::update_settings::OPERATION,
             "users" => op::list_users::OPERATION,
             "checklist" => op::get_checklist::OPERATION,
@@ -43,7 +44,8 @@ pub(crate) fn navigation(v: &Visit) -> Markup {
             _ => return true,
         };
         v.may(needed)
-            && (v.offers(needed) || !["second-factor", "messages", "names"].contains(&name))
+            && (v.offers(needed)
+                || !["second-factor", "messages", "month", "names"].contains(&name))
     };
     html! {
         nav aria-label=(text!(v, "layout-console")) { @for (heading, names) in SECTIONS.into_iter().filter(|it| it.1.iter().any(|name| is_offered(name))) {

@@ -11,13 +11,13 @@ use serde_json::json;
 
 use super::order_lookup::{load, path_of};
 use super::{
-    action, attention, cell, customers, exchange, history, link, order_address, payments, refund,
-    return_receipt, table, test_mark,
+    action, attention, cell, conflict, customers, exchange, history, link, order_address, payments,
+    refund, return_receipt, table, test_mark, transfers,
 };
 use crate::error::PageError;
 use crate::form;
-use crate::format::{address_lines, exact_time, money, time};
-use crate::order_lines::has_parcel;
+use crate::format::{address_lines, exact_time, last_moment, money, time};
+use crate::order_lines::{has_parcel, may_withdraw};
 use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
@@ -80,6 +80,7 @@ pub(super) async fn show(
         dl.figures {
             div { dt { (word(v, "total")) } dd { (money(v, &order.total)) } }
             div { dt { (word(v, "payment")) } dd { (word(v, &order.payment.status)) } }
+            @if let Some(missing) = &order.payment.missing { div { dt { (word(v, "missing")) } dd { (money(v, missing)) } } }
             @if order.payment.refunded.amount > 0 {
                 div { dt { (word(v, "refunded")) } dd { (money(v, &order.payment.refunded)) } }
             }
@@ -119,7 +120,8 @@ fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Mar
         OrderStatus::PaymentPending if order.external => &["extensions", "cancellations"],
         OrderStatus::Paid if is_in_doubt => &["cancellations"],
         OrderStatus::Canceled
-            if order.reinstated_as.is_none() && external.is_some_and(|it| it.paid_late) =>
+            if order.reinstated_as.is_none()
+                && (external.is_some_and(|it| it.paid_late) || transfers::was_reversed(order)) =>
         {
             &["reinstatements"]
         }
@@ -141,24 +143,18 @@ fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Mar
         OrderStatus::Canceled if order.changed_after_label => &["shipments/correction"],
         _ => &[],
     };
-    let may_get_transfer = order.transfer_asked
-        || v.shop.details.payment_instructions.is_some()
-        || order.paid_at.is_none();
-    let takes_late_money = !order.external
-        && may_get_transfer
-        && order.status != OrderStatus::PaymentPending
-        && order.total.amount > 0;
     let button = |step: &str| {
-        let restock = (step == "cancellations").then_some("true");
-        let values = json!({ "tracking_no": order.tracking_no, "carrier": order.carrier, "restock": restock, "currency": order.total.currency });
-        let given = html! { @if step.starts_with("settlements") { (form::hidden("currency", &order.total.currency)) } };
+        let values = json!({ "tracking_no": order.tracking_no, "carrier": order.carrier, "currency": order.total.currency });
+        let has_amount = step.starts_with("settlements") || step.starts_with("transfers");
+        let given = html! { (conflict::seen(order)) @if has_amount { (form::hidden("currency", &order.total.currency)) } };
         action::render(v, &format!("orders/{}/{step}", order.id), &path_of(order), &given, &values)
     };
     html! {
         @for step in steps { (button(step)) }
         (return_receipt::button(v, order))
         @if !order.external && v.may(op::refund_order::OPERATION) { (refund::button(v, order)) }
-        @if takes_late_money { (button("settlements/late")) }
+        @for step in transfers::steps(v, order) { (button(step)) }
+        @if !order.external && may_withdraw(v, order) { (button("withdrawals")) }
         @if has_parcel && v.may(op::set_any_order_address::OPERATION) && (order.status == OrderStatus::PaymentPending || (order.status == OrderStatus::Paid && !order.external)) {
             (order_address::button(v, order, address))
         }
@@ -177,14 +173,23 @@ fn facts(v: &Visit, order: &OrderBody) -> Markup {
                 .payment
                 .captures
                 .first()
-                .filter(|it| it.amount != order.total)
+                .filter(|it| it.amount != order.total && order.paid_at.is_some())
                 .map(|it| cell(money(v, &it.amount))),
         ),
         ("tax_country", order.tax_country.as_ref().map(|it| cell(v.locale.country(it)))),
         ("provider", order.payment.provider.as_ref().map(|it| cell(it.as_str()))),
         ("carrier", order.carrier.as_ref().map(cell)),
         ("tracking_no", order.tracking_no.as_ref().map(|number| html! { code { (number) } })),
-        ("returnable_until", order.returnable_until.as_deref().map(|at| exact_time(v, at))),
+        (
+            "returnable_until",
+            order.returnable_until.as_deref().map(|at| {
+                if order.withdrawal_period.is_some() {
+                    last_moment(v, at)
+                } else {
+                    exact_time(v, at)
+                }
+            }),
+        ),
         ("return_rejection", order.return_rejection.as_ref().map(cell)),
         ("reinstates", order.reinstates.as_deref().map(|id| link(v, id))),
         ("reinstated_as", order.reinstated_as.as_deref().map(|id| link(v, id))),

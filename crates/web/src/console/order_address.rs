@@ -1,6 +1,7 @@
 //! The form with which staff set or change an order's address.
 
 use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::audit::RevealRequest;
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderAddress;
 use firstcome_api_types::order::OrderBody;
@@ -11,9 +12,10 @@ use serde_json::{Value, json};
 use super::field::Field;
 use super::field::Kind::{Choice, Text};
 use super::order_lookup::path_of;
-use super::{choices, redisplay, unfolding};
+use super::{choices, conflict, if_allowed, redisplay, unfolding};
 use crate::error::PageError;
 use crate::form;
+use crate::format::address_lines;
 use crate::page::Page;
 use crate::store::address_form::complete;
 use crate::visit::Visit;
@@ -30,21 +32,38 @@ const FIELDS: [(Field, bool); 8] = [
     (Field("region", Text), false),
 ];
 
+/// The prefix of the hidden fields with the address that the form was rendered from.
+const SHOWN: &str = "shown_";
+
 /// The button. Its form starts from the current address, if that has been revealed.
 pub(super) fn button(v: &Visit, order: &OrderBody, current: Option<&DeliveryAddress>) -> Markup {
+    let shown = json!(current);
     let values =
         current.map_or_else(|| json!({ "country": v.shop.home_country().code() }), |it| json!(it));
-    unfolding(&text!(v, "console-address-change"), &address_form(v, &path_of(order), &values))
+    let form = address_form(v, &path_of(order), &values, &seen(order, &shown));
+    unfolding(&text!(v, "console-address-change"), &form)
 }
 
-fn address_form(v: &Visit, order_path: &str, values: &Value) -> Markup {
+/// The hidden fields with the order's version, and with its address if staff can see that.
+fn seen(order: &OrderBody, address: &Value) -> Markup {
+    html! {
+        (conflict::seen(order))
+        @for (Field(name, _), _) in FIELDS.iter().filter(|_| !address.is_null()) {
+            (form::hidden(&format!("{SHOWN}{name}"), address[name].as_str().unwrap_or_default()))
+        }
+    }
+}
+
+fn address_form(v: &Visit, order_path: &str, values: &Value, seen: &Markup) -> Markup {
     html! {
         form method="post" action={ (order_path) "/address" } {
-            (form::hidden("next", order_path))
+            (form::key()) (form::hidden("next", order_path)) (seen)
             @if values["recipient"].is_null() && !v.shop.details.show_customers { p.hint { (text!(v, "console-address-note")) } }
-            div.fields { @for (field, is_required) in FIELDS {
-                (field.input(v, values[field.0].as_str().unwrap_or_default(), is_required || field.0 == "country"))
-            } }
+            div.fields {
+                @for (field, is_required) in FIELDS {
+                    (field.input(v, values[field.0].as_str().unwrap_or_default(), is_required || field.0 == "country"))
+                }
+            }
             button { (text!(v, "console-address-change")) }
         }
     }
@@ -54,15 +73,43 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order_path = format!("/console/orders/{id}");
     match replace(v, id).await {
         Ok(_) => Ok(Page::Redirect(order_path)),
+        Err(error) if conflict::is_conflict(v, &error) => after_conflict(v, id).await,
         Err(PageError::Refused(problem)) if problem.is_about_input() => {
-            let form = || address_form(v, &order_path, &json!(v.form()));
+            let shown = v.form().iter().filter(|(name, _)| name.starts_with(SHOWN));
+            let seen = html! { (conflict::still_seen(v)) @for (name, value) in shown { (form::hidden(name, value)) } };
+            let form = || address_form(v, &order_path, &json!(v.form()), &seen);
             Ok(redisplay(v, &text!(v, "console-address-change"), &problem, form))
         }
         Err(error) => Err(error),
     }
 }
 
+/// Shows the form again with the fields that staff changed, and the order's current values in the others. So
+/// correcting a phone number does not undo the buyer's new street.
+async fn after_conflict(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let shown = |name: &str| v.form().get(&format!("{SHOWN}{name}"));
+    let mut current = None;
+    // Staff who never saw the address have typed a whole one, and need not see it now.
+    if shown("recipient").is_some() {
+        let reason = RevealRequest { reason: text!(v, "console-address-conflict-reason") };
+        current = if_allowed(v, op::reveal_order(id, &reason)).await?.and_then(|it| it.address);
+    }
+    let (now, mut values) = (json!(current), json!(v.form()));
+    for (Field(name, _), _) in FIELDS {
+        if current.is_some() && shown(name).is_some_and(|it| it.trim() == v.form_value(name)) {
+            values[name] = now[name].clone();
+        }
+    }
+    let form = |order: &OrderBody| {
+        html! {
+            @if let Some(address) = &current { div.customer { (address_lines(v, address)) } }
+            (address_form(v, &path_of(order), &values, &seen(order, &now)))
+        }
+    };
+    conflict::page(v, &text!(v, "console-address-change"), form).await
+}
+
 async fn replace(v: &Visit, id: &str) -> Result<OrderBody, PageError> {
     let address = OrderAddress { address_id: None, address: Some(complete(v)?) };
-    v.send(op::set_any_order_address(id, &address)).await
+    v.send(conflict::guarded(v, v.keyed(op::set_any_order_address(id, &address)))).await
 }

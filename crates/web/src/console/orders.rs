@@ -10,7 +10,10 @@ use firstcome_i18n::text;
 use firstcome_input::code;
 use maud::{Markup, html};
 
-use super::{attention, cell, customers, more, or_dash, table, test_mark, titled};
+use super::{
+    attention, cell, customers, more, or_dash, order_search, packing_slips, table, test_mark,
+    titled,
+};
 use crate::error::{PageError, or_nothing};
 use crate::format::{money, time};
 use crate::page::Page;
@@ -32,7 +35,7 @@ pub(super) const STATUSES: [&str; 10] = [
     "payment_failed",
 ];
 
-/// Orders, newest first; or the one whose id or number was entered.
+/// Orders, newest first, or those that a search finds. A text that names one order leads to its page.
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let search = v.query_param("q").unwrap_or_default();
     let id = code::id(&search);
@@ -51,6 +54,15 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
         // A shop's own login may use e-mail addresses as its customers' names.
         orders = find(v, "external_subject", &search).await.unwrap_or(orders);
     }
+    let mut reach = html! {};
+    let is_free_text = kind == "external_subject" && orders.data.is_empty();
+    if let Some(found) = order_search::run(v, if is_free_text { &search } else { "" }).await? {
+        if let ([only], 0) = (&*found.orders, found.searched) {
+            return Ok(Page::Redirect(format!("/console/orders/{}", only.id)));
+        }
+        reach = order_search::reach(v, &found);
+        orders = List { data: found.orders, next_cursor: None };
+    }
     let (customers, notice) = customers::of(v, &orders.data).await?;
     let label = text!(v, "console-orders-search-label");
     let kept = v.query_string(&["q", "status", "parcel", "pre_order", "attention"]);
@@ -59,10 +71,11 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let body = html! {
         (super::search(v, ("q", &label), ("status", &STATUSES)))
         (notice)
-        @if is_to_ship(v) { (pre_orders_link(v)) }
+        @if is_to_ship(v) { (pre_orders_link(v)) div.steps { (packing_slips::button(v)) } }
         (rows(v, &orders.data, &customers))
         @if is_listed { div.steps { (attention::seen_button(v, &orders.data, &here)) } }
         (more(v, &orders, &kept))
+        (reach)
     };
     let title = match v.query_param("pre_order").as_deref() {
         _ if is_listed => "attention",

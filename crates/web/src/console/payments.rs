@@ -7,7 +7,9 @@ use firstcome_api_types::words::{OrderStatus, PaymentProvider, RefundProgress};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::{action, cell, if_allowed, link, more, or_dash, table, test_mark, titled};
+use super::{
+    action, cell, conflict, if_allowed, link, more, or_dash, table, test_mark, titled, transfers,
+};
 use crate::error::PageError;
 use crate::form::hidden;
 use crate::format::{exact_time, money};
@@ -69,6 +71,7 @@ pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError
     let payment = &details.payment;
     let here = format!("/console/orders/{}", order.id);
     let button = |step: &str, given: Markup| {
+        let given = html! { (given) (conflict::seen(order)) };
         action::button_with(v, &format!("payments/{}/{step}", payment.id), &here, &given)
     };
     let is_owed = details.owed.amount > 0;
@@ -105,6 +108,7 @@ pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError
                 @if details.review.is_some() { (button("reviews", html! {})) }
             }
         }
+        (transfers::section(v, order, &payment.transfers))
         @if !payment.refunds.is_empty() {
             h2 { (word(v, "refunds")) }
             (table(v, ["time", "amount", "included_tax", "status", "reason"], refunds))

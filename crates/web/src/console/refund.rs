@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use super::confirmation::{Preview, SHOWN_AMOUNT, amount_for, is_confirmed, units_left};
 use super::field::{Field, Kind};
 use super::order_lookup::{load, path_of};
-use super::{decimal, redisplay, unfolding};
+use super::{conflict, decimal, redisplay, unfolding};
 use crate::error::PageError;
 use crate::form::{self, invalid};
 use crate::format::money;
@@ -31,7 +31,7 @@ pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     let has_units = units_left(order).iter().any(|units| *units > 0);
     html! {
         @if has_units || order.payment.refundable.amount > 0 {
-            (unfolding(&text!(v, "console-action-refund"), &refund_form(v, order, &Value::Null)))
+            (unfolding(&text!(v, "console-action-refund"), &refund_form(v, order, &Value::Null, &conflict::seen(order))))
         }
     }
 }
@@ -52,7 +52,7 @@ fn units_field(position: usize) -> String {
     format!("units{position}")
 }
 
-fn refund_form(v: &Visit, order: &OrderBody, values: &Value) -> Markup {
+fn refund_form(v: &Visit, order: &OrderBody, values: &Value, seen: &Markup) -> Markup {
     let value = |name: &str| values[name].as_str().unwrap_or_default();
     let lines = order.lines.iter().zip(units_left(order)).enumerate();
     let lines: Vec<_> = lines.filter(|(_, (_, left))| *left > 0).collect();
@@ -60,6 +60,7 @@ fn refund_form(v: &Visit, order: &OrderBody, values: &Value) -> Markup {
     html! {
         form method="post" action={ (path_of(order)) "/refunds" } {
             (form::hidden("next", &path_of(order)))
+            (seen)
             p.hint { (text!(v, "console-refund-note", left = money(v, &order.payment.refundable))) }
             @if order.shipping.amount > 0 { p.hint {
                 @let fee = money(v, &order.shipping);
@@ -80,8 +81,8 @@ fn refund_form(v: &Visit, order: &OrderBody, values: &Value) -> Markup {
                 }
                 @if !lines.is_empty() {
                     label { span { (text!(v, "console-refund-restock")) }
-                        select name="restock" {
-                            option value="" { (text!(v, "console-refund-default", choice = choice(restocks_by_default(v, order)))) }
+                        select name="restock" aria-invalid=[form::is_invalid(v, "restock")] {
+                            option value="" { "–" }
                             @for restocks in [true, false] {
                                 @let text = restocks.to_string();
                                 option value=(text) selected[value("restock") == text] { (choice(restocks)) }
@@ -100,12 +101,18 @@ fn refund_form(v: &Visit, order: &OrderBody, values: &Value) -> Markup {
 /// Asks for confirmation, and then refunds.
 pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = load(v, id).await?;
+    let title = text!(v, "console-action-refund");
+    let again = |order: &OrderBody| refund_form(v, order, &json!(v.form()), &conflict::seen(order));
+    if !is_confirmed(v) && conflict::is_stale(v, &order) {
+        return conflict::page(v, &title, again).await;
+    }
     match refund(v, &order).await {
+        Err(error) if conflict::is_conflict(v, &error) => conflict::page(v, &title, again).await,
         Err(PageError::Refused(problem))
             if matches!(problem.status, 409 | 422) || problem.code == Code::RefundLimitExceeded =>
         {
-            let form = || refund_form(v, &order, &json!(v.form()));
-            Ok(redisplay(v, &text!(v, "console-action-refund"), &problem, form))
+            let form = || refund_form(v, &order, &json!(v.form()), &conflict::still_seen(v));
+            Ok(redisplay(v, &title, &problem, form))
         }
         page => page,
     }
@@ -124,7 +131,8 @@ async fn refund(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
     let shown = shown.filter(|shown| lines.is_some() && *shown > 0);
     let amount = amount.or(shown);
     let reason = v.optional_form_value("reason");
-    v.submit(op::refund_order(&order.id, &NewRefund { amount, lines, restock, reason })).await?;
+    let request = op::refund_order(&order.id, &NewRefund { amount, lines, restock, reason });
+    v.submit(conflict::guarded(v, request)).await?;
     Ok(Page::Redirect(path_of(order)))
 }
 
@@ -151,6 +159,9 @@ fn preview<'o>(
     if order.status == OrderStatus::Paid && amount > 0 && amount == left.amount && !keeps_units {
         // A full refund covers all units, so that nothing unpaid is shipped.
         units = all;
+    }
+    if restock.is_none() && v.form().contains_key("restock") && units.iter().any(|it| *it > 0) {
+        return Err(invalid(v, "restock", text!(v, "field-choice")));
     }
     // By default, a ticket is not scrapped with the parcel of its order.
     let keeps_tickets = v.shop.level.has(Feature::LinesApart)

@@ -7,7 +7,7 @@ use maud::{Markup, html};
 
 use super::confirmation::{Preview, amount_for, is_confirmed};
 use super::order_lookup::{load, path_of};
-use super::{redisplay, unfolding};
+use super::{conflict, redisplay, unfolding};
 use crate::error::PageError;
 use crate::form::{self, Errors};
 use crate::order_lines::named;
@@ -19,12 +19,12 @@ pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     let announced: u32 = order.lines.iter().map(|line| line.returning_quantity).sum();
     html! {
         @if announced > 1 && v.may(op::receive_return::OPERATION) && v.shop.offers_field(op::receive_return::OPERATION, "lines") {
-            (unfolding(&text!(v, "console-receive-part"), &receipt_form(v, order)))
+            (unfolding(&text!(v, "console-receive-part"), &receipt_form(v, order, &conflict::seen(order))))
         }
     }
 }
 
-fn receipt_form(v: &Visit, order: &OrderBody) -> Markup {
+fn receipt_form(v: &Visit, order: &OrderBody, seen: &Markup) -> Markup {
     let input = |name: String, label: String, default: u32| {
         let value = v.form().get(&name).cloned().unwrap_or_else(|| default.to_string());
         html! { label { span { (label) } (form::count_input(v, &name, &value)) } }
@@ -32,6 +32,7 @@ fn receipt_form(v: &Visit, order: &OrderBody) -> Markup {
     html! {
         form method="post" action={ (path_of(order)) "/return-receipts/lines" } {
             (form::hidden("next", &path_of(order)))
+            (seen)
             p.hint { (text!(v, "console-receive-part-note")) }
             div.fields {
                 @for (at, line) in order.lines.iter().enumerate().filter(|(_, it)| it.returning_quantity > 0) {
@@ -47,11 +48,15 @@ fn receipt_form(v: &Visit, order: &OrderBody) -> Markup {
 /// Asks for confirmation, and then records the parcel.
 pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = load(v, id).await?;
+    let title = text!(v, "console-receive-part");
+    let again = |order: &OrderBody| receipt_form(v, order, &conflict::seen(order));
+    if !is_confirmed(v) && conflict::is_stale(v, &order) {
+        return conflict::page(v, &title, again).await;
+    }
     match receive(v, &order).await {
+        Err(error) if conflict::is_conflict(v, &error) => conflict::page(v, &title, again).await,
         Err(PageError::Refused(problem)) if matches!(problem.status, 409 | 422) => {
-            Ok(redisplay(v, &text!(v, "console-receive-part"), &problem, || {
-                receipt_form(v, &order)
-            }))
+            Ok(redisplay(v, &title, &problem, || receipt_form(v, &order, &conflict::still_seen(v))))
         }
         page => page,
     }
@@ -83,10 +88,7 @@ async fn receive(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
     let lines = [(good, true), (damaged, false)].into_iter().flat_map(|(units, restock)| {
         named(order, &units).into_iter().map(move |line| ReceivedLine::of(line, restock))
     });
-    v.submit(op::receive_return(
-        &order.id,
-        &ReturnReceipt { restock: None, lines: Some(lines.collect()) },
-    ))
-    .await?;
+    let receipt = ReturnReceipt { restock: None, lines: Some(lines.collect()) };
+    v.submit(conflict::guarded(v, op::receive_return(&order.id, &receipt))).await?;
     Ok(Page::Redirect(path_of(order)))
 }

@@ -14,7 +14,7 @@ use firstcome_domain::{Permission, Role};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::{catalogue, cell, checklist, export, orders, payments, table, titled};
+use super::{catalogue, cell, checklist, export, orders, packing_slips, payments, table, titled};
 use crate::error::PageError;
 use crate::format::{money, number, time};
 use crate::page::Page;
@@ -94,7 +94,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         @if !parcels.data.is_empty() {
             h2 { (word(v, "to_ship")) }
             (orders::rows(v, &parcels.data[..parcels.data.len().min(ROWS_MAX)], &[]))
-            @if may(Permission::ExportRun) { div.steps { (export::parcels_button(v)) } }
+            div.steps { @if may(Permission::ExportRun) { (export::parcels_button(v)) } (packing_slips::button(v)) }
         }
         @if !open_payments.is_empty() {
             h2 { (text!(v, "console-today-money")) }

@@ -74,10 +74,11 @@ pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> M
     let transfer = v.shop.details.payment_instructions.as_ref().map(|it| transfer(v, order, it));
     html! {
         @for refusal in refusals { p.hint { (word(v, &refusal.code)) } }
+        @if order.payment.missing.is_some() && !buttons.0.is_empty() { p.hint { (text!(v, "checkout-pays-whole-total")) } }
         @if is_suspended { p.waiting { (text!(v, "checkout-suspended")) } }
         @if !buttons.0.is_empty() {
             div.steps { (buttons) }
-            @if let Some(transfer) = transfer { details { summary { (text!(v, "checkout-transfer")) } (transfer) } }
+            @if let Some(transfer) = transfer { details open[order.payment.missing.is_some()] { summary { (text!(v, "checkout-transfer")) } (transfer) } }
         } @else if let Some(transfer) = transfer { h2 { (text!(v, "checkout-transfer")) } (transfer) }
         @else if !is_suspended {
             div.waiting { p { (text!(v, "checkout-no-methods", id = order.name())) } (legal::seller(v, &v.shop.details.seller)) }
@@ -90,7 +91,10 @@ fn transfer(v: &Visit, order: &OrderBody, instructions: &str) -> Markup {
     html! {
         p.instructions { (instructions) }
         dl.facts {
-            div { dt { (text!(v, "order-total")) } dd { (money(v, &order.total)) } }
+            @match &order.payment.missing {
+                Some(missing) => div { dt { (text!(v, "order-missing")) } dd { (money(v, missing)) } },
+                None => div { dt { (text!(v, "order-total")) } dd { (money(v, &order.total)) } },
+            }
             div { dt { (text!(v, "checkout-reference")) } dd { (order.name()) } }
         }
         p.hint { (text!(v, "checkout-transfer-hint")) }

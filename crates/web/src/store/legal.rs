@@ -78,7 +78,7 @@ pub(crate) fn footer(v: &Visit) -> Markup {
 }
 
 /// Who sells, and how to reach them.
-pub(super) fn seller(v: &Visit, seller: &SellerBody) -> Markup {
+pub(crate) fn seller(v: &Visit, seller: &SellerBody) -> Markup {
     let SellerBody { email, phone, registration, .. } = seller;
     html! {
         address { (postal_lines(v, seller)) }

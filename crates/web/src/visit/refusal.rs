@@ -156,6 +156,9 @@ fn for_everyone(v: &Visit, code: Code) -> Option<String> {
         Code::NothingToResolve => text!(v, "refusal-nothing-to-resolve"),
         Code::RefundExceedsPayment => text!(v, "refusal-refund-exceeds"),
         Code::PaymentUnderReview => text!(v, "refusal-under-review"),
+        Code::AmountDiffers if v.path().contains("/transfers") => {
+            text!(v, "refusal-too-little-to-reinstate")
+        }
         Code::AmountDiffers => text!(v, "refusal-amount-differs"),
         Code::WithdrawalOpen => text!(v, "refusal-withdrawal-open"),
         Code::AlreadyReinstated => text!(v, "refusal-already-reinstated"),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use firstcome_domain::command::Tick;
-use firstcome_domain::{Action, Actor, Command};
+use firstcome_domain::{Action, Command};
 use tokio::sync::mpsc;
 
 use super::*;
@@ -84,12 +84,7 @@ fn append_to(has: &mut Option<LogId>, append: &AppendRequest) -> AppendReply {
 /// Decides something, and purges what may be purged.
 async fn go_on(node: &Node) {
     for _ in 0..5 {
-        let tick = Command {
-            actor: Actor::Node,
-            receipt: None,
-            newcomer: None,
-            action: Action::Tick(Tick),
-        };
+        let tick = Command::by_node(Action::Tick(Tick));
         while node.propose(tick.clone()).await.is_err() {}
     }
     node.snapshot().await.unwrap();

@@ -71,7 +71,7 @@ fn a_majority_of_the_voters_needs_no_recovery() {
 fn increment(index: u64) -> log::Entry {
     let actor = Actor::User { id: UserId::new(0), role: Role::Admin };
     let action = Action::ClockAdvance(ClockAdvance { by_ms: 1 });
-    let command = Command { actor, receipt: None, newcomer: None, action };
+    let command = Command::new(actor, action);
     let proposal = Proposal { now: 1, command: codec::encode_command(&command, Level::FIRST) };
     let id = types::LogId { leader_id: LeaderId { term: 1, node_id: 2 }, index };
     log::Entry { index, bytes: Entry::new(id, Payload::Normal(proposal)).bytes().clone() }

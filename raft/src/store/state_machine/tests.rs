@@ -54,10 +54,7 @@ fn raise_to(to: u16) -> Bytes {
     let release = "7.8.9".to_owned();
     let raise = Action::FeatureLevelRaise(FeatureLevelRaise { to, release });
     let actor = Actor::User { id: UserId::new(1), role: Role::Admin };
-    codec::encode_command(
-        &Command { actor, receipt: None, newcomer: None, action: raise },
-        Level::KNOWN,
-    )
+    codec::encode_command(&Command::new(actor, raise), Level::KNOWN)
 }
 
 /// A tag that nobody has.

@@ -54,7 +54,7 @@ fn a_signed_in_buyer_is_in_memory_and_never_stale() {
     ];
     let mut views = Vec::new();
     for (revision, (actor, action, expected)) in (1..).zip(steps) {
-        let command = Some(Command { actor, receipt: None, newcomer: None, action });
+        let command = Some(Command::new(actor, action));
         let decided = state.apply(&[Committed { command, ..product(revision) }], Bytes::new());
         let outcome = decided.unwrap()[0].outcome().unwrap();
         let view = state.view().unwrap();

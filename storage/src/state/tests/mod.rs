@@ -71,7 +71,7 @@ fn product(revision: u64) -> Committed {
     });
     let actor = Actor::User { id: UserId::new(1), role: Role::Admin };
     let stamp = Stamp { revision: Revision::new(revision), now: Millis::new(0) };
-    Committed { stamp, command: Some(Command { actor, receipt: None, newcomer: None, action }) }
+    Committed { stamp, command: Some(Command::new(actor, action)) }
 }
 
 fn apply(state: &State, revision: u64) {
@@ -194,7 +194,7 @@ fn orders(revisions: std::ops::Range<u64>) -> impl Iterator<Item = Committed> {
         } else {
             Action::OrderCancel(OrderCancel { id })
         };
-        Committed { stamp, command: Some(Command { actor, receipt: None, newcomer: None, action }) }
+        Committed { stamp, command: Some(Command::new(actor, action)) }
     })
 }
 

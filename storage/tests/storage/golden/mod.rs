@@ -111,12 +111,25 @@ fn one_of_each<'de, T: Deserialize<'de> + Debug>(values: &[T]) {
 fn every_outcome_and_every_fact_is_on_record() {
     one_of_each(&[values::done(), level2::done(), level3::done()].concat());
     one_of_each(
-        &[values::refusals(), level2::refusals(), level3::refusals(), level4::refusals()].concat(),
+        &[
+            values::refusals(),
+            level2::refusals(),
+            level3::refusals(),
+            level4::refusals(),
+            level5::refusals(),
+        ]
+        .concat(),
     );
     one_of_each(&[values::events(), level2::events(), level3::events()].concat());
     one_of_each(&[level2::order_events(), level3::order_events(), level4::order_events()].concat());
     one_of_each(
-        &[level2::order_notices(), level3::order_notices(), level4::order_notices()].concat(),
+        &[
+            level2::order_notices(),
+            level3::order_notices(),
+            level4::order_notices(),
+            level5::order_notices(),
+        ]
+        .concat(),
     );
     one_of_each(&[level3::contents(), level4::contents()].concat());
 }

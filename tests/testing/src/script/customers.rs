@@ -95,8 +95,7 @@ impl<S: Store> Script<S> {
                     mailbox: None,
                 }),
             ] {
-                let command =
-                    Command { actor: Actor::Anyone, receipt: None, newcomer: None, action };
+                let command = Command::new(Actor::Anyone, action);
                 if let Outcome::Refused(refusal) = self.store.step(&command, self.now).outcome {
                     return Err(format!("{name}: {refusal:?}").into());
                 }

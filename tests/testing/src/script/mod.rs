@@ -14,13 +14,14 @@
 //! stock s
 //! ```
 //!
-//! `catalogue`, `customers`, `draws`, `orders` and `shop` parse commands, `queries` shows rows, and `output` shows
+//! `catalogue`, `customers`, `draws`, `orders`, `order_desk` and `shop` parse commands, `queries` shows rows, and `output` shows
 //! decisions.
 
 mod args;
 mod catalogue;
 mod customers;
 mod draws;
+mod order_desk;
 mod orders;
 mod output;
 mod queries;
@@ -103,7 +104,7 @@ impl<S: Store> Script<S> {
     pub fn at(level: Level, mut store: S) -> Self {
         let actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
         for action in fixture::raises(level) {
-            store.step(&Command { actor, receipt: None, newcomer: None, action }, Millis::new(0));
+            store.step(&Command::new(actor, action), Millis::new(0));
         }
         Self::at_level_1(store)
     }
@@ -176,7 +177,13 @@ impl<S: Store> Script<S> {
     ) -> String {
         let asker = match (prefix, &action) {
             (Some(prefix), _) => prefix,
-            (None, Action::Tick(_) | Action::DrawThrow(_)) => "node",
+            (
+                None,
+                Action::Tick(_)
+                | Action::DrawThrow(_)
+                | Action::LinkReport(_)
+                | Action::ZoneOffsetsSet(_),
+            ) => "node",
             (None, Action::PaymentSettle(settle)) => match settle.settlement {
                 Settlement::PaidOutside { .. } => "staff",
                 Settlement::Captured { .. }
@@ -192,6 +199,7 @@ impl<S: Store> Script<S> {
                 Action::SettingsUpdate(_)
                 | Action::FeatureLevelRaise(_)
                 | Action::ShopUpdate(_)
+                | Action::SettingsExtraUpdate(_)
                 | Action::SaleCallOff(_),
             ) => "admin",
             (None, _) => "staff",
@@ -201,7 +209,7 @@ impl<S: Store> Script<S> {
             scope: ReceiptScope(padded(&format!("{asker}/{}/{key}", action.name()))),
             fingerprint: padded(body),
         });
-        let command = Command { actor, receipt, newcomer: None, action };
+        let command = Command { actor, receipt, newcomer: None, if_version: None, action };
         let decision = self.store.step(&command, self.now);
         self.decided = decision.decided.revision;
         self.named(output::shown(&decision))
@@ -214,6 +222,9 @@ impl<S: Store> Script<S> {
             Self::about_draws,
             Self::about_orders,
             Self::about_shop,
+            Self::about_transfers,
+            Self::about_withdrawals,
+            Self::about_other_shop,
         ] {
             if let Some(action) = parse(self, verb, args)? {
                 return Ok(action);

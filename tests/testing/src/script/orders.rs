@@ -107,7 +107,10 @@ impl<S: Store> Script<S> {
     }
 
     /// All arguments that are left, as `sale=quantity` or `product=quantity`.
-    fn lines(&mut self, args: &mut ArgumentConsumer<'_>) -> Result<Vec<RequestedLine>, Fail> {
+    pub(super) fn lines(
+        &mut self,
+        args: &mut ArgumentConsumer<'_>,
+    ) -> Result<Vec<RequestedLine>, Fail> {
         let mut lines = Vec::new();
         while let Some((target, quantity)) = args.next_key() {
             lines.push(RequestedLine { target: self.pool(target), quantity: quantity.parse()? });

@@ -37,6 +37,7 @@ impl<S: Store> Script<S> {
             "numbers" => self.numbers(args)?,
             "report" => self.report(args)?,
             "tax" => self.tax(args)?,
+            "money" => self.money(args)?,
             "prices" => self.prices(args)?,
             "actors" => self.actors()?,
             "timers" => self.timers(),

@@ -1,6 +1,8 @@
 //! When plans change: what staff see before the click, and what buyers see after it.
 
 mod buyers;
+mod conflicts;
+mod desk;
 mod editing;
 mod mailings;
 mod refunds;
@@ -162,6 +164,6 @@ async fn level_2_offers_nothing_new_and_promises_no_notice() {
     buyer.lacks("units0");
     buyer.go_on().await;
     admin.open(&path(&order, "/console/orders", "")).await;
-    admin.shows("Default (Sell again)");
+    admin.shows("name=\"restock\"");
     assert_eq!(text(&order_now(&site, &order).await, "status"), "return_requested");
 }

@@ -72,7 +72,9 @@ async fn staff_choose_whether_canceled_units_are_sold_again() {
     {
         let page = path(&paid(&site, user, &[(&sale, 1)]).await, "/console/orders", "");
         support.open(&page).await;
-        support.shows("<option value=\"true\" selected>");
+        support.lacks("<option value=\"true\" selected>");
+        support.submit(&format!("{page}/cancellations"), &[("restock", "")]).await;
+        support.shows("data-field=\"restock\"");
         support.submit(&format!("{page}/cancellations"), &[("restock", restock)]).await;
         support.shows(note);
         support.go_on().await;
@@ -104,7 +106,7 @@ async fn a_refund_scraps_what_nobody_reported_as_delivered() {
                 .await;
         }
         support.open(&page).await;
-        support.shows(if is_reported { "Default (Sell again)" } else { "Default (Scrap)" });
+
         support.submit(&format!("{page}/refunds"), &[]).await;
         support.shows(if is_reported { "go on sale again" } else { "are scrapped" });
         support.go_on().await;

@@ -87,9 +87,15 @@ fn concerned<V: View>(draft: &Draft<'_, V>) -> Vec<SaleId> {
     }
     let sales = draft.written::<Sale>().map(|(_, it)| PoolId::Sale(it.id));
     let products = draft.written::<Product>().map(|(_, it)| PoolId::Product(it.id));
-    let lines = draft.written::<Order>().flat_map(|(_, it)| &it.lines).map(|it| it.pool);
-    let pools =
-        sales.chain(products).filter_map(|it| people::pools_of(base, it)).flatten().chain(lines);
+    let lines = || draft.written::<Order>().flat_map(|(_, it)| &it.lines);
+    // The limit per customer spans all variants, so an order for one of them concerns the draws of the others.
+    let wholes = lines().filter_map(Line::whole_sale).filter(|_| draft.has(Feature::WholeSaleActs));
+    let sales = sales.chain(wholes.map(PoolId::Sale));
+    let pools = sales
+        .chain(products)
+        .filter_map(|it| people::pools_of(base, it))
+        .flatten()
+        .chain(lines().map(|it| it.pool));
     let pools = pools.chain(draft.movements().iter().map(|it| it.pool));
     pools.filter_map(|pool| if let PoolId::Sale(id) = pool { Some(id) } else { None }).collect()
 }
@@ -100,15 +106,17 @@ fn is_shown<V: View>(draft: &Draft<'_, V>, sale: SaleId) -> bool {
         (it.count(PlaceStatus::RemovedByShop), it.units.past_entrants, it.changes.len())
     };
     let is_blocked = |it: &DrawPlace| it.is_blocked_by_staff;
+    // An entrant who is only passed over may still be served later, with a smaller share and no other trace.
+    let may_be_served = |fate| fate == PlaceStatus::Waiting && draft.has(Feature::WholeSaleActs);
     draft
         .written::<DrawReport>()
         .any(|(before, now)| now.sale == sale && before.map(count).unwrap_or_default() < count(now))
         || draft.written::<DrawPlace>().any(|(before, now)| {
             now.sale == sale && is_blocked(now) && !before.is_some_and(is_blocked)
         })
-        || draft
-            .written::<EarlyStatus>()
-            .any(|(_, now)| now.sale == sale && now.fate != PlaceStatus::Left)
+        || draft.written::<EarlyStatus>().any(|(_, now)| {
+            now.sale == sale && now.fate != PlaceStatus::Left && !may_be_served(now.fate)
+        })
 }
 
 /// Changes of what entrants were shown, and of all else in the sale, its product and the settings.
@@ -310,6 +318,7 @@ fn has_worse_settings(base: &impl View, after: &impl View, sale: &Sale) -> bool 
         line_mails: _,
         show_customers: _,
         buyer_mails_per_day: _,
+        is_daily_mail_off: _,
         code_login,
         is_checkout_external,
         adds_external_tax,
@@ -322,9 +331,18 @@ fn has_worse_settings(base: &impl View, after: &impl View, sale: &Sale) -> bool 
         || (is_checkout_external && was.external_transfer_ms != external_transfer_ms)
 }
 
-/// Orders that staff placed in the sale, and changes to those of winners.
+/// Orders with which staff took units of any variant of the sale, and changes to the orders of winners.
 fn of_orders<V: View>(draft: &Draft<'_, V>, sale: &Sale, is_waited_for: bool, found: &mut Found) {
     let is_act = |(before, now): (Option<&Order>, &Order)| {
+        let units = |order: &Order| -> u32 {
+            let lines = order.lines.iter().filter(|it| it.whole_sale() == Some(sale.whole()));
+            lines.map(|it| order.units_of(it)).fold(0, u32::saturating_add)
+        };
+        let takes_more = (before.is_some() || now.source != Source::Waitlist)
+            && before.map_or(0, units) < units(now);
+        if takes_more && is_waited_for && draft.has(Feature::WholeSaleActs) {
+            return true;
+        }
         let Some(old) = before else {
             let is_of_sale = now.lines.iter().any(|it| it.pool == PoolId::Sale(sale.id));
             return is_waited_for && is_of_sale && now.source != Source::Waitlist;

@@ -151,6 +151,20 @@ pub(crate) fn release<V: View>(
     settle(draft, line, fate);
 }
 
+/// Records that staff entered a withdrawal for a winner, which nobody else can verify. If it `removes` the
+/// units at once, the place counts as removed by the shop. Otherwise it counts as an act.
+pub(crate) fn note_withdrawal_by_staff<V: View>(
+    draft: &mut Draft<'_, V>,
+    line: &Line,
+    removes: bool,
+) {
+    match of_line(draft, line) {
+        Some(place) if removes => advance(draft, place, PlaceStatus::RemovedByShop),
+        Some(place) => act_writes::record(draft, place.sale, ActKind::Order),
+        None => {}
+    }
+}
+
 /// Changes the count of places that ended because their order was closed in the other shop.
 pub(crate) fn count_closed_elsewhere<V: View>(
     draft: &mut Draft<'_, V>,

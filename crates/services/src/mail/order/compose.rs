@@ -55,17 +55,41 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
             ask_for_payment(w, order, "mail-order-reinstated-pay-by")?;
             return Some("mail-order-total-changed-subject");
         }
+        Topic::Changed(OrderNotice::BalanceChanged) => {
+            w.say_amount("mail-order-received-so-far", order.payment.deposit());
+            if order.amount_missing() > 0 {
+                w.say_amount("mail-order-still-missing", order.amount_missing());
+            }
+            ask_for_payment(w, order, "mail-order-rest-by")?;
+            return Some("mail-order-balance-subject");
+        }
+        Topic::Changed(OrderNotice::TransferReversed) => {
+            w.say("mail-order-transfer-reversed");
+            match order.payment.owed() {
+                0 => w.say("mail-order-nothing-owed"),
+                owed => w.say_amount("mail-order-still-owed", owed),
+            }
+            "mail-order-correction-subject"
+        }
         Topic::Changed(OrderNotice::PaidLate) => {
             w.say("elsewhere-paid-late");
             "elsewhere-paid-late-subject"
         }
         Topic::Changed(OrderNotice::Reminder) => {
-            w.say("mail-order-reminder");
+            match order.payment.deposit() {
+                0 => w.say("mail-order-reminder"),
+                deposit => w.say_amount("mail-order-received-so-far", deposit),
+            }
             ask_for_payment(w, order, "mail-order-reinstated-pay-by")?;
             return Some("mail-order-reminder-subject");
         }
         Topic::Changed(OrderNotice::LateTransfer(capture)) => {
-            w.say_amount("mail-order-late-transfer", order.payment.capture(capture)?.amount);
+            let why = if order.status.is_sold() {
+                "mail-order-surplus"
+            } else {
+                "mail-order-late-transfer"
+            };
+            w.say_amount(why, order.payment.capture(capture)?.amount);
             refunds::write_way_back(w, order, capture);
             "mail-order-refund-subject"
         }
@@ -172,6 +196,15 @@ fn confirmation(w: &mut Writer<'_>, facts: &OrderFacts) -> Subject {
     if order.amount_due() != order.total {
         w.say_amount("mail-order-accepted-amount", order.amount_due());
     }
+    // Money beyond the total gets no mail of its own if it came with the payment, or before it.
+    let surplus = order.payment.extra.refunds.iter().find(|it| {
+        let is_transfer = order.payment.capture(it.capture).is_some_and(|it| it.provider.is_none());
+        it.capture == 1 && is_transfer && it.created_at == order.entered_at
+    });
+    if let Some(surplus) = surplus {
+        w.say_amount("mail-order-surplus", surplus.amount);
+        refunds::write_way_back(w, order, surplus.capture);
+    }
     w.say_time("mail-order-placed", order.ticket.now);
     w.prices();
     if let Some(address) = &facts.address {
@@ -225,7 +258,9 @@ fn delivered(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     };
     w.items("mail-order-items", in_parcel);
     if order.lines.iter().any(|line| line.returnable_units() > 0) {
-        w.say_time("mail-order-return-by", return_by);
+        // A period of whole days ends at midnight, which a reader could take for the end of the next day.
+        let is_whole_days = order.extra.withdrawal_period.is_some();
+        w.say_time("mail-order-return-by", return_by.plus(-i64::from(is_whole_days)));
         w.items("mail-order-not-returnable", final_units);
     } else {
         w.say("mail-order-no-return");
@@ -260,6 +295,9 @@ fn expired(w: &mut Writer<'_>, order: &Order) -> Subject {
 
 fn canceled(w: &mut Writer<'_>, order: &Order) -> Subject {
     let is_own = order.reason == Some(EndReason::ByCustomer);
+    if order.is_canceled_after_reversal() {
+        w.say("mail-order-transfer-reversed");
+    }
     w.say(match (is_own, order.payment.was_closed_there()) {
         (true, _) => "mail-order-canceled-by-customer",
         (false, true) => "elsewhere-closed-mail",

@@ -106,7 +106,7 @@ impl<'a> Writer<'a> {
         if let Some(instructions) =
             self.shop.payment_instructions.as_ref().filter(|_| !self.order.is_external())
         {
-            self.say_amount("mail-order-transfer", self.order.total);
+            self.say_amount("mail-order-transfer", self.order.total - self.order.payment.deposit());
             self.body.push(Block::Lines(instructions.clone()));
         }
     }
@@ -129,7 +129,9 @@ impl<'a> Writer<'a> {
             sums.push(PriceRow::new(text!(locale, "mail-order-shipping-fee"), fee));
         }
         let mut total = PriceRow::new(text!(locale, "mail-order-total"), self.money(order.total));
-        total.notes.extend(order.tax_shares().into_iter().map(|share| {
+        let shares =
+            if order.payment.waived() > 0 { order.paid_tax_shares() } else { order.tax_shares() };
+        total.notes.extend(shares.into_iter().map(|share| {
             let (amount, rate) = (self.money(share.tax), locale.percent(share.basis_points));
             text!(locale, "mail-order-tax", amount = amount, rate = rate)
         }));

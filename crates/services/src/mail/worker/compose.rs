@@ -1,6 +1,7 @@
 //! Builds the mail of an effect from the current rows.
 
 use firstcome_domain::alarm::{AlarmMails, MailedAlarm};
+use firstcome_domain::digest::Digest;
 use firstcome_domain::effect::row::AdminNotice;
 use firstcome_domain::effect::row::OrderNotice;
 use firstcome_domain::effect::{Effect, Mail, Notice, Work};
@@ -16,7 +17,7 @@ use firstcome_storage::query::ReadView;
 use super::MailWorker;
 use crate::mail::order::{OrderFacts, Topic};
 use crate::mail::{Email, Letter, Storefront, Template};
-use crate::mail::{alarm_mail, mailing};
+use crate::mail::{alarm_mail, digest, mailing};
 
 /// Why a mail could not be made.
 pub(super) enum ComposeError {
@@ -75,6 +76,12 @@ impl MailWorker {
         let template = match notice {
             Notice::AlarmRaised(number) => return of_alarm(number, alarm_mail::of_raised),
             Notice::AlarmEnded(number) => return of_alarm(number, alarm_mail::of_ended),
+            Notice::Digest(morning) => {
+                let latest =
+                    self.read(|rows| rows.get::<Digest>(()))?.filter(|it| it.morning == morning);
+                let waiting = latest.ok_or(ComposeError::Obsolete)?.waiting;
+                return Ok(digest::render(recipient, opened.account.language, shop, waiting));
+            }
             Notice::Mailing(mail) => return of_mailing(mailing::Topic::Mailing(mail)),
             Notice::PlaceEnded(entry) => return of_mailing(mailing::Topic::PlaceEnded(entry)),
             Notice::AlreadyRegistered => Template::AlreadyRegistered,

@@ -15,7 +15,7 @@ use std::time::Duration;
 use firstcome_domain::command::{Attempt, EffectReport};
 use firstcome_domain::effect::{Effect, Lane, Priority};
 use firstcome_domain::kernel::version::Level;
-use firstcome_domain::{Action, Actor, Command, EffectId, Feature, Outcome, View as _};
+use firstcome_domain::{Action, Command, EffectId, Feature, Outcome, View as _};
 use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
@@ -265,7 +265,7 @@ impl MailWorker {
     async fn record(&self, report: EffectReport) {
         let (id, attempts) = (report.id, report.attempts);
         let action = Action::EffectReport(report);
-        let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+        let command = Command::by_node(action);
         let mut failures = 0;
         while let Err(why) = self.propose(&command).await {
             tracing::warn!(effect = %id, why, "an attempt was not reported");

@@ -20,7 +20,7 @@ use firstcome_domain::payment::calls::LAST_START_MS;
 use firstcome_domain::payment::facts::{Charge, RefundStatus};
 use firstcome_domain::payment::{Call, CallKind, PaymentStatus, Provider, hold, refunds};
 use firstcome_domain::user::User;
-use firstcome_domain::{Action, Actor, Command, Done, Outcome, Revision, View};
+use firstcome_domain::{Action, Command, Done, Outcome, Revision, View};
 use firstcome_fault::{Point, reach};
 use firstcome_raft::Node;
 use firstcome_secrets::account::UnlockedAccount;
@@ -437,8 +437,7 @@ impl ProviderCall<'_> {
     /// Proposes what a provider said. If the proposal fails, the provider is asked again.
     async fn propose(&self, action: Action) -> Option<Outcome> {
         let name = action.name();
-        let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
-        let reply = self.node.propose(command).await;
+        let reply = self.node.propose(Command::by_node(action)).await;
         let reply = reply.inspect_err(|failure| tracing::warn!(%failure, "{name} was not decided"));
         reply.ok().map(|reply| reply.outcome)
     }

@@ -58,7 +58,7 @@ async fn confirmed(token: &str) -> (TempDir, PaymentWorker) {
         (buyer, Action::PaymentSelect(select)),
         (buyer, Action::PaymentBegin(begin)),
     ] {
-        let command = Command { actor, receipt: None, newcomer: None, action };
+        let command = Command::new(actor, action);
         let reply = node.propose(command).await.unwrap();
         assert!(matches!(reply.outcome, Outcome::Done(_)), "{:?}", reply.outcome);
     }
@@ -120,7 +120,7 @@ async fn effect_retry_keeps_provider_key() {
     let paid = order(&runner);
     assert_eq!(paid.payment.status, PaymentStatus::Paid);
     let action = Action::PaymentLook(PaymentLook { order: ORDER, reason: None });
-    let look = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+    let look = Command::by_node(action);
     runner.node.propose(look).await.unwrap();
     handle(&runner, effect(&runner)).await;
     assert_eq!(order(&runner).payment, paid.payment, "the money was taken once");

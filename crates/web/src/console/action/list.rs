@@ -5,8 +5,8 @@ use firstcome_api_types::operation::Operation;
 use firstcome_i18n::{Locale, text};
 
 use crate::console::field::Kind::{
-    Amount, Codes, Fixed, Flag, Given, Number, Password, Price, Scopes, Text, Time, VariantOptions,
-    Words,
+    Amount, Codes, Fixed, Flag, Given, Number, Password, Price, Question, Scopes, Text, Time,
+    VariantOptions, Words,
 };
 use crate::console::field::{Field, PRODUCT_DETAILS};
 
@@ -133,6 +133,34 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
             optional: TRANSFER,
             ..labelled(op::settle_order::OPERATION, text!(locale, "console-late-transfer"))
         },
+        ["orders", _, "transfers"] => Action {
+            note: Some(text!(locale, "console-transfer-note")),
+            required: &[Field("amount", Amount)],
+            optional: &[Field("reference", Text), Field("received_at", Time)],
+            ..labelled(op::record_transfer::OPERATION, text!(locale, "console-transfer"))
+        },
+        ["orders", _, "transfers", "late"] => Action {
+            note: Some(text!(locale, "console-transfer-ended-note")),
+            required: &[Field("amount", Amount), Field("reinstate", Question)],
+            optional: &[Field("reference", Text), Field("received_at", Time)],
+            ..labelled(op::record_transfer::OPERATION, text!(locale, "console-late-transfer"))
+        },
+        ["orders", _, "transfer-reversals"] => Action {
+            note: Some(text!(locale, "console-transfer-reverse-note")),
+            required: &[Field("number", Number)],
+            optional: &[Field("amount", Amount), Field("received_at", Time)],
+            ..labelled(op::reverse_transfer::OPERATION, text!(locale, "console-transfer-reverse"))
+        },
+        ["orders", _, "waivers"] => Action {
+            note: Some(text!(locale, "console-waive-note")),
+            ..labelled(op::waive_rest::OPERATION, text!(locale, "console-waive"))
+        },
+        ["orders", _, "withdrawals"] => Action {
+            note: Some(text!(locale, "console-withdrawal-record-note")),
+            required: &[Field("name", Text)],
+            optional: &[Field("received_at", Time)],
+            ..labelled(op::record_withdrawal::OPERATION, text!(locale, "console-withdrawal-record"))
+        },
         ["orders", _, "withdrawal-decisions", "acceptance"] => Action {
             note: Some(text!(locale, "console-withdrawal-accept-note")),
             required: &[Field("accept", Fixed(true))],
@@ -176,7 +204,7 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
             text!(locale, "console-action-mark-as-delivered"),
         ),
         ["orders", _, "return-receipts"] => Action {
-            required: &[Field("restock", Flag)],
+            required: &[Field("restock", Question)],
             ..labelled(
                 op::receive_return::OPERATION,
                 text!(locale, "console-action-receive-return"),
@@ -184,7 +212,7 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
         },
         ["orders", _, "cancellations"] => Action {
             note: irreversible(),
-            optional: &[Field("restock", Flag)],
+            optional: &[Field("restock", Question)],
             ..labelled(
                 op::cancel_any_order::OPERATION,
                 text!(locale, "console-action-cancel-order"),

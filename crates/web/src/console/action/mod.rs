@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use self::list::{Action, action};
 use super::delivery::deliveries;
 use super::field::{self, Field};
-use super::{or_dash, pictures, table, titled, unfolding};
+use super::{conflict, or_dash, pictures, table, titled, unfolding};
 use crate::error::PageError;
 use crate::form;
 use crate::page::Page;
@@ -81,6 +81,17 @@ impl Action {
         self.note.is_some() || !self.required.is_empty() || !self.optional.is_empty()
     }
 
+    /// The form of this request again, with these hidden fields about the order that it changes.
+    fn as_typed(&self, v: &Visit, path: &str, seen: &Markup) -> Markup {
+        let given = html! {
+            (seen)
+            @for name in ["parent_id", "product_id", "currency", "variant", "outcome", "from", "to"] {
+                @if let Some(value) = v.form().get(name) { (form::hidden(name, value)) }
+            }
+        };
+        self.form(v, path, &v.next(), &given, &json!(v.form()))
+    }
+
     fn form(&self, v: &Visit, path: &str, next: &str, given: &Markup, values: &Value) -> Markup {
         let currency = values["currency"].as_str().or(v.shop.details.currency.as_deref());
         let input = |field: &Field, is_required| {
@@ -111,11 +122,14 @@ pub(super) fn redisplay(v: &Visit, path: &str, error: PageError) -> Result<Page,
         PageError::Refused(problem) if has_inputs && problem.is_about_input() => problem,
         error => return Err(error),
     };
-    let given = html! { @for name in ["parent_id", "product_id", "currency", "variant", "outcome"] {
-        @if let Some(value) = v.form().get(name) { (form::hidden(name, value)) }
-    } };
-    let form = || action.form(v, path, &v.next(), &given, &json!(v.form()));
+    let form = || action.as_typed(v, path, &conflict::still_seen(v));
     Ok(super::redisplay(v, &action.label, &problem, form))
+}
+
+/// Shows a form again whose order has changed since its page was rendered.
+pub(super) async fn after_conflict(v: &Visit, path: &str) -> Result<Page, PageError> {
+    let action = action(v.locale, path).ok_or(PageError::NotFound)?;
+    conflict::page(v, &action.label, |order| action.as_typed(v, path, &conflict::seen(order))).await
 }
 
 /// Sends a form to the API, and returns the response.
@@ -133,18 +147,16 @@ pub(super) async fn send<T: DeserializeOwned>(v: &Visit, path: &str) -> Result<T
         *id = variant;
     }
     let is_bare = body.is_empty();
-    v.submit(if is_bare {
-        operation.request(&ids, None)
-    } else {
-        operation.with_fields(&ids, body)
-    })
-    .await
+    let request =
+        if is_bare { operation.request(&ids, None) } else { operation.with_fields(&ids, body) };
+    v.submit(conflict::guarded(v, request)).await
 }
 
 /// Sends a form and redirects, unless the response has something that no other page shows.
 pub(super) async fn submit(v: &Visit, path: &str) -> Result<Page, PageError> {
     let done: Value = match send(v, path).await {
         Ok(done) => done,
+        Err(error) if conflict::is_conflict(v, &error) => return after_conflict(v, path).await,
         Err(error) => return redisplay(v, path, error),
     };
     let key = NewApiKeyBody::deserialize(&done).map(|it| it.key);
@@ -161,7 +173,7 @@ pub(super) async fn submit(v: &Visit, path: &str) -> Result<Page, PageError> {
         (text!(v, "console-action-personal-data"), table(v, ["name", "email", "phone"], [row]))
     } else if path.ends_with("/tests") {
         (text!(v, "console-action-test-event"), deliveries(v, serde_json::from_value(done).ok()))
-    } else if path.ends_with("/reinstatements")
+    } else if (path.ends_with("/reinstatements") || path.ends_with("/transfers/late"))
         && let Ok(OrderBody { id, .. }) = OrderBody::deserialize(&done)
     {
         return Ok(Page::Redirect(format!("/console/orders/{id}")));

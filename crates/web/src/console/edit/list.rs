@@ -49,6 +49,7 @@ const SETTINGS: &[Field] = &[
     admission::SETTING,
     Field("line_mails", Flag),
     Field("buyer_mails_per_day", Number),
+    Field("daily_mail", Flag),
     Field("ship_after_seconds", NumberOr("off")),
     Field("deliver_after_seconds", NumberOr("off")),
     Field("return_window_seconds", Number),

@@ -24,6 +24,7 @@ pub(super) use self::list::fields;
 use self::list::{PAY_WITHIN, PRICE, PRODUCT, SALE, VARIANT};
 use self::reach::Subject;
 use super::field::Kind::{Number, Time};
+use super::field::shown::{self, SHOWN, was_shown};
 use super::field::{self, Field};
 use super::{admission, cell, consequence, pictures, redisplay, require_staff, table, titled};
 use crate::error::PageError;
@@ -31,10 +32,6 @@ use crate::form::{self, Errors};
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
-
-/// The hidden field with the price that the form was rendered with. A sale's price may follow its
-/// product's in the meantime, so a price that staff did not touch must not count as a change.
-const SHOWN_PRICE: &str = "shown_price";
 
 /// Something that is being edited.
 struct Edit {
@@ -63,18 +60,21 @@ pub(super) async fn page(v: &Visit, object: &[&str], is_form: bool) -> Result<Pa
     require_staff(v).await?;
     let edit = Edit::load(v, object).await?;
     if !is_form {
-        return Ok(titled(&edit.title(v), &edit.form(v, &edit.version)));
+        return Ok(titled(&edit.title(v), &edit.form(v, &edit.version, &edit.shown())));
     }
     let page =
         if v.form_value("key").is_empty() { edit.preview(v).await } else { edit.save(v).await };
     match page {
         Err(PageError::Refused(problem)) if problem.is_about_input() => {
-            Ok(redisplay(v, &edit.title(v), &problem, || edit.form(v, v.form_value("version"))))
+            Ok(redisplay(v, &edit.title(v), &problem, || {
+                edit.form(v, v.form_value("version"), v.form_value(SHOWN))
+            }))
         }
         // This step has only the changed fields, so the form takes the others from the new version.
         Err(PageError::Refused(mut problem)) if problem.code == Code::VersionMismatch => {
             problem.body.detail = Some(text!(v, "refusal-changed-kept"));
-            Ok(redisplay(v, &edit.title(v), &problem, || edit.form(v, &edit.version)))
+            let form = || html! { (edit.changes_by_others(v)) (edit.form(v, &edit.version, &edit.shown())) };
+            Ok(redisplay(v, &edit.title(v), &problem, form))
         }
         page => page,
     }
@@ -187,8 +187,23 @@ impl Edit {
         ) || (self.path == "settings" && matches!(field.1, Number))
     }
 
+    fn shown(&self) -> String {
+        shown::of(self.offered.iter().copied(), &self.current)
+    }
+
+    /// The fields that somebody else has changed since the form was rendered, with their current values.
+    fn changes_by_others(&self, v: &Visit) -> Markup {
+        let changed = self
+            .offered
+            .iter()
+            .filter(|it| was_shown(v, **it, it.of(&self.current)) == Some(false));
+        let rows: Vec<_> =
+            changed.map(|it| [cell(word(v, it.0)), it.shown(v, it.of(&self.current))]).collect();
+        html! { @if !rows.is_empty() { (table(v, ["changed_meanwhile", "value_now"], rows)) } }
+    }
+
     /// The form with the current values, or with what was typed.
-    fn form(&self, v: &Visit, version: &str) -> Markup {
+    fn form(&self, v: &Visit, version: &str, shown: &str) -> Markup {
         let input = |field: &Field| {
             let text = field.typed_or(v, &self.current);
             field.input_in(v, &text, self.is_required(*field), self.currency())
@@ -201,10 +216,7 @@ impl Edit {
             @if let Some(note) = &self.note { p.hint { (note) } }
             form method="post" action=(v.path()) enctype=[encoding] {
                 (form::hidden("version", version)) (form::hidden("next", v.path()))
-                @if self.currency().is_some() {
-                    @let shown = v.optional_form_value(SHOWN_PRICE);
-                    (form::hidden(SHOWN_PRICE, &shown.unwrap_or_else(|| PRICE.text(PRICE.of(&self.current)))))
-                }
+                (form::hidden(SHOWN, shown))
                 @for group in self.offered.chunk_by(|_, next| heading(next).is_none()) {
                     @if let Some(name) = group.first().and_then(heading) { h2 { (word(v, format!("group.{name}"))) } }
                     div.fields { @for field in group { (input(field)) } }
@@ -216,14 +228,12 @@ impl Edit {
 
     /// The fields that were sent with a new value.
     fn changes(&self, v: &Visit) -> Result<Vec<(Field, Value)>, PageError> {
-        let has_shown_price =
-            v.optional_form_value(SHOWN_PRICE).is_some_and(|it| it == v.form_value(PRICE.0));
         let sent = self.fields.iter().copied().filter(|field| field.is_sent(v));
-        let sent = sent.filter(|field| field.0 != PRICE.0 || !has_shown_price);
         let required: Vec<_> = sent.clone().filter(|field| self.is_required(*field)).collect();
         let mut values = field::entered(v, sent.clone(), &required, self.currency())?;
         let values = sent.filter_map(|field| Some((field, values.remove(field.0)?)));
-        Ok(values.filter(|(field, new)| field.differs(new, field.of(&self.current))).collect())
+        let touched = values.filter(|(field, new)| was_shown(v, *field, new) != Some(true));
+        Ok(touched.filter(|(field, new)| field.differs(new, field.of(&self.current))).collect())
     }
 
     /// The body of the request that makes these changes.
@@ -264,7 +274,7 @@ impl Edit {
             @for text in consequences { p { (text) } }
             @if !reach.is_empty() { div.waiting { @for text in reach { p { (text) } } } }
             form.steps method="post" action=(v.path()) {
-                (form::key()) (form::hidden("version", v.form_value("version"))) (form::hidden("next", v.path()))
+                (form::key()) (form::hidden("version", v.form_value("version"))) (form::hidden(SHOWN, v.form_value(SHOWN))) (form::hidden("next", v.path()))
                 @for (field, new) in &changes {
                     // A local time may be ambiguous, so the form carries the chosen instant.
                     @let instant = new.as_str().filter(|_| matches!(field.1, Time));

@@ -32,6 +32,7 @@ impl Field {
         };
         let hint_id = hint.is_some().then(|| format!("hint-{name}"));
         let invalid = form::is_invalid(v, name);
+        let is_required = is_required || matches!(self.1, Kind::Question);
         let keyboard = match self.1 {
             Kind::Percent => Some("decimal"),
             Kind::Price | Kind::Amount if currency.is_some() => Some("decimal"),
@@ -49,7 +50,7 @@ impl Field {
             }
         };
         let chosen = match (self.1, flag::read(text)) {
-            (Kind::Flag, Ok(flag)) => flag.to_string(),
+            (Kind::Flag | Kind::Question, Ok(flag)) => flag.to_string(),
             _ => text.to_owned(),
         };
         let select = |choices: Vec<(String, String)>| {
@@ -87,6 +88,7 @@ impl Field {
                 html! { textarea name=(name) rows="3" aria-describedby=[hint_id.as_deref()] aria-invalid=[invalid] required[is_required] { (text) } }
             }
             Kind::Flag => select(words(&["false", "true"])),
+            Kind::Question => select(with_blank(words(&["true", "false"]), "")),
             Kind::OneOf(names) => select(words(names)),
             Kind::Pick(values) => {
                 let labelled = |it: &&str| ((*it).to_owned(), word(v, format!("{name}.{it}")));

@@ -1,6 +1,7 @@
 //! Form fields: converts between the API's values and what people type and read.
 
 mod input;
+pub(super) mod shown;
 
 use std::sync::LazyLock;
 
@@ -48,6 +49,8 @@ pub(super) enum Kind {
     Time,
     Date,
     Flag,
+    /// A yes or no that moves stock or money. It has no default, and must be answered.
+    Question,
     OneOf(&'static [&'static str]),
     /// One of these values, whose labels belong to this field: `word-access-open`.
     Pick(&'static [&'static str]),
@@ -204,6 +207,9 @@ impl Field {
             Kind::Pictures(kind) => kind.entered(v, name).map_err(|error| why(v, &error))?,
             Kind::Password => v.form().get(name).filter(|it| !it.is_empty()).cloned().into(),
             Kind::Fixed(flag) => flag.into(),
+            Kind::Question if text.is_empty() && self.is_sent(v) => {
+                return Err(text!(v, "field-choice"));
+            }
             _ if text.is_empty() => Value::Null,
             Kind::Pick(values) if !values.contains(&text) => return Err(text!(v, "field-choice")),
             Kind::Text
@@ -226,7 +232,7 @@ impl Field {
             Kind::Number | Kind::NumberOr(_) => {
                 number::signed(text).map_err(|_| text!(v, "field-number"))?.into()
             }
-            Kind::Flag => form::flag(v, name)?.into(),
+            Kind::Flag | Kind::Question => form::flag(v, name)?.into(),
             Kind::Date => {
                 rfc3339::format_date(date::read(text).map_err(|_| text!(v, "field-date"))?).into()
             }

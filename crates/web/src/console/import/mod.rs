@@ -63,6 +63,7 @@ fn upload_form(v: &Visit, what: &str, same_name: &str) -> Markup {
                         option value=(value) selected[value == same_name] { (label) }
                     } }
                 }
+                label.check { input type="checkbox" name="publish" value="true"; (text!(v, "console-import-publish")) }
             }
             button { (text!(v, "console-import-check")) }
         }
@@ -100,6 +101,7 @@ pub(super) async fn submit(v: &Visit, what: &str) -> Result<Page, PageError> {
     let chosen = SAME_NAME.into_iter().find(|choice| Some(choice.as_bytes()) == sent.as_deref());
 
     let same_name = chosen.unwrap_or(SAME_NAME[0]);
+    let publish = field("publish").filter(|it| what == "products" && it == "true").map(|_| "true");
     let import = match what {
         "products" => op::import_products(&ProductFile(file.clone())),
         _ => op::import_shipments(&ShipmentFile(file.clone())),
@@ -108,11 +110,13 @@ pub(super) async fn submit(v: &Visit, what: &str) -> Result<Page, PageError> {
         .columns
         .iter()
         .fold(import, |import, pair| import.query("column", pair))
-        .filter("sheet", mapping.sheet.as_ref());
+        .filter("sheet", mapping.sheet.as_ref())
+        .filter("publish", publish);
     let again = |content: &Markup, outline: &ImportedFile| {
         html! {
             form method="post" action=(v.path()) enctype="multipart/form-data" {
-                (form::hidden("same_name", same_name)) (carried(&file)) (content) (mapping.inputs(v, outline))
+                (form::hidden("same_name", same_name))
+                @if let Some(value) = publish { (form::hidden("publish", value)) } (carried(&file)) (content) (mapping.inputs(v, outline))
             }
         }
     };

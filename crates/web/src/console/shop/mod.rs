@@ -1,6 +1,6 @@
 //! The shop's profile, in one form.
 //!
-//! Only what differs from the stored profile is sent, with the version that the form was rendered
+//! Only what staff have changed is sent, with the version that the form was rendered
 //! from.
 
 mod shipping;
@@ -13,7 +13,8 @@ use maud::{Markup, html};
 use serde_json::{Map, Value, json};
 
 use super::field::Kind::{Choice, Flag, Paragraphs, Pictures, Text, TextOr};
-use super::field::Kind::{Links, Pick, Words};
+use super::field::Kind::{Given, Links, Pick, Words};
+use super::field::shown::{self, SHOWN, was_shown};
 use super::field::{Field, TAX_RATE};
 use super::{audience, choices, consequence, pictures, redisplay, require_staff, titled};
 use crate::error::PageError;
@@ -61,10 +62,13 @@ const PAGES: &[Field] = &[
     Field("withdrawal", Flag),
 ];
 
+/// The shipping rules, which have inputs of their own.
+const SHIPPING: Field = Field("shipping", Given);
+
 /// The request fields that the form sends.
 pub(super) fn request_fields() -> Vec<&'static str> {
     let outer = fields().filter_map(|field| field.0.split('.').next());
-    outer.chain(["shipping"]).collect()
+    outer.chain([SHIPPING.0]).collect()
 }
 
 fn fields() -> impl Iterator<Item = Field> {
@@ -78,7 +82,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let body = html! {
         @if v.query_param("saved").is_some() { p.won role="status" { (text!(v, "console-shop-saved")) } }
         @if let Some(note) = consequence::transfer_time(v, None) { p.waiting { (note) } }
-        (shop_form(v, &shop, &version, line))
+        (shop_form(v, &shop, &version, line, Some(&[])))
     };
     Ok(titled(&word(v, "shop"), &body))
 }
@@ -100,51 +104,76 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     // Ignore errors: keeping what was typed matters more than this count.
     let line = audience::of_shop(v, |_| true).await.unwrap_or_default();
     match error {
-        // Keep the typed text, which may be long, and list the fields that it would overwrite.
+        // The form keeps what staff have changed, and takes all other fields from the new version.
         PageError::Refused(mut problem) if problem.code == Code::VersionMismatch => {
+            let label = |name: &&str| {
+                if *name == SHIPPING.0 { text!(v, "console-shop-shipping") } else { word(v, name) }
+            };
+            let labels: Vec<_> = changed.iter().map(label).collect();
             problem.body.detail =
-                Some(text!(v, "console-shop-conflict", fields = changed.join(", ")));
-            Ok(redisplay(v, &word(v, "shop"), &problem, || shop_form(v, &shop, &newest, line)))
+                Some(text!(v, "console-shop-conflict", fields = labels.join(", ")));
+            Ok(redisplay(v, &word(v, "shop"), &problem, || {
+                shop_form(v, &shop, &newest, line, Some(&changed))
+            }))
         }
         PageError::Refused(problem) if problem.is_about_input() || problem.retryable => {
-            Ok(redisplay(v, &word(v, "shop"), &problem, || shop_form(v, &shop, version, line)))
+            Ok(redisplay(v, &word(v, "shop"), &problem, || {
+                shop_form(v, &shop, version, line, None)
+            }))
         }
         error => Err(error),
     }
 }
 
-/// The labels of the fields that differ from the profile, and the request that changes them.
-fn changes(v: &Visit, shop: &ShopBody) -> Result<(Vec<String>, Value), PageError> {
+/// The names of the fields that staff have changed, and the request that changes them.
+fn changes(v: &Visit, shop: &ShopBody) -> Result<(Vec<&'static str>, Value), PageError> {
     let (current, mut errors) = (json!(shop), Errors::default());
     let (mut changed, mut body) = (Vec::new(), Value::Object(Map::new()));
     for field in fields().filter(|field| field.is_sent(v)) {
         let new = errors.check(field.0, field.entered(v, None));
+        let new = new.filter(|new| was_shown(v, field, new) != Some(true));
         if let Some(new) = new.filter(|new| field.differs(new, field.of(&current))) {
             *field.0.split('.').fold(&mut body, |outer, name| &mut outer[name]) = new;
-            changed.push(word(v, field.0));
+            changed.push(field.0);
         }
     }
     let currency = body.get("currency").unwrap_or(&current["currency"]).as_str();
     let rules = shipping::entered(v, shop, currency, &mut errors);
+    let rules = rules.filter(|rules| was_shown(v, SHIPPING, &json!(rules)) != Some(true));
     if let Some(rules) = rules.filter(|rules| *rules != shop.shipping) {
         body["shipping"] = json!(rules);
-        changed.push(text!(v, "console-shop-shipping"));
+        changed.push(SHIPPING.0);
     }
     errors.finish(v).map(|()| (changed, body))
 }
 
-/// The form with the profile, or with what was typed. `line` is the number of people on all waitlists.
-fn shop_form(v: &Visit, shop: &ShopBody, version: &str, line: u64) -> Markup {
+/// The form. The fields in `kept` show what was typed, and the others the profile; without `kept`, the form is
+/// shown again exactly as it was sent. `line` is the number of people on all waitlists.
+fn shop_form(
+    v: &Visit,
+    shop: &ShopBody,
+    version: &str,
+    line: u64,
+    kept: Option<&[&str]>,
+) -> Markup {
     let current = json!(shop);
+    let is_kept = |field: Field| kept.is_none_or(|names| names.contains(&field.0));
+    let text_of = |field: Field| {
+        if is_kept(field) { field.typed_or(v, &current) } else { field.text(field.of(&current)) }
+    };
+    let shown = kept.map_or_else(
+        || v.form_value(SHOWN).to_owned(),
+        |_| shown::of(fields().chain([SHIPPING]), &current),
+    );
     let section = |id: &str, title: String, hint: String, content: Markup| {
         html! { section id=(id) { h2 { (title) } p.hint { (hint) } (content) } }
     };
     let inputs = |fields: &[Field]| {
-        html! { div.fields { @for field in fields.iter().filter(|it| v.shop.offers_field(op::update_shop::OPERATION, it.0)) { (field.input(v, &field.typed_or(v, &current), false)) } } }
+        html! { div.fields { @for field in fields.iter().filter(|it| v.shop.offers_field(op::update_shop::OPERATION, it.0)) { (field.input(v, &text_of(*field), false)) } } }
     };
     let rules = html! {
         @if consequence::is_mailed(v, line) { p.waiting { (text!(v, "console-notice-shipping", number = number(v, line))) } }
-        (shipping::rows(v, shop))
+        (shipping::rows(v, shop, is_kept(SHIPPING)))
     };
     let terms = html! {
         (inputs(PAGES))
@@ -155,7 +184,7 @@ fn shop_form(v: &Visit, shop: &ShopBody, version: &str, line: u64) -> Markup {
         form.sections method="post" action="/console/shop" enctype=(pictures::ENCODING)
             data-offer=(text!(v, "console-shop-use", value = "{}")) data-zone=(text!(v, "console-shop-use-zone", value = "{}"))
             data-pick=(text!(v, "console-shop-pick-colour")) {
-            (form::hidden("version", version)) (form::hidden("next", "/console/shop"))
+            (form::hidden("version", version)) (form::hidden(SHOWN, &shown)) (form::hidden("next", "/console/shop"))
             (section("brand", text!(v, "console-shop-brand"), text!(v, "console-shop-brand-hint"), inputs(BRAND)))
             (section("region", text!(v, "console-shop-region"), text!(v, "console-shop-region-hint"), inputs(REGION)))
             (section("shipping", text!(v, "console-shop-shipping"), text!(v, "console-shop-shipping-hint"), rules))

@@ -24,8 +24,8 @@ const EU_MEMBERS: [&str; 27] = [
     "LT", "LU", "LV", "MT", "NL", "PL", "PT", "RO", "SE", "SI", "SK",
 ];
 
-/// The rows with the shop's rules, or with what was typed.
-pub(super) fn rows(v: &Visit, shop: &ShopBody) -> Markup {
+/// The rows with the shop's rules, or with what was typed if `keeps_typed` is set.
+pub(super) fn rows(v: &Visit, shop: &ShopBody, keeps_typed: bool) -> Markup {
     let price = |price: &MoneyBody| match shop.currency {
         Some(_) => decimal::price_text(price),
         None => format!("{} {}", decimal::price_text(price), price.currency),
@@ -36,7 +36,7 @@ pub(super) fn rows(v: &Visit, shop: &ShopBody) -> Markup {
         [rule.countries.join(", "), price(&rule.fee), free_from, rate.unwrap_or_default()]
     });
     let columns = &COLUMNS[..if v.shop.level.has(Feature::ExactTax) { 4 } else { 3 }];
-    let mut rows: Vec<[String; 4]> = match typed(v) {
+    let mut rows: Vec<[String; 4]> = match typed(v).filter(|_| keeps_typed) {
         Some(typed) => typed.iter().map(|row| row.map(str::to_owned)).collect(),
         None => stored.collect(),
     };

@@ -3,11 +3,13 @@
 use firstcome_api_types::address::{AddressBody, DeliveryAddress};
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
+use firstcome_api_types::operation::Request;
 use firstcome_api_types::order::{OrderAddress, OrderBody};
 use firstcome_api_types::user::UserBody;
 use firstcome_domain::value::ADDRESSES_MAX;
 use firstcome_i18n::text;
 use maud::{Markup, html};
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::elsewhere;
 use super::{has_parcel, is_confirming, is_unshipped, load, page};
@@ -19,6 +21,15 @@ use crate::problem::Problem;
 use crate::store::{address_form, buy, shipping};
 use crate::visit::Visit;
 use crate::{form, url};
+
+/// The hidden field with the version of the order that the buyer saw.
+const SEEN_VERSION: &str = "seen_version";
+/// The hidden field with a hash of the address that they saw, to tell them whether it is what has changed.
+const SEEN_ADDRESS: &str = "seen_address";
+
+fn fingerprint(order: &OrderBody) -> String {
+    format!("{:x}", xxh3_64(serde_json::json!(order.address).to_string().as_bytes()))
+}
 
 /// The order's address, and the forms that change it. `refusal` is why this request's form was
 /// refused.
@@ -38,7 +49,7 @@ pub(super) async fn section(
         let saved = v.send(op::list_addresses().local()).await?;
         let is_first = order.address.is_none();
         let user = if is_first { v.send(op::get_me().local()).await.ok() } else { None };
-        Some(forms(v, order, user.as_ref(), &saved.data, refusal.is_some()))
+        Some(forms(v, order, user.as_ref(), &saved.data, refusal))
     } else {
         None
     };
@@ -46,6 +57,11 @@ pub(super) async fn section(
         @if current.is_some() || is_changeable { h2 #address { (text!(v, "order-delivery-address")) } }
         @match refusal.map(|problem| problem.code) {
             Some(Code::WrongStatus) => p.refused role="alert" { (text!(v, "order-address-too-late")) },
+            Some(Code::VersionMismatch) if !is_unshipped(order) => p.refused role="alert" { (text!(v, "order-address-too-late")) },
+            Some(Code::VersionMismatch) => p.refused role="alert" data-code="version_mismatch" {
+                @if v.form_value(SEEN_ADDRESS) == fingerprint(order) { (text!(v, "order-changed-meanwhile")) }
+                @else { (text!(v, "order-address-changed-meanwhile")) }
+            },
             Some(Code::PriceChanged) => p.refused role="alert" { (text!(v, "order-address-other-fee")) },
             Some(Code::CountryNotServed) => p.refused role="alert" data-code="country_not_served" {
                 @match v.optional_form_value("country") {
@@ -71,8 +87,9 @@ fn forms(
     order: &OrderBody,
     user: Option<&UserBody>,
     saved: &[AddressBody],
-    was_refused: bool,
+    refusal: Option<&Problem>,
 ) -> Markup {
+    let was_refused = refusal.is_some();
     let was_typed = was_refused && v.form_value("address_id").is_empty();
     let current = order.address.clone().filter(|_| !was_typed);
     let shown = current.unwrap_or_else(|| address_form::entered(v, user));
@@ -84,12 +101,19 @@ fn forms(
     let others = served.iter().map(|it| (&it.id, it.to_delivery_address()));
     let others: Vec<_> = others.filter(|(_, address)| !is_current(address)).collect();
     let back = url::order(&order.id);
+    // After a typing error the form keeps the version that the buyer saw. After a conflict they see the new one.
+    let is_unchanged = refusal.is_some_and(|it| it.code != Code::VersionMismatch);
+    let seen = html! {
+        @for (name, now) in [(SEEN_VERSION, order.version.to_string()), (SEEN_ADDRESS, fingerprint(order))] {
+            (hidden(name, v.form().get(name).filter(|_| is_unchanged).unwrap_or(&now)))
+        }
+    };
     html! {
         @if let Some(default) = unserved.iter().find(|it| it.is_default && order.address_required && !was_refused) {
             p.refused data-code="country_not_served" { (shipping::not_served_text(v, buy::country_of(v, default))) }
         }
         form.address method="post" action={ (back) "/address" } {
-            (form::key()) (hidden("next", &back))
+            (form::key()) (hidden("next", &back)) (seen)
             (address_form::fields(v, &shown))
             @if saved.len() < ADDRESSES_MAX {
                 label.choice {
@@ -106,7 +130,7 @@ fn forms(
                     li {
                         (address_lines(v, address))
                         form method="post" action={ (back) "/address" } {
-                            (form::key()) (hidden("next", &back)) (hidden("address_id", id))
+                            (form::key()) (hidden("next", &back)) (hidden("address_id", id)) (seen)
                             button.quiet { (text!(v, "order-send-here")) }
                         }
                     }
@@ -121,7 +145,7 @@ pub(in crate::store) async fn set(v: &Visit, id: &str) -> Result<Page, PageError
     match send(v, id).await {
         Ok(()) => Ok(Page::Redirect(url::order(id))),
         Err(PageError::Refused(problem))
-            if matches!(problem.status, 404 | 409 | 422)
+            if matches!(problem.status, 404 | 409 | 412 | 422)
                 && problem.code != Code::FeatureUnavailable =>
         {
             v.mark(&problem);
@@ -136,7 +160,8 @@ async fn send(v: &Visit, id: &str) -> Result<(), PageError> {
     let address_id = v.optional_form_value("address_id");
     let address = address_id.is_none().then(|| address_form::complete(v)).transpose()?;
     let body = OrderAddress { address_id, address };
-    v.submit(op::set_order_address(id, &body)).await?;
+    let seen = v.optional_form_value(SEEN_VERSION).map(|it| format!("\"{it}\""));
+    v.submit(seen.into_iter().fold(op::set_order_address(id, &body), Request::if_match)).await?;
     if let Some(address) = body.address {
         address_form::fill_account(v, &address).await;
         // The order has its address and the hold is running, so an error here must not stop the buyer.

@@ -10,6 +10,7 @@ pub(super) mod status;
 pub(super) mod steps;
 pub(super) mod summary;
 pub(super) mod withdrawal;
+pub(super) mod withdrawal_code;
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::money::MoneyBody;

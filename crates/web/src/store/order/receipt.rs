@@ -19,7 +19,11 @@ pub(super) fn exists(order: &OrderBody) -> bool {
     match order.status {
         _ if order.external => false,
         OrderStatus::PaymentPending | OrderStatus::Expired | OrderStatus::PaymentFailed => false,
-        OrderStatus::Canceled => order.paid_at.is_some() || !order.payment.captures.is_empty(),
+        // Money that came too late, or was too little, paid for nothing.
+        OrderStatus::Canceled => {
+            order.paid_at.is_some()
+                || (order.number.is_none() && !order.payment.captures.is_empty())
+        }
         _ => true,
     }
 }
@@ -38,7 +42,10 @@ pub(in crate::store) async fn show(v: &Visit, id: &str) -> Result<Page, PageErro
     for line in &mut order.lines {
         line.ships_from = line.ordered_ships_from.take();
         (line.ships_from_changed, line.called_off, line.returning_quantity) = (false, false, 0);
+        line.refunded_quantity = 0;
     }
+    // Paying back a surplus or a duplicate payment refunds nothing of what the receipt lists.
+    order.payment.refunds.retain(|it| it.reason != "payment_not_accepted");
     let body = html! {
         article.column.receipt {
             h1 { (text!(v, "receipt-title")) }

@@ -6,7 +6,7 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use super::{has_parcel, is_confirming};
-use crate::format::time;
+use crate::format::{last_moment, time};
 use crate::store::legal;
 use crate::url;
 use crate::visit::Visit;
@@ -93,7 +93,7 @@ pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
             p { (fill(&text!(v, "order-tracking-number", number = SLOT), &link)) }
         }
         @if let Some(until) = &order.returnable_until {
-            p { (fill(&text!(v, "order-returnable-until", time = SLOT), &time(v, until))) }
+            p { (fill(&text!(v, "order-returnable-until", time = SLOT), &if order.withdrawal_period.is_some() { last_moment(v, until) } else { time(v, until) })) }
         }
     }
 }

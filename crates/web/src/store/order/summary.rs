@@ -15,6 +15,7 @@ use crate::visit::Visit;
 /// The table on the order's page, the checkout and the receipt.
 pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Markup {
     let is_fee_open = order.address_required && !v.shop.details.shipping.is_empty();
+    let taxes = if order.payment.waived.is_some() { &order.paid_taxes } else { &order.taxes };
     let row = |label: String, value: String| {
         html! { tr { th scope="row" { (label) } td { (value) } } }
     };
@@ -37,7 +38,7 @@ pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Markup {
                 }
             }
             tfoot {
-                @if has_parcel(order) {
+                @if has_parcel(order) || order.shipping.amount > 0 {
                     (row(text!(v, "order-subtotal"), money(v, &order.subtotal)))
                     @if is_fee_open { (row(text!(v, "costs-shipping"), text!(v, "order-fee-follows"))) }
                     @else { (row(text!(v, "costs-shipping"), shipping::fee_text(v, &order.shipping))) }
@@ -49,8 +50,9 @@ pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Markup {
                     }
                     td { (money(v, &order.total)) }
                 }
+                @if let Some(waived) = &order.payment.waived { (row(text!(v, "order-waived"), money(v, waived))) }
                 @if order.plus_tax { tr.hint { th scope="row" colspan="2" { (text!(v, "elsewhere-plus-tax")) } } }
-                @for tax in &order.taxes {
+                @for tax in taxes {
                     @let rate = v.locale.percent(tax.basis_points);
                     tr.hint {
                         th scope="row" {
@@ -60,6 +62,7 @@ pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Markup {
                         td { (money(v, &tax.amount)) }
                     }
                 }
+                @if let Some(missing) = &order.payment.missing { (row(text!(v, "order-missing"), money(v, missing))) }
             }
         }
     }

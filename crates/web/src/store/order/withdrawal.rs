@@ -13,7 +13,7 @@ use super::{load, returns, status};
 use crate::auth::{form_page, redisplay};
 use crate::error::PageError;
 use crate::format::{exact_time, money, time};
-use crate::order_lines::{line_of, units_of};
+use crate::order_lines::{line_of, may_withdraw, units_of};
 use crate::page::Page;
 use crate::problem::Problem;
 use crate::visit::Visit;
@@ -25,10 +25,6 @@ pub(super) fn applies(v: &Visit, order: &OrderBody) -> bool {
     v.shop.details.withdrawal || order.withdrawal_offered
 }
 
-fn is_possible(v: &Visit, order: &OrderBody) -> bool {
-    applies(v, order) && units_of(order).iter().any(|units| *units > 0)
-}
-
 fn path(order: &OrderBody) -> String {
     format!("{}/withdrawals", url::order(&order.id))
 }
@@ -38,10 +34,11 @@ pub(in crate::store) async fn list(v: &Visit) -> Result<Page, PageError> {
     let title = text!(v, "withdrawal-title");
     let orders = match v.send(v.page(op::list_orders(), 50, &[])).await {
         Err(PageError::Unauthenticated) => None,
+        Err(error) if error.code() == Some(Code::UserBlocked) => None,
         orders => Some(orders?),
     };
     let open: Vec<_> =
-        orders.iter().flat_map(|it| &it.data).filter(|it| is_possible(v, it)).collect();
+        orders.iter().flat_map(|it| &it.data).filter(|it| may_withdraw(v, it)).collect();
     if open.is_empty() && !v.shop.details.withdrawal {
         return Err(PageError::NotFound);
     }
@@ -66,6 +63,9 @@ pub(in crate::store) async fn list(v: &Visit) -> Result<Page, PageError> {
         } @else {
             p { (text!(v, "withdrawal-log-in-first")) }
             p { a.button href=(url::login("/withdrawal")) { (text!(v, "withdrawal-log-in")) } }
+            @if v.shop.offers(op::withdraw_with_code::OPERATION) {
+                p { a href="/withdrawal/code" { (text!(v, "withdrawal-without-login")) } }
+            }
         }
     };
     Ok(Page::private(title, html! { div.column { (body) } }))
@@ -79,7 +79,7 @@ fn items(order: &OrderBody) -> Markup {
 /// The statement, for the buyer to confirm.
 pub(in crate::store) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = load(v, id).await?;
-    if !is_possible(v, &order) {
+    if !may_withdraw(v, &order) {
         return Ok(Page::Redirect(url::order(id)));
     }
     statement(v, &order).await.map(|page| page(None))
@@ -126,7 +126,7 @@ pub(in crate::store) async fn submit(v: &Visit, id: &str) -> Result<Page, PageEr
     match sent.await {
         Ok(_) => Ok(shown),
         Err(error)
-            if error.code() == Some(Code::IdempotencyKeyReused) || !is_possible(v, &order) =>
+            if error.code() == Some(Code::IdempotencyKeyReused) || !may_withdraw(v, &order) =>
         {
             Ok(shown)
         }
@@ -139,7 +139,7 @@ pub(in crate::store) async fn submit(v: &Visit, id: &str) -> Result<Page, PageEr
 
 /// The link on an order's page.
 pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
-    html! { @if is_possible(v, order) { a.button.quiet href=(path(order)) { (text!(v, "withdrawal-link")) } } }
+    html! { @if may_withdraw(v, order) { a.button.quiet href=(path(order)) { (text!(v, "withdrawal-link")) } } }
 }
 
 /// The order's statements, newest first, and what became of each.

@@ -1,14 +1,17 @@
 //! The values that feature level 5 added.
 
+use firstcome_domain::command::TransferWaive;
 use firstcome_domain::connection::Service;
-use firstcome_domain::effect::row::AdminNotice;
+use firstcome_domain::effect::row::{AdminNotice, OrderNotice};
+use firstcome_domain::order::statement::WithdrawalPeriod;
+use firstcome_domain::payment::balance::{Balance, Transfer, TransferStatus};
 use firstcome_domain::payment::facts::Review;
 use firstcome_domain::payment::link::{
     Comparison, Counterpart, Ending, External, Link, LinkState, Mismatch, Phase,
 };
 use firstcome_domain::settings::row::SettingsExtra;
 use firstcome_testing::samples::{
-    closed_places, crowd_rows, level_5_actions, level_5_rows, shop_names,
+    closed_places, crowd_rows, level_5_actions, level_5_rows, order_desk_rows, shop_names,
 };
 
 use super::*;
@@ -36,6 +39,51 @@ fn add_compared_order(all: &mut Values) {
     add(all, "settings_extra.transfer", &settings);
 }
 
+pub(crate) fn refusals() -> Vec<Refusal> {
+    vec![Refusal::NotReversible, Refusal::NothingReceived, Refusal::TooManyTransfers]
+}
+
+pub(crate) fn order_notices() -> Vec<OrderNotice> {
+    vec![OrderNotice::BalanceChanged, OrderNotice::TransferReversed]
+}
+
+fn add_order_desk(all: &mut Values) {
+    let (zone, tax_sums, digest) = order_desk_rows();
+    add_row(all, &zone);
+    add_row(all, &tax_sums);
+    add_row(all, &digest);
+    let statuses =
+        [TransferStatus::Received, TransferStatus::Reversed, TransferStatus::CarriedOver];
+    let transfer = |status| Transfer {
+        amount: 314,
+        received_at: Millis::new(315),
+        reference: Some("A".into()),
+        status,
+    };
+    let (transfers, mut order) = (statuses.map(transfer).to_vec(), order());
+    let balance =
+        Balance { transfers, deposit: 316, captures: vec![317], waived: 318, carried_over: 319 };
+    order.payment.extra.balance = Some(Box::new(balance));
+    order.extra.withdrawal_period =
+        Some(WithdrawalPeriod { arrived_at: Millis::new(320), ends_at: Millis::new(321) });
+    add(all, "orders.balance", &order);
+    add(
+        all,
+        "settings_extra.daily_mail",
+        &SettingsExtra { is_daily_mail_off: true, ..Default::default() },
+    );
+    add_outcomes(all, "level5.", Vec::new(), refusals());
+    let action = Action::TransferWaive(TransferWaive { order: order.id });
+    let command = Command {
+        actor: Actor::Node,
+        receipt: None,
+        newcomer: None,
+        if_version: Some(322),
+        action,
+    };
+    add_command(all, "if_version".to_owned(), &command);
+}
+
 /// Every value with its name, encoded.
 pub(crate) fn all() -> Values {
     let mut values = level4::all(Level::FIFTH);
@@ -49,10 +97,19 @@ pub(crate) fn all() -> Values {
     add_row(all, &shop_names());
     add_row(all, &closed_places());
     add_compared_order(all);
+    add_order_desk(all);
     let renamed = Notice::Admin(AdminNotice::NameChanged(288));
     let bucket = Notice::Admin(AdminNotice::ConnectionChanged(Service::Backup));
-    for (position, notice) in
-        [bucket, Notice::AlarmRaised(255), Notice::AlarmEnded(256), renamed].into_iter().enumerate()
+    for (position, notice) in [
+        bucket,
+        Notice::AlarmRaised(255),
+        Notice::AlarmEnded(256),
+        renamed,
+        Notice::Digest(Millis::new(323)),
+    ]
+    .into_iter()
+    .chain(order_notices().into_iter().map(|change| Notice::OrderChanged { order: ORDER, change }))
+    .enumerate()
     {
         let mail = effect(Work::Mail(Mail::Notice { user: USER, notice }));
         add(all, format!("effects.level5.{position}"), &mail);

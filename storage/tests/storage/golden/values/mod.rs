@@ -630,11 +630,12 @@ pub(super) fn all(level: Level) -> Values {
         actor: Actor::Anyone,
         receipt: None,
         newcomer: Some(Box::new(newcomer)),
+        if_version: None,
         action: Action::Tick(Tick),
     };
     add_command(all, "newcomer".to_owned(), &command);
     for (name, actor) in actors() {
-        let command = Command { actor, receipt: None, newcomer: None, action: Action::Tick(Tick) };
+        let command = Command::new(actor, Action::Tick(Tick));
         add_command(all, format!("actor.{name}"), &command);
     }
     add_outcomes(all, "", done(), refusals());
@@ -653,7 +654,11 @@ fn add_actions(all: &mut Values, prefix: &str, actions: Vec<Action>) {
     for (place, action) in actions.into_iter().enumerate() {
         let actor = Actor::User { id: USER, role: Role::Customer };
         let name = format!("command.{prefix}{place}.{}", action.name());
-        add_command(all, name, &Command { actor, receipt: Some(key()), newcomer: None, action });
+        add_command(
+            all,
+            name,
+            &Command { actor, receipt: Some(key()), newcomer: None, if_version: None, action },
+        );
     }
 }
 

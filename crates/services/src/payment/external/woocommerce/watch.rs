@@ -13,7 +13,7 @@ use firstcome_domain::id::PaymentId;
 use firstcome_domain::order::Order;
 use firstcome_domain::payment::CallKind;
 use firstcome_domain::payment::link::{Link, LinkState, Phase};
-use firstcome_domain::{Action, Actor, Command, Millis, View as _};
+use firstcome_domain::{Action, Command, Millis, View as _};
 use firstcome_raft::Node;
 
 use super::WooCommerce;
@@ -137,8 +137,7 @@ async fn compare(
         return Ok(true);
     }
     let action = Action::PaymentLook(PaymentLook { order: order.id, reason: None });
-    let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
-    node.propose(command).await.map_err(|_| CallError::refused("not_recorded"))?;
+    node.propose(Command::by_node(action)).await.map_err(|_| CallError::refused("not_recorded"))?;
     Ok(false)
 }
 

@@ -1,0 +1,87 @@
+//! What counts as evidence that a line in a file of shipments is not to be shipped.
+//!
+//! Only a courier's own status column does. Item names, addresses and every column that this shop exported hold
+//! other people's text, in which any word may occur.
+
+use firstcome_input::{code, flag};
+
+use crate::request::sheet::{Line, Table};
+
+const NO_PARCEL: &str = "void voided canceled cancelled deleted refund refunded return returned failed storniert storno \
+    retoure annulé retour anulado cancelado annullato geannuleerd 취소 접수취소 반품 반송 回収 取消";
+/// Words in the title of a status column.
+const STATUS: &str =
+    "status statut estado stato zustand state event type typ 상태 구분 유형 状態 状态 ステータス";
+/// Words in the title of a column about the goods, the buyer or their money, and not about the label.
+const OTHER_SUBJECT: &str = "item product artikel produkt goods content address adresse recipient payment financial \
+    상품 품목 주소 결제";
+
+/// Whether the file is our export of orders, which has the order's own `status`.
+fn is_order_export(table: &Table) -> bool {
+    table.header.unread().any(|it| ["order_total", "placed_at", "entered_at"].contains(&it.1))
+}
+
+/// Whether the file began as one of our exports, so that every line in it is about an order of this shop.
+pub(super) fn is_our_export(table: &Table) -> bool {
+    let has = |title| table.header.unread().any(|it| it.1 == title);
+    is_order_export(table) || (has("items") && has("recipient") && has("line1"))
+}
+
+/// Whether a text has the shape of our order numbers, give or take a character. If it names no order, it is
+/// more likely a typing error than another shop's number.
+pub(super) fn is_like_our_number(text: &str) -> bool {
+    let text = code::id(text);
+    let head = text.trim_start_matches('#').split('-').next().unwrap_or_default().as_bytes();
+    (5..=8).contains(&head.len())
+        && head.iter().all(u8::is_ascii_alphanumeric)
+        && head.iter().any(u8::is_ascii_digit)
+        && head.iter().any(u8::is_ascii_alphabetic)
+}
+
+/// The positions of the columns in which a courier says what became of a label.
+pub(super) struct StatusColumns {
+    /// Columns such as "Status", whose cells say it in words.
+    worded: Vec<usize>,
+    /// Columns such as "Voided", whose cells say yes or no.
+    flags: Vec<usize>,
+}
+
+impl StatusColumns {
+    pub(super) fn of(table: &Table) -> Self {
+        let has = |title: &str, words: &str| {
+            words.split_whitespace().any(|it| title.to_lowercase().contains(it))
+        };
+        let is_exported = |title: &str| {
+            is_order_export(table)
+                && ["status", "refunded_amount", "refunded_quantity", "refunded_tax"]
+                    .contains(&title)
+        };
+        let columns =
+            || table.header.unread().filter(|it| !is_exported(it.1) && !has(it.1, OTHER_SUBJECT));
+        Self {
+            worded: columns().filter(|it| has(it.1, STATUS)).map(|it| it.0).collect(),
+            flags: columns().filter(|it| says_no_parcel(it.1)).map(|it| it.0).collect(),
+        }
+    }
+
+    /// Whether the label of this line was voided, or is for a return.
+    pub(super) fn say_no_parcel(&self, line: &Line) -> bool {
+        self.worded.iter().filter_map(|it| line.at(*it)).any(says_no_parcel)
+            || self
+                .flags
+                .iter()
+                .filter_map(|it| line.at(*it))
+                .any(|cell| flag::read(cell) == Ok(true))
+    }
+}
+
+fn says_no_parcel(text: &str) -> bool {
+    let text = text.to_lowercase();
+    let words: Vec<_> =
+        text.split(|c: char| !c.is_alphabetic()).filter(|it| !it.is_empty()).collect();
+    let is_negated =
+        words.first().is_some_and(|it| ["not", "no", "nicht", "keine", "non"].contains(it));
+    !is_negated
+        && words.len() <= 3
+        && words.iter().any(|it| NO_PARCEL.split_whitespace().any(|word| word == *it))
+}

@@ -1,0 +1,296 @@
+//! Reads the cells of a product, and reports those that are wrong.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::{Display, Write as _};
+
+use firstcome_api_types::product_flag::PRODUCT_FLAGS;
+use firstcome_domain::product::Options;
+use firstcome_domain::shop::Profile;
+use firstcome_domain::value::{
+    Currency, DESCRIPTION_CHARS_MAX, IMAGE_URL_CHARS_MAX, Money, NAME_CHARS_MAX, SKU_CHARS_MAX,
+};
+use firstcome_domain::{Millis, field};
+use firstcome_i18n::Zone;
+use firstcome_input::flag::{self, FlagError};
+use firstcome_input::time::{self, Time, TimeError};
+use firstcome_input::{number, price};
+
+use super::super::report::{Note, Report};
+use super::entry::Entry;
+use crate::request::fields::Fields;
+use crate::request::sheet::{self, Line, Table};
+
+/// Maximum number of characters of a cell that an error quotes.
+const SHOWN_CHARS_MAX: usize = 40;
+
+/// Which shop a file was made for. Only in our own format is every odd cell an error; see
+/// [`super::foreign`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Origin {
+    Own,
+    Foreign,
+    /// Foreign, with columns that staff have mapped.
+    Mapped,
+}
+
+/// Reads the cells of one file. Each function gives `None` for a cell that is empty or wrong.
+pub(super) struct Reader<'a> {
+    pub(super) fields: &'a mut Fields,
+    pub(super) report: &'a mut Report,
+    pub(super) origin: Origin,
+    /// Options that were too long, grouped by their shortened text.
+    pub(super) long_options: BTreeMap<String, BTreeMap<String, usize>>,
+    /// The lines that count as drafts because their status could not be read.
+    pub(super) unclear_status: BTreeSet<usize>,
+    /// The currency of a price that names none: from its column's title, or else the shop's.
+    currency: Option<Currency>,
+    /// The file uses O for yes, so X means no.
+    has_circles: bool,
+    /// The position of the regular price, if the column that is read has the sale price.
+    pub(super) regular_price: Option<usize>,
+    zone: Option<Zone>,
+    now: Millis,
+}
+
+impl<'a> Reader<'a> {
+    pub(super) fn new(
+        table: &Table,
+        origin: Origin,
+        (profile, now): (&Profile, Millis),
+        fields: &'a mut Fields,
+        report: &'a mut Report,
+    ) -> Self {
+        let (shop, words) = (profile.currency, table.header.title("price").unwrap_or_default());
+        let regular = table.header.unread().find(|it| it.1.eq_ignore_ascii_case("regular price"));
+        let regular_price =
+            regular.filter(|_| words.to_lowercase().starts_with("sale")).map(|it| it.0);
+        let words = words.split([' ', '_', '(', ')', '[', ']']).filter(|it| !it.is_empty());
+        let titled = words.skip(1).last().map(|word| price::read_currency(word, shop));
+        let currency = match titled {
+            Some(Ok(currency)) => Some(currency),
+            // An ambiguous title such as `Price ($)` must not fall back to the shop's currency.
+            Some(Err(error)) if error.needs_currency() => None,
+            _ => shop,
+        };
+        let flags =
+            || PRODUCT_FLAGS.iter().map(|flag| flag.name).chain(["requires_shipping", "published"]);
+        let is_circled = |line: &Line| flags().any(|name| flag::is_circle(line.cell(name)));
+        Self {
+            fields,
+            report,
+            origin,
+            long_options: BTreeMap::new(),
+            unclear_status: BTreeSet::new(),
+            currency,
+            has_circles: table.lines.iter().any(is_circled),
+            regular_price,
+            zone: profile.time_zone.as_deref().map(|name| Zone::named(Some(name))),
+            now,
+        }
+    }
+
+    /// The entry that `read` makes of a line.
+    pub(super) fn entry(&mut self, line: &Line, read: impl FnOnce(&mut Self) -> Entry) -> Entry {
+        let wrong_before = self.fields.count();
+        let entry = read(self);
+        Entry { line: line.number, is_wrong: self.fields.count() > wrong_before, ..entry }
+    }
+
+    pub(super) fn wrong(&mut self, line: &Line, column: &str, code: &'static str, detail: &str) {
+        self.fields.wrong(pointer(line, column), code, detail);
+    }
+
+    /// The value that `read` finds in a cell.
+    pub(super) fn value<T, E: Display>(
+        &mut self,
+        line: &Line,
+        column: &str,
+        code: &'static str,
+        read: impl FnOnce(&str) -> Result<T, E>,
+    ) -> Option<T> {
+        let cell = line.filled(column)?;
+        read(cell).inspect_err(|error| self.unreadable(line, column, code, cell, error)).ok()
+    }
+
+    pub(super) fn unreadable(
+        &mut self,
+        line: &Line,
+        column: &str,
+        code: &'static str,
+        cell: &str,
+        why: &impl Display,
+    ) {
+        let shown: String = cell.chars().take(SHOWN_CHARS_MAX).collect();
+        self.wrong(line, column, code, &format!("cannot read {shown:?}: {why}"));
+    }
+
+    /// A name or a description.
+    pub(super) fn text(&mut self, line: &Line, column: &str, text: &str) -> Option<String> {
+        let is_multiline = column == "description";
+        let max = if is_multiline { DESCRIPTION_CHARS_MAX } else { NAME_CHARS_MAX };
+        let text = self.fitted(line, text, max, is_multiline);
+        self.fields.optional_text(pointer(line, column), Some(text), max, is_multiline)
+    }
+
+    pub(super) fn flag(&mut self, line: &Line, column: &str) -> Option<bool> {
+        let read = self.yes_or_no(line.filled(column)?);
+        self.value(line, column, "invalid_type", |_| read)
+    }
+
+    pub(super) fn yes_or_no(&self, cell: &str) -> Result<bool, FlagError> {
+        match flag::read(cell) {
+            Err(FlagError::Cross) if self.has_circles => Ok(false),
+            read => read,
+        }
+    }
+
+    pub(super) fn stock(&mut self, line: &Line) -> Option<u64> {
+        if line.is_repeated("stock") {
+            let detail = "is merged with the cell above, so the units could be for each line or for all; give each line its own";
+            self.wrong(line, "stock", "merged", detail);
+        }
+        let units = self.value(line, "stock", "invalid_type", |cell| {
+            number::count(cell).map_err(|error| format!("must be a whole number of units: {error}"))
+        })?;
+        self.fields.add(field::check().units(&pointer(line, "stock"), units));
+        Some(units)
+    }
+
+    /// A price. `is_plain` means that a program wrote it, so a point is a decimal point.
+    pub(super) fn price(&mut self, line: &Line, column: &str, is_plain: bool) -> Option<Money> {
+        let default = self.currency;
+        let named =
+            self.value(line, "currency", "invalid", |cell| price::read_currency(cell, default));
+        if named.is_none() && line.filled("currency").is_some() {
+            return None;
+        }
+        let read = if is_plain || line.is_number(column) { price::read_plain } else { price::read };
+        let read = |cell: &str| {
+            let price = read(cell, named.or(default)).map_err(|error| {
+                let hint = "; or add a currency column, or set the shop's currency";
+                format!("{error}{}", if error.needs_currency() { hint } else { "" })
+            })?;
+            match named.filter(|named| *named != price.currency) {
+                Some(named) => Err(format!("the currency column says {}", named.as_str())),
+                None => Ok(price),
+            }
+        };
+        let cell = self.price_cell(line, column)?;
+        let price = read(cell)
+            .inspect_err(|why| self.unreadable(line, column, "invalid", cell, why))
+            .ok()?;
+        let at = pointer(line, column);
+        let currency = self.fields.currency(&at, price.currency.as_str());
+        self.fields.add(field::check().price(&at, Some(price)));
+        currency.map(|_| price)
+    }
+
+    /// The sale price if it is set, and otherwise the regular one.
+    fn price_cell<'l>(&mut self, line: &'l Line, column: &str) -> Option<&'l str> {
+        let (own, regular) = (line.filled(column), self.regular_price.and_then(|it| line.at(it)));
+        match (own, regular) {
+            (Some(own), Some(regular)) if amount(own) != Some(0) => {
+                if amount(own) != amount(regular) {
+                    self.report.note(line.number, Note::SalePrice);
+                }
+                Some(own)
+            }
+            _ => regular.or(own),
+        }
+    }
+
+    /// A time. Without an offset, it is in the shop's zone.
+    pub(super) fn time(&mut self, line: &Line, column: &str) -> Option<Millis> {
+        let (zone, now) = (self.zone.clone(), self.now);
+        self.value(line, column, "invalid", |cell| {
+            match time::read(cell).map_err(|it| it.to_string())? {
+                Time::Instant(at) => Ok(at),
+                Time::FromNow(ms) => Some(now.plus(ms))
+                    .filter(|it| it.is_valid())
+                    .ok_or_else(|| TimeError::Range.to_string()),
+                Time::Day(day) => Err(format!("add a time of day, such as {day} 23:59")),
+                Time::Local(local) => {
+                    let zone =
+                        zone.ok_or("the shop has no time zone, so add an offset such as +01:00")?;
+                    let unclear = |_| {
+                        "clocks skip or repeat this time, so add an offset such as +01:00"
+                            .to_owned()
+                    };
+                    zone.parse_local(&local.to_string()).map(Millis::new).map_err(unclear)
+                }
+            }
+        })
+    }
+
+    pub(super) fn sku(&mut self, line: &Line) -> Option<String> {
+        self.or_left_out(line, |reader| reader.exact_sku(line))
+    }
+
+    fn exact_sku(&mut self, line: &Line) -> Option<String> {
+        let is_digits = |text: &str| {
+            !text.is_empty() && text.chars().all(|c| c.is_ascii_digit() || c == '.' || c == ',')
+        };
+        let halves =
+            line.cell("sku").split_once("E+").or_else(|| line.cell("sku").split_once("e+"));
+        if halves.is_some_and(|(digits, exponent)| is_digits(digits) && is_digits(exponent)) {
+            let detail = "the spreadsheet has shortened this number; format the column as text, \
+                          and enter it again";
+            self.wrong(line, "sku", "invalid", detail);
+        }
+        Some(self.fields.text(pointer(line, "sku"), line.filled("sku")?, SKU_CHARS_MAX, false))
+    }
+
+    /// The options with these names and values.
+    pub(super) fn options(&mut self, line: &Line, pairs: &[(String, String)]) -> Options {
+        if pairs.is_empty() {
+            return Options::new();
+        }
+        let mut fit = |text| self.fitted_option(line, text);
+        let pairs: Vec<_> = pairs.iter().map(|(name, value)| (fit(name), fit(value))).collect();
+        self.fields.options(&pointer(line, "options"), pairs.iter().map(|(name, it)| (name, it)))
+    }
+
+    /// The URL of a picture, percent-encoded as a browser would.
+    pub(super) fn image_url(&mut self, line: &Line) -> Option<String> {
+        let url = encoded(line.filled("image_url")?);
+        self.fields.optional_url(&pointer(line, "image_url"), Some(url), IMAGE_URL_CHARS_MAX)
+    }
+}
+
+/// A number in hundredths, with or without a currency, in any locale.
+pub(super) fn amount(cell: &str) -> Option<u64> {
+    let number = cell.trim_matches(|c: char| !c.is_ascii_digit());
+    let is_number = cell.chars().count() - number.chars().count() <= 4
+        && !cell.contains(|c: char| c.is_ascii_lowercase() && !"krzł".contains(c))
+        && number.chars().all(|c| c.is_ascii_digit() || ".,' ".contains(c));
+    let (whole, cents) =
+        number.rsplit_once(['.', ',']).filter(|it| it.1.len() != 3).unwrap_or((number, ""));
+    let digits = format!("{whole}{cents:0<2.2}").replace(|c: char| !c.is_ascii_digit(), "");
+    digits.parse().ok().filter(|_| is_number && !number.is_empty())
+}
+
+pub(super) fn pointer(line: &Line, column: &str) -> String {
+    format!("{}/{column}", sheet::pointer(line.number))
+}
+
+pub(super) fn is_url(text: &str) -> bool {
+    let mut fields = Fields::default();
+    fields.optional_url("", Some(text.to_owned()), IMAGE_URL_CHARS_MAX);
+    fields.count() == 0
+}
+
+/// Percent-encodes the spaces and non-ASCII characters of a URL, if it needs that.
+pub(super) fn encoded(url: &str) -> String {
+    // A list of URLs must not pass as a single URL.
+    if is_url(url) || url.matches("://").count() > 1 {
+        return url.to_owned();
+    }
+    url.bytes().fold(String::new(), |mut encoded, byte| {
+        if byte.is_ascii() && byte != b' ' {
+            encoded.push(char::from(byte));
+        } else {
+            write!(encoded, "%{byte:02X}").unwrap_or_default();
+        }
+        encoded
+    })
+}

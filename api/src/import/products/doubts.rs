@@ -1,0 +1,251 @@
+//! Columns that were not read, although they could hide a product, price it or give it options.
+//!
+//! No list of titles is complete, so a column is also judged by its values. A new product that it
+//! casts doubt on becomes a draft. A file with our own titles was written for this shop, so its other
+//! columns only get a note.
+
+use std::collections::BTreeMap;
+
+use firstcome_input::{date, flag};
+
+use super::super::report::Note;
+use super::cells::{Origin, Reader, amount};
+use super::entry::Family;
+use super::visibility;
+use crate::request::sheet::{Line, Table};
+
+/// What a title says about its column.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Topic {
+    Hides,
+    Shows,
+    Harmless,
+    /// A price that shops show beside the one that is paid.
+    ListPrice,
+    Price,
+    Options,
+    Unknown,
+}
+
+/// The first topic with a word of the title counts. A short Latin word must be whole.
+const TOPICS: [(Topic, &str); 8] = [
+    (
+        Topic::Hides,
+        "hidden hide invisible inactive unpublished disabled archiv deleted private draft versteckt unsichtbar \
+         inaktiv ausgeblendet entwurf masqué brouillon oculto borrador nascosto verborgen ukryty 숨김 비공개 非公開 非表示 隐藏",
+    ),
+    (
+        Topic::Shows,
+        "visib published active enabled purchases sichtbar veröffentlicht aktiv actif publié activo publicado attivo \
+         pubblicato ativo visível zichtbaar actief synlig widoczn aktywn 공개 노출 진열 전시 公開 表示 上架",
+    ),
+    (
+        Topic::Harmless,
+        "id url sku barcode ean gtin image \
+         categor kategor catégor collection type typ tipo tag tags keyword schlagw weight gewicht poids peso grams waga \
+         cost costs kosten einkauf ek coût achat coste costo custo supplier supply purchas wholesale buying inkoop acquisto shipping versand \
+         카테고리 분류 유형 태그 무게 중량 원가 공급가 매입 배송 カテゴリ タグ 重量 原価 分类 成本",
+    ),
+    (
+        Topic::ListPrice,
+        "compare msrp rrp uvp retail list was old original strike streich barré unit 소비자가 정가 단가 금액",
+    ),
+    (
+        Topic::Price,
+        "price preis prix precio prezzo preço prijs pris cena hinta fiyat цена discount rabatt remise descuento sconto \
+         surcharge 가격 할인 판매가 価格 价格",
+    ),
+    (
+        Topic::Options,
+        "option varia size sizes colour color größe groesse grösse farbe taille couleur talla taglia tamanho maat kleur \
+         storlek rozmiar kolor koko размер 옵션 사이즈 색상 サイズ カラー 尺码 颜色",
+    ),
+    (
+        Topic::Harmless,
+        "handle slug token upc isbn date created updated tax taxable vat mwst brand vendor material \
+         length width height depth volume dimension rating review seo meta note notes description featured track \
+         min max minimum maximum position sort quantity qty stock inventory",
+    ),
+    (Topic::Shows, "status state statut estado stato 상태"),
+];
+/// Words in the title of a reduced price.
+const SALE_PRICE: &str =
+    "sale special promo offer discount angebot aktion solde oferta rebaj sconto 할인 세일 セール";
+/// Words in the title of a date that says nothing about a price.
+const RECORD_DATE: &str = "creat updat modif added publish erstellt geändert 등록 수정";
+const SIZES: &str = "xxs xs s m l xl xxl xxxl 2xl 3xl 4xl small medium large";
+/// What shops write for the only variant of a product.
+const ONLY_VARIANT: [&str; 6] = ["regular", "default", "default title", "one size", "none", "-"];
+/// A longer value is a text, not a word to choose from.
+const WORD_CHARS_MAX: usize = 20;
+
+/// Gives each family its doubts, also those about a price that is empty or 0.
+pub(super) fn mark(
+    table: &Table,
+    has_our_titles: bool,
+    families: &mut [Family],
+    reader: &mut Reader<'_>,
+) {
+    let mut doubts: BTreeMap<usize, Vec<(Note, String)>> = BTreeMap::new();
+    for (place, title) in table.header.unread().filter(|it| Some(it.0) != reader.regular_price) {
+        if has_our_titles {
+            for line in table.lines.iter().filter(|it| it.at(place).is_some()) {
+                reader.report.note_on(line.number, Note::UnreadColumn, title.to_owned());
+            }
+            continue;
+        }
+        let column = Column::of(table, place, title);
+        for line in &table.lines {
+            if let Some(note) = line.at(place).and_then(|cell| column.doubt(line, cell)) {
+                doubts.entry(line.number).or_default().push((note, title.to_owned()));
+            }
+        }
+    }
+    for family in families {
+        let has_price = family.head.price.is_some() || family.is_reference;
+        let entries = family.entries().map(|it| (it.line, it.price, it.options.is_empty()));
+        for (line, price, is_head) in entries.collect::<Vec<_>>() {
+            let title = table.header.title("price").unwrap_or_default().to_owned();
+            match price.map(|it| it.amount) {
+                Some(0) if has_our_titles || reader.origin == Origin::Own => {
+                    reader.report.note_on(line, Note::Free, title);
+                }
+                Some(0) => family.doubts.push((line, Note::Free, title)),
+                None if !is_head && !has_price => family.doubts.push((line, Note::NoPrice, title)),
+                _ => {}
+            }
+            for (note, title) in doubts.remove(&line).unwrap_or_default() {
+                if note == Note::OtherPrice {
+                    reader.report.note_on(line, note, title);
+                } else {
+                    family.doubts.push((line, note, title));
+                }
+            }
+        }
+    }
+}
+
+/// Doubts a sale price if its line has a date in a column that was not read, because the sale may be over.
+pub(super) fn mark_dated_prices(table: &Table, families: &mut [Family]) {
+    let has_word =
+        |title: &str, words: &str| words.split(' ').any(|it| title.to_lowercase().contains(it));
+    let is_sale = table.header.title("price").is_some_and(|it| has_word(it, SALE_PRICE));
+    let column = if is_sale { "price" } else { "sale_price" };
+    let dates: Vec<_> = table.header.unread().filter(|it| !has_word(it.1, RECORD_DATE)).collect();
+    let on_sale =
+        table.lines.iter().filter(|line| amount(line.cell(column)).is_some_and(|it| it > 0));
+    let title_by_line: BTreeMap<usize, &str> = on_sale
+        .filter_map(|line| {
+            Some((line.number, dates.iter().find(|it| line.at(it.0).is_some_and(is_like_date))?.1))
+        })
+        .collect();
+    for family in families {
+        let found = family.entries().filter_map(|it| {
+            Some((it.line, Note::SaleDates, (*title_by_line.get(&it.line)?).to_owned()))
+        });
+        let found: Vec<_> = found.collect();
+        family.doubts.extend(found);
+    }
+}
+
+/// Whether a cell begins with a date, in any order of day, month and year.
+fn is_like_date(cell: &str) -> bool {
+    let day = cell.split(['T', ' ']).next().unwrap_or(cell);
+    let parts: Vec<_> = day.split(['-', '.', '/']).collect();
+    let is_number =
+        |part: &&str| matches!(part.len(), 1 | 2 | 4) && part.bytes().all(|it| it.is_ascii_digit());
+    (parts.len() == 3 && parts.iter().all(is_number)) || date::read(cell).is_ok()
+}
+
+/// What a whole column looks like.
+struct Column {
+    topic: Topic,
+    has_only_flags: bool,
+    has_only_numbers: bool,
+    /// Lines of one name differ in it.
+    tells_apart: bool,
+}
+
+impl Column {
+    fn of(table: &Table, place: usize, title: &str) -> Self {
+        let cells = || table.lines.iter().filter_map(|line| line.at(place));
+        let stem = |title: &str| title.split(" #").next().map(str::to_owned);
+        let is_twin = table.header.title("price").is_some_and(|price| stem(price) == stem(title));
+        let mut first = BTreeMap::new();
+        let mut named = table.lines.iter().filter_map(|it| it.filled("name").zip(it.at(place)));
+        Self {
+            // Staff have chosen between two columns of one title.
+            topic: if is_twin { Topic::ListPrice } else { topic_of(title) },
+            has_only_flags: cells().all(|cell| flag::read(cell) != Err(flag::FlagError::Invalid)),
+            has_only_numbers: cells().all(|cell| amount(cell).is_some()),
+            tells_apart: !table.header.has("options")
+                && !table.header.has("option1_value")
+                && named.any(|(name, cell)| *first.entry(name).or_insert(cell) != cell),
+        }
+    }
+
+    fn doubt(&self, line: &Line, cell: &str) -> Option<Note> {
+        let (word, said) = (cell.to_lowercase(), flag::read(cell).ok());
+        let hides = visibility::is_hiding(&word);
+        let price = amount(line.cell("price")).unwrap_or_default();
+        let other = amount(cell).filter(|it| *it > 0 && *it != price);
+        let is_option = said != Some(false) && !ONLY_VARIANT.contains(&word.as_str());
+        let is_date = date::read(cell.split(['T', ' ']).next().unwrap_or(cell)).is_ok();
+        match self.topic {
+            Topic::Harmless => None,
+            Topic::Hides => said.unwrap_or(hides != Some(false)).then_some(Note::MayHide),
+            Topic::Shows => {
+                (!said.unwrap_or(hides == Some(false) || is_date)).then_some(Note::MayHide)
+            }
+            Topic::ListPrice if price > 0 => other.map(|_| Note::OtherPrice),
+            Topic::Price | Topic::ListPrice => other.map(|_| Note::MayPrice),
+            Topic::Options => is_option.then_some(Note::MayVary),
+            // Nobody knows which of yes and no is the one that hides.
+            Topic::Unknown if self.has_only_flags => Some(Note::MayHide),
+            Topic::Unknown if hides == Some(true) && amount(cell).is_none() => Some(Note::MayHide),
+            Topic::Unknown
+                if self.has_only_numbers
+                    && other.is_some_and(|it| is_like_price(cell, it, price)) =>
+            {
+                Some(Note::MayPrice)
+            }
+            Topic::Unknown => {
+                let is_choice = self.tells_apart && cell.chars().count() <= WORD_CHARS_MAX;
+                (is_choice || has_options(&word)).then_some(Note::MayVary)
+            }
+        }
+    }
+}
+
+fn topic_of(title: &str) -> Topic {
+    let mut spaced = String::new();
+    for (before, c) in " ".chars().chain(title.chars()).zip(title.chars()) {
+        spaced.extend((before.is_lowercase() && c.is_uppercase()).then_some(' '));
+        spaced.extend(c.to_lowercase());
+    }
+    let has = |word: &str| match word.len() {
+        ..5 if word.is_ascii() => spaced.split(|c: char| !c.is_alphabetic()).any(|it| it == word),
+        _ => spaced.contains(word),
+    };
+    TOPICS
+        .iter()
+        .find(|(_, words)| words.split_whitespace().any(has))
+        .map_or(Topic::Unknown, |it| it.0)
+}
+
+/// Whether a number is written like money, or is near the price.
+fn is_like_price(cell: &str, amount: u64, price: u64) -> bool {
+    let has_cents = cell.rsplit_once(['.', ',']).is_some_and(|(_, cents)| cents.len() == 2);
+    has_cents
+        || cell.contains(['€', '$', '£', '¥', '₩', '원', '円'])
+        || (price / 2..=price.saturating_mul(2)).contains(&amount)
+}
+
+/// Whether a value is a size, or a list of short words.
+fn has_options(word: &str) -> bool {
+    let parts: Vec<_> = word.split([',', ';', '|', '/']).map(str::trim).collect();
+    let is_size = |part: &&str| SIZES.split(' ').any(|size| size == *part);
+    let is_short = |part: &&str| (1..=WORD_CHARS_MAX / 2).contains(&part.chars().count());
+    parts.iter().all(is_size)
+        || (parts.len() > 2 && parts.iter().all(is_short) && !word.contains('/'))
+}

@@ -1,0 +1,76 @@
+//! What a doubt about a line does to its product, and which drafts a later import publishes.
+
+use super::super::report::{Note, Report};
+use super::entry::Family;
+use super::matching::Target;
+
+/// The options of an import that can publish drafts.
+#[derive(Clone, Copy)]
+pub(super) struct Publish {
+    /// Staff have asked to publish the drafts that doubts have made, or would make.
+    pub(super) is_requested: bool,
+    /// Staff have mapped columns or left them out, which may have removed the doubts of an earlier import.
+    pub(super) has_mapping: bool,
+    /// Staff have left a column out. That alone publishes the unedited drafts that the column had caused.
+    pub(super) omits_columns: bool,
+}
+
+/// Sets the family's `draft` flag, and returns whether this import publishes its product. A product that the
+/// file itself marks as a draft is never published. `is_repeat` says that the same lines created the product.
+pub(super) fn decide(
+    family: &mut Family,
+    target: &Target,
+    is_repeat: bool,
+    publish: Publish,
+    report: &mut Report,
+) -> bool {
+    let in_file = family.head.flags.get("draft").copied().filter(|_| !family.has_unclear_status);
+    let has_doubts = !family.doubts.is_empty() || family.has_unclear_status;
+    let (Target::Named(stored) | Target::Repeated(stored)) = target else {
+        let publishes = publish.is_requested && has_doubts && in_file != Some(true);
+        if publishes {
+            family.head.flags.insert("draft", false);
+        } else if !family.doubts.is_empty() {
+            family.head.flags.insert("draft", true);
+            for (line, note, title) in family.doubts.drain(..) {
+                report.note_on(line, note, title);
+            }
+        }
+        return publishes;
+    };
+    let is_waiting =
+        stored.extra.is_draft && stored.extra.parent.is_none() && in_file != Some(true);
+    // Adding each variant gives the parent a new version. Any further version is an edit by staff.
+    let is_unedited = stored.row.version <= 1 + stored.extra.variants.len() as u64;
+    let is_resolved = is_repeat && is_unedited && !has_doubts;
+    // A draft that no doubt explains was hidden by staff, and stays hidden.
+    let may_be_from_doubt = has_doubts || is_resolved || publish.has_mapping;
+    if is_waiting
+        && ((publish.is_requested && may_be_from_doubt) || (publish.omits_columns && is_resolved))
+    {
+        family.head.flags.insert("draft", false);
+        return true;
+    }
+    if is_repeat && !family.doubts.is_empty() {
+        // The same lines made it a draft, so they must not publish it now.
+        family.head.flags.remove("draft");
+    }
+    if is_waiting && publish.omits_columns && family.head.flags.get("draft") != Some(&false) {
+        report.note(family.head.line, Note::StillDraft);
+    }
+    false
+}
+
+/// Removes the sale prices that may have ended from the lines of an existing product, which therefore keeps
+/// its prices. Returns whether there were any.
+pub(super) fn drop_dated_prices(family: &mut Family, report: &mut Report) -> bool {
+    let mut has_dropped = false;
+    for entry in std::iter::once(&mut family.head).chain(&mut family.variants) {
+        let doubt = family.doubts.iter().find(|it| (it.0, it.1) == (entry.line, Note::SaleDates));
+        if let Some((line, _, title)) = doubt {
+            (entry.price, has_dropped) = (None, true);
+            report.note_on(*line, Note::PriceKept, title.clone());
+        }
+    }
+    has_dropped
+}

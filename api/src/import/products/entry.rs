@@ -1,0 +1,156 @@
+//! What a file says about a product, whatever its format.
+
+use std::collections::BTreeMap;
+
+use firstcome_api_types::product_flag::PRODUCT_FLAGS;
+use firstcome_api_types::rfc3339;
+use firstcome_domain::id::ProductId;
+use firstcome_domain::kernel::date::Date;
+use firstcome_domain::product::Options;
+use firstcome_domain::value::{Millis, Money};
+use uuid::Builder;
+
+use super::super::report::Note;
+use super::super::step::key_of;
+use crate::request::sheet;
+
+/// A product or a variant. `None` means the default for a new one, and no change for an existing one.
+#[derive(Clone, Default)]
+pub(super) struct Entry {
+    pub(super) line: usize,
+    /// An error was reported for one of its cells.
+    pub(super) is_wrong: bool,
+    pub(super) id: Option<ProductId>,
+    pub(super) sku: Option<String>,
+    pub(super) name: Option<String>,
+    pub(super) description: Option<String>,
+    pub(super) image_url: Option<String>,
+    pub(super) price: Option<Money>,
+    pub(super) stock: Option<u64>,
+    /// Another shop's export has no stock count for it, so a new product gets no units.
+    pub(super) is_stock_unknown: bool,
+    /// By the names of [`PRODUCT_FLAGS`].
+    pub(super) flags: BTreeMap<&'static str, bool>,
+    pub(super) ships_from: Option<Date>,
+    pub(super) cancel_until: Option<Millis>,
+
+    pub(super) tax_basis_points: Option<u16>,
+    pub(super) discontinued: Option<bool>,
+    pub(super) options: Options,
+    /// The optional columns that the file has, but this line leaves empty.
+    pub(super) empty: Vec<&'static str>,
+}
+
+impl Entry {
+    /// The JSON pointer for an error in one of its cells.
+    pub(super) fn pointer(&self, column: &str) -> String {
+        format!("{}/{column}", sheet::pointer(self.line))
+    }
+
+    /// Sets a flag, if the file says anything about it.
+    pub(super) fn with(mut self, flag: &'static str, value: Option<bool>) -> Self {
+        self.flags.extend(value.map(|value| (flag, value)));
+        self
+    }
+
+    /// Moves what variants inherit into an entry for their parent.
+    pub(super) fn split_off_parent(&mut self) -> Self {
+        Self {
+            line: self.line,
+            name: self.name.take(),
+            description: self.description.take(),
+            image_url: self.image_url.take(),
+            flags: std::mem::take(&mut self.flags),
+            ships_from: self.ships_from.take(),
+            cancel_until: self.cancel_until.take(),
+
+            tax_basis_points: self.tax_basis_points.take(),
+            ..Self::default()
+        }
+    }
+
+    /// The entry's content, for hashing. Release 0.1.0 hashed the first nine texts, so later ones
+    /// are included only when set: a file that it imported still names the same products.
+    fn content(&self) -> Vec<String> {
+        let is_on = |name: &str| self.flags.get(name) == Some(&true);
+        let mut parts = vec![
+            "product".to_owned(),
+            self.name.clone().unwrap_or_default(),
+            self.description.clone().unwrap_or_default(),
+            self.image_url.clone().unwrap_or_default(),
+            is_on("no_shipping").to_string(),
+            self.price.map(|price| price.amount.to_string()).unwrap_or_default(),
+            self.price.map(|price| price.currency.as_str().to_owned()).unwrap_or_default(),
+            self.stock.unwrap_or_default().to_string(),
+            is_on("waitlist").to_string(),
+        ];
+        parts.extend(
+            (self.flags.get("returnable") == Some(&false)).then(|| "not returnable".to_owned()),
+        );
+        parts.extend(self.ships_from.map(rfc3339::format_date));
+        // The first three flags are written above, in the form that released versions hashed.
+        let later = PRODUCT_FLAGS.iter().skip(3).filter(|flag| is_on(flag.name));
+        parts.extend(later.map(|flag| flag.name.replace('_', " ")));
+        parts.extend((self.discontinued == Some(true)).then(|| "discontinued".to_owned()));
+        parts.extend(self.sku.as_ref().map(|sku| format!("sku {sku}")));
+        parts.extend(self.tax_basis_points.map(|rate| format!("tax {rate}")));
+        parts.extend(self.cancel_until.map(rfc3339::format));
+        parts.extend(self.option_texts());
+        parts
+    }
+
+    fn option_texts(&self) -> impl Iterator<Item = String> {
+        self.options.iter().map(|(name, value)| format!("option {name}\n{value}"))
+    }
+
+    /// The id that it gets as a new variant of this parent.
+    pub(super) fn variant_id(&self, parent: ProductId) -> ProductId {
+        let parts = ["variant".to_owned(), parent.to_string()].into_iter();
+        self.id.unwrap_or_else(|| id_of(&parts.chain(self.option_texts()).collect::<Vec<_>>()))
+    }
+}
+
+/// A product with its variants, if it has any.
+#[derive(Default)]
+pub(super) struct Family {
+    pub(super) head: Entry,
+    pub(super) variants: Vec<Entry>,
+    /// Another shop's handle for the product; distinguishes products that are otherwise identical.
+    pub(super) handle: Option<String>,
+    /// Whether the head has no line of its own, and is only the id or SKU that variants name as
+    /// their parent.
+    pub(super) is_reference: bool,
+    /// Why it is a draft if it is new: a line, what could be wrong there, and the title of the column.
+    pub(super) doubts: Vec<(usize, Note, String)>,
+    /// It is a draft only because its status could not be read.
+    pub(super) has_unclear_status: bool,
+}
+
+impl Family {
+    pub(super) fn of(head: Entry) -> Self {
+        Self { head, ..Self::default() }
+    }
+
+    pub(super) fn entries(&self) -> impl Iterator<Item = &Entry> {
+        std::iter::once(&self.head).chain(&self.variants)
+    }
+
+    /// The lowest price among the variants, used for a parent without a price.
+    pub(super) fn lowest_price(&self) -> Option<Money> {
+        self.variants.iter().filter_map(|variant| variant.price).min_by_key(|price| price.amount)
+    }
+
+    /// The id that it gets as a new product. Unless the file has one, it is derived from the lines'
+    /// content, so the same lines create one product even if two people send them.
+    pub(super) fn new_id(&self) -> ProductId {
+        self.head.id.unwrap_or_else(|| {
+            let handle = self.handle.iter().map(|handle| format!("handle {handle}"));
+            id_of(&self.entries().flat_map(Entry::content).chain(handle).collect::<Vec<_>>())
+        })
+    }
+}
+
+fn id_of(parts: &[String]) -> ProductId {
+    let bytes = key_of(parts).first_chunk().copied().unwrap_or_default();
+    ProductId::new(Builder::from_custom_bytes(bytes).into_uuid().as_u128())
+}

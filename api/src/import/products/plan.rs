@@ -1,0 +1,86 @@
+//! Turns the families of a file into commands.
+
+use firstcome_storage::query::ReadView;
+
+use super::super::report::Report;
+use super::super::step::Sequence;
+use super::drafts::{self, Publish};
+use super::entry::{Entry, Family};
+use super::matching::Target;
+use super::planner::Planner;
+use super::variants;
+use super::work::Work;
+use crate::request::fields::Fields;
+
+/// The commands of a file. Variants that the file lists without their parent go in a second round,
+/// after all parents.
+pub(super) fn rounds(
+    rows: &ReadView,
+    families: Vec<Family>,
+    targets: Vec<Target>,
+    publish: Publish,
+    fields: &mut Fields,
+    report: &mut Report,
+) -> [Vec<Sequence<Work>>; 2] {
+    let mut planner = Planner::new(rows, fields, report);
+    let is_first = |(family, target): &(Family, Target)| {
+        !family.is_reference && !matches!(target, Target::Named(it) if it.extra.parent.is_some())
+    };
+    let rounds: (Vec<_>, Vec<_>) = families.into_iter().zip(targets).partition(is_first);
+    <[_; 2]>::from(rounds).map(|round| {
+        let sequences = round.into_iter().map(|(family, target)| {
+            plan(&mut planner, family, target, publish);
+            planner.take_steps()
+        });
+        sequences.filter(|steps| !steps.is_empty()).collect()
+    })
+}
+
+fn plan(planner: &mut Planner<'_>, mut family: Family, target: Target, publish: Publish) {
+    for entry in family.entries() {
+        planner.report.read(entry.line);
+    }
+    // The id of a product is derived from its lines, so an equal id means that these lines created it.
+    let is_repeat = matches!(&target, Target::Named(it) | Target::Repeated(it) if it.id == family.new_id() && family.head.id.is_none());
+    let publishes = drafts::decide(&mut family, &target, is_repeat, publish, planner.report);
+    let keeps_prices = matches!(target, Target::Named(_))
+        && !is_repeat
+        && drafts::drop_dated_prices(&mut family, planner.report);
+    let lowest_price = family.lowest_price().filter(|_| !keeps_prices);
+    let target = match target {
+        // Staff correct their drafts before they publish them. The same lines must not undo that.
+        Target::Named(it) if publish.is_requested && is_repeat => Target::Repeated(it),
+        target => target,
+    };
+    let (head, has_variants) = (&mut family.head, !family.variants.is_empty());
+    let keeps_edits = matches!(target, Target::Repeated(_));
+    let parent = match target {
+        Target::Unclear => None,
+        Target::New(_) if family.is_reference => {
+            let detail = "no product in this file or in the shop has this ID or SKU";
+            planner.fields.wrong(head.pointer("parent_id"), "not_found", detail);
+            None
+        }
+        Target::New(id) => {
+            head.price = head.price.or(lowest_price);
+            planner.create(id, head, has_variants)
+        }
+        Target::Named(product) if family.is_reference => Some(planner.as_planned(&product)),
+        // Staff may have edited it since the first import, so nothing else changes.
+        Target::Repeated(product) if publishes => {
+            let only_draft =
+                Entry { line: head.line, ..Entry::default() }.with("draft", Some(false));
+            planner.update(&only_draft, &product, false)
+        }
+        Target::Named(product) | Target::Repeated(product) => {
+            // Derive the parent's price only from a full set of variants.
+            if family.variants.len() >= product.extra.variants.len() {
+                head.price = head.price.or(lowest_price);
+            }
+            planner.update(head, &product, keeps_edits)
+        }
+    };
+    if let Some(parent) = parent.filter(|_| has_variants) {
+        variants::plan(planner, &family, &parent, keeps_edits);
+    }
+}

@@ -1,0 +1,238 @@
+//! Plans the commands for one product, and checks what the rules would refuse, so that a dry run
+//! finds it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use firstcome_api_types::import::ImportedLine;
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::variant::full_name;
+use firstcome_domain::id::ProductId;
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::product::{Product, inheriting};
+use firstcome_domain::{Action, View as _};
+use firstcome_storage::query::ReadView;
+
+use super::super::report::{CREATE, Note, Report, UPDATE};
+use super::changes;
+use super::entry::Entry;
+use super::matching::{available, owner_of};
+use super::work::{self, Task, Work};
+use crate::request::fields::Fields;
+use crate::request::sheet;
+
+pub(super) struct Planner<'a> {
+    pub(super) rows: &'a ReadView,
+    pub(super) fields: &'a mut Fields,
+    pub(super) report: &'a mut Report,
+    /// The line that claimed each product, and each SKU.
+    ids: BTreeMap<ProductId, usize>,
+    skus: BTreeMap<String, usize>,
+    /// The parents that the file changes, as they will be.
+    planned: BTreeMap<ProductId, Arc<Product>>,
+    /// The commands of the current family.
+    steps: Vec<Work>,
+}
+
+impl<'a> Planner<'a> {
+    pub(super) fn new(rows: &'a ReadView, fields: &'a mut Fields, report: &'a mut Report) -> Self {
+        let (ids, skus, planned) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
+        Self { rows, fields, report, ids, skus, planned, steps: Vec::new() }
+    }
+
+    /// The commands that were planned since the last call.
+    pub(super) fn take_steps(&mut self) -> Vec<Work> {
+        std::mem::take(&mut self.steps)
+    }
+
+    /// Plans a new product, and returns it as it will be.
+    pub(super) fn create(
+        &mut self,
+        id: ProductId,
+        entry: &Entry,
+        is_parent: bool,
+    ) -> Option<Arc<Product>> {
+        let is_known = entry.id.is_some() || entry.sku.is_some();
+        let why = if is_known { ": no product has this ID or SKU, so it is a new one" } else { "" };
+        let lacks_stock = !is_parent && entry.stock.is_none() && !entry.is_stock_unknown;
+        for (column, is_missing) in [
+            ("name", entry.name.is_none()),
+            ("price", entry.price.is_none()),
+            ("stock", lacks_stock),
+        ] {
+            if !is_missing {
+                continue;
+            }
+            let has_column =
+                self.report.file.columns.iter().any(|it| it.field.as_deref() == Some(column));
+            let hint = if has_column { "" } else { sheet::MAPPING_HINT };
+            let detail = format!("must not be empty{why}{hint}");
+            self.fields.wrong(entry.pointer(column), "required", &detail);
+        }
+        if is_parent && entry.stock.is_some_and(|units| units > 0) {
+            let detail = "must be 0 or empty: the units of a product with variants are theirs";
+            self.fields.wrong(entry.pointer("stock"), "has_stock", detail);
+        }
+        let detail = "a variant needs the name of its product, or a parent_id";
+        self.fields.check(
+            entry.options.is_empty(),
+            &entry.pointer("options"),
+            "needs_parent",
+            detail,
+        );
+        let price = entry.price.filter(|_| entry.name.is_some())?;
+        self.claim(id, entry)?;
+        if entry.is_stock_unknown && !is_parent {
+            self.report.note(entry.line, Note::StockUnknown);
+        }
+        let product = changes::applied(entry, &changes::plain(id, price));
+        let action = work::create(product.clone(), entry.stock.unwrap_or_default());
+        self.insert(entry, &product, action, is_parent);
+        Some(Arc::new(Product { discontinued: entry.discontinued == Some(true), ..product }))
+    }
+
+    /// Plans the command that creates a product or a variant, and the one that discontinues it.
+    pub(super) fn insert(
+        &mut self,
+        entry: &Entry,
+        product: &Product,
+        action: Action,
+        is_parent: bool,
+    ) {
+        let revision = self.rows.applied().revision.unwrap_or_default();
+        let stock = (!is_parent).then(|| entry.stock.unwrap_or_default());
+        let summary =
+            ImportedLine { action: CREATE.into(), stock, ..self.summary(entry, product, &[]) };
+        let since = action.since();
+        let task = Task::Create(Box::new(action), revision);
+        self.steps.push(Work { summary, since, task });
+        if entry.discontinued == Some(true) && !product.discontinued {
+            self.set_status(entry, product, true);
+        }
+    }
+
+    fn set_status(&mut self, entry: &Entry, product: &Product, discontinued: bool) {
+        let summary = self.summary(entry, product, &["status"]);
+        let task = Task::SetStatus { id: product.id, discontinued };
+        self.steps.push(Work { summary, since: Level::FIRST, task });
+    }
+
+    /// Plans the changes of a product or a variant, and returns it as it will be.
+    pub(super) fn update(
+        &mut self,
+        entry: &Entry,
+        stored: &Arc<Product>,
+        keeps_edits: bool,
+    ) -> Option<Arc<Product>> {
+        self.claim(stored.id, entry)?;
+        let product = self.as_planned(stored);
+        let parent = product.extra.parent.and_then(|id| self.rows.get::<Product>(id));
+        let is_withdrawn = parent.is_some_and(|parent| self.as_planned(&parent).discontinued);
+        let status = entry.discontinued.filter(|it| *it != product.discontinued && !is_withdrawn);
+        let changes = changes::of(entry, &product);
+        let is_changed = !changes.columns.is_empty() || status.is_some();
+        // Keep later edits. An unedited product is updated: an interrupted import may not have set
+        // its status.
+        if keeps_edits && product.row.version > 1 {
+            if is_changed {
+                self.report.note(entry.line, Note::EditedSince);
+            }
+            return Some(product);
+        }
+        self.check_update(entry, &product);
+        let stock = available(self.rows, product.id);
+        for (note, applies) in [
+            (Note::StockIgnored, !keeps_edits && entry.stock.is_some_and(|units| units != stock)),
+            (Note::EmptyCell, changes::leaves_a_value_out(entry, &product)),
+            (Note::Inherited, changes.differs_from_parent),
+        ] {
+            if applies {
+                self.report.note(entry.line, note);
+            }
+        }
+        if !is_changed {
+            return Some(product);
+        }
+        let mut after = changes::applied(entry, &product);
+        after.discontinued = status.unwrap_or(product.discontinued);
+        if !changes.columns.is_empty() {
+            let summary = self.summary(entry, &after, &changes.columns);
+            let since = Action::ProductUpdate(changes.update).since();
+            let task = Task::Update(product.id, Box::new(entry.clone()));
+            self.steps.push(Work { summary, since, task });
+        }
+        if let Some(discontinued) = status {
+            self.set_status(entry, &after, discontinued);
+        }
+        let after = Arc::new(after);
+        if after.is_parent() {
+            self.planned.insert(after.id, after.clone());
+        }
+        Some(after)
+    }
+
+    fn check_update(&mut self, entry: &Entry, product: &Product) {
+        self.check_currency(entry, product);
+        let is_alone = product.extra.parent.is_none() && !entry.options.is_empty();
+        let detail = format!("{} is not a variant, so it has no options", product.id);
+        self.fields.check(!is_alone, &entry.pointer("options"), "needs_parent", &detail);
+    }
+
+    pub(super) fn check_currency(&mut self, entry: &Entry, product: &Product) {
+        let currency = product.price.currency;
+        if entry.price.is_some_and(|price| price.currency != currency) {
+            let detail = format!("must be in {}, the currency of this product", currency.as_str());
+            self.fields.wrong(entry.pointer("price"), "currency_fixed", &detail);
+        }
+    }
+
+    /// A product with the file's planned changes to it, or to its parent if it is a variant.
+    pub(super) fn as_planned(&self, product: &Arc<Product>) -> Arc<Product> {
+        let parent = product.extra.parent.and_then(|id| self.planned.get(&id));
+        match parent {
+            Some(parent) => Arc::new(inheriting(product, parent)),
+            None => self.planned.get(&product.id).unwrap_or(product).clone(),
+        }
+    }
+
+    /// Claims a product and its SKU for a line; `None` if another line has claimed the product.
+    pub(super) fn claim(&mut self, id: ProductId, entry: &Entry) -> Option<()> {
+        if let Some(first) = self.ids.get(&id) {
+            let detail = format!("is the same product as in line {first}");
+            self.fields.wrong(sheet::pointer(entry.line), "duplicate", &detail);
+            return None;
+        }
+        self.ids.insert(id, entry.line);
+        let Some(sku) = &entry.sku else { return Some(()) };
+        if let Some(first) = self.skus.insert(sku.clone(), entry.line) {
+            let detail = format!("line {first} has the same SKU");
+            self.fields.wrong(entry.pointer("sku"), "duplicate", &detail);
+        } else if let Some(owner) = owner_of(self.rows, sku).filter(|owner| *owner != id) {
+            let detail = format!("is the SKU of another product, {owner}");
+            self.fields.wrong(entry.pointer("sku"), "sku_taken", &detail);
+        }
+        Some(())
+    }
+
+    /// The report line for an update that results in this product.
+    fn summary(&self, entry: &Entry, product: &Product, changed: &[&'static str]) -> ImportedLine {
+        let visibility = match &product.extra {
+            _ if product.discontinued || entry.discontinued == Some(true) => "discontinued",
+            extra if extra.is_draft => "draft",
+            extra if extra.is_sale_only => "sale_only",
+            _ => "listed",
+        };
+        let price = entry.price.unwrap_or(product.price);
+        let stock = || available(self.rows, product.id);
+        ImportedLine {
+            line: entry.line,
+            action: UPDATE.into(),
+            id: product.id.to_string(),
+            name: full_name(&product.name, &product.extra.options),
+            changed: changed.iter().copied().map(Into::into).collect(),
+            price: Some(MoneyBody::of(price.amount, price.currency)),
+            stock: (!product.is_parent()).then(stock),
+            visibility: Some(visibility.into()),
+        }
+    }
+}

@@ -1,0 +1,207 @@
+//! The result of each line of a file.
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+
+use firstcome_api_types::import::{
+    ImportBody, ImportNote, ImportedFile, ImportedLine, RefusedLine,
+};
+use firstcome_i18n::Locale;
+
+use crate::problem::Code;
+
+/// A note on a valid line. Its text is `word-import-note-CODE` in the catalogue.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Note {
+    NotForSale,
+    PictureOnly,
+    NoTrackingNo,
+    CarrierIgnored,
+    StockIgnored,
+    StockUnknown,
+    StockOfParent,
+    SalePrice,
+    EditedSince,
+    EmptyCell,
+    SameName,
+    SharedSku,
+    Inherited,
+    AnyOption,
+    MixedShipping,
+    Shortened,
+    BadPicture,
+    MorePictures,
+    RowOfSums,
+    OptionList,
+    Cleaned,
+    LeftOut,
+    UnclearStatus,
+    MayHide,
+    MayPrice,
+    MayVary,
+    OtherPrice,
+    Free,
+    NoPrice,
+    NotOurs,
+    NoParcel,
+    UnreadColumn,
+    SaleDates,
+    PriceKept,
+    StillDraft,
+}
+
+impl Note {
+    const fn code(self) -> &'static str {
+        match self {
+            Self::NotForSale => "not_for_sale",
+            Self::PictureOnly => "picture_only",
+            Self::NoTrackingNo => "no_tracking_no",
+            Self::CarrierIgnored => "carrier_ignored",
+            Self::StockIgnored => "stock_ignored",
+            Self::StockUnknown => "stock_unknown",
+            Self::StockOfParent => "stock_of_parent",
+            Self::SalePrice => "sale_price",
+            Self::EditedSince => "edited_since",
+            Self::EmptyCell => "empty_cell",
+            Self::SameName => "same_name",
+            Self::SharedSku => "shared_sku",
+            Self::Inherited => "inherited",
+            Self::AnyOption => "any_option",
+            Self::MixedShipping => "mixed_shipping",
+            Self::Shortened => "shortened",
+            Self::BadPicture => "bad_picture",
+            Self::MorePictures => "more_pictures",
+            Self::RowOfSums => "row_of_sums",
+            Self::OptionList => "option_list",
+            Self::Cleaned => "cleaned",
+            Self::LeftOut => "left_out",
+            Self::UnclearStatus => "unclear_status",
+            Self::MayHide => "may_hide",
+            Self::MayPrice => "may_price",
+            Self::MayVary => "may_vary",
+            Self::OtherPrice => "other_price",
+            Self::Free => "free",
+            Self::NoPrice => "no_price",
+            Self::NotOurs => "not_ours",
+            Self::NoParcel => "no_parcel",
+            Self::UnreadColumn => "unread_column",
+            Self::SaleDates => "sale_dates",
+            Self::PriceKept => "price_kept",
+            Self::StillDraft => "still_draft",
+        }
+    }
+}
+
+/// What a line does.
+pub(super) const CREATE: &str = "create";
+pub(super) const UPDATE: &str = "update";
+pub(super) const SHIP: &str = "ship";
+pub(super) const CORRECT: &str = "correct";
+
+/// Collects the result of an import.
+#[derive(Default)]
+pub(super) struct Report {
+    pub(super) file: ImportedFile,
+    read: BTreeSet<usize>,
+    skipped: BTreeSet<usize>,
+    imported: BTreeMap<usize, ImportedLine>,
+    refused: BTreeMap<usize, Code>,
+    /// With the title of the column that each is about.
+    notes: BTreeMap<(Note, Option<String>), BTreeSet<usize>>,
+}
+
+impl Report {
+    pub(super) fn new(file: ImportedFile) -> Self {
+        Self { file, ..Self::default() }
+    }
+
+    /// Counts a line. It is unchanged unless it is imported or refused later.
+    pub(super) fn read(&mut self, line: usize) {
+        self.read.insert(line);
+    }
+
+    pub(super) fn note(&mut self, line: usize, note: Note) {
+        self.notes.entry((note, None)).or_default().insert(line);
+    }
+
+    pub(super) fn note_on(&mut self, line: usize, note: Note, title: String) {
+        self.notes.entry((note, Some(title))).or_default().insert(line);
+    }
+
+    pub(super) fn skip(&mut self, line: usize, why: Note) {
+        self.skipped.insert(line);
+        self.note(line, why);
+    }
+
+    /// Records what a line did. One line can stand for a product and for its first variant.
+    pub(super) fn imported(&mut self, summary: &ImportedLine) {
+        match self.imported.entry(summary.line) {
+            Entry::Vacant(place) => {
+                place.insert(summary.clone());
+            }
+            Entry::Occupied(mut place) => {
+                let first = place.get_mut();
+                if first.action == CREATE && summary.action == UPDATE {
+                    return;
+                }
+                let mut changed = std::mem::take(&mut first.changed);
+                changed.retain(|field| !summary.changed.contains(field));
+                changed.extend_from_slice(&summary.changed);
+                *first = ImportedLine { changed, ..summary.clone() };
+            }
+        }
+    }
+
+    pub(super) fn refused(&mut self, line: usize, code: Code) {
+        self.refused.entry(line).or_insert(code);
+    }
+
+    /// How many lines were imported so far.
+    pub(super) fn imported_count(&self) -> usize {
+        self.imported.len()
+    }
+
+    pub(super) fn into_body(self, dry_run: bool) -> ImportBody {
+        let Self { file, read, skipped, imported, refused, notes } = self;
+        let is_unchanged =
+            |line: &&usize| !imported.contains_key(line) && !refused.contains_key(line);
+        let unchanged = read.iter().filter(is_unchanged).count();
+        let refused = refused
+            .into_iter()
+            .map(|(line, code)| RefusedLine { line, code: code.as_str().into() });
+        let notes = notes.into_iter().map(|((note, column), lines)| {
+            let detail = Locale::ENGLISH.lookup(&format!("word-import-note-{}", note.code()), None);
+            let title = column.as_ref().map(|title| format!("\"{title}\": ")).unwrap_or_default();
+            let detail = title + &detail.unwrap_or_default();
+            ImportNote {
+                code: note.code().into(),
+                detail,
+                lines: lines.into_iter().collect(),
+                column,
+            }
+        });
+        let sheets = (!file.ignored_sheets.is_empty()).then(|| ImportNote {
+            code: "other_sheets".into(),
+            detail: format!("Sheets that are not read: {}.", file.ignored_sheets.join(", ")),
+            lines: Vec::new(),
+            column: None,
+        });
+        let ignored = || file.columns.iter().filter(|it| it.field.is_none()).map(|it| &it.title);
+        let is_repeat = |title: &str| {
+            title.rsplit_once(" #").is_some_and(|(first, _)| ignored().any(|it| it == first))
+        };
+        ImportBody {
+            object: "import".into(),
+            dry_run,
+            imported: imported.len(),
+            corrected: imported.values().filter(|it| it.action == CORRECT).count(),
+            unchanged,
+            skipped: skipped.len(),
+            refused: refused.collect(),
+            lines: imported.into_values().collect(),
+            notes: notes.chain(sheets).collect(),
+            ignored_columns: ignored().filter(|title| !is_repeat(title)).cloned().collect(),
+            file,
+        }
+    }
+}

@@ -1,0 +1,230 @@
+//! A courier's sheet: each line marks an order as shipped, or corrects its shipment.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use firstcome_api_types::import::ImportedLine;
+use firstcome_domain::command::OrderShip;
+use firstcome_domain::id::OrderId;
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::order::{Order, OrderNumber, Status};
+use firstcome_domain::order_archive::ArchivedOrder;
+use firstcome_domain::value::CARRIER_CHARS_MAX;
+use firstcome_domain::{Action, View as _};
+use firstcome_input::{blank, code, tracking};
+use firstcome_storage::query::ReadView;
+
+use super::evidence;
+use super::report::{CORRECT, Note, Report, SHIP};
+use super::step::{self, Effect, Step, key_of};
+use crate::pipeline::call::Call;
+use crate::problem::Problem;
+use crate::request::fields::Fields;
+use crate::request::sheet::{self, Column, Layout, Line, Several, THEN};
+use crate::response::success::ApiResponse;
+
+/// A courier has its own order numbers, so titles that can only mean our order number come first.
+#[rustfmt::skip]
+const ORDER: Column = Column::new("order_id", &[
+    "고객주문번호", "쇼핑몰주문번호", "customer order number", "주문 ID", "order number",
+    "order no", "order nr", "order", "주문번호", "주문", "상품주문번호", "order reference",
+    "order ref", "customer reference", "reference", "reference number", "reference no",
+]);
+#[rustfmt::skip]
+const TRACKING_NO: Column = Column::new("tracking_no", &[
+    "tracking number", "tracking nr", "tracking num", "tracking code", "tracking id", THEN,
+    "tracking", THEN,
+    "waybill", "waybill number", "waybill no", "awb", "awb number", "awb no", THEN,
+    "consignment number", "parcel number", "shipment number", THEN,
+    "운송장번호", "송장번호", "운송장", "송장", "등기번호", "택배송장번호", THEN, "배송번호",
+]).if_several(Several::MustAgree);
+#[rustfmt::skip]
+const CARRIER: Column = Column::words("carrier", &[
+    "carrier name", "courier", "courier name", "shipping carrier", "shipping company",
+    "shipping provider", "tracking company", "delivery company", "택배사", "택배사명", "택배회사",
+    "배송사", "배송업체", "운송사",
+]);
+/// A courier's sheet, or an export of orders, has many more columns.
+const LAYOUTS: &[Layout] = &[Layout {
+    required: &[ORDER, TRACKING_NO],
+    optional: &[CARRIER],
+    ignored: &[],
+    ignores_others: true,
+}];
+/// What people write where there is no number yet.
+const PLACEHOLDERS: [&str; 6] = ["", "-", "--", "n/a", "없음", "미발송"];
+
+struct Shipment {
+    summary: ImportedLine,
+    key: [u8; 32],
+    action: Action,
+}
+
+impl Step for Shipment {
+    fn summary(&self) -> &ImportedLine {
+        &self.summary
+    }
+
+    async fn take(&self, call: &Call) -> Result<Effect, Problem> {
+        step::decide(call, self.key, &self.action).await
+    }
+}
+
+pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
+    let (table, file, fields) = sheet::read(&call, LAYOUTS).await?;
+    let checked = step::check(&call, move |rows| {
+        let report = Report::new(file);
+        let mut check = Check { rows, fields, report, seen: BTreeMap::new() };
+        // A courier's file has other parcels too. If none is ours, the column may be the wrong one.
+        let is_couriers = !table.unknown.is_empty() && !evidence::is_our_export(&table);
+        let is_mixed = is_couriers && table.lines.iter().any(|it| check.is_ours(it));
+        let status_columns = evidence::StatusColumns::of(&table);
+        // A courier's history may have one line for the creation of a label, and another for voiding it.
+        let voided = table.lines.iter().filter(|it| status_columns.say_no_parcel(it));
+        let voided: BTreeSet<_> = voided.map(label_of).collect();
+        let shipments = table.lines.iter().filter_map(|line| {
+            if is_mixed && !lacks_number(line) && !check.is_ours(line) {
+                check.report.skip(line.number, Note::NotOurs);
+            } else if voided.contains(&label_of(line)) {
+                check.report.skip(line.number, Note::NoParcel);
+            } else {
+                return check.line(line);
+            }
+            None
+        });
+        let sequences: Vec<_> = shipments.map(|shipment| vec![shipment]).collect();
+        check.fields.finish().map_err(|problem| sheet::refusal(problem, &check.report.file))?;
+        Ok((sequences, check.report))
+    });
+    let (sequences, report) = checked.await?;
+    step::carry_out(&call, &[sequences], report).await
+}
+
+/// The order and the tracking number that a line names.
+fn label_of(line: &Line) -> (&str, &str) {
+    (line.cell("order_id"), line.cell("tracking_no"))
+}
+
+struct Check<'r> {
+    rows: &'r ReadView,
+    fields: Fields,
+    report: Report,
+    /// The first line of each order.
+    seen: BTreeMap<OrderId, (usize, OrderShip)>,
+}
+
+impl Check<'_> {
+    /// What a line does, unless it is wrong, skipped or unchanged.
+    fn line(&mut self, line: &Line) -> Option<Shipment> {
+        let (at, written) = (sheet::pointer(line.number), line.cell("tracking_no"));
+        if lacks_number(line) {
+            self.report.skip(line.number, Note::NoTrackingNo);
+            return None;
+        }
+        let order_at = format!("{at}/order_id");
+        let order = self.order_named(line.cell("order_id"));
+        let order = order.inspect_err(|(code, why)| self.fields.wrong(&order_at, code, why)).ok();
+        // Our export has the stored number, which is accepted in any format. A spreadsheet that
+        // saved the export again has dropped its leading zeros.
+        let stored = order.as_ref().and_then(|order| order.tracking_no.clone());
+        let tracking_no = stored
+            .filter(|it| it == written || it.trim_start_matches('0') == written)
+            .or_else(|| {
+                let wrong = |error: &tracking::TrackingError| {
+                    self.fields.wrong(
+                        format!("{at}/tracking_no"),
+                        error.code(),
+                        &error.to_string(),
+                    );
+                };
+                tracking::read_cell(written).inspect_err(wrong).ok()
+            });
+        let can_correct = self.rows.level() >= Level::SECOND;
+        let mut carrier = line.filled("carrier").map(str::to_owned);
+        if !can_correct && carrier.take().is_some() {
+            self.report.note(line.number, Note::CarrierIgnored);
+        }
+        let carrier =
+            self.fields.optional_text(format!("{at}/carrier"), carrier, CARRIER_CHARS_MAX, false);
+        let (order, tracking_no) = (order?, tracking_no?);
+        let ship = OrderShip { id: order.id, tracking_no: Some(tracking_no), carrier };
+        // An export has one row per order line, so an order may repeat.
+        if let Some((first, sent)) = self.seen.get(&order.id) {
+            let what =
+                if sent.tracking_no == ship.tracking_no { "carrier" } else { "tracking number" };
+            let detail = format!("has another {what} in line {first}");
+            self.fields.check(*sent == ship, &order_at, "duplicate", &detail);
+            return None;
+        }
+        self.seen.insert(order.id, (line.number, ship.clone()));
+        self.report.read(line.number);
+        let shipment = shipment(line.number, &order, ship)?;
+        let status = order.status;
+        let is_ready = status == Status::Paid
+            || order.lacks_tracking_no()
+            || (can_correct && status.is_sold())
+            || (status == Status::Canceled && order.extra.had_label);
+        let detail = format!("cannot be shipped: its status is {}", status.as_str());
+        self.fields.check(is_ready, &order_at, "wrong_status", &detail);
+        Some(shipment)
+    }
+
+    /// Whether a line names an order of this shop, or tries to.
+    fn is_ours(&self, line: &Line) -> bool {
+        let name = line.cell("order_id");
+        name.to_lowercase().starts_with("ord_")
+            || evidence::is_like_our_number(name)
+            || self.order_named(name).err().is_none_or(|it| it.0 == "archived")
+    }
+
+    /// The order with this id or number, or the code and the reason why there is none.
+    fn order_named(&self, name: &str) -> Result<Arc<Order>, (&'static str, &'static str)> {
+        let (name, unknown) = (code::id(name), ("not_found", "there is no such order"));
+        let id = match (name.parse::<OrderId>(), name.parse::<OrderNumber>()) {
+            (Ok(id), _) => id,
+            (_, Ok(number)) => number.find(self.rows).ok_or(unknown)?,
+            _ => return Err(("invalid", "must be the ID or the number of an order")),
+        };
+        self.rows.get::<Order>(id).ok_or_else(|| match self.rows.get::<ArchivedOrder>(id) {
+            Some(_) => ("archived", "the order is archived"),
+            None => unknown,
+        })
+    }
+}
+
+fn lacks_number(line: &Line) -> bool {
+    PLACEHOLDERS.contains(&blank::fold(line.cell("tracking_no")).to_lowercase().as_str())
+}
+
+/// The step that gives an order this shipment, unless it already has it.
+fn shipment(line: usize, order: &Order, ship: OrderShip) -> Option<Shipment> {
+    let is_new_number = ship.tracking_no != order.tracking_no;
+    let is_new_carrier = ship.carrier.is_some() && ship.carrier != order.extra.carrier;
+    if !is_new_number && !is_new_carrier {
+        return None;
+    }
+    let replaced = [
+        (is_new_number && order.tracking_no.is_some()).then_some("tracking_no"),
+        (is_new_carrier && order.extra.carrier.is_some()).then_some("carrier"),
+    ];
+    let changed: Vec<_> = replaced.into_iter().flatten().map(Into::into).collect();
+    let action = if changed.is_empty() { SHIP } else { CORRECT }.into();
+    let name = ship.tracking_no.clone().unwrap_or_default();
+    // The key includes the version, so that changing back to an earlier number is not seen as a retry.
+    let key = key_of(&[
+        "shipment".to_owned(),
+        order.id.to_string(),
+        order.row.version.to_string(),
+        name.clone(),
+        ship.carrier.clone().unwrap_or_default(),
+    ]);
+    let summary = ImportedLine {
+        line,
+        action,
+        id: order.id.to_string(),
+        name,
+        changed,
+        ..ImportedLine::default()
+    };
+    Some(Shipment { summary, key, action: Action::OrderShip(ship) })
+}

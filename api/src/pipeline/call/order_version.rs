@@ -1,0 +1,46 @@
+//! `If-Match` on the requests that change an order.
+
+use firstcome_domain::order::Order;
+use firstcome_domain::{Actor, Command, Feature, PaymentId, Refusal, Role, View as _};
+use http::header::IF_MATCH;
+
+use super::Call;
+use crate::problem::Problem;
+
+impl Call {
+    /// Whether the request names the version of an order. `*` matches every version, so it names none.
+    pub(super) fn names_order_version(&self) -> bool {
+        self.headers.get(IF_MATCH).is_some_and(|it| it != "*") && self.route.changes_an_order()
+    }
+
+    /// Makes the command depend on the version in `If-Match`. From level 5 on, the rules compare it. Below,
+    /// this node does, which misses only a change between its read and the decision.
+    pub(super) async fn require_order_version(&self, command: &mut Command) -> Result<(), Problem> {
+        let Some(seen) = self.if_match_sent()? else { return Ok(()) };
+        if self.app.node.level().has(Feature::OrderVersions) {
+            command.if_version = Some(seen);
+            return Ok(());
+        }
+        let id = match self.path_id.parse::<PaymentId>() {
+            Ok(payment) => payment.order(),
+            Err(_) => self.order_id().await?,
+        };
+        let order = self.read_current(|rows| rows.get::<Order>(id)).await?.value;
+        let caller = self.caller()?.id;
+        let is_staff = !matches!(
+            command.actor,
+            Actor::User { role: Role::Customer, .. } | Actor::Session { role: Role::Customer, .. }
+        );
+        let current = order.filter(|it| is_staff || it.customer == caller).map(|it| it.row.version);
+        match current.filter(|it| *it != seen) {
+            Some(current) if !self.is_repeat(caller.to_string().as_bytes())? => {
+                Err(Problem::refused(
+                    &Refusal::VersionMismatch { current },
+                    self.app.node.applied(),
+                    true,
+                ))
+            }
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,194 @@
+//! The text of a search for orders, compared the way people and banks write things: in any case, with or
+//! without accents, and with spaces and punctuation anywhere.
+
+use firstcome_domain::order::OrderNumber;
+use firstcome_domain::{OrderId, PaymentId};
+use unicode_normalization::UnicodeNormalization as _;
+use unicode_normalization::char::is_combining_mark;
+
+/// The lengths of an order number without its suffix, for up to 34 billion log entries.
+const NUMBER_CHARS: std::ops::RangeInclusive<usize> = 6..=8;
+/// A shorter part of a reference or a phone number would match by chance.
+const PART_CHARS_MIN: usize = 6;
+/// The end of a phone number, which is the same with and without its country code.
+const PHONE_DIGITS: usize = 8;
+/// Letters that Unicode does not split into a letter and an accent, and the way banks write umlauts.
+const SPELLINGS: [(&str, &str); 12] = [
+    ("ß", "ss"),
+    ("æ", "a"),
+    ("œ", "o"),
+    ("ø", "o"),
+    ("ł", "l"),
+    ("đ", "d"),
+    ("ð", "d"),
+    ("þ", "th"),
+    ("ı", "i"),
+    ("ae", "a"),
+    ("oe", "o"),
+    ("ue", "u"),
+];
+
+/// A search text, prepared for comparing.
+pub(crate) struct SearchText {
+    /// The orders whose ids, or whose payments' ids, it contains.
+    pub(crate) ids: Vec<OrderId>,
+    /// Its words with their hyphens, as in `K0F3QZ-2`.
+    tokens: Vec<String>,
+    /// Its words in lower case, without accents.
+    words: Vec<String>,
+    /// Those words without anything between them.
+    compact: String,
+}
+
+impl SearchText {
+    pub(crate) fn new(text: &str) -> Self {
+        let plain: String = text.nfkc().collect();
+        let tokens = plain
+            .split(|c: char| !c.is_ascii_alphanumeric() && c != '-')
+            .map(str::to_owned)
+            .collect();
+        let words = words_of(text);
+        let id_of = |word: &str| word.parse().or_else(|_| word.parse().map(PaymentId::order)).ok();
+        let ids = plain
+            .split(|c: char| !c.is_ascii_alphanumeric() && c != '_')
+            .filter_map(id_of)
+            .collect();
+        Self { ids, tokens, compact: words.concat(), words }
+    }
+
+    /// What `find` returns for the order numbers in the text. Banks drop spaces and add line breaks, so if no
+    /// whole word is a number, every run of characters is tried. The check letter keeps chance matches rare.
+    pub(crate) fn find_by_numbers<T>(&self, find: impl Fn(OrderNumber) -> Option<T>) -> Vec<T> {
+        let found = |texts: Vec<&str>| {
+            let mut numbers: Vec<OrderNumber> =
+                texts.into_iter().filter_map(|it| it.parse().ok()).collect();
+            numbers.sort_by_key(|it| std::cmp::Reverse((it.ticket, it.position)));
+            numbers.dedup();
+            numbers.into_iter().filter_map(&find).collect::<Vec<_>>()
+        };
+        let whole = found(self.tokens.iter().map(String::as_str).collect());
+        if !whole.is_empty() {
+            return whole;
+        }
+        let text = &self.compact;
+        let runs = (0..text.len())
+            .flat_map(|at| NUMBER_CHARS.filter_map(move |chars| text.get(at..at + chars)));
+        // A run within a longer number is more likely part of a tracking number than an order number.
+        let is_inside_digits = |run: &str| {
+            text.split_once(run).is_some_and(|it| it.1.starts_with(|c: char| c.is_ascii_digit()))
+        };
+        found(runs.filter(|run| !is_inside_digits(run)).collect())
+    }
+
+    /// Whether the text is this reference, contains it, or is a long enough part of it.
+    pub(crate) fn matches_reference(&self, reference: &str) -> bool {
+        let (text, reference) = (&self.compact, words_of(reference).concat());
+        let is_in = |part: &str, whole: &str| {
+            part.chars().count() >= PART_CHARS_MIN && whole.contains(part)
+        };
+        (!text.is_empty() && *text == reference)
+            || is_in(text, &reference)
+            || is_in(&reference, text)
+    }
+
+    /// Whether each word of the text occurs in this name, or the text contains two words of the name.
+    pub(crate) fn matches_name(&self, name: &str) -> bool {
+        let words = words_of(name);
+        let compact = words.concat();
+        let is_part = self.compact.chars().count() > 1
+            && self.words.iter().all(|it| compact.contains(it.as_str()));
+        is_part || words.iter().filter(|it| self.words.contains(it)).count() > 1
+    }
+
+    /// Whether the text contains this whole e-mail address.
+    pub(crate) fn matches_email(&self, email: &str) -> bool {
+        let words = words_of(email);
+        self.words.windows(words.len().max(1)).any(|it| it == words)
+    }
+
+    /// Whether the text is this phone number or its end, with or without a country code.
+    pub(crate) fn matches_phone(&self, phone: &str) -> bool {
+        let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();
+        let (typed, stored) = (digits(&self.compact), digits(phone));
+        let end = &typed[typed.len().saturating_sub(PHONE_DIGITS)..];
+        end.len() >= PART_CHARS_MIN && stored.ends_with(end)
+    }
+}
+
+/// Banks write `Müller` as `MUELLER`, and people type `Muller`. All three become `muller`.
+fn words_of(text: &str) -> Vec<String> {
+    let plain =
+        text.nfkd().filter(|c| !is_combining_mark(*c)).nfc().collect::<String>().to_lowercase();
+    let words = plain.split(|c: char| !c.is_alphanumeric()).filter(|it| !it.is_empty());
+    let fold = |word: &str| {
+        if word.chars().all(char::is_alphabetic) {
+            SPELLINGS.iter().fold(word.to_owned(), |word, (from, to)| word.replace(from, to))
+        } else {
+            word.to_owned()
+        }
+    };
+    words.map(fold).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use firstcome_domain::Revision;
+
+    use super::*;
+
+    #[test]
+    fn an_order_number_is_found_however_a_bank_has_mangled_the_text() {
+        let number = OrderNumber { ticket: Revision::new(15), position: 0 };
+        assert_eq!(number.to_string(), "V0000F");
+        for text in [
+            "Order V0000F thanks",
+            "#v0000f",
+            "OrderV0000Fthanks",
+            "V00 00F",
+            "Ref:VOOOOF.",
+            "x-V0000F",
+        ] {
+            assert_eq!(
+                SearchText::new(text).find_by_numbers(|it| (it == number).then_some(it)),
+                [number],
+                "{text}"
+            );
+        }
+        for text in ["V0000G", "1ZV0000F99", "thanks"] {
+            assert_eq!(
+                SearchText::new(text).find_by_numbers(|it| (it == number).then_some(it)),
+                [],
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
+    fn names_match_in_any_order_and_spelling() {
+        for text in
+            ["müller", "MUELLER ANNA", "Anna Muller", "mül", "Transfer from Anna Müller, thanks"]
+        {
+            assert!(SearchText::new(text).matches_name("Anna Müller"), "{text}");
+        }
+        for text in ["Anna Meier", "a", "?"] {
+            assert!(!SearchText::new(text).matches_name("Anna Müller"), "{text}");
+        }
+        for text in ["lukasz", "SOEREN", "YILDIZ", "Herr Lukasz Yildiz"] {
+            assert!(SearchText::new(text).matches_name("Łukasz Søren Yıldız"), "{text}");
+        }
+        assert!(SearchText::new("홍 길동").matches_name("홍길동"));
+    }
+
+    #[test]
+    fn phone_numbers_and_references_match_with_any_punctuation() {
+        for text in ["0171 2345678", "+49 (171) 234-5678", "345678"] {
+            assert!(SearchText::new(text).matches_phone("+491712345678"), "{text}");
+        }
+        assert!(!SearchText::new("5678").matches_phone("+491712345678"));
+        assert!(SearchText::new("parcel 1z 999 aa1").matches_reference("1Z999AA1"));
+        assert!(
+            SearchText::new("42").matches_reference("42")
+                && !SearchText::new("1Z9").matches_reference("1Z999AA1")
+        );
+    }
+}

@@ -1,0 +1,72 @@
+//! Withdrawal with a mailed code, for a buyer who cannot log in. No response shows whether an address has an
+//! account, unless the request has the right code.
+
+use firstcome_api_types::auth::EmailRequest;
+use firstcome_api_types::op;
+use firstcome_api_types::withdrawal_channel::WithdrawalWithCode;
+use firstcome_domain::command::{EmailCodeRequest, WithdrawalByCode};
+use firstcome_domain::email_code::CodePurpose;
+use firstcome_domain::user::by_email;
+use firstcome_domain::{Action, Actor, OrderId, UserId};
+use firstcome_input::code;
+use firstcome_secrets::seal::DataKey;
+use firstcome_secrets::token::one_time::OneTimeCode;
+use firstcome_services::mail::Template;
+
+use super::code::{CodeScope, queued, sealed_letter};
+use super::credentials::read_email;
+use crate::openapi::spec::KeyRule;
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::request::fields::Fields;
+use crate::response::success::ApiResponse;
+use crate::route::shop::withdrawal::{Statement, recorded};
+use crate::route::table::routes;
+
+routes! {
+    with { tag: "orders", permission: AuthPublic, budget: SignIn }
+
+    /// Mails a code that allows one withdrawal, and nothing else. It also works for a blocked account.
+    request_withdrawal_code {
+        key: KeyRule::Unused, status: 202, codes: &[EmailCodeTooSoon, EmailCodeTooMany],
+    } => request;
+
+    /// Withdraws from the contract with that code instead of a login.
+    withdraw_with_code {
+        key: KeyRule::Required,
+        codes: &[EmailCodeInvalid, NotFound, Archived, WithdrawalOff, NothingToWithdraw, HandledElsewhere],
+    } => withdraw;
+}
+
+async fn request(call: Call) -> Result<ApiResponse, Problem> {
+    let EmailRequest { email } = call.json()?;
+    let (address, email) = read_email(&call, &email).await?;
+    call.limit_mail()?;
+    let (code, mac) = CodeScope::withdrawal(email).draw(&call)?;
+    let template = Template::WithdrawalCode { code: code.as_str().to_owned() };
+    let (effect, letter) = sealed_letter(&call, &address, call.language(), template)?;
+    let ask = EmailCodeRequest { purpose: CodePurpose::Withdrawal, email, mac, effect, letter };
+    let reply = call.propose_as(Actor::Anyone, &email.0, Action::EmailCodeRequest(ask)).await?;
+    call.wrote(&queued(&call), &reply)
+}
+
+async fn withdraw(call: Call) -> Result<ApiResponse, Problem> {
+    let WithdrawalWithCode { email, code, order, name, lines } = call.json()?;
+    let mut fields = Fields::default();
+    let statement = Statement::read(&name, lines.as_deref(), &mut fields);
+    fields.finish()?;
+    let (_, email) = read_email(&call, &email).await?;
+    let scope = CodeScope::withdrawal(email);
+    // A malformed code cannot be correct, so it needs no log entry.
+    let code = OneTimeCode::parse(&code, scope.digits())
+        .ok_or_else(|| Problem::new(Code::EmailCodeInvalid))?;
+    let mac = scope.typed_mac(&call, &code).await?;
+    // An unknown order or account gets a placeholder, so that the rules check the code before they refuse.
+    let id = call.find_order(&code::id(&order)).await?.unwrap_or(OrderId::new(0));
+    let account =
+        call.read_current(|rows| by_email(rows, email)).await?.value.unwrap_or(UserId::new(0));
+    let owner =
+        call.data_key(account)?.map_or_else(|| DataKey::draw(&call.app.keys, account), Ok)?;
+    let ask = WithdrawalByCode { statement: statement.sealed(id, &owner)?, email, mac };
+    recorded(&call, &call.propose_as(Actor::Anyone, &email.0, Action::WithdrawalByCode(ask)).await?)
+}

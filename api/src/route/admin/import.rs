@@ -1,0 +1,61 @@
+//! Staff: the routes that import products and shipments.
+
+use std::time::Duration;
+
+use firstcome_api_types::op;
+
+use crate::import::{products, shipments};
+use crate::openapi::spec::{Form, KeyRule, Parameter, parameter};
+use crate::request::sheet;
+use crate::route::table::routes;
+
+const DRY_RUN: Parameter = parameter(
+    "dry_run",
+    Form::Flag,
+    "`true` checks every line, says what it would do, and imports nothing.",
+);
+const SAME_NAME: Parameter = parameter(
+    "same_name",
+    Form::Words(&["refuse", "update", "create"]),
+    "For a changed line that has the name of a product, but not its ID or SKU: `refuse` the file (the default), `update` that product, or `create` another.",
+);
+const PUBLISH: Parameter = parameter(
+    "publish",
+    Form::Flag,
+    "`true` publishes the products of the file that are drafts, or would become drafts, unless the file itself says that they are.",
+);
+
+const COLUMN: Parameter = parameter(
+    "column",
+    Form::Texts,
+    "`TITLE=FIELD` reads the column with this title as that field, and `TITLE=` leaves it out. Repeat it for each column; the others are detected.",
+);
+const SHEET: Parameter = parameter(
+    "sheet",
+    Form::Text,
+    "The sheet of a workbook; by default the first visible one with a header.",
+);
+
+routes! {
+    with {
+        tag: "staff: files",
+        budget: Import,
+        // Each line's content is its idempotency key.
+        key: KeyRule::Unused,
+        status: 200,
+        body_bytes_max: sheet::FILE_BYTES_MAX,
+        time_max: Duration::from_mins(5),
+    }
+
+    /// Creates the products of a file, and updates those whose ID or SKU exists. An update never
+    /// changes stock, and a line that was imported before changes nothing.
+    import_products {
+        permission: ProductsWrite, query: &[DRY_RUN, COLUMN, SHEET, SAME_NAME, PUBLISH],
+    } => products::import;
+
+    /// Marks the order of each line of a file as shipped, or corrects its tracking number and
+    /// carrier.
+    import_shipments {
+        permission: OrdersAct, query: &[DRY_RUN, COLUMN, SHEET],
+    } => shipments::import;
+}

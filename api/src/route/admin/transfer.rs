@@ -1,0 +1,77 @@
+//! Staff: the bank transfers of an order.
+
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
+use firstcome_api_types::transfer::{NewTransfer, TransferReversal};
+use firstcome_domain::Action;
+use firstcome_domain::command::{TransferAdd, TransferReverse, TransferWaive};
+
+use crate::openapi::spec::KeyRule;
+use crate::pipeline::call::Call;
+use crate::problem::Problem;
+use crate::request::fields::Fields;
+use crate::response::success::ApiResponse;
+use crate::route::shop::order::{answer, fresh_id};
+use crate::route::table::routes;
+
+routes! {
+    with { tag: "staff: orders", permission: OrdersAct, budget: Admin, key: KeyRule::Required }
+
+    /// Records money that arrived by bank transfer, in any status of the order. Transfers add up until they
+    /// pay the order. A surplus, or money for an order that has ended, is owed back. With `reinstate`, the
+    /// response is the new order.
+    record_transfer {
+        codes: &[
+            OrderNotPayable, TooManyTransfers, TooManyRefunds, AmountDiffers, AddressRequired, WrongStatus,
+            AlreadyReinstated, AccessCodeInvalid, ProductDiscontinued, SalePaused, SaleClosed, ShopClosed,
+            VariantRequired, AlreadyHolding, TooManyPendingOrders, LimitReached, SoldOut, IdInUse,
+        ],
+    } => record;
+
+    /// Reverses a transfer that was entered by mistake. If it had paid the order, the order is canceled,
+    /// which is refused once anything was shipped or refunded. With `amount` or `received_at`, a corrected
+    /// transfer replaces it, and a paid order stays paid.
+    reverse_transfer {
+        codes: &[NotReversible, RefundLimitExceeded, TooManyTransfers, TooManyRefunds],
+    } => reverse;
+
+    /// Accepts the transfers so far as the full payment of an unpaid order, within `refund_limit`.
+    waive_rest {
+        body_optional: true,
+        codes: &[OrderNotPayable, NothingReceived, AddressRequired, RefundLimitExceeded],
+    } => waive;
+}
+
+async fn record(call: Call) -> Result<ApiResponse, Problem> {
+    let order = call.order_id().await?;
+    let NewTransfer { amount, received_at, reference, reinstate } = call.json()?;
+    let mut fields = Fields::default();
+    let command = TransferAdd {
+        order,
+        amount,
+        received_at: received_at.map(|text| fields.instant("/received_at", &text)),
+        reference: fields.tidy_if_any("/reference", reference, false),
+        reinstate_as: reinstate.then(fresh_id),
+    };
+    fields.finish_with(command.check(), "amount received_at reference")?;
+    act(&call, Action::TransferAdd(command)).await
+}
+
+async fn reverse(call: Call) -> Result<ApiResponse, Problem> {
+    let (order, TransferReversal { number, amount, received_at }) =
+        (call.order_id().await?, call.json()?);
+    let mut fields = Fields::default();
+    let received_at = received_at.map(|text| fields.instant("/received_at", &text));
+    fields.finish()?;
+    act(&call, Action::TransferReverse(TransferReverse { order, number, amount, received_at }))
+        .await
+}
+
+async fn waive(call: Call) -> Result<ApiResponse, Problem> {
+    let (order, EmptyBody {}) = (call.order_id().await?, call.json()?);
+    act(&call, Action::TransferWaive(TransferWaive { order })).await
+}
+
+async fn act(call: &Call, action: Action) -> Result<ApiResponse, Problem> {
+    answer(call, &call.propose(action).await?, "/v1/admin/orders")
+}

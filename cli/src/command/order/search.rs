@@ -1,0 +1,39 @@
+//! `firstcome order search`.
+
+use firstcome_api_types::op;
+use firstcome_api_types::order_search::{NewOrderSearch, OrderSearchBody};
+use firstcome_terminal::client::{Client, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::Format;
+use firstcome_terminal::parse;
+
+use super::list::table;
+
+#[derive(clap::Args)]
+pub(super) struct Args {
+    /// A text with an order number, or a name, a phone number, a tracking number or a reference.
+    #[arg(required = true)]
+    text: Vec<String>,
+    /// Search the orders before this one (ord_...), as an earlier search suggests.
+    #[arg(long, value_parser = parse::id)]
+    before: Option<String>,
+}
+
+impl Args {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
+        let search = NewOrderSearch { text: self.text.join(" "), before: self.before };
+        show(client, op::search_orders(&search), format, described).await
+    }
+}
+
+fn described(search: &OrderSearchBody) -> String {
+    let reach = search.searched_back_to.as_ref().map(|at| {
+        let names =
+            if search.searched_names { "" } else { ", but not their names and phone numbers" };
+        let orders = if search.searched == 1 { "order" } else { "orders" };
+        format!("searched {} {orders} back to {at}{names}\n", search.searched)
+    });
+    let more =
+        search.continue_before.as_ref().map(|id| format!("for older orders, add --before {id}\n"));
+    [table(&search.orders), reach.unwrap_or_default(), more.unwrap_or_default()].concat()
+}

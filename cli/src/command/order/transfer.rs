@@ -1,0 +1,81 @@
+//! `firstcome order transfer` and `reverse-transfer`: money that arrived at the bank.
+
+use firstcome_api_types::op;
+use firstcome_api_types::transfer::{NewTransfer, TransferReversal};
+use firstcome_terminal::client::{Client, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, object};
+use firstcome_terminal::parse;
+
+use super::{ORDER, OrderName};
+use crate::command::argument::minor_units;
+use crate::command::price::Price;
+use crate::command::time;
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  firstcome order transfer K0F3QZ --amount 24.90 --reference \"Statement 12, line 4\"
+  firstcome order transfer K0F3QZ --amount 24.90 --reinstate   the order had expired
+
+Transfers add up until they pay the order. A surplus is owed back, and so is money for an order that
+has ended, unless --reinstate places that order again.")]
+pub(super) struct Args {
+    #[arg(help = ORDER)]
+    id: OrderName,
+    /// What arrived, such as 24.90 or 24.90EUR.
+    #[arg(long)]
+    amount: Price,
+    /// What tells this transfer from others, such as the bank's id for it. An order takes each reference once.
+    #[arg(long)]
+    reference: Option<String>,
+    /// When it arrived: 2026-12-04 or 2026-12-04T10:00 in the shop's time zone, or -2d [default: now].
+    #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
+    received_at: Option<String>,
+    /// If the order has ended, place it again and pay it with this money.
+    #[arg(long)]
+    reinstate: bool,
+    /// Idempotency key; a retry with the same key never records the money twice.
+    #[arg(long)]
+    pub(super) key: Option<String>,
+}
+
+impl Args {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
+        let Self { id, amount, reference, received_at, reinstate, key } = self;
+        let amount =
+            minor_units(&amount, &client.get(op::get_any_order(id.as_str())).await?.total, format)?;
+        let received_at = time::resolve(client, "--received-at", received_at, format).await?;
+        let body = NewTransfer { amount, received_at, reference, reinstate };
+        show(client, op::record_transfer(id.as_str(), &body).key_if_any(key), format, object).await
+    }
+}
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+With --amount or --received-at, a corrected transfer replaces it, and a paid order stays paid.
+Without them, an order that the transfer had paid is canceled.")]
+pub(super) struct Reversal {
+    #[arg(help = ORDER)]
+    id: OrderName,
+    /// Which of the order's transfers, counted from 1.
+    #[arg(long, value_parser = parse::count::<u32>)]
+    number: u32,
+    /// The right amount. If a paid order is then short, the difference is waived.
+    #[arg(long)]
+    amount: Option<Price>,
+    /// The right time of arrival: 2026-12-04 or 2026-12-04T10:00 in the shop's time zone, or -2d.
+    #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
+    received_at: Option<String>,
+}
+
+impl Reversal {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
+        let Self { id, number, amount, received_at } = self;
+        let total = client.get(op::get_any_order(id.as_str())).await?.total;
+        let amount = amount.map(|it| minor_units(&it, &total, format)).transpose()?;
+        let received_at = time::resolve(client, "--received-at", received_at, format).await?;
+        let body = TransferReversal { number, amount, received_at };
+        show(client, op::reverse_transfer(id.as_str(), &body), format, object).await
+    }
+}

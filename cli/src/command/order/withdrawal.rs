@@ -1,0 +1,86 @@
+//! The verbs for a withdrawal that does not come with the buyer's login.
+
+use firstcome_api_types::auth::EmailRequest;
+use firstcome_api_types::op;
+use firstcome_api_types::order::NewLine;
+use firstcome_api_types::withdrawal_channel::{RecordedWithdrawal, WithdrawalWithCode};
+use firstcome_domain::stock::PoolId;
+use firstcome_terminal::client::{Client, show};
+use firstcome_terminal::exit::Exit;
+use firstcome_terminal::output::{Format, object};
+use serde_json::Value;
+
+use super::{ORDER, OrderName, refund};
+use crate::command::time;
+
+/// What every statement says.
+#[derive(clap::Args)]
+pub(super) struct Statement {
+    #[arg(help = ORDER)]
+    pub(super) id: OrderName,
+    /// The name of the person who withdraws.
+    #[arg(long)]
+    pub(super) name: String,
+    /// Only for these units of a sale or product, such as sal_...=1; repeat it for more.
+    #[arg(long = "line", value_name = "ID=QUANTITY", value_parser = refund::parse_line)]
+    lines: Vec<(PoolId, u32)>,
+}
+
+impl Statement {
+    pub(super) fn lines(&self) -> Option<Vec<NewLine>> {
+        (!self.lines.is_empty()).then(|| self.lines.iter().copied().map(refund::line).collect())
+    }
+}
+
+#[derive(clap::Args)]
+pub(super) struct Record {
+    #[command(flatten)]
+    statement: Statement,
+    /// When the buyer made it: 2026-12-04 or 2026-12-04T10:00 in the shop's time zone, or -2d [default: now].
+    #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
+    received_at: Option<String>,
+}
+
+impl Record {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
+        let received_at = time::resolve(client, "--received-at", self.received_at, format).await?;
+        let body = RecordedWithdrawal {
+            lines: self.statement.lines(),
+            name: self.statement.name,
+            received_at,
+        };
+        show(client, op::record_withdrawal(self.statement.id.as_str(), &body), format, object).await
+    }
+}
+
+#[derive(clap::Args)]
+pub(super) struct WithCode {
+    #[command(flatten)]
+    statement: Statement,
+    /// The e-mail address of your account.
+    #[arg(long)]
+    email: String,
+    /// The code from the mail. Without it, this command only asks for that mail.
+    #[arg(long)]
+    code: Option<String>,
+}
+
+impl WithCode {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
+        let Self { statement, email, code } = self;
+        let Some(code) = code else {
+            let sent =
+                |_: &Value| "a code is on its way; run this command again with --code\n".to_owned();
+            return show(
+                client,
+                op::request_withdrawal_code(&EmailRequest { email }),
+                format,
+                sent,
+            )
+            .await;
+        };
+        let (order, lines) = (statement.id.as_str().to_owned(), statement.lines());
+        let body = WithdrawalWithCode { email, code, order, name: statement.name, lines };
+        show(client, op::withdraw_with_code(&body), format, object).await
+    }
+}

@@ -1,0 +1,47 @@
+//! The search for orders by free text.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::order::OrderBody;
+
+/// The most characters in a search text.
+pub const TEXT_CHARS_MAX: usize = 200;
+
+/// What a buyer or a bank has quoted.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "text": "Order K0F3QZ thanks" }))]
+pub struct NewOrderSearch {
+    /// Any text that contains an order number, or else a name, a phone number, a tracking number or the
+    /// reference of a payment.
+    #[schema(min_length = 1, max_length = 200, example = "Order K0F3QZ thanks")]
+    pub text: String,
+    /// The `continue_before` of an earlier search, to search the orders before those.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    pub before: Option<String>,
+}
+
+/// The orders that a search has found.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = OrderSearch)]
+pub struct OrderSearchBody {
+    /// Always `order_search`.
+    #[schema(example = "order_search")]
+    pub object: Cow<'static, str>,
+    /// Newest first.
+    pub orders: Vec<OrderBody>,
+    /// How many orders were compared with the text. It is 0 if the text contains the number of an order.
+    pub searched: u32,
+    /// When the oldest of those orders was placed.
+    #[schema(format = DateTime)]
+    pub searched_back_to: Option<String>,
+    /// Whether names and phone numbers were compared, which needs `pii:reveal`.
+    pub searched_names: bool,
+    /// Send it as `before` to search older orders; `null` if there are none.
+    #[schema(example = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    pub continue_before: Option<String>,
+}

@@ -1,0 +1,78 @@
+//! Bank transfers.
+
+use firstcome_domain::order::Order;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::money::MoneyBody;
+use crate::{rfc3339, words};
+
+/// Money that staff saw arrive at the bank.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Transfer)]
+pub struct TransferBody {
+    /// Its position among the transfers of the order, from 1.
+    #[schema(example = 1)]
+    pub number: u32,
+    pub amount: MoneyBody,
+    #[schema(format = DateTime)]
+    pub received_at: String,
+    pub status: words::TransferStatus,
+    /// What staff entered. Buyers do not see it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "Statement 12, line 4")]
+    pub reference: Option<String>,
+}
+
+impl TransferBody {
+    /// The transfers of an order, with their references if they are shown to staff.
+    pub fn all_of(order: &Order, is_for_staff: bool) -> Vec<Self> {
+        let transfers = order.payment.extra.balance.iter().flat_map(|it| &it.transfers);
+        let shown = (1..).zip(transfers).map(|(number, it)| Self {
+            number,
+            amount: MoneyBody::of(it.amount, order.currency),
+            received_at: rfc3339::format(it.received_at),
+            status: it.status.as_str().into(),
+            reference: it.reference.clone().filter(|_| is_for_staff),
+        });
+        shown.collect()
+    }
+}
+
+/// Money that has arrived for an order.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "amount": 2490, "reference": "Statement 12, line 4" }))]
+pub struct NewTransfer {
+    /// In minor units of the order's currency.
+    #[schema(minimum = 1)]
+    pub amount: i64,
+    /// When it arrived, up to 366 days ago; by default now. Revenue counts it on that day.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub received_at: Option<String>,
+    /// What tells this transfer from others, such as the bank's id for it. An order takes each reference once.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 200)]
+    pub reference: Option<String>,
+    /// If the order has ended, places it again and pays it with this money. Needs `orders:create`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reinstate: bool,
+}
+
+/// A transfer that was entered by mistake. With `amount` or `received_at`, a corrected one replaces it.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TransferReversal {
+    /// Its `number` in the order's `payment.transfers`.
+    #[schema(minimum = 1, example = 1)]
+    pub number: u32,
+    /// The right amount, in minor units. If a paid order is then short, the difference is waived.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1)]
+    pub amount: Option<i64>,
+    /// The right time of arrival, up to 366 days ago.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub received_at: Option<String>,
+}

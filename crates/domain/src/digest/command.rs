@@ -1,0 +1,12 @@
+//! The command that sends the daily mail.
+
+use serde::{Deserialize, Serialize};
+
+use super::row::Digest;
+use crate::kernel::version::Versioned;
+
+/// Asks for the daily mail to every admin. A second command for the same morning changes nothing.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct DigestSend(pub Digest);
+
+impl Versioned for DigestSend {}

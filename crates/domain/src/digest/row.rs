@@ -1,0 +1,46 @@
+//! The one row with the latest daily mail.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::row::{Row, TableId};
+use crate::kernel::value::Millis;
+use crate::kernel::version::Versioned;
+
+/// Each list is counted up to this number.
+pub const COUNTED_MAX: u32 = 100;
+
+/// The one row.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Digest {
+    /// The morning on which the mail became due.
+    pub morning: Millis,
+    /// What was waiting then.
+    pub waiting: Waiting,
+}
+
+/// How many orders wait for staff, by list.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Waiting {
+    /// Paid orders whose parcel may leave.
+    pub to_ship: u32,
+    /// Withdrawals that staff have to decide.
+    pub withdrawals: u32,
+    /// Orders that are listed for any other reason.
+    pub listed: u32,
+    /// Returns that were requested.
+    pub returns: u32,
+    /// Payments under review.
+    pub reviews: u32,
+    /// Orders with money that is owed back.
+    pub owed: u32,
+}
+
+impl Versioned for Digest {}
+
+impl Row for Digest {
+    const TABLE: TableId = TableId(141);
+    const NAME: &'static str = "digest";
+    type Key = ();
+
+    fn key(&self) {}
+}

@@ -1,0 +1,37 @@
+//! Queues the daily mail.
+
+use super::command::DigestSend;
+use super::row::{Digest, Waiting};
+use crate::draft::Draft;
+use crate::effect::row::Notice;
+use crate::effect::rules::notify;
+use crate::kernel::actor::Actor;
+use crate::kernel::feature::Feature;
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::rule::Rule;
+use crate::settings::row::SettingsExtra;
+use crate::user::find::active_admins;
+use crate::view::View;
+
+impl Rule for DigestSend {
+    const SINCE: Level = Feature::DailyMail.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Node
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let Self(digest) = *self;
+        let is_off = draft.get::<SettingsExtra>(()).is_some_and(|it| it.is_daily_mail_off);
+        let is_new = draft.get::<Digest>(()).is_none_or(|last| last.morning < digest.morning);
+        if is_new && !is_off && digest.waiting != Waiting::default() {
+            draft.put(digest);
+            for admin in active_admins(draft.base()) {
+                notify(draft, admin, Notice::Digest(digest.morning));
+            }
+        }
+        Ok(Done::Accepted)
+    }
+}

@@ -1,0 +1,76 @@
+//! The period for a withdrawal, counted as Regulation 1182/71 counts periods: it ends at the end of its last
+//! day, and a last day on a weekend gives way to the Monday. Public holidays are not known here.
+
+use super::row::{Order, Status};
+use super::statement::WithdrawalPeriod;
+use crate::draft::Draft;
+use crate::kernel::feature::Feature;
+use crate::kernel::value::Millis;
+use crate::shop::row::Shop;
+use crate::shop::zone::ZoneOffsets;
+use crate::view::View;
+
+const DAY_MS: i64 = 24 * 3_600_000;
+/// The offset of the time zone in which a day ends last.
+const WESTERNMOST_MS: i64 = -12 * 3_600_000;
+
+/// Whether the shop offers the withdrawal function now, or did when the order was placed.
+pub(super) fn is_offered<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
+    order.extra.offers_withdrawal || draft.get::<Shop>(()).is_some_and(|it| it.profile.withdrawal)
+}
+
+/// Moves the timer of a delivered order to the end of its period, and records the period. The timer never
+/// moves to an earlier time.
+pub(super) fn apply<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+    if order.status == Status::Delivered
+        && draft.has(Feature::LegalPeriods)
+        && is_offered(draft, order)
+    {
+        let ends_at = end(draft, order, order.entered_at, order.due_at);
+        order.due_at = Some(ends_at);
+        order.extra.withdrawal_period =
+            Some(WithdrawalPeriod { arrived_at: order.entered_at, ends_at });
+    }
+}
+
+/// The first instant after the period of an order that arrived at `arrived_at`, and whose timer is `due_at`.
+pub(super) fn end<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &Order,
+    arrived_at: Millis,
+    due_at: Option<Millis>,
+) -> Millis {
+    // A period that was already counted stays as it is, even if the shop has moved to another zone.
+    if let Some(counted) = order.extra.withdrawal_period.filter(|it| it.arrived_at == arrived_at) {
+        return counted.ends_at.max(due_at.unwrap_or(counted.ends_at));
+    }
+    let promised_ms =
+        order.extra.return_window_ms.unwrap_or_else(|| draft.settings().return_window_ms);
+    let timer_ms = due_at.map_or(0, |at| at.get().saturating_sub(arrived_at.get()));
+    let window_ms = promised_ms.max(timer_ms);
+    let zone = draft.get::<Shop>(()).and_then(|it| it.profile.time_zone.clone());
+    let offsets = draft.get::<ZoneOffsets>(()).filter(|it| Some(&it.zone) == zone.as_ref());
+    // For a moment after a change of the zone, its offsets are not stored yet. The buyer gets the benefit.
+    let unknown_ms = if zone.is_some() { WESTERNMOST_MS } else { 0 };
+    let offset_at = |at| offsets.as_ref().map_or(unknown_ms, |it| it.offset_ms(at));
+    end_of_last_day(arrived_at, window_ms, offset_at).max(arrived_at.plus(window_ms))
+}
+
+fn end_of_last_day(
+    arrived_at: Millis,
+    window_ms: i64,
+    offset_at: impl Fn(Millis) -> i64,
+) -> Millis {
+    let last_day = arrived_at.plus(offset_at(arrived_at)).plus(window_ms).get().div_euclid(DAY_MS);
+    // Day 0, the first of January 1970, was a Thursday.
+    let (saturday, sunday) = (2, 3);
+    let days = match last_day.rem_euclid(7) {
+        day if day == saturday => 3,
+        day if day == sunday => 2,
+        _ => 1,
+    };
+    let local_midnight = Millis::new(last_day.saturating_add(days).saturating_mul(DAY_MS));
+    let in_utc = |near: Millis| local_midnight.plus(offset_at(near).saturating_neg());
+    // The first result is at most an hour off, which is near enough to find the right offset.
+    in_utc(in_utc(local_midnight))
+}

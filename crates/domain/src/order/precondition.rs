@@ -1,0 +1,33 @@
+//! Refuses a command whose sender has not seen the latest version of the order that it changes.
+
+use super::row::Order;
+use crate::draft::Draft;
+use crate::kernel::actor::{Actor, Role};
+use crate::outcome::Refusal;
+use crate::rule::Touch;
+use crate::view::View;
+
+/// Timers run before the command, in the same log entry, and may write the order. The sender cannot have
+/// seen that, so it counts as a change only if it gave the order another status.
+pub(crate) fn require<V: View>(
+    draft: &mut Draft<'_, V>,
+    actor: Actor,
+    if_version: Option<u64>,
+    touches: &[Touch],
+) -> Result<(), Refusal> {
+    let (Some(seen), Some(Touch::Order(id) | Touch::Reinstatement(id))) =
+        (if_version, touches.first())
+    else {
+        return Ok(());
+    };
+    let Some((stored, order)) = draft.base().get::<Order>(*id).zip(draft.get::<Order>(*id)) else {
+        return Ok(());
+    };
+    // The rule itself refuses another customer's order as if it did not exist.
+    let is_foreign =
+        matches!(actor, Actor::User { id, role: Role::Customer } if id != order.customer);
+    if is_foreign || (stored.row.version == seen && stored.status == order.status) {
+        return Ok(());
+    }
+    Err(Refusal::VersionMismatch { current: order.row.version })
+}

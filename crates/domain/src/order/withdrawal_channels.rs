@@ -1,0 +1,88 @@
+//! Withdrawals that arrive without the buyer's login: staff record a letter, or the buyer proves their e-mail
+//! address with a mailed code. The code allows nothing else, so it also works for a blocked account.
+
+use super::command::{WithdrawalByCode, WithdrawalRecord};
+use super::lifecycle::{done, find, load};
+use super::withdrawal::require_refund_within_limit;
+use crate::draft::Draft;
+use crate::email_code::{CodePurpose, TypedCode};
+use crate::field;
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::value::Sealed;
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::rule::{Rule, Touch};
+use crate::user::find::by_email;
+use crate::view::View;
+
+/// How far the clock of the sender may be ahead.
+const SKEW_MAX_MS: i64 = 60 * 1_000;
+const DAY_MS: i64 = 24 * 3_600_000;
+
+impl Rule for WithdrawalRecord {
+    const SINCE: Level = Feature::LegalPeriods.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::RefundsCreate)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.statement.id)]
+    }
+
+    fn sealed(&self) -> Option<&Sealed> {
+        Some(&self.statement.name)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        let (statement, now) = (&self.statement, draft.now());
+        statement.check()?;
+        let (order, at) = (load(draft, statement.id)?, self.received_at.unwrap_or(now));
+        field::require(at <= now.plus(SKEW_MAX_MS), "/received_at", "in_the_future")?;
+        // Staff may enter only a day, which then begins before an order of the same day.
+        field::require(order.ticket.now <= at.plus(DAY_MS), "/received_at", "before_the_order")?;
+        let units = statement.accepted_units(draft, &order)?;
+        let at = at.clamp(order.ticket.now.min(now), now);
+        require_refund_within_limit(draft, actor, &order, &units, at)?;
+        Ok(done(statement.record(draft, order, units, at)))
+    }
+}
+
+/// The code is checked first, so that nobody learns anything about an order without it. It is used up only by
+/// a statement that is accepted.
+impl Rule for WithdrawalByCode {
+    const SINCE: Level = Feature::LegalPeriods.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Anyone
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.statement.id)]
+    }
+
+    fn sealed(&self) -> Option<&Sealed> {
+        Some(&self.statement.name)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let (statement, code) =
+            (&self.statement, TypedCode::of(CodePurpose::Withdrawal, self.email, self.mac));
+        statement.check()?;
+        code.require(draft)?;
+        let account = by_email(draft.base(), self.email);
+        let order = find(draft, statement.id, |owner| account == Some(owner))?;
+        if let Some(external) =
+            order.payment.extra.external.as_ref().filter(|_| order.is_paid_elsewhere())
+        {
+            return Err(Refusal::HandledElsewhere {
+                number: external.main().and_then(|it| it.number.clone()),
+            });
+        }
+        let units = statement.accepted_units(draft, &order)?;
+        code.use_up(draft);
+        Ok(done(statement.record(draft, order, units, draft.now())))
+    }
+}

@@ -1,0 +1,89 @@
+//! The bank transfers of an order, from level 5 on.
+//!
+//! Transfers for an unpaid order add up in a *deposit*. Once the deposit covers the total, that much becomes
+//! the capture that pays for the order. Any other money becomes a capture that is owed back.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::value::Millis;
+
+/// The most transfers that one order records, reversed ones included.
+pub const TRANSFERS_MAX: usize = 20;
+
+/// What staff have recorded for one order, and where that money is now. Amounts are in minor units.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Balance {
+    /// In the order in which they were recorded.
+    pub transfers: Vec<Transfer>,
+    /// Money that has arrived for the unpaid order. It is 0 in every other status.
+    pub deposit: i64,
+    /// The positions of the captures that were made from these transfers.
+    pub captures: Vec<u32>,
+    /// The part of the total that staff waived, even if the buyer has paid it since.
+    pub waived: i64,
+    /// Money that was carried over to the order that reinstated this one.
+    pub carried_over: i64,
+}
+
+/// One entry in a balance.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Transfer {
+    /// In minor units of the order's currency.
+    pub amount: i64,
+    /// When the money arrived.
+    pub received_at: Millis,
+    /// The bank's reference, if staff entered one.
+    pub reference: Option<String>,
+    /// Whether it counts, and where it came from.
+    pub status: TransferStatus,
+}
+
+/// The status of a transfer.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum TransferStatus {
+    /// Staff recorded it.
+    Received,
+    /// Staff had recorded it by mistake, so it does not count.
+    Reversed,
+    /// It is the money of the order that this one reinstates.
+    CarriedOver,
+}
+
+impl TransferStatus {
+    /// The name in the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Received => "received",
+            Self::Reversed => "reversed",
+            Self::CarriedOver => "carried_over",
+        }
+    }
+}
+
+impl Balance {
+    /// The transfers that were not reversed.
+    pub fn standing(&self) -> impl DoubleEndedIterator<Item = &Transfer> {
+        self.transfers.iter().filter(|it| it.status != TransferStatus::Reversed)
+    }
+
+    /// Whether staff have reversed a transfer.
+    pub fn has_reversal(&self) -> bool {
+        self.standing().count() < self.transfers.len()
+    }
+
+    /// When the last money arrived.
+    pub(crate) fn last_received_at(&self) -> Option<Millis> {
+        self.standing().map(|it| it.received_at).max()
+    }
+
+    /// When the transfers reached this amount, going by their dates and not by when staff entered them.
+    pub(super) fn reached_at(&self, amount: i64) -> Option<Millis> {
+        let sum_until = |at| {
+            self.standing()
+                .filter(|it| it.received_at <= at)
+                .map(|it| it.amount)
+                .fold(0, i64::saturating_add)
+        };
+        self.standing().map(|it| it.received_at).filter(|at| amount <= sum_until(*at)).min()
+    }
+}

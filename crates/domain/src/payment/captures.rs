@@ -1,0 +1,97 @@
+//! Adds captures to a payment, and requests the refund of those that pay for nothing.
+
+use super::facts::RefundReason;
+use super::refunds::{self, NewRefund};
+use super::row::{Capture, Payment, PaymentStatus, Provider, RefundState};
+use super::state::{publish, release};
+use crate::draft::Draft;
+use crate::journal::event::PaymentEvent;
+use crate::kernel::version::Level;
+use crate::order::row::Order;
+use crate::view::View;
+
+/// The name of money from outside any provider that staff gave no reference.
+pub(super) const OUTSIDE: &str = "outside";
+
+/// Appends a capture and returns its position. If its state is `Pending`, this also requests its refund.
+pub(super) fn add<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, capture: Capture) -> u32 {
+    let is_level_2 = draft.level() >= Level::SECOND;
+    if is_level_2 {
+        refunds::adopt(order);
+        follow_up_unless_named(draft, order, &capture.provider_ref);
+    }
+    let position = u32::try_from(order.payment.captures.len()).unwrap_or(u32::MAX);
+    let Capture { amount, refund, .. } = capture;
+    order.payment.captures.push(capture);
+    if is_level_2 && refund == RefundState::Pending {
+        let unwanted =
+            NewRefund { capture: position, amount, reason: RefundReason::Unwanted, note: None };
+        refunds::request(draft, &mut order.payment, unwanted);
+    }
+    order.payment.is_unknown = false;
+    position
+}
+
+/// Updates the payment's status and publishes the event, after adding a capture that pays for nothing.
+pub(super) fn announce_unwanted<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, amount: i64) {
+    let is_first = order.payment.captures.len() == 1;
+    if is_first || order.payment.status != PaymentStatus::Paid {
+        order.payment.status = PaymentStatus::RefundPending;
+    }
+    let what =
+        if is_first { PaymentEvent::RefundRequested } else { PaymentEvent::DuplicateCapture };
+    publish(draft, order, what, amount, None);
+}
+
+/// Appends a capture of money from the order's balance, and returns its position.
+pub(super) fn add_from_balance<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &mut Order,
+    amount: i64,
+    refund: RefundState,
+) -> u32 {
+    let provider_ref = unused_name(&order.payment);
+    let position = add(draft, order, Capture { provider: None, provider_ref, amount, refund });
+    order.payment.balance_mut().captures.push(position);
+    position
+}
+
+/// Records that this much of the order's balance is owed back, and returns the position of its capture.
+pub(super) fn owe<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, amount: i64) -> u32 {
+    let position = add_from_balance(draft, order, amount, RefundState::Pending);
+    announce_unwanted(draft, order, amount);
+    position
+}
+
+/// Records that what is left of the deposit is owed back. Call it when an order stops being unpaid.
+pub(crate) fn owe_deposit<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+    let deposit = order.payment.deposit();
+    if deposit > 0 {
+        order.payment.balance_mut().deposit = 0;
+        owe(draft, order, deposit);
+    }
+}
+
+/// The reference of the latest transfer, or else a name that no capture of the payment has yet.
+fn unused_name(payment: &Payment) -> String {
+    let latest = payment.extra.balance.as_ref().and_then(|it| it.standing().next_back());
+    let first = latest.and_then(|it| it.reference.clone()).unwrap_or_else(|| OUTSIDE.to_owned());
+    let numbered = (payment.captures.len().saturating_add(1)..).map(|it| format!("{OUTSIDE} {it}"));
+    let mut names = std::iter::once(first).chain(numbered);
+    names.find(|name| payment.position_of(name).is_none()).unwrap_or_default()
+}
+
+/// If the money came from elsewhere, follows up with the provider that the buyer selected, which
+/// may still capture its own payment or hold an authorisation.
+fn follow_up_unless_named<V: View>(draft: &Draft<'_, V>, order: &mut Order, provider_ref: &str) {
+    let payment = &mut order.payment;
+    let method = payment.method.as_ref().filter(|method| method.provider != Provider::Sandbox);
+    let method = method.filter(|method| method.reference.as_deref() != Some(provider_ref));
+    let Some(provider) = method.map(|method| method.provider) else { return };
+    if payment.status == PaymentStatus::Confirming {
+        payment.check(provider, draft.stamp().revision);
+    }
+    if payment.captures.is_empty() {
+        release(payment);
+    }
+}

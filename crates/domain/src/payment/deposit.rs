@@ -1,0 +1,127 @@
+//! Applies a bank transfer to its order: the money adds to the deposit, pays the order, or is owed back.
+
+use std::sync::Arc;
+
+use super::balance::{Transfer, TransferStatus};
+use super::captures;
+use super::row::{PaymentStatus, RefundState};
+use super::state::publish;
+use crate::draft::Draft;
+use crate::effect::row::OrderNotice;
+use crate::effect::rules::notify_of_change;
+use crate::journal::event::PaymentEvent;
+use crate::kernel::value::Millis;
+use crate::order::lifecycle;
+use crate::order::row::{Order, Status};
+use crate::view::View;
+
+/// A transfer that arrived at the time that staff gave, or else now.
+pub(super) fn arrived<V: View>(
+    draft: &Draft<'_, V>,
+    amount: i64,
+    at: Option<Millis>,
+    reference: Option<String>,
+) -> Transfer {
+    let received_at = at.map_or(draft.now(), |at| at.min(draft.now()));
+    Transfer { amount, received_at, reference, status: TransferStatus::Received }
+}
+
+/// Records a transfer for an order in any status, and tells the buyer what became of it.
+pub(super) fn receive<V: View>(
+    draft: &mut Draft<'_, V>,
+    mut order: Order,
+    transfer: Transfer,
+) -> Arc<Order> {
+    let amount = transfer.amount;
+    order.payment.balance_mut().transfers.push(transfer);
+    allocate(draft, order, amount)
+}
+
+/// Adds money from a listed transfer to the deposit, or uses it for a waived rest, or owes it back.
+pub(super) fn allocate<V: View>(
+    draft: &mut Draft<'_, V>,
+    mut order: Order,
+    amount: i64,
+) -> Arc<Order> {
+    if order.status == Status::PaymentPending {
+        let balance = order.payment.balance_mut();
+        balance.deposit = balance.deposit.saturating_add(amount);
+        if is_covered(&order) {
+            let paid_at = order.payment.balance_mut().reached_at(order.total);
+            return pay(draft, order, paid_at.unwrap_or(draft.now()));
+        }
+        publish(draft, &order, PaymentEvent::Received, amount, None);
+        notify_of_change(draft, &order, OrderNotice::BalanceChanged);
+        return draft.put(order);
+    }
+    let kept = pay_waived_part(&mut order, amount);
+    if kept > 0 {
+        publish(draft, &order, PaymentEvent::Received, kept, None);
+    }
+    if kept < amount {
+        let position = captures::owe(draft, &mut order, amount.saturating_sub(kept));
+        notify_of_change(draft, &order, OrderNotice::LateTransfer(position));
+    }
+    draft.put(order)
+}
+
+/// Adds a transfer to the deposit of an unpaid order.
+pub(crate) fn credit(order: &mut Order, transfer: Transfer) {
+    let balance = order.payment.balance_mut();
+    balance.deposit = balance.deposit.saturating_add(transfer.amount);
+    balance.transfers.push(transfer);
+}
+
+/// Pays an unpaid order with its deposit, and waives the rest of the total.
+pub(super) fn waive<V: View>(
+    draft: &mut Draft<'_, V>,
+    mut order: Order,
+    paid_at: Millis,
+) -> Arc<Order> {
+    let rest = order.amount_missing();
+    order.payment.balance_mut().waived = rest;
+    order.payment.extra.difference = rest.saturating_neg();
+    pay(draft, order, paid_at)
+}
+
+/// Pays an order whose deposit is enough after a change of its address.
+pub(crate) fn pay_if_covered<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) -> Arc<Order> {
+    if is_covered(&order) { pay(draft, Arc::unwrap_or_clone(order), draft.now()) } else { order }
+}
+
+/// How much a further transfer may add to the payment of a sold order, because staff had waived it.
+pub(super) fn open_waiver(order: &Order) -> i64 {
+    let is_kept = order.payment.capture(0).is_some_and(|it| it.refund == RefundState::None);
+    if order.status.is_sold() && is_kept { order.payment.waived() } else { 0 }
+}
+
+/// Without an address, the total is not final, so no deposit pays the order.
+fn is_covered(order: &Order) -> bool {
+    order.payment.deposit() > 0 && order.amount_missing() == 0 && !order.lacks_address()
+}
+
+/// Moves the amount that is due from the deposit into the order's payment. Entering the new status
+/// makes any surplus owed.
+fn pay<V: View>(draft: &mut Draft<'_, V>, mut order: Order, paid_at: Millis) -> Arc<Order> {
+    let amount = order.amount_due();
+    let balance = order.payment.balance_mut();
+    balance.deposit = balance.deposit.saturating_sub(amount);
+    captures::add_from_balance(draft, &mut order, amount, RefundState::None);
+    (order.payment.status, order.extra.paid_at) = (PaymentStatus::Paid, Some(paid_at));
+    publish(draft, &order, PaymentEvent::Paid, amount, None);
+    lifecycle::pay(draft, order)
+}
+
+/// Uses up to `amount` to pay what staff had waived, and returns how much it used.
+fn pay_waived_part(order: &mut Order, amount: i64) -> i64 {
+    let waived = open_waiver(order);
+    let (payment, part) = (&mut order.payment, amount.min(waived));
+    // A waiver from level 4 is not in the balance yet.
+    let balance = payment.balance_mut();
+    balance.waived = balance.waived.max(waived);
+    payment.extra.difference = payment.extra.difference.saturating_add(part);
+    if let Some(paid) = payment.captures.first_mut() {
+        paid.amount = paid.amount.saturating_add(part);
+    }
+    part
+}

@@ -1,0 +1,209 @@
+//! Takes money out of a balance: a transfer that staff entered by mistake, or the money of an order that is
+//! placed again. Money that was already paid back can never be taken out.
+
+use super::balance::{Transfer, TransferStatus};
+use super::command::TransferReverse;
+use super::facts::RefundStatus;
+use super::row::{PaymentStatus, RefundState};
+use super::state::publish;
+use super::transfer_checks::{require_recent, require_room};
+use super::{deposit, refunds};
+use crate::draft::Draft;
+use crate::effect::row::OrderNotice;
+use crate::effect::rules::notify_of_change;
+use crate::field;
+use crate::journal::event::PaymentEvent;
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::value::Money;
+use crate::kernel::version::Level;
+use crate::order::lifecycle::{cancel_as_unpaid, done, load};
+use crate::order::refund::require_within_limit;
+use crate::order::row::{Order, Status};
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::rule::{Rule, Touch};
+use crate::view::View;
+
+/// The money is taken from the deposit or from what is owed back first, and only then from the payment.
+impl Rule for TransferReverse {
+    const SINCE: Level = Feature::Balances.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::OrdersAct)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.order)]
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        let mut order = load(draft, self.order)?;
+        let owed = order.payment.owed();
+        let wrong = mark_reversed(&mut order, self.number)?;
+        let right = self.replacement(draft, &order, &wrong)?;
+        let is_correction = right.is_some();
+        let lost = wrong.amount.saturating_sub(right.as_ref().map_or(0, |it| it.amount));
+        order.payment.balance_mut().transfers.extend(right);
+        let rest = lost.saturating_sub(take_unspent(&mut order, lost.max(0)));
+        let cancels =
+            rest > 0 && !take_from_payment(draft, actor, &mut order, rest, is_correction)?;
+        publish(draft, &order, PaymentEvent::TransferReversed, lost.max(0), None);
+        if cancels {
+            return Ok(done(cancel_as_unpaid(draft, order)));
+        }
+        update_paid_at(&mut order, &wrong);
+        if lost < 0 {
+            // More has arrived than was recorded.
+            return Ok(done(deposit::allocate(draft, order, lost.saturating_neg())));
+        }
+        if order.status == Status::PaymentPending && lost > 0 {
+            notify_of_change(draft, &order, OrderNotice::BalanceChanged);
+        } else if order.payment.owed() < owed {
+            // An earlier mail has promised this money to the buyer.
+            notify_of_change(draft, &order, OrderNotice::TransferReversed);
+        }
+        Ok(done(draft.put(order)))
+    }
+}
+
+impl TransferReverse {
+    /// The corrected transfer that takes the place of the wrong one, if staff gave an amount or a time.
+    fn replacement<V: View>(
+        &self,
+        draft: &mut Draft<'_, V>,
+        order: &Order,
+        wrong: &Transfer,
+    ) -> Result<Option<Transfer>, Refusal> {
+        if self.amount.is_none() && self.received_at.is_none() {
+            return Ok(None);
+        }
+        let amount = self.amount.unwrap_or(wrong.amount);
+        field::check().range("/amount", amount, 1..=Money::TOTAL_MAX).refuse()?;
+        require_recent(draft, self.received_at)?;
+        require_room(draft, order, None)?;
+        let at = self.received_at.or(Some(wrong.received_at));
+        Ok(Some(deposit::arrived(draft, amount, at, wrong.reference.clone())))
+    }
+}
+
+/// If the reversed transfer had helped to pay the order, takes the time of payment from the remaining ones.
+fn update_paid_at(order: &mut Order, reversed: &Transfer) {
+    let Some(balance) = &order.payment.extra.balance else { return };
+    if order.payment.is_from_balance(0) && order.paid_at() >= Some(reversed.received_at) {
+        order.extra.paid_at =
+            balance.reached_at(order.total.saturating_sub(balance.waived)).or(order.paid_at());
+    }
+}
+
+/// Marks the transfer with this number, counted from 1, as reversed, and returns a copy of it.
+fn mark_reversed(order: &mut Order, number: u32) -> Result<Transfer, Refusal> {
+    let position = usize::try_from(number).ok().and_then(|it| it.checked_sub(1));
+    let transfers = &mut order.payment.balance_mut().transfers;
+    let transfer = position.and_then(|it| transfers.get_mut(it));
+    let transfer = transfer.ok_or_else(|| field::invalid("/number", "no_such_transfer"))?;
+    if transfer.status == TransferStatus::Reversed {
+        return Err(Refusal::NotReversible);
+    }
+    transfer.status = TransferStatus::Reversed;
+    Ok(transfer.clone())
+}
+
+/// Takes the transfers that are still owed back out of an order that ended unpaid, and returns them as one
+/// transfer for the order that reinstates it.
+pub(crate) fn carry_over(ended: &mut Order) -> Option<Transfer> {
+    let received_at = ended.payment.extra.balance.as_ref()?.last_received_at()?;
+    let amount = if ended.paid_at().is_none() { take_unspent(ended, i64::MAX) } else { 0 };
+    ended.payment.balance_mut().carried_over = amount;
+    (amount > 0).then_some(Transfer {
+        amount,
+        received_at,
+        reference: None,
+        status: TransferStatus::CarriedOver,
+    })
+}
+
+/// Takes up to `most` out of the deposit and out of the money that is owed back, and returns how much it
+/// took. Refunds name their capture by its position, so only captures at the end of the list can go.
+fn take_unspent(order: &mut Order, most: i64) -> i64 {
+    let mut taken = order.payment.deposit().min(most);
+    if taken > 0 {
+        let balance = order.payment.balance_mut();
+        balance.deposit = balance.deposit.saturating_sub(taken);
+    }
+    while let Some((position, amount)) = last_owed_capture(order).filter(|_| taken < most) {
+        let part = amount.min(most.saturating_sub(taken));
+        shrink_last_capture(order, position, part);
+        taken = taken.saturating_add(part);
+    }
+    taken
+}
+
+/// The position and the amount of the last capture, if it came from the balance and all of it is still owed.
+fn last_owed_capture(order: &Order) -> Option<(u32, i64)> {
+    let payment = &order.payment;
+    let (position, capture) = (0u32..).zip(&payment.captures).last()?;
+    let mut refunds = payment.extra.refunds.iter().filter(|it| it.capture == position);
+    let is_owed = payment.is_from_balance(position)
+        && capture.refund == RefundState::Pending
+        && refunds.all(|it| it.status == RefundStatus::Pending)
+        && (position > 0 || !(order.status.is_sold() || order.status == Status::Returned));
+    is_owed.then_some((position, capture.amount))
+}
+
+/// Lowers the last capture and its pending refunds by `part`, and removes whatever reaches 0.
+fn shrink_last_capture(order: &mut Order, position: u32, part: i64) {
+    let payment = &mut order.payment;
+    if let Some(capture) = payment.captures.last_mut() {
+        capture.amount = capture.amount.saturating_sub(part);
+    }
+    refunds::trim(payment, position);
+    if payment.amount_of(position) == 0 {
+        payment.captures.pop();
+        payment.balance_mut().captures.retain(|it| *it != position);
+    }
+    if position == 0 {
+        // If this money had paid for a canceled order, the order counts as never paid.
+        (order.extra.paid_at, payment.extra.difference) = (None, 0);
+        payment.extra.refunded_units.clear();
+        let has_failed = order.status == Status::PaymentFailed;
+        payment.status = if has_failed { PaymentStatus::Failed } else { PaymentStatus::Canceled };
+    }
+    refunds::update(order);
+}
+
+/// Takes money out of the capture that paid for the order. Returns whether the order stays paid, which it
+/// does if staff had waived that much, or if they only correct an amount, which waives the difference.
+/// Otherwise the rest of the capture goes back into the deposit.
+fn take_from_payment<V: View>(
+    draft: &mut Draft<'_, V>,
+    actor: Actor,
+    order: &mut Order,
+    amount: i64,
+    is_correction: bool,
+) -> Result<bool, Refusal> {
+    let waived = order.payment.balance_mut().waived;
+    let left = order.payment.amount_of(0).saturating_sub(amount);
+    let stays_paid = (is_correction && left > 0) || order.total.saturating_sub(waived) <= left;
+    let is_untouched = (order.status == Status::Paid
+        || (is_correction && stays_paid && order.status.is_sold()))
+        && order.payment.captures.len() == 1
+        && order.payment.extra.refunds.is_empty();
+    if !is_untouched || left < 0 || !(stays_paid || order.payment.is_from_balance(0)) {
+        return Err(Refusal::NotReversible);
+    }
+    require_within_limit(draft, actor, order, if stays_paid { amount } else { left })?;
+    let payment = &mut order.payment;
+    if stays_paid {
+        payment.captures.iter_mut().for_each(|it| it.amount = left);
+        payment.extra.difference = payment.extra.difference.saturating_sub(amount);
+        payment.balance_mut().waived = waived.max(payment.waived());
+    } else {
+        payment.captures.clear();
+        (payment.status, payment.extra.difference) = (PaymentStatus::Canceled, 0);
+        let balance = payment.balance_mut();
+        balance.captures.clear();
+        (balance.deposit, balance.waived) = (left, 0);
+    }
+    Ok(stays_paid)
+}

@@ -1,0 +1,61 @@
+//! What every transfer must satisfy before it is recorded.
+
+use super::balance::TRANSFERS_MAX;
+use super::refunds::REFUNDS_MAX;
+use super::transfer::TRANSFER_MS;
+use crate::draft::Draft;
+use crate::field;
+use crate::kernel::id::OrderId;
+use crate::kernel::value::Millis;
+use crate::order::row::Order;
+use crate::outcome::Refusal;
+use crate::view::View;
+
+/// How long ago money may have come: as far as revenue by day looks back.
+const AGE_MAX_MS: i64 = 366 * TRANSFER_MS;
+/// How far the clock of the sender may be ahead.
+const SKEW_MAX_MS: i64 = 60 * 1_000;
+
+/// Refuses a time of arrival that is in the future, or more than a year ago.
+pub(super) fn require_recent<V: View>(
+    draft: &Draft<'_, V>,
+    received_at: Option<Millis>,
+) -> Result<(), Refusal> {
+    let (Some(at), now) = (received_at, draft.now()) else { return Ok(()) };
+    field::require(at <= now.plus(SKEW_MAX_MS), "/received_at", "in_the_future")?;
+    field::require(now <= at.plus(AGE_MAX_MS), "/received_at", "too_long_ago")
+}
+
+/// Refuses a transfer for an order whose lists are full, or whose reference is already recorded. The orders
+/// that this one reinstates, or that reinstated it, are the same purchase, so their references count too.
+pub(super) fn require_room<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &Order,
+    reference: Option<&str>,
+) -> Result<(), Refusal> {
+    if order.payment.extra.refunds.len() >= REFUNDS_MAX {
+        return Err(Refusal::TooManyRefunds);
+    }
+    if order.payment.extra.balance.as_ref().is_some_and(|it| it.transfers.len() >= TRANSFERS_MAX) {
+        return Err(Refusal::TooManyTransfers);
+    }
+    let Some(reference) = reference else { return Ok(()) };
+    let steps: [fn(&Order) -> Option<OrderId>; 2] =
+        [|it| it.extra.reinstates, |it| it.extra.reinstated_as];
+    let mut is_known = has_reference(order, reference);
+    for step in steps {
+        let mut next = step(order);
+        while let Some(other) = next.and_then(|id| draft.get::<Order>(id)) {
+            is_known |= has_reference(&other, reference);
+            next = step(&other);
+        }
+    }
+    field::require(!is_known, "/reference", "already_recorded")
+}
+
+fn has_reference(order: &Order, reference: &str) -> bool {
+    let payment = &order.payment;
+    let mut transfers = payment.extra.balance.iter().flat_map(|it| it.standing());
+    transfers.any(|it| it.reference.as_deref() == Some(reference))
+        || payment.position_of(reference).is_some_and(|it| !payment.is_from_balance(it))
+}

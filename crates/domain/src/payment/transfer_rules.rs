@@ -1,0 +1,236 @@
+//! The commands with which staff record a bank transfer, or waive what is still missing.
+
+use std::sync::Arc;
+
+use super::balance::Transfer;
+use super::captures::OUTSIDE;
+use super::checkout::require_address;
+use super::command::{TransferAdd, TransferRecord, TransferWaive};
+use super::refunds::REFUNDS_MAX;
+use super::settle::capture;
+use super::transfer_checks::{require_recent, require_room};
+use super::{deposit, reversal};
+use crate::draft::Draft;
+use crate::effect::row::OrderNotice;
+use crate::effect::rules::notify_of_change;
+use crate::field::{self, Errors};
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::id::OrderId;
+use crate::kernel::value::{Money, NOTE_CHARS_MAX};
+use crate::kernel::version::Level;
+use crate::order::lifecycle::{done, load};
+use crate::order::refund::require_within_limit;
+use crate::order::reinstate;
+use crate::order::row::{Order, Status};
+use crate::outcome::{Done, Refusal};
+use crate::permission::{Needs, may};
+use crate::rule::{Rule, Touch};
+use crate::view::View;
+
+impl TransferAdd {
+    /// Its invalid fields.
+    pub fn check(&self) -> Errors {
+        field::check().line("/reference", self.reference.as_deref(), NOTE_CHARS_MAX).range(
+            "/amount",
+            self.amount,
+            1..=Money::TOTAL_MAX,
+        )
+    }
+}
+
+impl Rule for TransferAdd {
+    const SINCE: Level = Feature::Balances.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::OrdersAct)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        let again = self.reinstate_as.map(|_| Touch::Reinstatement(self.order));
+        [Touch::Order(self.order)].into_iter().chain(again).collect()
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        if self.reinstate_as.is_some() && !may(actor, Permission::OrdersCreate) {
+            return Err(Refusal::PermissionDenied);
+        }
+        self.check().refuse()?;
+        require_recent(draft, self.received_at)?;
+        let order = load(draft, self.order)?;
+        // Nobody is asked for money for a free order.
+        if order.total == 0 {
+            return Err(Refusal::OrderNotPayable { status: order.status });
+        }
+        require_room(draft, &order, self.reference.as_deref())?;
+        let transfer =
+            deposit::arrived(draft, self.amount, self.received_at, self.reference.clone());
+        match self.reinstate_as.filter(|_| order.status != Status::PaymentPending) {
+            Some(id) => reinstate_and_pay(draft, order, id, transfer).map(done),
+            None => Ok(done(deposit::receive(draft, order, transfer))),
+        }
+    }
+}
+
+/// Places an order that has ended again, and pays it with this transfer and with any earlier ones that
+/// were not paid back yet. The buyer gets only the confirmation of the payment.
+fn reinstate_and_pay<V: View>(
+    draft: &mut Draft<'_, V>,
+    mut ended: Order,
+    id: OrderId,
+    transfer: Transfer,
+) -> Result<Arc<Order>, Refusal> {
+    if !matches!(ended.status, Status::Expired | Status::PaymentFailed | Status::Canceled) {
+        return Err(Refusal::WrongStatus { status: ended.status });
+    }
+    let offers = reinstate::offers(draft, &ended, id)?;
+    if ended.lacks_address() {
+        return Err(Refusal::AddressRequired);
+    }
+    let earlier = reversal::carry_over(&mut ended);
+    let carried = earlier.as_ref().map_or(0, |it| it.amount);
+    if carried.saturating_add(transfer.amount) < ended.total {
+        return Err(differs(&ended, ended.total.saturating_sub(carried)));
+    }
+    let order = draft.quietly(|draft| reinstate::place_again(draft, &ended, id, &offers));
+    let mut order = Arc::unwrap_or_clone(order);
+    // The money is here, even if new orders are paid in the other shop by now.
+    order.payment.extra.external = None;
+    if let Some(earlier) = earlier {
+        deposit::credit(&mut order, earlier);
+    }
+    reinstate::link(draft, ended, id);
+    Ok(deposit::receive(draft, order, transfer))
+}
+
+impl Rule for TransferWaive {
+    const SINCE: Level = Feature::Balances.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::OrdersAct)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.order)]
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        let order = load(draft, self.order)?;
+        if order.status != Status::PaymentPending {
+            return Err(Refusal::OrderNotPayable { status: order.status });
+        }
+        require_address(&order)?;
+        if order.payment.deposit() == 0 {
+            return Err(Refusal::NothingReceived);
+        }
+        require_within_limit(draft, actor, &order, order.amount_missing())?;
+        Ok(done(deposit::waive(draft, order, draft.now())))
+    }
+}
+
+impl TransferRecord {
+    /// Its invalid fields.
+    pub fn check(&self) -> Errors {
+        field::check()
+            .line("/reference", self.reference.as_deref(), NOTE_CHARS_MAX)
+            .amount(self.amount)
+    }
+
+    /// Writes the settlement to the order's balance. An unpaid order is always paid by it.
+    fn write_balance<V: View>(
+        &self,
+        draft: &mut Draft<'_, V>,
+        actor: Actor,
+        mut order: Order,
+        amount: i64,
+    ) -> Result<Done, Refusal> {
+        field::require(amount <= Money::TOTAL_MAX, "/amount", "out_of_range")?;
+        require_room(draft, &order, self.reference.as_deref())?;
+        let transfer = deposit::arrived(draft, amount, self.received_at, self.reference.clone());
+        let (rest, paid_at) = (order.amount_missing().saturating_sub(amount), transfer.received_at);
+        if rest <= 0 {
+            return Ok(done(deposit::receive(draft, order, transfer)));
+        }
+        require_within_limit(draft, actor, &order, rest)?;
+        deposit::credit(&mut order, transfer);
+        Ok(done(deposit::waive(draft, order, paid_at)))
+    }
+
+    /// At level 4, the whole amount becomes one capture, which either pays the order or is owed back.
+    fn write_capture<V: View>(
+        &self,
+        draft: &mut Draft<'_, V>,
+        actor: Actor,
+        mut order: Order,
+        amount: i64,
+    ) -> Result<Done, Refusal> {
+        if order.payment.extra.refunds.len() >= REFUNDS_MAX {
+            return Err(Refusal::TooManyRefunds);
+        }
+        let (name, pays) = (self.name(&order)?, order.status == Status::PaymentPending);
+        if pays {
+            require_within_limit(draft, actor, &order, order.total.saturating_sub(amount))?;
+            order.payment.extra.difference = amount.saturating_sub(order.total);
+        }
+        let position = u32::try_from(order.payment.captures.len()).unwrap_or(u32::MAX);
+        if let Some(at) = self.received_at.map(|at| at.min(draft.now())) {
+            order.payment.extra.received.push((position, at));
+            order.extra.paid_at = if pays { Some(at) } else { order.paid_at() };
+        }
+        let done = capture(draft, order, None, &name, amount);
+        if let (Done::Order(order), false) = (&done, pays) {
+            notify_of_change(draft, order, OrderNotice::LateTransfer(position));
+        }
+        Ok(done)
+    }
+
+    /// The name of the capture at level 4. Two captures of an order never share a name.
+    fn name(&self, order: &Order) -> Result<String, Refusal> {
+        let is_new = |name: &str| order.payment.position_of(name).is_none();
+        match &self.reference {
+            Some(name) => field::require(is_new(name), "/reference", "already_recorded")
+                .map(|()| name.clone()),
+            None if is_new(OUTSIDE) => Ok(OUTSIDE.to_owned()),
+            None => Ok(format!("{OUTSIDE} {}", order.payment.captures.len().saturating_add(1))),
+        }
+    }
+}
+
+impl Rule for TransferRecord {
+    const SINCE: Level = Feature::Transfers.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::OrdersAct)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.order)]
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        self.check().refuse()?;
+        require_recent(draft, self.received_at)?;
+        let (order, has_balances) = (load(draft, self.order)?, draft.has(Feature::Balances));
+        let pays = order.status == Status::PaymentPending;
+        let is_the_rest = has_balances && self.amount == Some(deposit::open_waiver(&order));
+        // Nobody was asked for money for a free order.
+        if !pays && !is_the_rest && (!self.late || order.total == 0) {
+            return Err(Refusal::OrderNotPayable { status: order.status });
+        }
+        require_address(&order)?;
+        let expected = if pays { order.amount_missing() } else { order.total };
+        let amount = self.amount.unwrap_or(expected);
+        if amount != expected && !self.accept_difference && !is_the_rest {
+            return Err(differs(&order, expected));
+        }
+        if has_balances {
+            self.write_balance(draft, actor, order, amount)
+        } else {
+            self.write_capture(draft, actor, order, amount)
+        }
+    }
+}
+
+const fn differs(order: &Order, expected: i64) -> Refusal {
+    Refusal::AmountDiffers { total: Money { amount: expected, currency: order.currency } }
+}

@@ -1,0 +1,150 @@
+//! Transactions with their breakdown by tax rate, and the transactions that a balance of transfers causes.
+
+use super::transaction::{Transaction, TransactionKind};
+use crate::kernel::value::Millis;
+use crate::order::row::Order;
+use crate::order::tax::{ByRate, Taxed, split};
+use crate::payment::balance::{Balance, TransferStatus};
+
+/// A transaction, and the part of it that is for goods or shipping.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Booking {
+    /// The transaction.
+    pub transaction: Transaction,
+    /// The gross amount and the tax at each rate, with the sign of the transaction.
+    taxed: Taxed,
+}
+
+impl Booking {
+    /// Breaks a transaction down by the rates of its order. Without the order, no rate is known.
+    pub fn of(transaction: Transaction, order: Option<&Order>) -> Self {
+        let weights = order.map(|order| match transaction.refund {
+            Some(refund) => order.refund_by_rate(refund),
+            None if transaction.kind == TransactionKind::Payment
+                && order.paid_at() == Some(transaction.at) =>
+            {
+                order.paid_by_rate()
+            }
+            None => Taxed::new(),
+        });
+        let weights = weights.unwrap_or_default();
+        let gross =
+            spread(transaction.amount, weights.iter().map(|(rate, it)| (*rate, it.0)).collect());
+        let tax = spread(transaction.tax, weights.iter().map(|(rate, it)| (*rate, it.1)).collect());
+        let taxed = gross
+            .into_iter()
+            .map(|(rate, gross)| (rate, (gross, tax.get(&rate).copied().unwrap_or(0))));
+        Self { transaction, taxed: taxed.collect() }
+    }
+
+    /// Each tax rate with its gross amount and its tax. They add up to the transaction. Money without a rate
+    /// is not for goods: it is a deposit, a surplus, a late or duplicate payment, or a chargeback.
+    pub fn parts(&self) -> impl Iterator<Item = (Option<u16>, i64, i64)> {
+        let whole = (self.transaction.amount, self.transaction.tax);
+        let (gross, tax) = self.taxed.values().fold(whole, |rest, it| less(rest, *it));
+        let rated = self.taxed.iter().map(|(rate, it)| (Some(*rate), it.0, it.1));
+        rated.chain([(None, gross, tax)]).filter(|it| (it.1, it.2) != (0, 0))
+    }
+
+    /// The bookings between two states of an order. They add up to the change of its revenue.
+    pub(super) fn between(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Self> {
+        let others = Transaction::between(before, order, now).into_iter();
+        // A duplicate payment can come in the same millisecond as the one that paid.
+        let was_paid = before.is_some_and(|it| it.paid_at().is_some());
+        let booked = |it: Transaction| match it.kind {
+            TransactionKind::Payment if was_paid => Self::of(it, None),
+            // The refund that it reverses may be gone from the order.
+            TransactionKind::Reversal if it.provider.is_none() => Self::of(it, before),
+            TransactionKind::Payment
+            | TransactionKind::Refund
+            | TransactionKind::Chargeback
+            | TransactionKind::Reversal
+            | TransactionKind::Correction => Self::of(it, Some(order)),
+        };
+        let others: Vec<_> = others.map(booked).collect();
+        let mut all: Vec<_> =
+            of_transfers(before, order, now).into_iter().map(|it| Self::of(it, None)).collect();
+        // A deposit has no tax. The tax of the whole order belongs to the day on which it was paid, and moves
+        // with that day if staff correct a transfer.
+        if before.and_then(Order::paid_at) != order.paid_at() {
+            for (state, sign) in before.map(|it| (it, -1)).into_iter().chain([(order, 1)]) {
+                if let Some(at) = state.paid_at().filter(|_| state.payment.is_from_balance(0)) {
+                    if all.last().is_none_or(|it| it.transaction.at != at) {
+                        all.push(Self::of(correction(order, at, 0), None));
+                    }
+                    if let Some(last) = all.last_mut() {
+                        last.add(&state.paid_by_rate(), sign);
+                    }
+                }
+            }
+        }
+        // Any other change of the tax, as when a waived rest arrives after all, goes with the transfer.
+        let booked: Vec<_> = all.iter().chain(&others).map(|it| it.taxed.clone()).collect();
+        if let Some(transfer) = all.first_mut() {
+            transfer.add(&order.kept_by_rate(), 1);
+            for part in booked.into_iter().chain(before.map(Order::kept_by_rate)) {
+                transfer.add(&part, -1);
+            }
+        }
+        all.extend(others);
+        all
+    }
+
+    /// Adds amounts for goods and their tax to the booking, or subtracts them if `sign` is -1.
+    fn add(&mut self, taxed: &Taxed, sign: i64) {
+        for (rate, (gross, tax)) in taxed {
+            let (gross, tax) = (gross.saturating_mul(sign), tax.saturating_mul(sign));
+            let sum = self.taxed.entry(*rate).or_default();
+            *sum = (sum.0.saturating_add(gross), sum.1.saturating_add(tax));
+            self.transaction.tax = self.transaction.tax.saturating_add(tax);
+        }
+    }
+}
+
+/// The transactions for what has changed in an order's balance, still without their tax. A reversal has the
+/// date of its transfer, so that each day agrees with the bank statement.
+fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Transaction> {
+    let Some(balance) = &order.payment.extra.balance else { return Vec::new() };
+    let none = Balance::default();
+    let earlier = before.and_then(|it| it.payment.extra.balance.as_deref()).unwrap_or(&none);
+    let changed = balance
+        .transfers
+        .iter()
+        .enumerate()
+        .filter(|(at, it)| earlier.transfers.get(*at) != Some(it));
+    let changed = changed.map(|(_, it)| {
+        let of = |amount| correction(order, it.received_at, amount);
+        match it.status {
+            TransferStatus::Received => {
+                Transaction { kind: TransactionKind::Payment, ..of(it.amount) }
+            }
+            TransferStatus::CarriedOver => of(it.amount),
+            TransferStatus::Reversed => of(it.amount.saturating_neg()),
+        }
+    });
+    let moved = earlier.carried_over.saturating_sub(balance.carried_over);
+    changed
+        .chain(
+            (moved != 0)
+                .then(|| correction(order, balance.last_received_at().unwrap_or(now), moved)),
+        )
+        .collect()
+}
+
+fn correction(order: &Order, at: Millis, amount: i64) -> Transaction {
+    Transaction {
+        provider: None,
+        ..Transaction::new(order, 0, TransactionKind::Correction, at, amount)
+    }
+}
+
+/// Splits an amount of either sign in proportion to the weights that are above 0.
+fn spread(amount: i64, mut weights: ByRate) -> ByRate {
+    weights.retain(|_, weight| *weight > 0);
+    let parts = split(amount.saturating_abs(), &weights).into_iter();
+    parts.map(|(rate, part)| (rate, part.saturating_mul(amount.signum()))).collect()
+}
+
+const fn less(one: (i64, i64), other: (i64, i64)) -> (i64, i64) {
+    (one.0.saturating_sub(other.0), one.1.saturating_sub(other.1))
+}

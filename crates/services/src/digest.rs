@@ -1,0 +1,110 @@
+//! Once a day, the leader counts what is waiting for staff, and has the counts mailed to the admins.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::cluster::row::FeatureLevel;
+use firstcome_domain::command::DigestSend;
+use firstcome_domain::digest::row::COUNTED_MAX;
+use firstcome_domain::digest::{Digest, Waiting};
+use firstcome_domain::kernel::date::Date;
+use firstcome_domain::order::{Concern, Order, Status};
+use firstcome_domain::settings::SettingsExtra;
+use firstcome_domain::{Action, Command, Feature, Millis, View as _};
+use firstcome_i18n::Zone;
+use firstcome_raft::Node;
+use firstcome_storage::query::{Attention, Direction, OrderFilter, ReadView};
+use jiff::Timestamp;
+
+use crate::after_restore::runs_effects;
+use crate::mail::Mailer;
+
+const PERIOD: Duration = Duration::from_secs(1);
+/// The hour of the mail, in the shop's time zone.
+const HOUR: i8 = 7;
+/// The most pages read of one list. Each page scans a bounded number of orders.
+const PAGES_MAX: usize = 20;
+
+/// Has the daily mail sent whenever this node leads. Never returns.
+pub async fn mail_digests(node: Node, mailer: Arc<Mailer>) {
+    // The latest morning on which this node has counted, even if nothing was waiting.
+    let mut counted = None;
+    loop {
+        tokio::time::sleep(PERIOD).await;
+        if !(node.is_leader()
+            && node.level().has(Feature::DailyMail)
+            && mailer.has_transport()
+            && runs_effects(&node))
+        {
+            continue;
+        }
+        let now = node.log_time();
+        let Ok(Some(digest)) = node.read(|rows| due(rows, now, counted)) else { continue };
+        let action = Action::DigestSend(DigestSend(digest));
+        let command = Command::by_node(action);
+        // After a failure the mail is still due, so the next round repeats it.
+        if digest.waiting == Waiting::default() || node.propose(command).await.is_ok() {
+            counted = Some(digest.morning);
+        }
+    }
+}
+
+/// The mail for the latest morning, unless that morning was handled already. The first mail comes on the
+/// morning after the cluster was created or upgraded.
+fn due(rows: &ReadView, now: Millis, counted: Option<Millis>) -> Option<Digest> {
+    let zone = Zone::named(rows.shop().profile.time_zone.as_deref());
+    let local = Timestamp::from_millisecond(now.get()).ok()?.to_zoned_datetime(zone.jiff().clone());
+    let day = if local.hour() < HOUR { local.date().yesterday().ok()? } else { local.date() };
+    let morning =
+        Millis::new(zone.jiff().to_timestamp(day.at(HOUR, 0, 0, 0)).ok()?.as_millisecond());
+    let upgraded = rows.get::<FeatureLevel>(()).map(|it| it.row.updated.now);
+    let handled = rows.get::<Digest>(()).map(|it| it.morning).max(upgraded).max(counted);
+    if handled >= Some(morning) {
+        return None;
+    }
+    let is_off = rows.get::<SettingsExtra>(()).is_some_and(|it| it.is_daily_mail_off);
+    let today = Date::of(now.plus(i64::from(local.offset().seconds()) * 1_000));
+    Some(Digest {
+        morning,
+        waiting: if is_off { Waiting::default() } else { waiting(rows, today) },
+    })
+}
+
+/// Counts the lists that the console shows on its start page.
+fn waiting(rows: &ReadView, today: Date) -> Waiting {
+    let all = OrderFilter::default();
+    let to_ship = OrderFilter {
+        status: Some(Status::Paid),
+        has_parcel: Some(true),
+        pre_order: Some((false, today)),
+        ..all
+    };
+    let listed = |concerns| OrderFilter { concerns: Some(concerns), ..all };
+    let payments = |attention| {
+        let page = rows.payments(attention, Direction::Descending, None, COUNTED_MAX as usize);
+        u32::try_from(page.items.len()).unwrap_or(COUNTED_MAX)
+    };
+    Waiting {
+        to_ship: count(rows, to_ship, |it| !it.has_open_withdrawal()),
+        withdrawals: count(rows, listed(&[Concern::Withdrawal]), |_| true),
+        listed: count(
+            rows,
+            listed(&[Concern::LabelOutdated, Concern::CalledOff, Concern::RefundHeld]),
+            |_| true,
+        ),
+        returns: count(rows, OrderFilter { status: Some(Status::ReturnRequested), ..all }, |_| {
+            true
+        }),
+        reviews: payments(Attention::Review),
+        owed: payments(Attention::Owed),
+    }
+}
+
+/// Counts the matching orders up to [`COUNTED_MAX`], newest first.
+fn count(rows: &ReadView, filter: OrderFilter, counts: fn(&Order) -> bool) -> u32 {
+    let page = |after| rows.orders(filter, Direction::Descending, after, COUNTED_MAX as usize);
+    let pages =
+        std::iter::successors(Some(page(None)), |last| last.next.map(|next| page(Some(next))));
+    let orders = pages.take(PAGES_MAX).flat_map(|it| it.items).filter(|it| counts(it));
+    u32::try_from(orders.take(COUNTED_MAX as usize).count()).unwrap_or(COUNTED_MAX)
+}

@@ -1,0 +1,35 @@
+//! Tells the fields that staff have changed from those that they left alone.
+//!
+//! An object may change while its form is open. A field that staff did not touch then differs from the stored
+//! value, and must not count as their change. So a form carries a fingerprint of each value that it showed.
+
+use serde_json::Value;
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::{Field, Kind};
+use crate::visit::Visit;
+
+/// The hidden field with the fingerprints.
+pub(in crate::console) const SHOWN: &str = "shown";
+
+/// The value of [`SHOWN`] for a form with these fields of an object.
+pub(in crate::console) fn of(fields: impl Iterator<Item = Field>, object: &Value) -> String {
+    let entry = |field: Field| format!("{}={}", field.0, fingerprint(field, field.of(object)));
+    fields.map(entry).collect::<Vec<_>>().join(" ")
+}
+
+/// Whether the form of this request was rendered with this value in a field; `None` if it does not say.
+pub(in crate::console) fn was_shown(v: &Visit, field: Field, value: &Value) -> Option<bool> {
+    let mut entries = v.form_value(SHOWN).split(' ').filter_map(|it| it.split_once('='));
+    entries.find(|it| it.0 == field.0).map(|it| it.1 == fingerprint(field, value))
+}
+
+/// A short hash of what a form shows of a value.
+fn fingerprint(field: Field, value: &Value) -> String {
+    let shown = match field.1 {
+        Kind::Price => format!("{} {}", value["amount"], value["currency"]),
+        Kind::Given => value.to_string(),
+        _ => field.text(value),
+    };
+    format!("{:x}", xxh3_64(shown.as_bytes()))
+}

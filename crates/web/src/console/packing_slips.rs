@@ -1,0 +1,98 @@
+//! Packing slips for the orders to ship: one printed page for each parcel, without prices.
+
+use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::audit::OrdersRevealRequest;
+use firstcome_api_types::op;
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::words::OrderConcern;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::{cell, or_dash, table, test_mark};
+use crate::error::PageError;
+use crate::form;
+use crate::format::{address_lines, time};
+use crate::order_lines::units_left;
+use crate::page::Page;
+use crate::store::legal;
+use crate::visit::Visit;
+use crate::words::word;
+
+/// The most orders whose addresses one request can reveal.
+const SLIPS_MAX: u32 = 100;
+
+/// The button. It sends a form, because showing addresses is written to the audit log.
+pub(super) fn button(v: &Visit) -> Markup {
+    html! { @if v.offers(op::reveal_orders::OPERATION) { (request(&text!(v, "console-slips"), "")) } }
+}
+
+fn request(label: &str, cursor: &str) -> Markup {
+    html! {
+        form method="post" action="/console/packing-slips" { (form::hidden("cursor", cursor)) button.quiet { (label) } }
+    }
+}
+
+/// The slips of the oldest orders that may be shipped today.
+pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
+    let title = text!(v, "console-slips");
+    let due = v.shop.offers_field(op::list_all_orders::OPERATION, "pre_order").then_some(false);
+    let list = op::list_all_orders()
+        .page(SLIPS_MAX, v.optional_form_value("cursor"))
+        .query("status", "paid");
+    let mut page =
+        v.send(list.query("parcel", true).filter("pre_order", due).query("order", "asc")).await?;
+    let (mut under_review, mut cursor) = (Vec::new(), None::<String>);
+    loop {
+        let reviews =
+            v.send(op::list_payments().page(100, cursor).query("attention", "review")).await?;
+        under_review.extend(reviews.data.into_iter().map(|it| it.payment.order_id));
+        cursor = reviews.next_cursor;
+        if cursor.is_none() {
+            break;
+        }
+    }
+    // These orders wait for a decision, and must not leave.
+    page.data.retain(|it| {
+        !it.attention.contains(&OrderConcern::Withdrawal) && !under_review.contains(&it.id)
+    });
+    let mut customers = Vec::new();
+    if !page.data.is_empty() {
+        let order_ids = page.data.iter().map(|it| it.id.clone()).collect();
+        customers = v
+            .send(op::reveal_orders(&OrdersRevealRequest {
+                order_ids,
+                reason: Some(title.clone()),
+            }))
+            .await?
+            .data;
+    }
+    let address_of =
+        |order: &OrderBody| customers.iter().find(|it| it.order_id == order.id)?.address.as_ref();
+    let body = html! {
+        h1.screen-only { (title) }
+        div.steps {
+            @if !page.data.is_empty() { button type="button" data-print data-scripted hidden { (text!(v, "receipt-print")) } }
+            @if let Some(cursor) = &page.next_cursor { (request(&text!(v, "console-next-page"), cursor)) }
+        }
+        @if page.data.is_empty() { p.empty { (text!(v, "console-nothing-here")) } }
+        @for order in &page.data { (slip(v, order, address_of(order))) }
+    };
+    Ok(Page::private(title, body))
+}
+
+fn slip(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Markup {
+    let lines = order.lines.iter().filter(|it| !it.no_shipping && units_left(it) > 0);
+    let rows =
+        lines.map(|it| [cell(units_left(it)), cell(it.full_name()), or_dash(it.sku.as_ref())]);
+    html! {
+        article.slip {
+            h2 { (text!(v, "console-order-title", number = order.name())) (test_mark(v, order.test)) }
+            p.hint { (time(v, &order.placed_at)) }
+            div.pair {
+                section { h3 { (text!(v, "order-delivery-address")) } @if let Some(it) = address { (address_lines(v, it)) } }
+                section { h3 { (word(v, "sender")) } (legal::seller(v, &v.shop.details.seller)) }
+            }
+            (table(v, ["units", "items", "sku"], rows))
+        }
+    }
+}

@@ -1,0 +1,76 @@
+//! The bank transfers of an order, and the forms that record, reverse or waive.
+
+use firstcome_api_types::op;
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::transfer::TransferBody;
+use firstcome_api_types::words::{OrderEnd, OrderStatus, TransferStatus};
+use maud::{Markup, html};
+use serde_json::json;
+
+use super::order_lookup::path_of;
+use super::{action, cell, conflict, or_dash, table};
+use crate::form::hidden;
+use crate::format::{money, time};
+use crate::visit::Visit;
+use crate::words::word;
+
+/// The last parts of the paths of the forms with which money for this order can be recorded.
+pub(super) fn steps(v: &Visit, order: &OrderBody) -> &'static [&'static str] {
+    let is_expected = order.transfer_asked
+        || v.shop.details.payment_instructions.is_some()
+        || order.paid_at.is_none();
+    if order.external
+        || order.total.amount == 0
+        || (!is_expected && order.payment.transfers.is_empty())
+    {
+        return &[];
+    }
+    let is_unpaid = order.status == OrderStatus::PaymentPending;
+    if !v.shop.offers(op::record_transfer::OPERATION) {
+        return if is_unpaid { &[] } else { &["settlements/late"] };
+    }
+    let has_ended = matches!(
+        order.status,
+        OrderStatus::Expired | OrderStatus::Canceled | OrderStatus::PaymentFailed
+    );
+    if has_ended && order.reinstated_as.is_none() {
+        &["transfers/late"]
+    } else if order.payment.missing.is_some() && !order.address_required {
+        &["transfers", "waivers"]
+    } else {
+        &["transfers"]
+    }
+}
+
+/// Whether staff ended the order as unpaid, after they had recorded a transfer for it by mistake.
+pub(super) fn was_reversed(order: &OrderBody) -> bool {
+    order.paid_at.is_none()
+        && order.reason == Some(OrderEnd::ByStaff)
+        && order.payment.transfers.iter().any(|it| it.status == TransferStatus::Reversed)
+}
+
+/// The list of transfers, with their references.
+pub(super) fn section(v: &Visit, order: &OrderBody, transfers: &[TransferBody]) -> Markup {
+    let rows = transfers.iter().map(|it| {
+        let status = cell(word(v, format!("transfer.{}", it.status)));
+        [
+            cell(it.number),
+            time(v, &it.received_at),
+            cell(money(v, &it.amount)),
+            or_dash(it.reference.as_ref()),
+            status,
+        ]
+    });
+    let path = format!("orders/{}/transfer-reversals", order.id);
+    let currency = &order.total.currency;
+    let given = html! { (conflict::seen(order)) (hidden("currency", currency)) };
+    html! {
+        @if !transfers.is_empty() {
+            h2 { (word(v, "transfers")) }
+            (table(v, ["number", "received_at", "amount", "reference", "status"], rows))
+            @if transfers.iter().any(|it| it.status != TransferStatus::Reversed) {
+                div.steps { (action::render(v, &path, &path_of(order), &given, &json!({ "currency": currency }))) }
+            }
+        }
+    }
+}

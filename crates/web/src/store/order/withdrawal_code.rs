@@ -1,0 +1,87 @@
+//! Withdrawal for a buyer who cannot log in: first their e-mail address, then the statement with the mailed code.
+
+use firstcome_api_types::auth::EmailRequest;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
+use firstcome_api_types::withdrawal_channel::WithdrawalWithCode;
+use firstcome_api_types::words::WithdrawalEffect;
+use firstcome_i18n::text;
+use maud::html;
+
+use crate::auth::{form_page, redisplay};
+use crate::error::PageError;
+use crate::form::{self, field, hidden};
+use crate::format::exact_time;
+use crate::page::Page;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use crate::words::{SLOT, fill};
+
+/// The first step.
+pub(in crate::store) fn ask(v: &Visit) -> Result<Page, PageError> {
+    v.shop
+        .offers(op::withdraw_with_code::OPERATION)
+        .then(|| address_page(v, None))
+        .ok_or(PageError::NotFound)
+}
+
+fn address_page(v: &Visit, problem: Option<&Problem>) -> Page {
+    let form = html! {
+        form method="post" action="/withdrawal/code" {
+            p { (text!(v, "withdrawal-code-intro")) }
+            (field(v, &text!(v, "auth-e-mail"), "email", "email", v.form_value("email"), "email"))
+            button.big { (text!(v, "auth-send-me-code")) }
+        }
+    };
+    form_page(v, &text!(v, "withdrawal-title"), problem, &form)
+}
+
+/// Requests a code, and shows the second step. A code that was sent a moment ago still works.
+pub(in crate::store) async fn request(v: &Visit) -> Result<Page, PageError> {
+    let body = EmailRequest { email: v.form_value("email").to_owned() };
+    match v.send_public(op::request_withdrawal_code(&body)).await {
+        Err(error) if error.code() != Some(Code::EmailCodeTooSoon) => {
+            redisplay(v, error, |it| address_page(v, Some(it)))
+        }
+        _ => Ok(statement_page(v, None)),
+    }
+}
+
+fn statement_page(v: &Visit, problem: Option<&Problem>) -> Page {
+    let email = v.form_value("email");
+    let form = html! {
+        form method="post" action="/withdrawal/statement" {
+            (form::key()) (hidden("email", email))
+            p { (text!(v, "auth-code-sent", email = email)) }
+            (field(v, &text!(v, "auth-code-from-mail"), "code", "numeric", v.form_value("code"), "one-time-code"))
+            (field(v, &text!(v, "receipt-number"), "order", "text", v.form_value("order"), "off"))
+            (field(v, &text!(v, "account-your-name"), "name", "text", v.form_value("name"), "name"))
+            p.hint { (text!(v, "withdrawal-code-whole")) " " (text!(v, "withdrawal-mail-to", email = email)) }
+            button.big { (text!(v, "withdrawal-confirm")) }
+        }
+    };
+    form_page(v, &text!(v, "withdrawal-title"), problem, &form)
+}
+
+pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
+    let [email, code, order, name] =
+        ["email", "code", "order", "name"].map(|it| v.form_value(it).to_owned());
+    let request =
+        op::withdraw_with_code(&WithdrawalWithCode { email, code, order, name, lines: None });
+    let statement = match v.send_public(v.keyed(request)).await {
+        Ok(statement) => statement,
+        Err(error) => {
+            let unknown = || form::invalid(v, "order", text!(v, "withdrawal-code-unknown-order"));
+            let error = if error.is_missing() { unknown() } else { error };
+            return redisplay(v, error, |problem| statement_page(v, Some(problem)));
+        }
+    };
+    let content = html! {
+        div.waiting role="status" data-effect=(statement.effect) {
+            p { strong { (fill(&text!(v, "withdrawal-received", time = SLOT), &exact_time(v, &statement.received_at))) } }
+            @if statement.effect == WithdrawalEffect::WithStaff { p { (text!(v, "withdrawal-with-staff")) } }
+            p { (text!(v, "withdrawal-mail-to", email = v.form_value("email"))) }
+        }
+    };
+    Ok(form_page(v, &text!(v, "withdrawal-title"), None, &content))
+}
