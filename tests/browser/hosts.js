@@ -73,8 +73,8 @@ async function ownerConnects(world) {
 }
 
 async function newSale([host]) {
-  const product = await host.run("firstcome product create -q --name Lamp --price 25EUR --stock 5 --no-shipping");
-  return `/sales/${await host.run(`firstcome sale create -q --product ${product} --title Lamp --units 5 --opens-at now`)}`;
+  const product = await host.read("firstcome product create -q --name Lamp --price 25EUR --stock 5 --no-shipping");
+  return `/sales/${await host.read(`firstcome sale create -q --product ${product} --title Lamp --units 5 --opens-at now`)}`;
 }
 
 async function buyerPays(world) {
@@ -110,7 +110,7 @@ async function during(world, host, what, fault, act = buy) {
   const [stream] = await Promise.all([page.waitForResponse(/\/events/), page.goto(sale)]);
   assert.equal((await stream.serverAddr()).ipAddress, host.address);
   for (const { address } of others) sh(`ip route del unreachable ${address}`);
-  const isLeader = JSON.parse(await host.run("firstcome cluster status --json")).leader === host.name;
+  const isLeader = JSON.parse(await host.read("firstcome cluster status --json")).leader === host.name;
   await timed(`${host.name}, ${isLeader ? "the leader" : "a follower"}, ${what}`, async () => {
     await fault(others.map((it) => it.address));
     await act(page, sale.split("/").pop());

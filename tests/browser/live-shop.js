@@ -33,7 +33,7 @@ const tokensIn = (printed) => printed.match(/fcj_[\w-]+(?=\s)/g) ?? [];
 const healthy = (host, voters) => until("doctor finds nothing", async () => new RegExp(`${voters} of ${voters} voters available.*no alarms`, "s").test(await host.run("firstcome doctor")));
 const mailWith = ({ relay }, words) => relay.mails.find((mail) => words.test(textOf(mail).replace(/\s+/g, " ")));
 const alarmMails = ({ relay }) => relay.mails.filter((mail) => /^Alarm at /.test(subjectOf(mail)));
-const certificateOf = async (host, name) => JSON.parse(await host.run("firstcome name list --json")).data.find((it) => it.name === name).certificate;
+const certificateOf = async (host, name) => JSON.parse(await host.read("firstcome name list --json")).data.find((it) => it.name === name).certificate;
 
 /** A request over a new connection to one host, whose certificate must be valid for the name. */
 async function ask({ pebble }, host, name, path, { body, headers } = {}) {
@@ -143,7 +143,7 @@ async function previousReleaseSetsUp(world) {
   assert.equal(admin.status, 201, admin.body);
   await first.run(`/root/build/firstcome connection set smtp --host ${OUTSIDE} --port ${await expose(world.relay.port)} --tls implicit --from shop@shop.example`);
   await first.run(`/root/build/firstcome login --email ${ADMIN} --password-file -`, PASSWORD);
-  const product = await first.run("/root/build/firstcome product create -q --name Sticker --price 0EUR --stock 100000 --no-shipping");
+  const product = await first.read("/root/build/firstcome product create -q --name Sticker --price 0EUR --stock 100000 --no-shipping");
   await first.run("/root/build/firstcome logout");
   world.buyers = await startBuyers(world, product);
 }
@@ -279,10 +279,10 @@ async function hostLeavesAndJoinsAgain(world) {
   await pointNames({ hosts: [first, second] });
   await healthy(first, 2);
 
-  const revoked = JSON.parse(await first.run("firstcome cluster invite --json"));
+  const revoked = JSON.parse(await first.read("firstcome cluster invite --json"));
   await second.run(`firstcome invitation revoke ${revoked.id}`);
   await third.refuses("firstcome join", /was revoked/, revoked.token);
-  const join = async () => third.run("firstcome join", JSON.parse(await first.run("firstcome cluster invite --json")).token);
+  const join = async () => third.run("firstcome join", JSON.parse(await first.read("firstcome cluster invite --json")).token);
   assert.match(await join(), /joined as n4. The voters are n1, n2, n4/);
   assert.match(await third.run("cat /etc/firstcome/cluster.toml"), /tls.acme.name = "new.example"/);
 

@@ -70,6 +70,11 @@ class Host {
     return out.trim();
   }
 
+  /** The standard output of a command that must succeed, without its notes on standard error. */
+  read(line) {
+    return this.run(`${line} 2>/tmp/notes || { cat /tmp/notes; false; }`);
+  }
+
   /** The command must fail with these words. */
   async refuses(line, words, input) {
     const { code, out } = await this.try(line, input);

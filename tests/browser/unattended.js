@@ -40,7 +40,7 @@ const pauseUntil = (time) => pause(Math.max(0, time - Date.now()));
 
 /** The leader, and then the followers. */
 async function byRole({ hosts }) {
-  const { leader } = JSON.parse(await hosts[0].run("firstcome cluster status --json"));
+  const { leader } = JSON.parse(await hosts[0].read("firstcome cluster status --json"));
   return [hosts.find((host) => host.name === leader), ...hosts.filter((host) => host.name !== leader)];
 }
 
@@ -170,8 +170,8 @@ async function rollingRestartSendsNoMail(world) {
 }
 
 async function newSale(host, title) {
-  const product = await host.run(`firstcome product create -q --name ${title} --price 25EUR --stock 9 --no-shipping`);
-  return { product, id: await host.run(`firstcome sale create -q --product ${product} --title ${title} --units 5 --opens-at now`) };
+  const product = await host.read(`firstcome product create -q --name ${title} --price 25EUR --stock 9 --no-shipping`);
+  return { product, id: await host.read(`firstcome sale create -q --product ${product} --title ${title} --units 5 --opens-at now`) };
 }
 
 async function buyerOrders({ relay }, host) {

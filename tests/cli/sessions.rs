@@ -269,9 +269,10 @@ fn a_command_without_a_url_names_the_shop_of_the_last_login() {
         assert_eq!(stderr(&output), format!("using {}, from the last login\n", node.url));
         assert_eq!((code(&output), node.asked()), (0, vec![orders_by("a0")]));
     }
-    // The command fails while it reads the order. Scripts then expect only JSON on standard error.
-    let failed = stderr(&run(here, &["order", "transfer", "V0000F", "--amount", "1", "--json"]));
-    assert!(failed.is_empty() || serde_json::from_str::<Value>(&failed).is_ok(), "{failed}");
+    // Reading the order is refused. Scripts then expect only the JSON error on standard error.
+    let failed = run(here, &["order", "transfer", "V0000F", "--amount", "1", "--json"]);
+    let error: Value = serde_json::from_str(&stderr(&failed)).expect("only JSON");
+    assert_eq!((code(&failed), &error["object"]), (1, &json!("error")));
 }
 
 #[test]
