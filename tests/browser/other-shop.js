@@ -87,7 +87,12 @@ run(async () => {
   await pay(second, "came after its link had ended");
   await record(buyer, "other-shop-late");
   await record(staff, "other-shop-console-late");
-  await submit(staff, "/reinstatements");
+  // Flagging the late payment in the other shop changes the order, so a page from just before that is refused.
+  await until("it is reinstated", async () => {
+    await staff.goto(`/console${second}`);
+    await submit(staff, "/reinstatements");
+    return (await cluster.api(`GET admin${second}`)).reinstated_as;
+  });
   await sees(staff, "W3");
 
   await buyer.context().addCookies([{ name: "fc_at", value: customers(2)[1], url: cluster.nodes[0].url }]);

@@ -118,8 +118,11 @@ impl Schemas {
             for of in spec.body().map(|(_, of)| of).into_iter().chain(success) {
                 let mut found = vec![((of.name)().into_owned(), (of.schema)())];
                 (of.nested)(&mut found);
-                let found = found.into_iter().map(|(name, schema)| (name, json!(schema)));
-                derived.extend(found);
+                for (name, schema) in found {
+                    let schema = json!(schema);
+                    let known = derived.entry(name.clone()).or_insert_with(|| schema.clone());
+                    debug_assert!(*known == schema, "two types have the schema name {name}");
+                }
             }
             if let Success::List(of) = spec.operation.success {
                 lists.insert(list_name(of), list(of));

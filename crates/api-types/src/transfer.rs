@@ -9,7 +9,7 @@ use crate::{rfc3339, words};
 
 /// Money that staff saw arrive at the bank.
 #[derive(Serialize, Deserialize, ToSchema)]
-#[schema(as = Transfer)]
+#[schema(as = BankTransfer)]
 pub struct TransferBody {
     /// Its position among the transfers of the order, from 1.
     #[schema(example = 1)]
