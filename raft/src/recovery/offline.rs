@@ -29,11 +29,24 @@ use crate::store::command;
 use crate::store::counters::Counters;
 use crate::store::state_machine::meta_of;
 
-/// A new incarnation's revisions start at this many per second since 1970, which is more than any
+/// A new incarnation's revisions start at this many per millisecond since 1970, which is more than any
 /// cluster decides.
-const REVISIONS_PER_SECOND: u64 = 1_000_000;
-/// They rise by at least this much, in case the clock is behind.
+const REVISIONS_PER_MS: u64 = 1_000;
+/// If the clock is behind the data, they rise by at least this much.
 const REVISION_JUMP_MIN: u64 = 1_000_000_000;
+
+/// The revision at which a new incarnation starts, if the data would have continued at `next`.
+///
+/// It always depends on the clock. Otherwise two restores of one backup would give the same revisions and
+/// order numbers to different orders, and a reader of events could not tell the two histories apart.
+fn first_revision(next: u64, wall_ms: u64) -> u64 {
+    let by_clock = wall_ms * REVISIONS_PER_MS;
+    if by_clock > next.max(REVISION_JUMP_MIN) {
+        by_clock
+    } else {
+        next + REVISION_JUMP_MIN + by_clock % REVISION_JUMP_MIN
+    }
+}
 
 /// An open directory whose `node.json` keeps `serve` out until [`OfflineNode::start_new_incarnation`] is done.
 pub(crate) struct OfflineNode {
@@ -127,9 +140,9 @@ impl OfflineNode {
     ) -> Result<(), Error> {
         let (identity, meta) = (self.dir.identity().clone(), meta_of(&self.state.applied())?);
         let node_id = identity.node_id;
-        let seconds = u64::try_from(clock::wall_ms()).unwrap_or_default() / 1000;
+        let wall_ms = u64::try_from(clock::wall_ms()).unwrap_or_default();
         let leader_id = types::LeaderId { term: meta.last.map_or(0, LogId::term) + 1, node_id };
-        let index = (self.next_revision() + REVISION_JUMP_MIN).max(seconds * REVISIONS_PER_SECOND);
+        let index = first_revision(self.next_revision(), wall_ms);
         let mut last = types::LogId { leader_id, index };
 
         let Peer { name, api, peer } = own.clone();
@@ -156,7 +169,7 @@ impl OfflineNode {
         self.log.purge(mark, Box::new(|_| ()));
         self.log.wait_durable()?;
         self.log.close();
-        let by_clock = u32::try_from(seconds).unwrap_or(u32::MAX);
+        let by_clock = u32::try_from(wall_ms / 1000).unwrap_or(u32::MAX);
         let incarnation = by_clock.max(identity.incarnation.saturating_add(1));
         let state = IdentityState::Active;
         // This is not a new cluster, so it keeps the feature level of its data.
@@ -180,4 +193,20 @@ fn unstamped(index: u64, command: Option<Command>) -> Committed {
 
 fn encoded(value: &impl serde::Serialize) -> Bytes {
     codec::encode(value).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn two_restores_of_one_backup_start_far_apart_even_if_the_clock_is_behind() {
+        let restored_ms = 1_798_770_100_000;
+        let next = first_revision(500, restored_ms) + 30;
+        for wall_ms in [restored_ms + 5_000, restored_ms - 60_000, 0] {
+            let first = first_revision(next, wall_ms);
+            assert!(first > next + 1_000_000);
+            assert_eq!(first_revision(next, wall_ms + 1_000), first + 1_000_000);
+        }
+    }
 }
