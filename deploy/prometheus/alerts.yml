@@ -169,6 +169,14 @@ groups:
           description: The logs of the nodes say why, most likely that backup.dir is full or gone.
           runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/operate/backup.md
 
+      - alert: FirstcomeWebhookFailing
+        expr: max(firstcome_alarm{name="webhook_failing"}) == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: A webhook has failed for an hour, or was disabled for its failures.
+          description: firstcome alarm list names it. Repair its server and enable it, or disable or remove it.
+          runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/integrate/events.md#when-your-server-fails
+
       - alert: FirstcomeWebhookBehind
         expr: min by (webhook) (firstcome_webhook_lag_seconds and firstcome_webhook_enabled == 1) > 600
         for: 5m

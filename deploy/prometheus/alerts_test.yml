@@ -70,3 +70,21 @@ tests:
               summary: The disk of n1 is almost full, or will be within an hour.
               description: Make room, or use a larger disk. Once a majority of the nodes is low on space, new orders get 503.
               runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/operate/failures.md#full-disks
+
+  - name: a failing webhook keeps its alert when the failures disable it
+    interval: 1m
+    input_series:
+      - {series: 'firstcome_alarm{instance="n1",name="webhook_failing"}', values: "1x30 0x30"}
+      - {series: 'firstcome_webhook_enabled{instance="n1",webhook="whk_1"}', values: "1x10 0x50"}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: FirstcomeWebhookFailing
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: A webhook has failed for an hour, or was disabled for its failures.
+              description: firstcome alarm list names it. Repair its server and enable it, or disable or remove it.
+              runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/integrate/events.md#when-your-server-fails
+      - eval_time: 40m
+        alertname: FirstcomeWebhookFailing
+        exp_alerts: []

@@ -1,5 +1,5 @@
 // The order desk: transfers that add up, two people on one order, the search, packing slips, the summary
-// of a month, and a withdrawal without a login. Any build will do.
+// of a month, a withdrawal without a login, and the warehouse. Any build will do.
 //
 //   desk SCREENSHOTS
 
@@ -117,8 +117,27 @@ async function aBuyerWithdrawsWithACode({ cluster, buyer, order }) {
   assert.equal((await cluster.api(`GET admin/orders/${order.id}`)).withdrawals.length, 1);
 }
 
+async function theWarehouseCountsAndReportsADelivery({ cluster, staff, place }) {
+  const { id } = await place();
+  await cluster.api(`POST admin/orders/${id}/settlements`, {});
+  const { version } = await cluster.api("GET admin/settings");
+  await cluster.api("PATCH admin/settings", { deliver_after_seconds: 60 }, cluster.token, { "if-match": `"${version}"` });
+  await cluster.api(`POST admin/orders/${id}/shipments`, {});
+  await cluster.api("POST admin/test-clock/advances", { seconds: 60 });
+  await until("the timer assumes the delivery", async () => (await cluster.api(`GET admin/orders/${id}`)).status === "delivered");
+  await staff.goto(`/console/orders/${id}`);
+  await record(staff, "desk-delivery-assumed");
+  await submit(staff, "/deliveries");
+  assert.ok(!(await cluster.api(`GET admin/orders/${id}`)).status_assumed);
+  await staff.goto("/console/products?q=CAP-1");
+  await record(staff, "desk-sku-search");
+  await follow(staff, "Void Cap II");
+  await sees(staff, "unshipped orders: 39");
+  await record(staff, "desk-on-hand");
+}
+
 run(async () => {
-  const cluster = await Cluster.start(SETTINGS);
+  const cluster = await Cluster.start(SETTINGS, "--test-clock");
   const [buyer, staff] = [await visitor(cluster.nodes[0], { viewport: PHONE_SIZE }), await visitor(cluster.nodes[1])];
   const place = await setUp(cluster, buyer);
   const world = { cluster, buyer, staff, place, order: await place() };
@@ -126,5 +145,6 @@ run(async () => {
   for (const step of [transfersAddUp, aLateTransferReinstatesItsOrder, neitherOfTwoChangesIsLost, staffFindPackAndSumUp, aBuyerWithdrawsWithACode]) {
     await step(world);
   }
+  await theWarehouseCountsAndReportsADelivery(world);
   assert.deepEqual([...complaints], []);
 });

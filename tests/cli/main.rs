@@ -14,6 +14,7 @@ mod deploy;
 mod draw;
 mod draw_outcome;
 mod encryption;
+mod event_reader;
 mod fault_build;
 mod faults;
 mod file_limit;

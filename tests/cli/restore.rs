@@ -16,14 +16,14 @@ const LEE: &str = "usr_00000000000000000000000002";
 const MAX: &str = "usr_00000000000000000000000003";
 
 /// One node that archives its log only when it starts and stops.
-struct Shop {
+pub(crate) struct Shop {
     node: Option<Running>,
-    address: String,
+    pub(crate) address: String,
     here: tempfile::TempDir,
 }
 
 impl Shop {
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let here = tempfile::tempdir().expect("a directory");
         ok(here.path(), "keys init master.key");
         let mut shop = Self { node: None, address: String::new(), here };
@@ -35,7 +35,7 @@ impl Shop {
         self.here.path().join(name)
     }
 
-    fn start(&mut self) {
+    pub(crate) fn start(&mut self) {
         let mut serve = firstcome(self.here.path(), SERVE);
         serve.env("FIRSTCOME_MASTER_KEY_FILE", "master.key").arg("--test-clock");
         serve.arg("--set=webhooks.private_networks=127.0.0.0/8");
@@ -51,14 +51,14 @@ impl Shop {
         assert_eq!(terminate(self.node.take().expect("a node")), 0);
     }
 
-    fn lose_data(&mut self) {
+    pub(crate) fn lose_data(&mut self) {
         self.stop();
         fs::remove_dir_all(self.path("data")).expect("the data");
     }
 
     /// Runs a command that must end with `exit`; returns its stdout and its stderr.
     #[track_caller]
-    fn ends(&self, exit: i32, line: &str) -> (String, String) {
+    pub(crate) fn ends(&self, exit: i32, line: &str) -> (String, String) {
         let words: Vec<_> = line.split(' ').collect();
         let mut command = firstcome(self.here.path(), &words);
         command.env("FIRSTCOME_MASTER_KEY_FILE", "master.key");
@@ -80,7 +80,7 @@ impl Shop {
     }
 
     #[track_caller]
-    fn id(&self, line: &str) -> String {
+    pub(crate) fn id(&self, line: &str) -> String {
         self.ask(line)["id"].as_str().expect("an id").to_owned()
     }
 

@@ -28,7 +28,7 @@ const SETTINGS: &str = r#"
 hooks = "hooks.py"
 [checks]
 positive_data_acceptance.expected-statuses = [
-  "2xx", "400", "401", "403", "404", "409", "412", "422", "429",
+  "2xx", "400", "401", "403", "404", "409", "410", "412", "422", "429",
 ]
 negative_data_rejection.expected-statuses = ["4xx"]
 missing_required_header.expected-statuses = ["4xx"]
@@ -236,7 +236,7 @@ fn a_client_generated_for_typescript_buys() {
 }
 
 #[test]
-fn a_client_generated_for_python_buys() {
+fn a_client_generated_for_python_buys_and_mirrors_the_shop() {
     let here = tempfile::tempdir().expect("a directory");
     from_pypi(here.path(), &["openapi-python-client==0.29.1", "ruff==0.14.0"]);
     let settings = r#"{"content_type_overrides": {
@@ -246,6 +246,15 @@ fn a_client_generated_for_python_buys() {
                     --config client.json --meta none --output-path firstcome_client";
     let generate = [&format!("echo '{settings}' >client.json"), generate];
     client_buys(here.path(), "client.py", &generate, "venv/bin/python client.py");
+
+    let here = here.path();
+    let (_node, address) = development_node(here);
+    let token = stdout(&run(here, &["token", "--role", "admin"])).trim().to_owned();
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/tools/generated_client.py");
+    passes(
+        here,
+        &format!("URL=http://{address} TOKEN={token} PYTHONPATH=. venv/bin/python {script}"),
+    );
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The state that all requests to one node share: the node, its keys, settings, counters and budgets.
 
 mod consistency;
+mod key_locks;
 pub(crate) mod options;
 pub(crate) mod setup_token;
 
@@ -15,6 +16,7 @@ use firstcome_services::mail::CodeWait;
 use http::HeaderValue;
 use parking_lot::Mutex;
 
+use self::key_locks::KeyLocks;
 use crate::app::options::ApiOptions;
 use crate::limit::budget::Budgets;
 use crate::limit::rate::Limits;
@@ -42,6 +44,7 @@ pub(crate) struct App {
     pub(crate) pictures: PictureCache,
     pub(crate) outcomes: Outcomes,
     pub(crate) code_wait: CodeWait,
+    pub(crate) keys_in_flight: KeyLocks,
     /// When a slow request was last logged.
     pub(crate) slow_logged_at: Mutex<Option<Instant>>,
     /// Asks every member for its replication progress.
@@ -72,6 +75,7 @@ impl App {
             pictures: PictureCache::default(),
             outcomes: Outcomes::default(),
             code_wait: CodeWait::default(),
+            keys_in_flight: KeyLocks::default(),
             slow_logged_at: Mutex::default(),
             cluster_status: SharedRound::new(),
             served_by: served_by.unwrap_or(HeaderValue::from_static("unnamed")),

@@ -1,6 +1,7 @@
 //! The OpenAPI 3.1 document, built from the specs that serve the routes: no route can be served
 //! without being described.
 
+mod growth;
 mod schemas;
 pub(crate) mod spec;
 
@@ -108,7 +109,7 @@ pub(crate) fn document(specs: &[&'static Spec]) -> Value {
         "tags": tags,
         "paths": paths,
         "components": {
-            "schemas": schemas.with("Problem", problem_schema()),
+            "schemas": schemas.with([("Problem", problem_schema()), ("ProblemCode", code_schema())]),
             "examples": problems.collect::<BTreeMap<_, _>>(),
             "securitySchemes": {
                 "token": {
@@ -156,8 +157,11 @@ fn headers(spec: &Spec) -> Vec<(Parameter, bool)> {
     if spec.permission != Permission::Open {
         headers.push((MIN_REVISION, false));
     }
-    match spec.key {
+    match spec.key_rule() {
         KeyRule::Unused => {}
+        KeyRule::Lenient | KeyRule::Stored => {
+            headers.push((Parameter { form: Form::Text, ..KEY }, false));
+        }
         KeyRule::Accepted => headers.push((KEY, false)),
         KeyRule::Required => headers.push((KEY, true)),
     }
@@ -281,8 +285,12 @@ fn problem(code: Code) -> Value {
         .unwrap_or_default()
 }
 
-fn problem_schema() -> Value {
+fn code_schema() -> Value {
     let codes: Vec<&str> = Code::ALL.iter().map(|code| code.as_str()).collect();
+    json!({ "type": "string", "enum": codes })
+}
+
+fn problem_schema() -> Value {
     json!({
         "type": "object",
         "description":
@@ -300,8 +308,7 @@ fn problem_schema() -> Value {
             "title": { "type": "string", "description": "In the language of the request." },
             "status": { "type": "integer", "description": "The HTTP status." },
             "code": {
-                "type": "string",
-                "enum": codes,
+                "anyOf": growth::or_other(reference("ProblemCode")),
                 "description": "What went wrong. This word does not change.",
             },
             "detail": { "type": "string", "description": "In the language of the request." },
@@ -315,6 +322,15 @@ fn problem_schema() -> Value {
             "retryable": {
                 "type": "boolean",
                 "description": "Whether repeating the same request can help.",
+            },
+            "reason": {
+                "type": "string",
+                "description": "For `cursor_expired`: `expired`, `restored` or `unknown`.",
+            },
+            "restored_to": {
+                "type": "string",
+                "format": "date-time",
+                "description": "For the reason `restored`: the time that the shop went back to.",
             },
             "errors": {
                 "type": "array",

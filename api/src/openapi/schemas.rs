@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use firstcome_api_types::event_data;
 use firstcome_api_types::operation::{SchemaOf, Success};
 use firstcome_domain::kernel::id::{
     AddressId, ApiKeyId, EffectId, EventId, ImageId, MessageId, OrderId, PaymentId, ProductId,
@@ -10,6 +11,7 @@ use firstcome_domain::kernel::id::{
 };
 use serde_json::{Map, Value, json};
 
+use super::growth;
 use crate::openapi::spec::Spec;
 
 /// Id prefixes, with the words that identify each kind of id: in a field name (`order_id`), in a
@@ -109,20 +111,24 @@ impl Schemas {
     /// Collects the schemas of all request and response bodies of these routes.
     pub(super) fn of(specs: &[&Spec]) -> Self {
         let mut derived = BTreeMap::new();
-        let mut lists = Map::new();
+        let (mut lists, mut responses) = (Map::new(), Vec::new());
+        let mut derive = |of: SchemaOf| {
+            let mut found = vec![((of.name)().into_owned(), (of.schema)())];
+            (of.nested)(&mut found);
+            for (name, schema) in found {
+                let schema = json!(schema);
+                let known = derived.entry(name.clone()).or_insert_with(|| schema.clone());
+                debug_assert!(*known == schema, "two types have the schema name {name}");
+            }
+        };
+        event_data::schemas().for_each(|(_, of)| derive(of));
         for spec in specs {
-            let success = match spec.operation.success {
-                Success::One(of) | Success::List(of) => Some(of),
-                Success::Empty | Success::Media(_) => None,
-            };
-            for of in spec.body().map(|(_, of)| of).into_iter().chain(success) {
-                let mut found = vec![((of.name)().into_owned(), (of.schema)())];
-                (of.nested)(&mut found);
-                for (name, schema) in found {
-                    let schema = json!(schema);
-                    let known = derived.entry(name.clone()).or_insert_with(|| schema.clone());
-                    debug_assert!(*known == schema, "two types have the schema name {name}");
-                }
+            if let Some((_, of)) = spec.body() {
+                derive(of);
+            }
+            if let Success::One(of) | Success::List(of) = spec.operation.success {
+                derive(of);
+                responses.push((of.name)().into_owned());
             }
             if let Success::List(of) = spec.operation.success {
                 lists.insert(list_name(of), list(of));
@@ -132,6 +138,8 @@ impl Schemas {
             derived.iter().map(|(name, schema)| (name.clone(), flat(schema, &derived))).collect();
         schemas.append(&mut lists);
         schemas.values_mut().for_each(complete);
+        growth::split_events(&mut schemas, reference);
+        growth::open_enums(&mut schemas, responses);
         // Drop the schemas that nothing refers to after flattening.
         let text = json!(schemas).to_string();
         let is_used = |name: &str| text.contains(&format!("\"{}\"", path(name)));
@@ -152,7 +160,8 @@ impl Schemas {
 
     fn example(&self, schema: &Value, is_whole: bool) -> Value {
         let own = ["example", "const", "default"].into_iter().find_map(|name| schema.get(name));
-        let first = ["enum", "oneOf"].into_iter().find_map(|name| schema.get(name)?.get(0));
+        let first =
+            ["enum", "oneOf", "anyOf"].into_iter().find_map(|name| schema.get(name)?.get(0));
         if let Some(own) = own {
             return own.clone();
         }
@@ -180,9 +189,12 @@ impl Schemas {
         }
     }
 
-    /// Adds a schema that has no Rust type.
-    pub(super) fn with(mut self, name: &str, schema: Value) -> Map<String, Value> {
-        self.0.insert(name.to_owned(), schema);
+    /// Adds schemas that have no Rust type.
+    pub(super) fn with<'n>(
+        mut self,
+        more: impl IntoIterator<Item = (&'n str, Value)>,
+    ) -> Map<String, Value> {
+        self.0.extend(more.into_iter().map(|(name, schema)| (name.to_owned(), schema)));
         self.0
     }
 }

@@ -18,12 +18,17 @@ pub(crate) const JSON_BYTES_MAX: usize = 64 * 1024;
 /// What a route does with an `Idempotency-Key`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum KeyRule {
-    /// Not a POST that changes rows.
+    /// It only reads, or it signs in, which has its own rules.
     Unused,
     /// Optional. A retry with the same key gets the same response.
     Accepted,
     /// Required, because the route moves stock or money.
     Required,
+    /// Like `Accepted`, but no key is refused as malformed, because releases before 0.5.0 ignored it here.
+    Lenient,
+    /// Like `Lenient`, for a route whose response is not the outcome of one command. The response itself is
+    /// stored once the request has succeeded.
+    Stored,
 }
 
 /// What a route does with `If-Match`.
@@ -185,7 +190,7 @@ impl Spec {
 
     /// The defaults of an operation's method. PATCH and DELETE are conditional.
     pub(crate) const fn of(operation: &'static Operation) -> Self {
-        let write = Self { operation, reads: Reads::None, ..Self::GET };
+        let write = Self { operation, key: KeyRule::Lenient, reads: Reads::None, ..Self::GET };
         match operation.verb {
             Verb::Get => Self { operation, ..Self::GET },
             Verb::Post => Self { operation, ..Self::POST },
@@ -208,6 +213,11 @@ impl Spec {
         let Operation { path, verb, name, .. } = *self.operation;
         let is_about_an_order = path.contains("/orders/{id}/") || path.contains("/payments/{id}/");
         is_about_an_order && verb != Verb::Get && name != op::reveal_order::OPERATION.name
+    }
+
+    /// What it does with an `Idempotency-Key`. Reads ignore it, whatever their table says.
+    pub(crate) fn key_rule(&self) -> KeyRule {
+        if self.operation.verb == Verb::Get { KeyRule::Unused } else { self.key }
     }
 
     /// What it does with `If-Match`.
@@ -292,8 +302,9 @@ impl Spec {
         if self.body().is_some() {
             codes.extend([Code::MalformedJson, Code::UnsupportedMediaType]);
         }
-        match self.key {
+        match self.key_rule() {
             KeyRule::Unused => {}
+            KeyRule::Lenient | KeyRule::Stored => codes.push(Code::IdempotencyKeyReused),
             KeyRule::Accepted => {
                 codes.extend([Code::IdempotencyKeyInvalid, Code::IdempotencyKeyReused]);
             }

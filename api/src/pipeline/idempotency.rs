@@ -25,10 +25,13 @@ pub(crate) fn header(headers: &HeaderMap, rule: KeyRule) -> Result<Option<String
     let Some(first) = sent.next() else {
         return match rule {
             KeyRule::Required => Err(Problem::new(Code::IdempotencyKeyRequired)),
-            KeyRule::Accepted | KeyRule::Unused => Ok(None),
+            _ => Ok(None),
         };
     };
     let key = first.as_bytes();
+    if matches!(rule, KeyRule::Lenient | KeyRule::Stored) {
+        return Ok((!key.is_empty()).then(|| key.escape_ascii().to_string()));
+    }
     let visible = key.iter().all(u8::is_ascii_graphic);
     if sent.next().is_some() || !visible || !(1..=KEY_BYTES_MAX).contains(&key.len()) {
         return Err(Problem::new(Code::IdempotencyKeyInvalid));

@@ -21,6 +21,7 @@ pub(crate) mod priority;
 mod rate_limits;
 pub(crate) mod seeded;
 pub(crate) mod standing;
+mod stored_response;
 
 use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, OnceLock};
@@ -45,7 +46,7 @@ use self::rate_limits::RateLimits;
 use crate::app::App;
 use crate::caller::Caller;
 use crate::limit::budget::{Budget, Holder, Permit};
-use crate::openapi::spec::Spec;
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::query::Query;
@@ -113,6 +114,9 @@ pub(crate) async fn serve(
         }
         call.body = read;
         call.require_features().await?;
+        if let Some(key) = call.key.take_if(|_| route.key == KeyRule::Stored) {
+            return Box::pin(stored_response::serve(call, key, handler)).await;
+        }
         handler(call).await
     });
     let guarded = AssertUnwindSafe(tokio::time::timeout(route.time_max, work)).catch_unwind();
@@ -255,7 +259,7 @@ async fn admit<'a>(
         && polling::is_direct(app, peer, &parts.headers);
     let (body_size, holder) = (body_size?, standing::holder(caller));
     let query = Query::parse(parts.uri.query(), route)?;
-    let key = idempotency::header(&parts.headers, route.key)?;
+    let key = idempotency::header(&parts.headers, route.key_rule())?;
     if route.operation.is_staff_write()
         && parts.headers.get(INTERVENTIONS).is_some_and(|value| value != "refuse")
     {

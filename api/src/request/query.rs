@@ -31,6 +31,11 @@ pub(crate) struct Query {
 }
 
 impl Query {
+    /// The parameters as a query string.
+    pub(crate) fn encoded(&self) -> String {
+        form_urlencoded::Serializer::new(String::new()).extend_pairs(&self.pairs).finish()
+    }
+
     /// Reads a query string. A parameter that the route does not declare is refused.
     pub(crate) fn parse(text: Option<&str>, route: &Spec) -> Result<Self, Problem> {
         let Some(text) = text.filter(|text| !text.is_empty()) else { return Ok(Self::default()) };

@@ -6,6 +6,7 @@ pub(crate) mod coalesce;
 pub(crate) mod cors;
 pub(crate) mod outcomes;
 pub(crate) mod pictures;
+pub(crate) mod shelf;
 pub(crate) mod stream;
 pub(crate) mod success;
 pub(crate) mod user;

@@ -314,6 +314,24 @@ mod tests {
     }
 
     #[test]
+    fn responses_allow_new_words_and_each_event_has_typed_data() {
+        let (_, document) = document();
+        let schemas = &document["components"]["schemas"];
+        for (name, field) in
+            [("Problem", "code"), ("Order", "status"), ("Order", "reason"), ("SaleData", "state")]
+        {
+            let kinds = &schemas[name]["properties"][field]["anyOf"];
+            assert!(kinds[0]["$ref"].is_string() && kinds[1]["type"] == "string", "{name}.{field}");
+        }
+        let empty = firstcome_api_types::event_data::schemas()
+            .filter(|(_, data)| schemas[&*(data.name)()]["properties"].is_null());
+        assert_eq!(
+            empty.map(|(name, _)| name).collect::<Vec<_>>(),
+            ["settings.changed", "shop.changed"]
+        );
+    }
+
+    #[test]
     fn every_tag_is_described() {
         let (specs, document) = document();
         let tags = document["tags"].as_array().unwrap();

@@ -54,7 +54,12 @@ async fn refunds_mail_and_webhooks_wait_until_the_alarm_is_cleared() {
     }
     becomes(&site, &payment, "refunded").await;
     site.mailed(|_| Some(())).await;
-    receiver.got(1).await;
+    let got: Vec<_> = receiver.got(2).await.iter().map(webhooks::Got::json).collect();
+    assert_eq!(
+        [&got[0]["type"], &got[0]["data"]["reason"], &got[1]["type"]],
+        ["webhook.events_missed", "restored", "order.canceled"]
+    );
+    assert!(got[0]["data"]["restored_to"].is_string());
 }
 
 #[tokio::test]

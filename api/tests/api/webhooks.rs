@@ -38,7 +38,7 @@ impl Got {
         &self.headers["webhook-id"]
     }
 
-    fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         serde_json::from_str(&self.body).unwrap()
     }
 
@@ -510,8 +510,39 @@ async fn wrong_input_is_refused_field_by_field() {
 fn the_documents_list_every_type_of_event() {
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/integrate/events.md");
     let page = std::fs::read_to_string(page).unwrap();
-    let (_, list) = page.split_once("### Types of events\n").unwrap();
+    let (_, list) = page.split_once("## Types of events\n").unwrap();
     let lines = list.lines().filter(|line| line.starts_with("- "));
     let listed: Vec<_> = lines.flat_map(|line| line.split('`').skip(1).step_by(2)).collect();
     assert_eq!(listed, EVENT_NAMES);
+}
+
+#[tokio::test]
+async fn a_failing_webhook_raises_an_alarm_until_it_works_or_staff_disable_it() {
+    let site = Site::start_with(options()).await;
+    let has_alarm = async || {
+        assert_eq!(site.get("/readyz").send().await.status, 200);
+        let cluster = site.get("/v1/cluster").token(&site.admin()).send().await.is(200);
+        cluster["alarms"].to_string().contains("webhook_failing")
+    };
+    let wait_an_hour = async || {
+        let ask = site.post("/v1/admin/test-clock/advances").token(&site.admin());
+        ask.json(&json!({ "seconds": 3600 })).send().await.is(201);
+    };
+    let receiver = Receiver::start("500 Oops").await;
+    let hook = create(&site, &receiver.url(), &["product.created"]).await;
+    site.product("Lamp", 1).await;
+    comes_to(&site, &hook, |it| it["failures"] != 0).await;
+    assert!(!has_alarm().await);
+    wait_an_hour().await;
+    assert!(has_alarm().await);
+    receiver.answers("200 OK");
+    comes_to(&site, &hook, |it| it["failures"] == 0).await;
+    assert!(!has_alarm().await);
+
+    receiver.answers("410 Gone");
+    site.product("Desk", 1).await;
+    comes_to(&site, &hook, |it| it["disabled_by"] == "gone").await;
+    assert!(has_alarm().await);
+    change(&site, &hook, &json!({ "enabled": false })).await.is(200);
+    assert!(!has_alarm().await);
 }

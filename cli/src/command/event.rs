@@ -14,12 +14,14 @@ use serde_json::Value;
 
 /// How often new events are asked for.
 const PERIOD: Duration = Duration::from_millis(500);
+/// The `--after` that means the oldest event that is kept. The API would refuse it once any has expired.
+const OLDEST: &str = "0";
 
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
   firstcome event tail                    new events, until Ctrl-C
-  firstcome event tail --after 918273:0   goes on behind this one
+  firstcome event tail --after 918273:0   continues after this one
   firstcome event list --after 0          from the oldest one that is kept")]
 pub(crate) struct Args {
     #[command(flatten)]
@@ -32,7 +34,7 @@ pub(crate) struct Args {
 enum Verb {
     /// List events, oldest first.
     List {
-        /// Only events behind this one: REVISION:OFFSET.
+        /// Only events after this one: its id, or REVISION:OFFSET. 0 starts at the oldest that is kept.
         #[arg(long)]
         after: Option<String>,
         /// Only events of the order with this id or number.
@@ -43,7 +45,7 @@ enum Verb {
     },
     /// Print events as they happen, one per line.
     Tail {
-        /// Start behind this event (REVISION:OFFSET) instead of now.
+        /// Start after this event instead of now: its id, or REVISION:OFFSET. 0 starts at the oldest that is kept.
         #[arg(long)]
         after: Option<String>,
     },
@@ -53,7 +55,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
         Verb::List { after, order, paging } => {
-            let events = op::list_events().filter("after", after).filter("order_id", order);
+            let events = op::list_events()
+                .filter("after", after.filter(|it| it != OLDEST))
+                .filter("order_id", order);
             show(&client, events.page(paging.limit, paging.cursor), format, list).await
         }
         Verb::Tail { after } => tail(&client, after, format).await,
@@ -68,7 +72,7 @@ async fn tail(client: &Client, after: Option<String>, format: Format) -> anyhow:
     };
     let mut cursor: Option<String> = None;
     loop {
-        let events = op::list_events().query("after", &after);
+        let events = op::list_events().filter("after", Some(&after).filter(|it| *it != OLDEST));
         let response = client.send_ok(events.page(100, cursor.as_deref())).await?;
         let page: List<EventBody> = response.parse()?;
         if format.is_json() {

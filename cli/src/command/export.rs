@@ -7,7 +7,7 @@ use firstcome_api_types::op;
 use firstcome_domain::Role;
 use firstcome_terminal::client::{Remote, save};
 use firstcome_terminal::exit::Exit;
-use firstcome_terminal::output::{Download, Format};
+use firstcome_terminal::output::{self, Download, Format};
 use firstcome_terminal::parse;
 
 use super::time;
@@ -80,6 +80,10 @@ enum Verb {
         /// Only before this time.
         #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
         before: Option<String>,
+        /// Only those recorded after this revision, whatever their date. Begin with 0; each export names the
+        /// revision for the next one on standard error.
+        #[arg(long, value_name = "REVISION")]
+        recorded_after: Option<u64>,
     },
     /// A month's net, tax and gross amounts by country and tax rate, with refunds.
     MonthSummary {
@@ -119,7 +123,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::DoorList { sale, reason } => {
             op::export_door_list().query("sale_id", sale).query("reason", reason)
         }
-        Verb::Transactions { after, before } => op::export_transactions()
+        Verb::Transactions { after, before, recorded_after } => op::export_transactions()
+            .filter("recorded_after", *recorded_after)
             .filter("after", time::resolve(&client, "--after", after.clone(), format).await?)
             .filter("before", time::resolve(&client, "--before", before.clone(), format).await?),
         Verb::MonthSummary { month } => op::export_month_summary().filter("month", month.as_ref()),
@@ -127,16 +132,22 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Entries { sale } => op::export_waitlist_entries().query("sale_id", sale),
         Verb::Ledger => op::export_ledger(),
     };
-    if let Some(file) = &args.output {
-        save(&client, export, BYTE_ORDER_MARK.as_bytes(), file).await?;
+    let revision = if let Some(file) = &args.output {
+        save(&client, export, BYTE_ORDER_MARK.as_bytes(), file).await?
     } else {
         let mut out = Download::begin();
         let take = |part: &[u8]| {
             out.write(part);
             Ok(())
         };
-        client.download(export, take).await?;
+        let revision = client.download(export, take).await?;
         out.finish();
+        revision
+    };
+    if let (Verb::Transactions { recorded_after: Some(_), .. }, Some(revision)) =
+        (&args.verb, revision)
+    {
+        output::note(&format!("next export: --recorded-after {revision}"));
     }
     Ok(Exit::Done)
 }

@@ -2,19 +2,18 @@
 
 use std::borrow::Cow;
 
-use firstcome_domain::event::{Event, EventLine, EventPosition, OrderEvent};
+use firstcome_domain::event::{Event, EventPosition};
 use firstcome_domain::id::{EventId, OrderId};
 use firstcome_domain::journal::Journal;
 use firstcome_domain::order::Order;
-use firstcome_domain::value::{Currency, Stamp};
-use firstcome_domain::waitlist::EntryEnd;
+use firstcome_domain::value::Stamp;
 use firstcome_domain::{Actor, Revision, View};
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value, json};
+use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::rfc3339;
-use crate::words::{actor_text, phase_word, pool_text, source_word};
+use crate::words::actor_text;
+use crate::{event_data, rfc3339};
 
 /// A published event.
 #[derive(Serialize, Deserialize, ToSchema)]
@@ -23,11 +22,11 @@ pub struct EventBody {
     /// Always `event`.
     #[schema(example = "event")]
     pub object: Cow<'static, str>,
-    /// `evt_...`; use it to detect duplicates.
+    /// `evt_...`; use it to detect duplicates, or as `after` to resume after this event.
     pub id: String,
     /// `order.created`, `stock.changed`, ...
     pub r#type: Cow<'static, str>,
-    /// Resume after this event with `?after=REVISION:OFFSET`.
+    /// The log entry that caused it. `REVISION:OFFSET` is its position.
     pub revision: u64,
     /// Position within the revision, from 0.
     pub offset: u32,
@@ -55,12 +54,8 @@ impl EventBody {
 
     /// Shows one event of a log entry.
     pub fn of(entry: &Journal, offset: u16, fact: &Event, rows: &impl View) -> Self {
-        // Events store neither the currency of their order nor whether it is a test.
         let order = order_of(fact).and_then(|id| rows.get::<Order>(id));
-        let mut data = data(fact, entry.stamp, order.as_ref().map(|order| order.currency));
-        if order.is_some_and(|order| order.is_test()) {
-            data["test"] = true.into();
-        }
+        let data = event_data::of(fact, entry.stamp, order.as_deref());
         Self {
             object: "event".into(),
             id: entry.event_id(offset).to_string(),
@@ -92,116 +87,21 @@ impl EventBody {
 fn order_of(fact: &Event) -> Option<OrderId> {
     match fact {
         Event::OrderStatus { order, .. } | Event::OrderChanged { order, .. } => Some(*order),
-        Event::Payment { payment, .. } => Some(payment.order()),
+        Event::CarriedOver { from, .. } => Some(*from),
+        Event::Payment { payment, .. } | Event::Refund { payment, .. } => Some(payment.order()),
         _ => None,
     }
 }
 
-fn money(amount: i64, currency: Option<Currency>) -> Value {
-    json!({ "amount": amount, "currency": currency.as_ref().map(Currency::as_str) })
-}
+/// What to tell a client whose position cannot be read.
+pub const POSITION_FORMAT: &str =
+    "must be the id of an event, or REVISION:OFFSET, such as 918273:0";
 
-fn shown_lines(lines: &[EventLine], currency: Option<Currency>) -> Value {
-    let shown = |line: &EventLine| {
-        json!({
-            "pool": pool_text(line.pool),
-            "quantity": line.quantity,
-            "unit_price": money(line.unit_price, currency),
-        })
-    };
-    lines.iter().map(shown).collect()
-}
-
-fn data(fact: &Event, stamp: Stamp, currency: Option<Currency>) -> Value {
-    match fact {
-        Event::OrderCreated { order, lines, total, currency, pay_by, source } => {
-            json!({
-                "order_id": order.to_string(),
-                "lines": shown_lines(lines, Some(*currency)),
-                "total": money(*total, Some(*currency)),
-                "pay_by": rfc3339::format(*pay_by),
-                "source": source_word(*source),
-                "ticket": stamp.revision.get(),
-            })
-        }
-        Event::OrderExtended { order, pay_by } => {
-            json!({ "order_id": order.to_string(), "pay_by": rfc3339::format(*pay_by) })
-        }
-        Event::OrderStatus { order, from, to, due_at, tracking_no } => json!({
-            "order_id": order.to_string(),
-            "payment_id": order.payment().to_string(),
-            "from": from.as_str(),
-            "to": to.as_str(),
-            "due_at": due_at.map(rfc3339::format),
-            "tracking_no": tracking_no,
-        }),
-        Event::OrderChanged { order, status, what } => {
-            let mut data = match what {
-                OrderEvent::TrackingChanged { tracking_no, carrier } => {
-                    json!({ "tracking_no": tracking_no, "carrier": carrier })
-                }
-                OrderEvent::UnitsRefunded(lines) => {
-                    json!({ "lines": shown_lines(lines, currency) })
-                }
-                OrderEvent::Reinstated(new) => json!({ "new_order_id": new.to_string() }),
-                OrderEvent::Exchanged(from, to) => {
-                    json!({ "from": pool_text(from.pool), "to": pool_text(to.pool), "quantity": to.quantity })
-                }
-                OrderEvent::Withdrawn(lines, effect) => {
-                    json!({ "lines": shown_lines(lines, currency), "effect": effect.as_str() })
-                }
-                OrderEvent::WithdrawalDecided(accepted) => json!({ "accepted": accepted }),
-                OrderEvent::AddressChanged
-                | OrderEvent::ShipsFromChanged
-                | OrderEvent::LabelOutdated
-                | OrderEvent::ReturnRejected
-                | OrderEvent::ReturnWithdrawn => json!({}),
-            };
-            data["order_id"] = order.to_string().into();
-            data["status"] = status.as_str().into();
-            data
-        }
-        Event::WaitlistLowered { entry, pool, quantity } => {
-            json!({ "waitlist_entry_id": entry.to_string(), "pool": pool_text(*pool), "quantity": quantity })
-        }
-        Event::Payment { payment, what: _, amount, code } => json!({
-            "payment_id": payment.to_string(),
-            "order_id": payment.order().to_string(),
-            "amount": money(*amount, currency),
-            "code": code,
-        }),
-        Event::StockChanged { pool, balances, waiting } => json!({
-            "pool": pool_text(*pool),
-            "stocked": balances.stocked(),
-            "available": balances.available,
-            "held": balances.held,
-            "sold": balances.sold,
-            "scrapped": balances.scrapped,
-            "waiting": waiting,
-        }),
-        Event::Sale { sale, what: _, phase } => {
-            json!({ "sale_id": sale.to_string(), "state": phase_word(*phase) })
-        }
-        Event::Product { product, what: _, discontinued } => {
-            let status = if *discontinued { "discontinued" } else { "available" };
-            json!({ "product_id": product.to_string(), "status": status })
-        }
-        Event::SettingsChanged | Event::ShopChanged => Value::Object(Map::new()),
-        Event::User { user, what: _ } => json!({ "user_id": user.to_string() }),
-        Event::Session { session, user, what: _ } => {
-            json!({ "session_id": session.to_string(), "user_id": user.to_string() })
-        }
-        Event::Waitlist { entry, pool, status: _, order, reason } => json!({
-            "waitlist_entry_id": entry.to_string(),
-            "pool": pool_text(*pool),
-            "order_id": order.map(|id| id.to_string()),
-            "reason": reason.map(EntryEnd::as_str),
-        }),
-    }
-}
-
-/// Reads `REVISION:OFFSET`, the place of an event. A bare revision is behind all of its events.
+/// Reads a position: the id of an event, or `REVISION:OFFSET`. A bare revision is after all of its events.
 pub fn event_position(text: &str) -> Option<EventPosition> {
+    if let Ok(id) = text.parse() {
+        return EventPosition::of_id(id);
+    }
     let (revision, offset) = text.split_once(':').map_or((text, None), |(r, o)| (r, Some(o)));
     let revision = Revision::new(revision.parse().ok()?);
     offset.map_or(Some(EventPosition::end_of(revision)), |offset| {

@@ -37,6 +37,7 @@ pub mod draw;
 pub mod effect;
 pub mod empty;
 pub mod event;
+pub mod event_data;
 pub mod extension;
 pub mod file;
 pub mod health;

@@ -21,6 +21,7 @@ operations! {
     // The shop, for buyers.
     get_time(): Get "/v1/time" => time::TimeBody;
     list_currencies(): Get "/v1/currencies" => money::CurrenciesBody;
+    #[since(IntegrationFilters: sku)]
     list_products(): Get "/v1/products" => List<product::ProductBody>;
     get_product(id): Get "/v1/products/{id}" => product::ProductBody;
     get_product_stock(id): Get "/v1/products/{id}/stock" => stock::StockBody;
@@ -191,6 +192,7 @@ operations! {
     #[since(LinesApart: pre_order, attention)]
     export_orders(): Get "/v1/admin/exports/orders" as "text/csv";
     #[since(Records)]
+    #[since(IntegrationFilters: recorded_after)]
     export_transactions(): Get "/v1/admin/exports/transactions" as "text/csv";
     #[since(LinesApart)]
     export_door_list(): Get "/v1/admin/exports/door-list" as "text/csv";

@@ -52,6 +52,10 @@ pub struct PaymentBody {
     #[schema(required = true)]
     pub refunds: Vec<RefundBody>,
     pub dispute: Option<DisputeBody>,
+    /// All money that has arrived, before refunds: including part payments, late money and any surplus.
+    /// Absent while there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub received: Option<MoneyBody>,
     /// The bank transfers that staff have recorded, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub transfers: Vec<TransferBody>,
@@ -284,6 +288,9 @@ impl PaymentBody {
             dispute,
             refusals: refusals.collect(),
             transfers: TransferBody::all_of(order, false),
+            received: Some(order.payment.captured())
+                .filter(|it| *it > 0)
+                .map(|it| MoneyBody::of(it, order.currency)),
             missing: (payment.deposit() > 0).then(|| money(order.amount_missing())),
             waived: (payment.waived() > 0).then(|| money(payment.waived())),
             checkout: None,

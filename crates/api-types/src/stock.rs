@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use firstcome_domain::sale::{Disclosure, Phase};
-use firstcome_domain::stock::{Pool, PoolId};
+use firstcome_domain::stock::{Balances, Pool, PoolId};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -30,6 +30,13 @@ pub struct StockBody {
     pub level: Option<words::StockLevel>,
     #[serde(flatten)]
     pub numbers: Option<Numbers>,
+    /// When staff read it: the sold units that were neither shipped nor handed over.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unshipped: Option<u64>,
+    /// When staff read a product: the units that should be on the shelf. These are the available, held and
+    /// unshipped units of its general stock and of all its sales.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub on_hand: Option<u64>,
     /// The log entry that last changed the stock.
     pub revision: u64,
 }
@@ -53,15 +60,9 @@ pub struct Numbers {
 }
 
 impl Numbers {
-    fn of(pool: &Pool) -> Self {
-        Self {
-            stocked: pool.balances.stocked(),
-            available: pool.balances.available,
-            held: pool.balances.held,
-            sold: pool.balances.sold,
-            scrapped: pool.balances.scrapped,
-            waiting: pool.waiting,
-        }
+    pub(crate) fn of(balances: Balances, waiting: u32) -> Self {
+        let Balances { available, held, sold, scrapped } = balances;
+        Self { stocked: balances.stocked(), available, held, sold, scrapped, waiting }
     }
 }
 
@@ -86,7 +87,9 @@ impl StockBody {
             disclosure: disclosure_word(disclosure),
             state: phase.map(phase_word),
             level: bucketed.then(|| level(pool)).map(Into::into),
-            numbers: exact.then(|| Numbers::of(pool)),
+            numbers: exact.then(|| Numbers::of(pool.balances, pool.waiting)),
+            unshipped: None,
+            on_hand: None,
             revision: pool.row.updated.revision.get(),
         }
     }
@@ -120,7 +123,6 @@ pub struct StockChange {
 #[cfg(test)]
 mod tests {
     use firstcome_domain::SaleId;
-    use firstcome_domain::stock::Balances;
     use firstcome_domain::value::RowStamp;
 
     use super::*;

@@ -196,7 +196,7 @@ pub struct Rotation {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Replay {
-    /// `REVISION:OFFSET` of an event, or `REVISION` for the end of a log entry.
-    #[schema(pattern = "^[0-9]{1,19}(:[0-9]{1,9})?$", example = "918273:0")]
+    /// The `id` or `REVISION:OFFSET` of an event, or `REVISION` for the end of a log entry.
+    #[schema(pattern = "^([0-9]{1,19}(:[0-9]{1,9})?|evt_[0-9A-Z]{26})$", example = "918273:0")]
     pub after: String,
 }

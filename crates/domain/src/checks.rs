@@ -79,16 +79,18 @@ pub(crate) fn ledger_explains_accounts<V: View>(draft: &Draft<'_, V>) {
     }
 }
 
-/// Checks S9 for the written orders: a terminal status changes only by an accepted withdrawal, a hold
-/// ends once, and a terminal order has no timer.
+/// Checks S9 for the written orders: a terminal status changes only by an accepted withdrawal or a late
+/// delivery, a hold ends once, and a terminal order has no timer.
 pub(crate) fn orders_move_forward<V: View>(draft: &Draft<'_, V>) {
     for (before, now) in draft.written::<Order>() {
         let id = now.id;
         if let Some(before) = before {
             let stays = !before.status.is_terminal()
                 || before.status == now.status
-                || (before.status, now.status, now.extra.is_reopened)
-                    == (Status::Confirmed, Status::ReturnRequested, true)
+                || matches!(
+                    (before.status, now.status, now.extra.is_reopened),
+                    (Status::Confirmed, Status::ReturnRequested | Status::Delivered, true)
+                )
                 || seeded::may_go_on(before.status);
             assert!(stays, "S9: terminal order {id} changed status");
             let revived =

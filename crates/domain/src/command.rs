@@ -32,6 +32,7 @@ pub use crate::image::command::{ImageAdd, ImageChunkPut, ImageRemove};
 pub use crate::image::command::{ImageResize, ImageShrink, ResizeStep};
 pub use crate::invitation::command::{InvitationCreate, InvitationRedeem, InvitationRevoke};
 use crate::journal::receipt::ReceiptKey;
+pub use crate::journal::response::ResponseStore;
 pub use crate::kernel::actor::{Actor, Permission, Role, Scopes};
 use crate::kernel::extra::OptionalFields as _;
 use crate::kernel::value::Sealed;
@@ -404,6 +405,7 @@ macro_rules! list_commands {
     261 ZoneOffsetsSet,
     262 DigestSend,
     263 OrdersSearch,
+    264 ResponseStore,
     $($more)*
     } };
 }

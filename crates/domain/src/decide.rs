@@ -25,7 +25,7 @@ use crate::keyring::rules as keyring;
 use crate::mailing::notices;
 use crate::order::{create, precondition, unpaid};
 use crate::outcome::{Done, Outcome, Refusal};
-use crate::payment::{calls, elsewhere, transfer};
+use crate::payment::{calls, elsewhere, events as payment_events, transfer};
 use crate::permission::Needs;
 use crate::product::row::Product;
 use crate::registry::AnyRow;
@@ -372,6 +372,7 @@ fn end<V: View>(
     notices::follow(&mut draft);
     calls::follow(&mut draft);
     transfer::follow(&mut draft);
+    payment_events::follow(&mut draft);
     revenue::follow(&mut draft);
     checks::ledger_explains_accounts(&draft);
     checks::orders_move_forward(&draft);

@@ -117,6 +117,11 @@ impl<'a, V: View> Draft<'a, V> {
         slot.now.as_ref().and_then(R::from_any).cloned()
     }
 
+    /// One row as it was before this decision.
+    pub(crate) fn before<R: Declared>(&mut self, key: R::Key) -> Option<Arc<R>> {
+        self.slot::<R>(key).before.as_ref().and_then(R::from_any).cloned()
+    }
+
     fn slot<R: Declared>(&mut self, key: R::Key) -> &mut Slot {
         let base = self.base;
         self.slots.get(R::TABLE, Key::of(&key), || base.get::<R>(key).map(R::into_any))
@@ -270,6 +275,11 @@ impl<'a, V: View> Draft<'a, V> {
     /// event.
     fn attribution(&self) -> Actor {
         if self.acting == Actor::Node { self.attributed_to } else { self.acting }
+    }
+
+    /// The events so far.
+    pub(crate) fn events(&self) -> &[Event] {
+        &self.events
     }
 
     /// The movements so far.

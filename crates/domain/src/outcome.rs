@@ -10,7 +10,7 @@ use crate::api_key::row::ApiKey;
 use crate::extension::row::ExtensionLength;
 use crate::image::Image;
 use crate::kernel::id::{OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
-use crate::kernel::value::{CountryCode, Millis, Money};
+use crate::kernel::value::{CountryCode, Millis, Money, Sealed};
 use crate::keyring::row::Keyring;
 use crate::mailing::row::Mailing;
 use crate::order::row::{Order, Status};
@@ -117,6 +117,8 @@ pub enum Done {
     Message(Arc<Mailing>),
     /// Like `Settings`, with the settings of level 3.
     SettingsWithExtra(Box<Settings>, Arc<SettingsExtra>),
+    /// The encrypted response to a request, for its retries.
+    Response(Sealed),
 }
 
 impl Done {
@@ -149,6 +151,7 @@ impl Done {
             | Self::Wish(_)
             | Self::WishesRemoved
             | Self::AddressRemoved
+            | Self::Response(_)
             | Self::Accepted => String::new(),
         }
     }

@@ -13,7 +13,7 @@ use crate::acme::row::Acme;
 use crate::address::row::{Address, AddressesByCustomer, AddressesWithoutCountry};
 use crate::alarm::row::AlarmMails;
 use crate::api_key::row::{ApiKey, ApiKeysByEnd, ApiKeysByTicket};
-use crate::audit::row::{AuditEntry, AuditHead};
+use crate::audit::row::{AuditEntry, AuditHead, Restores};
 use crate::cluster::row::FeatureLevel;
 use crate::connection::row::Connection;
 use crate::digest::row::Digest;
@@ -45,7 +45,7 @@ use crate::order::row::{
     EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool,
     OngoingOrders, Order, OrdersByCharge, OrdersByConcern, OrdersByCustomer, OrdersByPool,
     OrdersByTicket, OrdersOwed, OrdersToReview, OwedByCustomer, PaidOrders, ReopenedOrders,
-    UnpaidOrders,
+    UnpaidOrders, UnshippedByPool,
 };
 use crate::order_archive::row::{
     ArchiveFile, ArchivedByCustomer, ArchivedByTicket, ArchivedOrder, CarryForward,
@@ -158,6 +158,8 @@ pub const INDEXES: &[IndexDef] = &[
     IndexDef::of::<ReopenedOrders>(),
     IndexDef::of::<MessagesByTicket>(),
     IndexDef::of::<BuyerMailsByEnd>(),
+    IndexDef::of::<UnshippedByPool>(),
+    IndexDef::of::<Restores>(),
     #[cfg(feature = "next")]
     IndexDef::of::<crate::next::index::OrdersByTotal>(),
     #[cfg(feature = "next")]

@@ -6,6 +6,7 @@ use firstcome_domain::View as _;
 use firstcome_domain::address::row::AddressesByCustomer;
 use firstcome_domain::address::row::AddressesWithoutCountry;
 use firstcome_domain::api_key::row::{ApiKeysByEnd, ApiKeysByTicket};
+use firstcome_domain::audit::row::Restores;
 use firstcome_domain::draw::report::row::DrawsPastEntrants;
 use firstcome_domain::draw::row::DrawsAwaited;
 use firstcome_domain::effect::queue::MailByPriority;
@@ -24,6 +25,7 @@ use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{Due, Index, TableId};
 use firstcome_domain::mailing::row::{MailingsUnderWay, MessagesByTicket};
 use firstcome_domain::order::Status;
+use firstcome_domain::order::row::UnshippedByPool;
 use firstcome_domain::order::row::{
     EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool,
     OngoingOrders, OrdersByCharge, OrdersByConcern, OrdersByCustomer, OrdersByPool, OrdersByTicket,
@@ -216,6 +218,8 @@ fn index_rows(view: &ReadView) -> Vec<(TableId, Key)> {
         ReopenedOrders,
         MessagesByTicket,
         BuyerMailsByEnd,
+        UnshippedByPool,
+        Restores,
     )
 }
 

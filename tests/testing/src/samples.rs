@@ -1233,5 +1233,6 @@ fn order_desk_actions() -> Vec<Action> {
         Action::ZoneOffsetsSet(ZoneOffsetsSet(zone)),
         Action::DigestSend(DigestSend(digest)),
         Action::OrdersSearch(OrdersSearch { found: vec![ORDER] }),
+        Action::ResponseStore(ResponseStore { response: Sealed(vec![7; 40]) }),
     ]
 }

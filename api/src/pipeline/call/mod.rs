@@ -2,6 +2,7 @@
 
 mod customer;
 mod features;
+mod history;
 mod order_version;
 mod pass;
 mod propose;
@@ -17,7 +18,8 @@ use firstcome_domain::receipt::ReceiptKey;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::value::{EmailIndex, Language};
 use firstcome_domain::{Millis, View as _, find_receipt};
-use firstcome_secrets::keys::Mac;
+use firstcome_secrets::keys::{Mac, feed};
+use hmac::Mac as _;
 use http::HeaderMap;
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
@@ -88,12 +90,30 @@ impl Call {
         })
     }
 
-    fn fingerprint_key(&self) -> Result<Mac, Problem> {
+    /// A secret that can be computed again only from both the cluster's keys and the client's idempotency key.
+    pub(crate) fn secret_of(&self, key: &str, subject: &[u8]) -> Result<[u8; 32], Problem> {
+        let mut mac = self.fingerprint_key()?;
+        // A fingerprint begins with the name of a route instead, so none is equal to a secret.
+        for part in [b"secret of a retry", key.as_bytes(), subject] {
+            feed(&mut mac, part);
+        }
+        Ok(mac.finalize().into_bytes().into())
+    }
+
+    pub(super) fn fingerprint_key(&self) -> Result<Mac, Problem> {
         // The pipeline loads the keyring before a write gets here.
         self.app.keys.fingerprint().ok_or_else(|| Problem::new(Code::NotReady))
     }
 
-    fn fingerprint_with(&self, mac: Mac, body: &Json<'_>) -> [u8; 32] {
+    pub(super) fn fingerprint_with(&self, mac: Mac, body: &Json<'_>) -> [u8; 32] {
+        if !self.inner_id.is_empty() {
+            return idempotency::fingerprint(
+                mac,
+                self.route,
+                &format!("{}/{}", self.path_id, self.inner_id),
+                body,
+            );
+        }
         idempotency::fingerprint(mac, self.route, &self.path_id, body)
     }
 

@@ -15,6 +15,7 @@ use firstcome_raft::{Executed, Failure, FailureReason, Reply};
 use firstcome_services::application::interventions;
 
 use super::Call;
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::idempotency;
 use crate::problem::{Code, Problem};
 
@@ -84,6 +85,11 @@ impl Call {
         self.decide(self.command(actor, receipt, action)).await
     }
 
+    /// Proposes an action for anybody, which takes effect each time, even if the request has an idempotency key.
+    pub(crate) async fn propose_every_time(&self, action: Action) -> Result<Reply, Problem> {
+        self.decide(self.command(Actor::Anyone, None, action)).await
+    }
+
     /// Proposes one of a request's many actions, at most once per `part`: a retry gets the first
     /// outcome.
     pub(crate) async fn propose_part(
@@ -115,7 +121,11 @@ impl Call {
             Box::pin(self.refuse_intervention(&command)).await?;
         }
         let receipt = command.receipt;
-        let reply = self.app.propose(command).await?;
+        let reply = if self.route.key == KeyRule::Lenient && receipt.is_some() {
+            Box::pin(self.propose_for_version(command)).await?
+        } else {
+            self.app.propose(command).await?
+        };
         let Outcome::Refused(refusal) = &reply.outcome else { return Ok(reply) };
         let is_retired = *refusal == Refusal::KeyVersionRetired;
         let is_retired = is_retired && self.route.permission != Permission::KeysRotate;
@@ -128,6 +138,20 @@ impl Call {
         let problem = Problem::refused(refusal, reply.decided, reply.early);
         let seed = receipt.and_then(|key| key.scope.0.first_chunk().copied());
         Err(problem.replay(reply.replayed).seeded(seed.map(u128::from_be_bytes)))
+    }
+
+    /// Proposes a keyed change. After a 412, clients read the object again and repeat their request with its
+    /// new `ETag`, often under the same key. That counts as a new request, with a receipt of its own.
+    async fn propose_for_version(&self, mut command: Box<Command>) -> Result<Reply, Problem> {
+        let reply = self.app.propose(command.clone()).await?;
+        let was_stale = reply.replayed
+            && matches!(reply.outcome, Outcome::Refused(Refusal::VersionMismatch { .. }));
+        let Some(receipt) = command.receipt.as_mut().filter(|_| was_stale) else {
+            return Ok(reply);
+        };
+        let version = self.if_match_sent()?.unwrap_or(u64::MAX);
+        receipt.scope = idempotency::scope(&receipt.scope.0, self.route, &version.to_be_bytes());
+        Ok(self.app.propose(command).await?)
     }
 
     /// Fails with `draw_intervention` if the command would intervene in a draw. The rows may change

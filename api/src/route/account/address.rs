@@ -15,6 +15,7 @@ use firstcome_raft::Reply;
 use uuid::Uuid;
 
 use crate::openapi::spec::IfMatch;
+use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, Customer, PageRequest, Read, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::address::{clean_address, clean_except_phone, open_address, seal_address};
@@ -43,7 +44,7 @@ routes! {
 
     /// Changes fields of an address, or makes it the default. Orders keep the address they were
     /// sent to.
-    update_address { if_match: IfMatch::Accepted } => update;
+    update_address { key: KeyRule::Stored, if_match: IfMatch::Accepted } => update;
 
     /// Removes an address. If it was the default, the oldest one left becomes it.
     remove_address { if_match: IfMatch::Accepted } => remove;

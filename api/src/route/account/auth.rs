@@ -53,12 +53,12 @@ routes! {
 
     /// Mails a code to an address. The response is the same whether or not it has an account.
     request_email_verification {
-        key: KeyRule::Unused, status: 202, codes: &[EmailCodeTooSoon, EmailCodeTooMany],
+        key: KeyRule::Lenient, status: 202, codes: &[EmailCodeTooSoon, EmailCodeTooMany],
     } => verify;
 
     /// Exchanges the code from the mail for a token that signs up with its address.
     confirm_email_verification {
-        key: KeyRule::Unused, status: 200, codes: &[EmailCodeInvalid],
+        key: KeyRule::Stored, status: 200, codes: &[EmailCodeInvalid],
     } => confirm;
 
     /// Creates an account with a verified e-mail address.
@@ -82,15 +82,16 @@ routes! {
 
     /// Ends the session of the access token, on every node. Repeatable.
     log_out {
+        key: KeyRule::Lenient,
         status: 204, body_optional: true, codes: &[TokenMissing, TokenInvalid, TokenExpired],
     } => log_out;
 
     /// Mails a link for a new password, if the address has an account. The response is always the
     /// same.
-    request_password_reset { status: 202 } => reset;
+    request_password_reset { key: KeyRule::Lenient, status: 202 } => reset;
 
     /// Sets a new password with the token from the mail, and ends every session.
-    confirm_password_reset { status: 204, codes: &[EmailCodeInvalid, AuthBusy] } => confirm_reset;
+    confirm_password_reset { key: KeyRule::Stored, status: 204, codes: &[EmailCodeInvalid, AuthBusy] } => confirm_reset;
 }
 
 async fn verify(call: Call) -> Result<ApiResponse, Problem> {

@@ -8,7 +8,7 @@ use firstcome_domain::kernel::version::Level;
 use firstcome_domain::throttle::{Device, LoginFailures};
 use firstcome_domain::user::by_email;
 use firstcome_domain::value::{EmailIndex, Sealed};
-use firstcome_domain::{Action, Actor, View};
+use firstcome_domain::{Action, View};
 use firstcome_secrets::account::{self, Profile, UnlockedAccount, email_indexes};
 use firstcome_secrets::email::EmailAddress;
 use firstcome_secrets::invalid::Invalid;
@@ -135,7 +135,7 @@ pub(crate) async fn verify_password(
     let verified = call.app.passwords.verify(password, hash).await?;
     let (Some(opened), true) = (opened, verified.ok) else {
         let fail = Action::LoginFail(LoginFail { email, device });
-        call.propose_as(Actor::Anyone, &email.0, fail).await?;
+        call.propose_every_time(fail).await?;
         return Err(Problem::new(Code::LoginRefused));
     };
     let rehashed = verified.rehashed.as_ref();

@@ -23,7 +23,7 @@ use crate::response::user::user_body;
 use crate::route::table::routes;
 
 routes! {
-    with { tag: "accounts and sessions", budget: Auth, key: KeyRule::Unused }
+    with { tag: "accounts and sessions", budget: Auth, key: KeyRule::Stored }
 
     /// Mails a code to the caller's new e-mail address. The response is the same whether or not
     /// that address has an account.

@@ -30,13 +30,13 @@ use firstcome_domain::value::Language;
 use firstcome_i18n::Locale;
 
 routes! {
-    with { tag: TAG, key: KeyRule::Unused }
+    with { tag: TAG, key: KeyRule::Lenient }
 
     /// Returns the caller.
     get_me => get;
 
     /// Changes the caller's name or phone number.
-    update_me { if_match: IfMatch::Accepted, codes: &[NotFound] } => update;
+    update_me { key: KeyRule::Stored, if_match: IfMatch::Accepted, codes: &[NotFound] } => update;
 
     /// Erases the caller: account, addresses, wishlist, places in line and sessions. For
     /// bookkeeping, their orders stay under the user's id, without a name or an address: items,
@@ -48,6 +48,7 @@ routes! {
 
     /// Sets a new password, and ends all other sessions.
     change_password {
+        key: KeyRule::Stored,
         budget: Auth,
         status: 204,
         codes: &[

@@ -27,7 +27,7 @@ use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
 routes! {
-    with { tag: TAG, budget: Auth, key: KeyRule::Unused }
+    with { tag: TAG, budget: Auth, key: KeyRule::Stored }
 
     /// Says whether the caller has a second factor, and how many recovery codes are left.
     get_second_factor { budget: Customer } => get;

@@ -28,7 +28,7 @@ routes! {
 
     /// Mails a code that allows one withdrawal, and nothing else. It also works for a blocked account.
     request_withdrawal_code {
-        key: KeyRule::Unused, status: 202, codes: &[EmailCodeTooSoon, EmailCodeTooMany],
+        key: KeyRule::Lenient, status: 202, codes: &[EmailCodeTooSoon, EmailCodeTooMany],
     } => request;
 
     /// Withdraws from the contract with that code instead of a login.

@@ -8,6 +8,7 @@ use firstcome_domain::api_key::{ApiKey, LIFE_MAX_MS, Network};
 use firstcome_domain::command::{ApiKeyCreate, ApiKeyRevoke, Scopes};
 use firstcome_domain::value::NAME_CHARS_MAX;
 use firstcome_domain::{Action, ApiKeyId, Done, Outcome, Permission, View as _};
+use firstcome_secrets::keys::random_key;
 use firstcome_secrets::token::api_key;
 use ipnet::IpNet;
 use uuid::Uuid;
@@ -31,8 +32,7 @@ routes! {
         tag: TAG,
         permission: ApiKeysManage,
         budget: Admin,
-        // A replay from a receipt could not include the API key.
-        key: KeyRule::Unused,
+        key: KeyRule::Lenient,
         if_match: IfMatch::Unused,
     }
 
@@ -72,7 +72,17 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
         require_password(&call, password).await?;
     }
     let id = ApiKeyId::new(Uuid::now_v7().as_u128());
-    let (text, claim) = api_key::draw(id).map_err(|_| Problem::new(Code::Internal))?;
+    // Only a hash of the secret is stored. So that a retry can show the secret again, it is derived from the
+    // idempotency key and from the id in the outcome.
+    let random = random_key().map_err(|_| Problem::new(Code::Internal))?;
+    let key_with = |id: ApiKeyId| {
+        let bits = call
+            .key
+            .as_ref()
+            .map_or(Ok(random), |key| call.secret_of(key, &id.get().to_be_bytes()));
+        bits.map(|bits| api_key::from_secret(id, bits))
+    };
+    let (_, claim) = key_with(id)?;
     let ask = ApiKeyCreate {
         id,
         owner: owner.unwrap_or(caller.id),
@@ -84,8 +94,9 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     };
     let reply = call.propose(Action::ApiKeyCreate(ask)).await?;
     let Outcome::Done(Done::ApiKey(key)) = &reply.outcome else { return Err(unexpected(&reply)) };
+    let (text, _) = key_with(key.id)?;
     let body = NewApiKeyBody { api_key: ApiKeyBody::of(key), key: text.as_str().into() };
-    Ok(call.wrote(&body, &reply)?.located(format!("{}/{id}", call.route.operation.path)))
+    Ok(call.wrote(&body, &reply)?.located(format!("{}/{}", call.route.operation.path, key.id)))
 }
 
 fn scopes(names: &[String], fields: &mut Fields) -> Scopes {

@@ -19,7 +19,7 @@ routes! {
 
     /// Asks the other shop for its settings and for the goods of a sale. Without `order`, it changes nothing.
     test_checkout {
-        key: KeyRule::Unused, status: 200, time_max: Duration::from_mins(3), body_optional: true,
+        key: KeyRule::Stored, status: 200, time_max: Duration::from_mins(3), body_optional: true,
         codes: &[PaymentMethodMissing, ProviderUnavailable],
     } => test;
 }

@@ -3,15 +3,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_api_types::event::{EventBody, event_position};
+use firstcome_api_types::event::{EventBody, POSITION_FORMAT, event_position, position_text};
 use firstcome_api_types::op;
 use firstcome_domain::event::EventPosition;
 use firstcome_domain::id::OrderId;
 use firstcome_domain::order::OrderNumber;
 use firstcome_domain::value::Revision;
 use firstcome_storage::query::{Page, ReadView};
+use tokio::time::Instant;
 
-use crate::openapi::spec::{Form, parameter};
+use crate::app::App;
+use crate::caller::Caller;
+use crate::openapi::spec::{Form, Spec, parameter};
 use crate::pipeline::call::{Call, PageRequest};
 use crate::pipeline::identity;
 use crate::problem::{Code, Problem};
@@ -30,8 +33,8 @@ routes! {
         query: &[
             parameter(
                 "after",
-                Form::Pattern("^[0-9]{1,19}(:[0-9]{1,9})?$"),
-                "`REVISION:OFFSET` of the last event you read, or `REVISION` for all of its events.",
+                Form::Pattern("^([0-9]{1,19}(:[0-9]{1,9})?|evt_[0-9A-Z]{26})$"),
+                "The `id` or `REVISION:OFFSET` of the last event you read, or `REVISION` for all of its events.",
             ),
             parameter(
                 "order_id",
@@ -44,8 +47,7 @@ routes! {
 }
 
 fn place(text: &str) -> Result<EventPosition, Problem> {
-    event_position(text)
-        .ok_or_else(|| wrong("after", "invalid", "must be REVISION:OFFSET, such as 918273:0"))
+    event_position(text).ok_or_else(|| wrong("after", "invalid", POSITION_FORMAT))
 }
 
 /// Events after a position.
@@ -104,8 +106,13 @@ fn unread_of(
 /// Fails if retention has removed events after this position.
 fn require_kept(after: Option<EventPosition>, unread: &EventPage) -> Result<(), Problem> {
     let removed_until = unread.removed_until;
-    if after.is_some_and(|after| after.revision < removed_until) {
-        return Err(Problem::new(Code::CursorExpired).member("removed_until", removed_until.get()));
+    // A position inside the last removed entry may have had more events after it.
+    if removed_until.get() > 0
+        && after.is_some_and(|after| after < EventPosition::end_of(removed_until))
+    {
+        return Err(Problem::new(Code::CursorExpired)
+            .member("reason", "expired")
+            .member("removed_until", removed_until.get()));
     }
     Ok(())
 }
@@ -128,6 +135,9 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
             return Err(wrong("order_id", "invalid", "cannot be used with a stream"));
         }
         return follow(&call, after).await;
+    }
+    if let Some(after) = after {
+        call.require_in_history(after.revision).await?;
     }
     let order = match order {
         Some(name) => Some(call.find_order(name).await?),
@@ -157,43 +167,80 @@ async fn follow(call: &Call, after: Option<EventPosition>) -> Result<ApiResponse
     if call.query.get("limit").is_some() {
         return Err(wrong("limit", "invalid", "cannot be used with a stream"));
     }
-    let after = match call.last_event_id() {
-        Some(last) => Some(place(last)?),
-        None => after,
-    };
+    let after =
+        match call.last_event_id() {
+            Some(last) => Some(event_position(last).ok_or_else(|| {
+                Problem::field("/header/Last-Event-ID", "invalid", POSITION_FORMAT)
+            })?),
+            None => after,
+        };
+    if let Some(after) = after {
+        call.require_in_history(after.revision).await?;
+    }
     let read = call.read(|view| unread(view, after, 0)).await?;
     require_kept(after, &read.value).map_err(|problem| problem.at(read.revision))?;
     let now = EventPosition::end_of(read.revision);
     let caller = call.caller()?;
     let place = call.app.streams.enter(Some(caller), call.address)?;
-    let state = (Arc::clone(&call.app), after.unwrap_or(now));
-    let route = call.route;
-    let body = stream::body(place, state, move |(app, mut after)| async move {
-        loop {
-            // The stream ends when the session ends or the caller loses the permission.
-            identity::permitted(route, identity::again(&app, caller).ok()?).ok()?;
-            let unread = app.node.read(|view| unread(view, Some(after), BATCH)).ok()?;
-            require_kept(Some(after), &unread).ok()?;
-            if let Some((last, _)) = unread.items.last() {
-                after = *last;
-                let texts = unread.items.iter().map(|(place, body)| {
-                    let id = format!("{}:{}", place.revision.get(), place.offset);
-                    stream::event(&id, &body.r#type, body)
-                });
-                return Some((texts.collect::<String>(), (app, after)));
-            }
-            if let Some(next) = unread.next {
-                after = next;
-                continue;
-            }
-            let next = Revision::new(app.node.applied().revision.get().saturating_add(1));
-            if app.node.wait_applied(next, stream::HEARTBEAT).await.is_err() {
-                return Some((stream::heartbeat(), (app, after)));
-            }
-            tokio::time::sleep(PAUSE).await;
-        }
+    let (app, route, after) = (Arc::clone(&call.app), call.route, after.unwrap_or(now));
+    let follower = Follower { app, route, caller, after, has_begun: false };
+    let body = stream::body(place, follower, |mut follower: Follower| async {
+        Some((follower.next().await?, follower))
     });
     Ok(ApiResponse::stream(route, stream::MEDIA, body))
+}
+
+/// The state of one client's stream.
+struct Follower {
+    app: Arc<App>,
+    route: &'static Spec,
+    caller: Caller,
+    after: EventPosition,
+    has_begun: bool,
+}
+
+impl Follower {
+    /// The next text to send. `None` ends the stream, and the client learns why when it reconnects.
+    async fn next(&mut self) -> Option<String> {
+        if !std::mem::replace(&mut self.has_begun, true) {
+            // A client that loses the connection before its first event resumes from here.
+            return Some(self.position());
+        }
+        let heartbeat_at = Instant::now() + stream::HEARTBEAT;
+        while Instant::now() < heartbeat_at {
+            // The stream ends when the session ends or the caller loses the permission.
+            identity::permitted(self.route, identity::again(&self.app, self.caller).ok()?).ok()?;
+            let read = |view: &ReadView| {
+                (unread(view, Some(self.after), BATCH), view.applied().revision.unwrap_or_default())
+            };
+            let (page, applied) = self.app.node.read(read).ok()?;
+            require_kept(Some(self.after), &page).ok()?;
+            self.after = self.after.max(page.next.unwrap_or(EventPosition::end_of(applied)));
+            if !page.items.is_empty() {
+                let events = page.items.iter();
+                return Some(
+                    events
+                        .map(|(place, body)| {
+                            stream::event(&position_text(*place), &body.r#type, body)
+                        })
+                        .collect(),
+                );
+            }
+            if page.next.is_none() {
+                let (next, wait) =
+                    (Revision::new(applied.get().saturating_add(1)), heartbeat_at - Instant::now());
+                drop(self.app.node.wait_applied(next, wait).await);
+                tokio::time::sleep_until(heartbeat_at.min(Instant::now() + PAUSE)).await;
+            }
+        }
+        // The position moves on without events too. Otherwise it would expire in a quiet shop.
+        Some(stream::heartbeat() + &self.position())
+    }
+
+    /// An `id` without an event, which only sets the client's `Last-Event-ID`.
+    fn position(&self) -> String {
+        format!("id: {}\n\n", position_text(self.after))
+    }
 }
 
 #[cfg(test)]

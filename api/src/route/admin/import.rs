@@ -40,8 +40,8 @@ routes! {
     with {
         tag: "staff: files",
         budget: Import,
-        // Each line's content is its idempotency key.
-        key: KeyRule::Unused,
+        // Even without a key, a line that was imported before changes nothing.
+        key: KeyRule::Stored,
         status: 200,
         body_bytes_max: sheet::FILE_BYTES_MAX,
         time_max: Duration::from_mins(5),

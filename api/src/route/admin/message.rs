@@ -49,7 +49,7 @@ routes! {
     get_message => get;
 
     /// Sends a message to the caller's own address at once, and returns what the mail server said.
-    test_message { key: KeyRule::Unused, status: 200 } => test;
+    test_message { key: KeyRule::Stored, status: 200 } => test;
 
     /// Counts the people of a sale. Reads all of its orders.
     get_sale_audience { time_max: Duration::from_mins(1) } => |call| audience(call, OF_SALE);

@@ -22,7 +22,7 @@ use crate::request::sheet::{optional, text};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-const COLUMNS: [&str; 12] = [
+const COLUMNS: [&str; 13] = [
     "at",
     "day",
     "kind",
@@ -35,6 +35,7 @@ const COLUMNS: [&str; 12] = [
     "provider",
     "refund_id",
     "test",
+    "id",
 ];
 
 routes! {
@@ -46,7 +47,9 @@ routes! {
         query: &[
             parameter("after", Form::Instant, "Only those at this instant or later."),
             parameter("before", Form::Instant, "Only those earlier than this instant."),
+            parameter("recorded_after", Form::Whole(0, u64::MAX), "The `X-Revision` of your last export, or 0 at first: only those recorded since, whatever their date."),
         ],
+        codes: &[CursorExpired],
     } => export;
 }
 
@@ -74,6 +77,14 @@ pub(super) fn signed(amount: i64, currency: &str) -> Cow<'static, str> {
 
 async fn export(call: Call) -> Result<ApiResponse, Problem> {
     let (after, before) = (call.query.instant("after")?, call.query.instant("before")?);
+    let first =
+        match call.query.typed::<u64>("recorded_after", "the X-Revision of your last export")? {
+            None | Some(0) => Place::Rebuilt(None),
+            Some(last) => {
+                call.require_in_history(Revision::new(last)).await?;
+                Place::Stored((Revision::new(last.saturating_add(1)), 0))
+            }
+        };
     let stored_from = stored_from(&call).await?;
     let is_production = call.app.options.production;
     let is_wanted = move |it: &&Transaction| {
@@ -82,7 +93,7 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
             && !(is_production && it.is_test)
     };
     file(call, COLUMNS.to_vec(), move |call, until, place, sheet| {
-        let place = place.unwrap_or(Place::Rebuilt(None));
+        let place = place.unwrap_or(first);
         let read = call.read_applied(|view| (page(view, place, stored_from, until), zone_of(view)));
         let ((rows, next), zone) = read.map_err(|problem| cut_off(&problem))?.value;
         for it in rows.iter().filter(is_wanted) {
@@ -100,6 +111,10 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
                 it.provider.map_or("outside", Provider::as_str).into(),
                 optional(it.refund),
                 text(&it.is_test),
+                optional(
+                    matches!(place, Place::Stored(_))
+                        .then(|| format!("txn_{}_{}", it.stamp.revision.get(), it.position)),
+                ),
             ])?;
         }
         Ok(next)

@@ -34,7 +34,7 @@ use crate::route::table::routes;
 const TAG: &str = "staff: users";
 
 routes! {
-    with { tag: TAG, permission: UsersManage, budget: Admin, key: KeyRule::Unused }
+    with { tag: TAG, permission: UsersManage, budget: Admin, key: KeyRule::Lenient }
 
     /// Lists users, newest first by default. Users without a row are not listed.
     list_users {

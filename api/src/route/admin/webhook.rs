@@ -1,6 +1,7 @@
 //! Staff: webhooks, which send events to a shop's own server.
 
-use firstcome_api_types::event::{EventBody, event_position};
+use firstcome_api_types::event::{EventBody, POSITION_FORMAT, event_position};
+use firstcome_api_types::event_data::WebhookTestData;
 use firstcome_api_types::op;
 use firstcome_api_types::webhook::{
     DeliveriesBody, DeliveryBody, NewWebhook, Replay, Rotation, WebhookBody, WebhookChange,
@@ -16,7 +17,7 @@ use firstcome_domain::webhook::{Delivery, Webhook, WebhookProgress};
 use firstcome_domain::{Action, Done, Outcome, View as _, WebhookId};
 use firstcome_raft::Reply;
 use firstcome_secrets::keys::random_key;
-use firstcome_secrets::seal::seal_webhook_secret;
+use firstcome_secrets::seal::{open_webhook_secret, seal_webhook_secret};
 use firstcome_services::webhook::{Endpoint, Message, delivery, secret_text};
 use serde_json::json;
 use uuid::Uuid;
@@ -40,8 +41,7 @@ routes! {
     /// Has events sent to a server from now on, signed by the rules of Standard Webhooks. The
     /// response is the only one that shows the secret.
     create_webhook {
-        // A replay from a receipt could not include the secret.
-        key: KeyRule::Unused,
+        key: KeyRule::Lenient,
         codes: &[IdInUse],
     } => create;
 
@@ -59,18 +59,18 @@ routes! {
 
     /// Replaces the secret of a webhook. For a while, both sign. The response is the only one that
     /// shows the new one.
-    rotate_webhook_secret { key: KeyRule::Unused, body_optional: true } => rotate;
+    rotate_webhook_secret { key: KeyRule::Lenient, body_optional: true } => rotate;
 
     /// Sends an event of the type `webhook.test` at once, also to a disabled webhook, and returns
     /// what became of it.
-    test_webhook { key: KeyRule::Unused, status: 200 } => test;
+    test_webhook { key: KeyRule::Stored, status: 200 } => test;
 
     /// Lists the last attempts to deliver events, 20 that succeeded and 20 that failed, newest
     /// first. They appear about a second late.
     list_webhook_deliveries => deliveries;
 
     /// Goes on behind an event: what came later is sent again, with the same ids, or skipped.
-    replay_webhook => replay;
+    replay_webhook { codes: &[CursorExpired] } => replay;
 }
 
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
@@ -84,8 +84,11 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let sealed = seal_webhook_secret(&call.app.keys, id, &secret)?;
     let ask = WebhookCreate { id, url, events, secret: sealed };
     let reply = call.propose(Action::WebhookCreate(ask)).await?;
-    let answer = with_secret(&call, &reply, &secret)?;
-    Ok(answer.located(format!("{}/{id}", call.route.operation.path)))
+    Ok(with_secret(&call, &reply)?.located(format!(
+        "{}/{}",
+        call.route.operation.path,
+        rows(&reply)?.0.id
+    )))
 }
 
 fn url(call: &Call, url: &str, fields: &mut Fields) -> String {
@@ -124,9 +127,11 @@ fn shown(call: &Call, reply: &Reply) -> Result<ApiResponse, Problem> {
     Ok(answer.tagged(webhook.row.version))
 }
 
-fn with_secret(call: &Call, reply: &Reply, secret: &[u8; 32]) -> Result<ApiResponse, Problem> {
+/// The secret comes from the outcome, so that a retry shows the one that the first request has stored.
+fn with_secret(call: &Call, reply: &Reply) -> Result<ApiResponse, Problem> {
     let (webhook, progress) = rows(reply)?;
-    let secret = secret_text(secret);
+    let secret = open_webhook_secret(&call.app.keys, webhook.id, &webhook.secret);
+    let secret = secret_text(&secret.ok_or_else(|| Problem::new(Code::Internal))?);
     let body = WebhookWithSecret {
         webhook: WebhookBody::of(webhook, progress),
         secret: secret.as_str().into(),
@@ -186,7 +191,7 @@ async fn rotate(call: Call) -> Result<ApiResponse, Problem> {
     let overlap_ms = overlap.saturating_mul(1_000);
     let ask = WebhookRotate { id, secret: sealed, overlap_ms };
     fields::require(ask.check())?;
-    with_secret(&call, &call.propose(Action::WebhookRotate(ask)).await?, &secret)
+    with_secret(&call, &call.propose(Action::WebhookRotate(ask)).await?)
 }
 
 async fn test(call: Call) -> Result<ApiResponse, Problem> {
@@ -198,7 +203,7 @@ async fn test(call: Call) -> Result<ApiResponse, Problem> {
     let endpoint = Endpoint::of(&call.app.keys, webhook, at);
     let endpoint = endpoint.ok_or_else(|| Problem::new(Code::Internal))?;
     let event = EventId::new(Uuid::now_v7().as_u128());
-    let data = json!({ "webhook_id": id.to_string() });
+    let data = json!(WebhookTestData { webhook_id: id.to_string() });
     let body = EventBody::notice(event, "webhook.test", reply.decided, data);
     let message = Message::new(event, &body);
     let attempt = call.app.options.webhooks.send(&mut None, &endpoint, &message).await;
@@ -217,8 +222,11 @@ async fn deliveries(call: Call) -> Result<ApiResponse, Problem> {
 async fn replay(call: Call) -> Result<ApiResponse, Problem> {
     let id: WebhookId = call.id()?;
     let body: Replay = call.json()?;
-    let detail = "must be REVISION:OFFSET, such as 918273:0";
     let after = event_position(&body.after);
-    let after = after.ok_or_else(|| Problem::field("/after", "invalid", detail))?;
+    let after = after.ok_or_else(|| Problem::field("/after", "invalid", POSITION_FORMAT))?;
+    // The rule refuses a revision that the shop has not reached.
+    if after.revision <= call.app.node.applied().revision {
+        call.require_in_history(after.revision).await?;
+    }
     shown(&call, &call.propose(Action::WebhookReplay(WebhookReplay { id, after })).await?)
 }

@@ -35,7 +35,7 @@ routes! {
 
     /// Sends a test mail from this node at once, and returns what the relay said. A mail that the
     /// relay refuses is a 200 too, with `accepted: false`.
-    send_test_mail { key: KeyRule::Unused, status: 200 } => test_mail;
+    send_test_mail { key: KeyRule::Stored, status: 200 } => test_mail;
 }
 
 /// The items, as this node sees them.

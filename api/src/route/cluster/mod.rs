@@ -64,8 +64,8 @@ const CHANGE: Spec = Spec {
     tag: "cluster",
     permission: Permission::ClusterAdmin,
     budget: Budget::Unbounded,
-    // Membership and leadership are not rows, and repeating a change is harmless without a key.
-    key: KeyRule::Unused,
+    // Membership and leadership are not rows, so no command has the result.
+    key: KeyRule::Stored,
     body_optional: true,
     codes: &[Code::ClusterChangeRejected, Code::NoQuorum, Code::NodeDraining, Code::Overloaded],
     ..Spec::POST

@@ -26,7 +26,7 @@ routes! {
 
     /// Creates the first admin, with the token of the link that a node prints at its start. Refused
     /// once there is an admin.
-    set_up { codes: &[SetupLinkInvalid, AdminExists, EmailTaken, AuthBusy] } => create;
+    set_up { key: KeyRule::Stored, codes: &[SetupLinkInvalid, AdminExists, EmailTaken, AuthBusy] } => create;
 
     /// Checks that the token of such a link still works, and changes nothing.
     check_setup_token { status: 204, codes: &[SetupLinkInvalid, AdminExists] } => check;

@@ -13,13 +13,13 @@ use firstcome_api_types::words::PHASES;
 use firstcome_domain::field::Invalid;
 use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::kernel::currency::currencies;
-use firstcome_domain::product::row::words;
+use firstcome_domain::product::row::{ProductsBySku, sku_key, words};
 use firstcome_domain::product::{Product, Variant};
 use firstcome_domain::sale::{Phase, Sale};
 use firstcome_domain::stock::{Balances, Pool, PoolId};
 use firstcome_domain::value::{RowStamp, VARIANTS_MAX};
 use firstcome_domain::{Permission, Revision, View as _};
-use firstcome_storage::query::ReadView;
+use firstcome_storage::query::{Page, ReadView};
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::caller::Caller;
@@ -30,6 +30,7 @@ use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
 use crate::request::query::wrong;
 use crate::response::cache::ReadTime;
+use crate::response::shelf;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
@@ -69,6 +70,7 @@ routes! {
                 Form::Text,
                 "Only products whose name contains this text, ignoring case. It must have a letter or a digit.",
             ),
+            parameter("sku", Form::Sample("HOODIE-BLACK-M"), "For staff: only the product or variant with exactly this SKU, even if it is discontinued."),
         ],
         codes: &[TokenMissing, PermissionDenied],
     } => products;
@@ -130,7 +132,8 @@ async fn list_currencies(call: Call) -> Result<ApiResponse, Problem> {
 async fn products(call: Call) -> Result<ApiResponse, Problem> {
     let statuses = ["available", "out_of_stock", "discontinued"].map(|word| (word, word));
     let status = call.query.word("status", &statuses)?;
-    if status == Some("discontinued") && !call.caller()?.sees_hidden() {
+    let sku = call.query.get("sku").map(|sku| sku.nfc().collect::<String>());
+    if (status == Some("discontinued") || sku.is_some()) && !call.caller()?.sees_hidden() {
         return Err(Problem::new(Code::PermissionDenied).detail("Only staff list these products."));
     }
     // Normalise to NFC, as names are stored: some systems send decomposed letters. An empty search
@@ -144,17 +147,47 @@ async fn products(call: Call) -> Result<ApiResponse, Problem> {
         return Err(Problem::invalid(Invalid::new("/query/q", "too_long").within(0..=100)));
     }
     let PageRequest { list, direction, after, limit } =
-        call.page_of(ListName::new("products"), &["status", "q"])?;
+        call.page_of(ListName::new("products"), &["status", "q", "sku"])?;
     let (offered, staff) = (status != Some("discontinued"), is_staff(&call));
     call.read_shared(|view, _| {
         let part = part.as_deref();
-        let page = view.products(offered, part, direction, after, limit, |product| {
+        let keep = |product: &Product| {
             (staff || !product.extra.is_draft) && wanted(view, product, status, part)
-        });
-        let shown = page.items.iter().map(|product| show_product(view, product, ProductBody::of));
+        };
+        let page = match &sku {
+            Some(sku) => Page {
+                items: by_sku(view, sku).filter(|it| keep(it)).into_iter().collect(),
+                next: None,
+            },
+            None => view.products(offered, part, direction, after, limit, keep),
+        };
+        let shown = page.items.iter().map(|product| product_body(view, product, staff));
         call.page(&list, &shown.collect::<Vec<_>>(), page.next.as_ref(), revision_of(view))
     })
     .await
+}
+
+fn by_sku(view: &ReadView, sku: &str) -> Option<Arc<Product>> {
+    let (first, last) =
+        ((sku_key(sku), ProductId::new(0)), (sku_key(sku), ProductId::new(u128::MAX)));
+    view.get(view.scan::<ProductsBySku>(first, last, 1).first()?.1)
+}
+
+fn product_body(view: &ReadView, product: &Product, staff: bool) -> ProductBody {
+    let mut body = show_product(view, product, ProductBody::of);
+    if staff {
+        shelf::count_product(view, &mut body);
+    }
+    body
+}
+
+/// `None` if the caller may not see the sale.
+fn sale_body(view: &ReadView, sale: &Sale, time: &ReadTime, staff: bool) -> Option<SaleBody> {
+    let mut body = show_sale(view, sale, time, staff, SaleBody::of)?;
+    if staff {
+        shelf::count_sale(view, &mut body);
+    }
+    Some(body)
 }
 
 fn revision_of(view: &ReadView) -> Revision {
@@ -198,8 +231,8 @@ async fn product(call: Call) -> Result<ApiResponse, Problem> {
         let sales = sales
             .iter()
             .filter(|sale| !sale.is_over(time.for_sale(sale)))
-            .filter_map(|sale| show_sale(view, sale, time, staff, SaleBody::of));
-        let shown = show_product(view, &product, ProductBody::of).with_sales(sales.collect());
+            .filter_map(|sale| sale_body(view, sale, time, staff));
+        let shown = product_body(view, &product, staff).with_sales(sales.collect());
         // The cache can check the size of JSON only, and many large sales add up.
         let variants: usize = shown.sales.iter().flatten().map(|sale| sale.variants.len()).sum();
         let response = if variants > VARIANTS_MAX {
@@ -216,7 +249,11 @@ async fn product_stock(call: Call) -> Result<ApiResponse, Problem> {
     let (id, staff) = (call.id()?, is_staff(&call));
     call.read_shared(|view, _| {
         visible(view, id, staff).ok_or_else(|| missing("product"))?;
-        ApiResponse::json(call.route, &StockBody::exact(&pool_of(view, PoolId::Product(id))))
+        let mut stock = StockBody::exact(&pool_of(view, PoolId::Product(id)));
+        if staff {
+            shelf::count(view, &mut stock);
+        }
+        ApiResponse::json(call.route, &stock)
     })
     .await
 }
@@ -244,8 +281,7 @@ async fn sales(call: Call) -> Result<ApiResponse, Problem> {
             let current = show_sale(view, sale, time, staff, phase);
             current.is_some_and(|current| state.is_none_or(|state| state == current))
         });
-        let shown =
-            page.items.iter().filter_map(|sale| show_sale(view, sale, time, staff, SaleBody::of));
+        let shown = page.items.iter().filter_map(|sale| sale_body(view, sale, time, staff));
         call.page(&list, &shown.collect::<Vec<_>>(), page.next.as_ref(), revision_of(view))
     })
     .await
@@ -255,7 +291,7 @@ async fn sale(call: Call) -> Result<ApiResponse, Problem> {
     let (id, staff): (SaleId, _) = (call.id()?, is_staff(&call));
     call.read_shared(|view, time| {
         let sale = view.get::<Sale>(id).ok_or_else(|| missing("sale"))?;
-        let shown = show_sale(view, &sale, time, staff, SaleBody::of);
+        let shown = sale_body(view, &sale, time, staff);
         let response = call.typed(shown.ok_or_else(|| missing("sale"))?)?;
         Ok(response.tagged(sale.row.version).polled(sale.opens_at, 0))
     })
@@ -266,7 +302,13 @@ async fn sale_stock(call: Call) -> Result<ApiResponse, Problem> {
     let (id, staff): (SaleId, _) = (call.id()?, is_staff(&call));
     call.read_shared(|view, time| {
         let sale = view.get::<Sale>(id);
-        let shown = sale.and_then(|sale| show_sale(view, &sale, time, staff, stock));
+        let shown = sale.and_then(|sale| {
+            if staff {
+                sale_body(view, &sale, time, staff).map(|it| it.stock)
+            } else {
+                show_sale(view, &sale, time, staff, stock)
+            }
+        });
         ApiResponse::json(call.route, &shown.ok_or_else(|| missing("sale"))?)
     })
     .await

@@ -3,6 +3,7 @@
 mod balances;
 mod daily_mail;
 mod desk;
+mod integration;
 mod line;
 mod lines;
 mod messages;
@@ -10,6 +11,7 @@ mod orders;
 mod other_shop;
 mod outcome;
 mod prices;
+mod retries;
 mod search;
 mod transfers;
 mod withdrawals;

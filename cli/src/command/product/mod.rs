@@ -46,6 +46,9 @@ enum Verb {
         /// List the withdrawn products instead, for staff.
         #[arg(long)]
         withdrawn: bool,
+        /// Only the product or variant with exactly this SKU.
+        #[arg(long)]
+        sku: Option<String>,
         #[command(flatten)]
         paging: Paging,
     },
@@ -87,8 +90,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
         Verb::Create(product) => product.run(&client, format).await,
-        Verb::List { withdrawn, paging } => {
-            let request = op::list_products().filter("status", withdrawn.then_some("discontinued"));
+        Verb::List { withdrawn, sku, paging } => {
+            let request = op::list_products()
+                .filter("status", withdrawn.then_some("discontinued"))
+                .filter("sku", sku);
             show(&client, request.page(paging.limit, paging.cursor), format, list).await
         }
         Verb::Show { id } => show(&client, op::get_product(&id), format, shown).await,

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use crate::kernel::id::{ApiKeyId, UserId};
-use crate::kernel::row::{Row, TableId, stamped};
-use crate::kernel::value::{RowStamp, Sealed, Stamp};
+use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
+use crate::kernel::value::{Revision, RowStamp, Sealed, Stamp};
 use crate::kernel::version::Versioned;
 
 /// The record of one staff command.
@@ -65,6 +65,17 @@ impl Row for AuditEntry {
     fn key(&self) -> u64 {
         self.seq
     }
+
+    fn index(&self, rows: &mut IndexRows) {
+        if self.action == "EffectsHold" {
+            rows.add::<Restores>((self.stamp.revision, self.seq));
+        }
+    }
+}
+
+indexes! {
+    /// The audit entry with which each restore or recovery began.
+    Restores(1132, "restores", IndexKind::Stored): (Revision, u64);
 }
 
 /// The newest entry of the audit log; one row.

@@ -3,7 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::id::{
-    OrderId, PaymentId, ProductId, SaleId, SessionId, UserId, WaitlistEntryId,
+    EventId, OrderId, PaymentId, ProductId, RefundId, SaleId, SessionId, UserId, WaitlistEntryId,
+    derived_from,
 };
 use crate::kernel::value::{Currency, Millis, Revision};
 use crate::order::row::{Line, Source, Status};
@@ -25,6 +26,12 @@ impl EventPosition {
     /// The position after all events of a log entry.
     pub const fn end_of(revision: Revision) -> Self {
         Self { revision, offset: u32::MAX }
+    }
+
+    /// The position of the event with this id, if it has the form of an id that the journal derives.
+    pub fn of_id(id: EventId) -> Option<Self> {
+        let (revision, offset) = derived_from(id.get())?;
+        Some(Self { revision, offset: offset.into() })
     }
 }
 
@@ -52,6 +59,8 @@ pub const EVENT_NAMES: &[&str] = &[
     "order.withdrawn",
     "order.withdrawal_decided",
     "order.label_outdated",
+    "order.total_changed",
+    "order.delivery_reported",
     "payment.confirming",
     "payment.declined",
     "payment.paid",
@@ -66,6 +75,8 @@ pub const EVENT_NAMES: &[&str] = &[
     "payment.reviewed",
     "payment.received",
     "payment.transfer_reversed",
+    "payment.refund_changed",
+    "payment.carried_over",
     "stock.changed",
     "sale.created",
     "sale.updated",
@@ -247,6 +258,28 @@ pub enum Event {
         /// The units that it wants now.
         quantity: u32,
     },
+    /// Like `Payment`, for an event about one refund. From level 5 on.
+    Refund {
+        /// The payment.
+        payment: PaymentId,
+        /// The refund.
+        refund: RefundId,
+        /// What happened to it.
+        what: PaymentEvent,
+        /// The whole amount of the refund, in minor units.
+        amount: i64,
+        /// Why it has failed, or is held.
+        code: Option<String>,
+    },
+    /// `payment.carried_over`. From level 5 on.
+    CarriedOver {
+        /// The order that has ended.
+        from: OrderId,
+        /// The order that reinstates it, and now has its money.
+        to: OrderId,
+        /// Minor units.
+        amount: i64,
+    },
 }
 
 /// What happened to an order, other than its next status.
@@ -279,6 +312,10 @@ pub enum OrderEvent {
     WithdrawalDecided(bool),
     /// Its parcel changes, and its address was exported for a label.
     LabelOutdated,
+    /// Its total is now this many minor units. From level 5 on.
+    TotalChanged(i64),
+    /// Its arrival was reported while a return is requested. From level 5 on.
+    DeliveryReported,
 }
 
 /// What happened to a user.
@@ -318,7 +355,7 @@ pub enum PaymentEvent {
     Confirming,
     /// Declined; the buyer may try again.
     Declined,
-    /// The order's exact total was captured.
+    /// The order is paid. The amount leaves out part payments, which were announced as `Received`.
     Paid,
     /// Declined for good.
     Failed,
@@ -338,10 +375,12 @@ pub enum PaymentEvent {
     DisputeClosed,
     /// Staff closed a review; the code says what it was for.
     Reviewed,
-    /// A transfer arrived that neither paid the order nor is owed back. From level 5 on.
+    /// Money arrived that pays no order: it is late, a part or a surplus. From level 5 on.
     Received,
     /// Staff reversed a transfer. From level 5 on.
     TransferReversed,
+    /// A refund has another amount now; 0 means that it is gone. From level 5 on.
+    RefundChanged,
 }
 
 /// What happened to a sale.
@@ -410,8 +449,11 @@ impl Event {
                 OrderEvent::Withdrawn(..) => "order.withdrawn",
                 OrderEvent::WithdrawalDecided(_) => "order.withdrawal_decided",
                 OrderEvent::LabelOutdated => "order.label_outdated",
+                OrderEvent::TotalChanged(_) => "order.total_changed",
+                OrderEvent::DeliveryReported => "order.delivery_reported",
             },
-            Self::Payment { what, .. } => match what {
+            Self::CarriedOver { .. } => "payment.carried_over",
+            Self::Payment { what, .. } | Self::Refund { what, .. } => match what {
                 PaymentEvent::Confirming => "payment.confirming",
                 PaymentEvent::Declined => "payment.declined",
                 PaymentEvent::Paid => "payment.paid",
@@ -426,6 +468,7 @@ impl Event {
                 PaymentEvent::Reviewed => "payment.reviewed",
                 PaymentEvent::Received => "payment.received",
                 PaymentEvent::TransferReversed => "payment.transfer_reversed",
+                PaymentEvent::RefundChanged => "payment.refund_changed",
             },
             Self::StockChanged { .. } => "stock.changed",
             Self::Sale { what, .. } => match what {

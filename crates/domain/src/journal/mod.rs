@@ -6,6 +6,7 @@
 
 pub mod event;
 pub mod receipt;
+pub(crate) mod response;
 pub mod retention;
 pub mod row;
 

@@ -163,6 +163,14 @@ features! {
     DailyMail,
     /// Staff search recent orders by name, phone number, tracking number or reference.
     OrderSearch,
+    /// Events explain every change of an order's money and total, and name the refund that they are about.
+    CompleteEvents,
+    /// A delivery can be reported after a timer has assumed it.
+    LateDeliveries,
+    /// The response to a request can be stored under its idempotency key.
+    StoredResponses,
+    /// Products are found by their SKU, and transactions by the revision that recorded them.
+    IntegrationFilters,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

@@ -10,7 +10,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use super::value::Stamp;
+use super::value::{Revision, Stamp};
 
 pub(crate) const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
@@ -62,6 +62,13 @@ pub fn derived(stamp: Stamp, counter: u16) -> u128 {
     let counter = u128::from(counter & 0x0fff);
     let revision = u128::from(stamp.revision.get()) & ((1 << 62) - 1);
     (time << 80) | (7 << 76) | (counter << 64) | (2 << 62) | revision
+}
+
+/// The revision and the counter that [`derived`] has put into an id.
+pub(crate) fn derived_from(id: u128) -> Option<(Revision, u16)> {
+    let revision = u64::try_from(id & ((1 << 62) - 1)).ok()?;
+    let counter = u16::try_from((id >> 64) & 0x0fff).ok()?;
+    ((id >> 76) & 0xf == 7 && (id >> 62) & 3 == 2).then_some((Revision::new(revision), counter))
 }
 
 macro_rules! ids {

@@ -11,6 +11,7 @@ use crate::extension::row::ExtensionLength;
 use crate::image::Image;
 use crate::kernel::id::{SaleId, UserId};
 use crate::kernel::value::Millis;
+use crate::kernel::value::Sealed;
 use crate::keyring::row::Keyring;
 use crate::mailing::row::Mailing;
 use crate::order::row::Order;
@@ -87,6 +88,7 @@ enum DoneV1 {
     Message(Arc<Mailing>),
     #[serde(skip)]
     SettingsWithExtra(Box<Settings>, Arc<SettingsExtra>),
+    Response(Sealed),
 }
 
 shapes! { Outcome as OutcomeV1, Done as DoneV1 }

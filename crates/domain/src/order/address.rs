@@ -8,7 +8,7 @@ use crate::draft::Draft;
 use crate::effect::row::{Notice, OrderNotice};
 use crate::effect::rules::{notify_customer, notify_of_change};
 use crate::field;
-use crate::journal::event::OrderEvent;
+use crate::journal::event::{Event, OrderEvent};
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
 use crate::kernel::value::{Money, Sealed};
@@ -89,6 +89,10 @@ impl Rule for OrderAddressSet {
             notify_of_change(draft, &order, OrderNotice::AddressChanged);
         }
         let order = amend(draft, order, OrderEvent::AddressChanged);
+        if order.total != total && draft.has(Feature::CompleteEvents) {
+            let what = OrderEvent::TotalChanged(order.total);
+            draft.publish(Event::OrderChanged { order: order.id, status: order.status, what });
+        }
         let order = deposit::pay_if_covered(draft, order);
         Ok(done(pay_if_free(draft, order)))
     }

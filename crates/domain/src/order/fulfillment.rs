@@ -1,6 +1,7 @@
 //! Fulfillment: cancelling, shipping, delivering and confirming an order.
 
 use super::command::{OrderCancel, OrderCancelWithRestock, OrderConfirm, OrderDeliver, OrderShip};
+use super::late_delivery;
 use super::lifecycle::{
     amend, done, load, load_own, reachable, release_units, require_status, stay_ms, transition,
 };
@@ -151,6 +152,9 @@ impl Rule for OrderDeliver {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let order = load(draft, self.id)?;
+        if late_delivery::is_possible(draft, &order) {
+            return Ok(done(late_delivery::report(draft, order)));
+        }
         let is_handover = order.status == Status::Paid
             && !order.needs_shipping()
             && draft.level() >= Level::SECOND;

@@ -17,7 +17,7 @@ use crate::label::rules as label;
 use crate::order_archive::row::ArchivedOrder;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::payment::row::PaymentStatus;
-use crate::payment::{captures, mismatch, state};
+use crate::payment::{captures, events, mismatch, state};
 use crate::permission::{may, user};
 use crate::person::limit as person;
 use crate::seeded::orders as seeded;
@@ -94,7 +94,7 @@ pub(super) fn pay_if_free<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) 
     // The other shop has no page for an order without a total, so this shop does everything.
     order.payment.extra.external = None;
     order.payment.status = PaymentStatus::Paid;
-    state::publish(draft, &order, PaymentEvent::Paid, 0, None);
+    events::publish(draft, &order, PaymentEvent::Paid, 0, None);
     pay(draft, order)
 }
 

@@ -11,6 +11,7 @@ pub(crate) mod create;
 pub(crate) mod destination;
 mod exchange;
 pub(crate) mod fulfillment;
+mod late_delivery;
 pub(crate) mod lifecycle;
 mod lines;
 mod lookup;

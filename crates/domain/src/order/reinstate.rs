@@ -69,7 +69,7 @@ impl Rule for OrderReinstate {
                 && let Some(earlier) = reversal::carry_over(&mut expired)
             {
                 let mut credited = Arc::unwrap_or_clone(order);
-                deposit::credit(&mut credited, earlier);
+                deposit::credit_from(draft, &expired, &mut credited, earlier);
                 order = draft.put(credited);
             }
             notify_of_change(draft, &order, OrderNotice::Reinstated);

@@ -36,7 +36,7 @@ pub enum Status {
     PaymentFailed,
     /// Terminal: unpaid at `pay_by`.
     Expired,
-    /// Terminal: the customer keeps the goods, unless staff accept their withdrawal.
+    /// Terminal: the customer keeps the goods, unless staff accept their withdrawal or report a late delivery.
     Confirmed,
     /// Terminal: canceled before delivery.
     Canceled,
@@ -341,7 +341,7 @@ optional_fields! {
         pub withdrawals: Vec<Withdrawal>,
         /// It had nothing left to ship when it moved on from `Paid`.
         pub left_without_parcel: bool,
-        /// It was confirmed, until staff accepted a withdrawal.
+        /// It was confirmed, until staff accepted a withdrawal or reported its delivery.
         pub is_reopened: bool,
         /// Its parcel changed, or was canceled, while a label may have been under way.
         pub had_label: bool,
@@ -351,6 +351,8 @@ optional_fields! {
         pub is_listed_by_call_off: bool,
         /// The period for a withdrawal, once the goods have arrived. From level 5 on.
         pub withdrawal_period: Option<WithdrawalPeriod>,
+        /// A timer confirmed it, and nobody had reported its arrival. From level 5 on.
+        pub is_confirmed_unreported: bool,
         /// When something was last noted on it.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,
@@ -587,6 +589,8 @@ indexes! {
     OrdersByConcern(1127, "orders_by_concern", IndexKind::Stored): (u8, Revision, OrderId);
     /// Like [`OngoingOrders`], for those that are open again, and so cannot be appended.
     ReopenedOrders(1128, "reopened_orders", IndexKind::Stored): (Revision, OrderId);
+    /// Paid orders on a pool that have not left, each with the number of its units there.
+    UnshippedByPool(1131, "unshipped_by_pool", IndexKind::Live): (PoolId, OrderId, u32);
 }
 
 /// The last 16 bytes of a provider's id for a capture. Two ids may share them.
@@ -638,6 +642,9 @@ impl Row for Order {
                 rows.add::<EndedOrdersByPool>((line.pool, status, ticket, id));
             } else {
                 rows.add::<LiveOrdersByPool>((line.pool, status, ticket, id));
+            }
+            if status == Status::Paid {
+                rows.add::<UnshippedByPool>((line.pool, id, line.units_left()));
             }
             if let (true, Some(pay_by)) = (unpaid, self.pay_by) {
                 rows.add::<HoldsDue>((line.pool, pay_by, id));

@@ -57,6 +57,8 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
             if order.due_at.is_some_and(|at| draft.now() < at) {
                 draft.put(order);
             } else {
+                order.extra.is_confirmed_unreported =
+                    order.extra.is_assumed && draft.has(Feature::LateDeliveries);
                 transition(draft, order, Status::Confirmed);
             }
         }

@@ -1,11 +1,13 @@
 //! Adds captures to a payment, and requests the refund of those that pay for nothing.
 
+use super::events::publish_refund;
 use super::facts::RefundReason;
 use super::refunds::{self, NewRefund};
 use super::row::{Capture, Payment, PaymentStatus, Provider, RefundState};
-use super::state::{publish, release};
+use super::state::release;
 use crate::draft::Draft;
 use crate::journal::event::PaymentEvent;
+use crate::kernel::feature::Feature;
 use crate::kernel::version::Level;
 use crate::order::row::Order;
 use crate::view::View;
@@ -38,9 +40,15 @@ pub(super) fn announce_unwanted<V: View>(draft: &mut Draft<'_, V>, order: &mut O
     if is_first || order.payment.status != PaymentStatus::Paid {
         order.payment.status = PaymentStatus::RefundPending;
     }
-    let what =
-        if is_first { PaymentEvent::RefundRequested } else { PaymentEvent::DuplicateCapture };
-    publish(draft, order, what, amount, None);
+    // A further transfer is a surplus. Only a provider can take the same payment twice.
+    let is_transfer = order.payment.captures.last().is_some_and(|it| it.provider.is_none());
+    let is_surplus = is_transfer && draft.has(Feature::CompleteEvents);
+    let what = if is_first || is_surplus {
+        PaymentEvent::RefundRequested
+    } else {
+        PaymentEvent::DuplicateCapture
+    };
+    publish_refund(draft, order, what, amount, None);
 }
 
 /// Appends a capture of money from the order's balance, and returns its position.

@@ -1,8 +1,9 @@
 //! Checkout: the buyer selects a payment method, and confirms the payment.
 
 use super::command::{PaymentBegin, PaymentSelect};
+use super::events::publish;
 use super::row::{Method, PaymentStatus, Provider};
-use super::state::{PROVIDER_REF_CHARS_MAX, publish};
+use super::state::PROVIDER_REF_CHARS_MAX;
 use crate::draft::Draft;
 use crate::field;
 use crate::journal::event::PaymentEvent;

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use super::balance::{Transfer, TransferStatus};
 use super::captures;
+use super::events::{announced_money, publish, publish_difference};
 use super::row::{PaymentStatus, RefundState};
-use super::state::publish;
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
-use crate::journal::event::PaymentEvent;
+use crate::journal::event::{Event, PaymentEvent};
 use crate::kernel::value::Millis;
 use crate::order::lifecycle;
 use crate::order::row::{Order, Status};
@@ -50,23 +50,33 @@ pub(super) fn allocate<V: View>(
             let paid_at = order.payment.balance_mut().reached_at(order.total);
             return pay(draft, order, paid_at.unwrap_or(draft.now()));
         }
-        publish(draft, &order, PaymentEvent::Received, amount, None);
+        publish_difference(draft, &order);
         notify_of_change(draft, &order, OrderNotice::BalanceChanged);
         return draft.put(order);
     }
     let kept = pay_waived_part(&mut order, amount);
-    if kept > 0 {
-        publish(draft, &order, PaymentEvent::Received, kept, None);
-    }
     if kept < amount {
         let position = captures::owe(draft, &mut order, amount.saturating_sub(kept));
         notify_of_change(draft, &order, OrderNotice::LateTransfer(position));
     }
+    publish_difference(draft, &order);
     draft.put(order)
 }
 
+/// Adds the money that was taken out of an ended order to the deposit of the order that reinstates it.
+pub(crate) fn credit_from<V: View>(
+    draft: &mut Draft<'_, V>,
+    ended: &Order,
+    order: &mut Order,
+    transfer: Transfer,
+) {
+    draft.publish(Event::CarriedOver { from: ended.id, to: order.id, amount: transfer.amount });
+    publish_difference(draft, ended);
+    credit(order, transfer);
+}
+
 /// Adds a transfer to the deposit of an unpaid order.
-pub(crate) fn credit(order: &mut Order, transfer: Transfer) {
+pub(super) fn credit(order: &mut Order, transfer: Transfer) {
     let balance = order.payment.balance_mut();
     balance.deposit = balance.deposit.saturating_add(transfer.amount);
     balance.transfers.push(transfer);
@@ -108,7 +118,9 @@ fn pay<V: View>(draft: &mut Draft<'_, V>, mut order: Order, paid_at: Millis) -> 
     balance.deposit = balance.deposit.saturating_sub(amount);
     captures::add_from_balance(draft, &mut order, amount, RefundState::None);
     (order.payment.status, order.extra.paid_at) = (PaymentStatus::Paid, Some(paid_at));
-    publish(draft, &order, PaymentEvent::Paid, amount, None);
+    // Earlier part payments were announced when they came, so this event has only the rest.
+    let rest = amount.saturating_sub(announced_money(draft, &order)).max(0);
+    publish(draft, &order, PaymentEvent::Paid, rest, None);
     lifecycle::pay(draft, order)
 }
 

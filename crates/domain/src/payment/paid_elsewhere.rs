@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use super::events::publish;
 use super::facts::Review;
 use super::link::{Comparison, External, Link, LinkState, Phase};
 use super::mismatch;
 use super::row::PaymentStatus;
-use super::state::publish;
 use crate::draft::Draft;
 use crate::journal::event::PaymentEvent;
 use crate::kernel::feature::Feature;

@@ -4,49 +4,24 @@
 //! Invariant: the refunds of a capture that have not failed add up to no more than the capture.
 //! Level 1 stores only the state of each capture; [`listed`] shows that as a list too.
 
-use std::borrow::Cow;
-
+use super::events::publish_refund;
 use super::facts::{Charge, ChargeRefund, RefundEntry, RefundReason, RefundStatus, Review};
+pub use super::refund_list::listed;
+pub(crate) use super::refund_list::reason_for;
 use super::row::{Call, Capture, Payment, PaymentStatus, RefundState};
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
-use crate::journal::event::{Event, PaymentEvent};
+use crate::journal::event::PaymentEvent;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::RefundId;
-use crate::order::row::{EndReason, Order, Status};
+use crate::order::row::Order;
 use crate::view::View;
 
 /// The most refunds that the shop can request for one order.
 pub const REFUNDS_MAX: usize = 20;
 /// The most refunds that a provider may report for one charge, and that one order records.
 pub const REPORTED_MAX: usize = 100;
-
-/// Every refund of an order, oldest first.
-pub fn listed(order: &Order) -> Cow<'_, [RefundEntry]> {
-    let mut all = Cow::from(order.payment.extra.refunds.as_slice());
-    for (position, capture) in (0u32..).zip(&order.payment.captures) {
-        let status = match capture.refund {
-            RefundState::None => continue,
-            RefundState::Pending => RefundStatus::Pending,
-            RefundState::Done => RefundStatus::Succeeded,
-        };
-        if order.payment.is_unlisted(position) {
-            all.to_mut().push(RefundEntry {
-                id: RefundId::new(order.id.get() ^ u128::from(position)),
-                capture: position,
-                amount: capture.amount,
-                status,
-                reason: reason_for(order, position),
-                note: None,
-                provider_ref: None,
-                failure_code: None,
-                created_at: order.entered_at,
-            });
-        }
-    }
-    all
-}
 
 /// The amount that is confirmed as refunded.
 pub fn refunded(order: &Order) -> i64 {
@@ -124,18 +99,6 @@ pub(crate) fn to_retry(order: &Order) -> Vec<u32> {
     let payment = &order.payment;
     let positions = (0u32..).zip(&payment.captures).map(|(position, _)| position);
     positions.filter(|it| !payment.is_unlisted(*it) && payment.shortfall(*it) > 0).collect()
-}
-
-/// Why a capture is being refunded.
-pub(crate) fn reason_for(order: &Order, capture: u32) -> RefundReason {
-    let was_paid = order.reason != Some(EndReason::PaymentRefused)
-        && order.payment.captures.first().is_some_and(|first| first.amount == order.amount_due());
-    match (capture == 0 && was_paid, order.status) {
-        (true, Status::Canceled) => RefundReason::Canceled,
-        (true, Status::Returned) => RefundReason::Returned,
-        (true, _) if order.payment.extra.granted > 0 => RefundReason::Granted,
-        _ => RefundReason::Unwanted,
-    }
 }
 
 /// Records that everything owed on these captures was refunded, and returns the newly confirmed
@@ -273,7 +236,6 @@ pub(super) fn trim(payment: &mut Payment, capture: u32) {
 /// Publishes how the refunds differ from `before`, and asks for a review where staff must decide.
 fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[RefundEntry]) {
     update(order);
-    let payment = order.payment_id();
     for refund in order.payment.extra.refunds.clone() {
         // A refund whose amount grew is announced again.
         let was = before.iter().find(|it| it.id == refund.id && it.amount >= refund.amount);
@@ -302,8 +264,7 @@ fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[Refu
             }
         };
         order.payment.extra.review = order.payment.extra.review.max(review);
-        let (amount, code) = (refund.amount, refund.failure_code);
-        draft.publish(Event::Payment { payment, what, amount, code });
+        publish_refund(draft, order, what, refund.amount, refund.failure_code.as_deref());
     }
 }
 

@@ -3,11 +3,12 @@
 
 use super::checkout::start_attempt;
 use super::command::{PaymentReport, ProviderReport};
+use super::events::publish;
 use super::facts::{Charge, Dispute, DisputeStatus, Review};
 use super::refunds::{self, REPORTED_MAX};
 use super::row::{PaymentStatus, Provider};
 use super::settle::{CODE_CHARS_MAX, capture, put_if_changed};
-use super::state::{self, PROVIDER_REF_CHARS_MAX, publish};
+use super::state::{self, PROVIDER_REF_CHARS_MAX};
 use crate::draft::Draft;
 use crate::effect::rules as effect;
 use crate::field;

@@ -3,9 +3,9 @@
 
 use super::balance::{Transfer, TransferStatus};
 use super::command::TransferReverse;
+use super::events::publish;
 use super::facts::RefundStatus;
 use super::row::{PaymentStatus, RefundState};
-use super::state::publish;
 use super::transfer_checks::{require_recent, require_room};
 use super::{deposit, refunds};
 use crate::draft::Draft;

@@ -2,8 +2,8 @@
 
 use super::command::{PaymentReview, RefundRetry};
 use super::compare;
+use super::events::{publish, publish_refund};
 use super::refunds::{self, REFUNDS_MAX};
-use super::state::publish;
 use crate::audit::rules::require_reason;
 use crate::draft::Draft;
 use crate::journal::event::PaymentEvent;
@@ -84,7 +84,7 @@ pub(crate) fn retry<V: View>(
     }
     for capture in captures {
         let amount = refunds::request_shortfall(draft, &mut order, capture, note);
-        publish(draft, &order, PaymentEvent::RefundRequested, amount, None);
+        publish_refund(draft, &order, PaymentEvent::RefundRequested, amount, None);
     }
     refunds::update(&mut order);
     refunds::end_failure_review(&mut order);

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use super::captures::{self, OUTSIDE};
 use super::checkout::require_address;
 use super::command::{PaymentLook, PaymentResolve, PaymentSettle, Resolution, Settlement};
+use super::events::{publish, publish_refund};
 use super::row::{Capture, PaymentStatus, Provider, RefundState};
-use super::state::{PROVIDER_REF_CHARS_MAX, publish, release};
+use super::state::{PROVIDER_REF_CHARS_MAX, release};
 use super::{deposit, refunds};
 use crate::audit::rules::require_reason;
 use crate::draft::Draft;
@@ -324,7 +325,7 @@ fn record_refunded<V: View>(
         let amount = refunds::confirm(draft, order, &captures);
         if amount > 0 {
             refunds::end_failure_review(order);
-            publish(draft, order, PaymentEvent::Refunded, amount, None);
+            publish_refund(draft, order, PaymentEvent::Refunded, amount, None);
         }
         return;
     }
@@ -341,7 +342,7 @@ fn record_refunded<V: View>(
     if is_over && order.payment.status == PaymentStatus::RefundPending {
         order.payment.status = PaymentStatus::Refunded;
     }
-    publish(draft, order, PaymentEvent::Refunded, amount, None);
+    publish_refund(draft, order, PaymentEvent::Refunded, amount, None);
 }
 
 /// Lets staff resolve a payment whose result is unknown. It cannot undo a known result.

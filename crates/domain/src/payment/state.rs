@@ -1,8 +1,9 @@
 //! Cancels, voids or refunds a payment: in full when its order ends, or in part while the order
 //! stays open.
 
+use super::events::{publish, publish_refund};
 use crate::draft::Draft;
-use crate::journal::event::{Event, PaymentEvent};
+use crate::journal::event::PaymentEvent;
 use crate::kernel::version::Level;
 use crate::order::row::{EndReason, Order};
 use crate::outcome::Refusal;
@@ -71,7 +72,7 @@ pub(crate) fn refund<V: View>(
             order.payment.extra.review.take_if(|review| *review != Review::RefundFailed);
         }
         if amount > 0 {
-            publish(draft, order, PaymentEvent::RefundRequested, amount, None);
+            publish_refund(draft, order, PaymentEvent::RefundRequested, amount, None);
         }
         return;
     }
@@ -82,7 +83,7 @@ pub(crate) fn refund<V: View>(
         capture.refund = RefundState::Pending;
         amount = amount.saturating_add(capture.amount);
     }
-    publish(draft, order, PaymentEvent::RefundRequested, amount, None);
+    publish_refund(draft, order, PaymentEvent::RefundRequested, amount, None);
 }
 
 /// Refunds part of an order's payment, and keeps the rest. A refund without units counts towards
@@ -106,16 +107,5 @@ pub(crate) fn grant<V: View>(
     request(draft, payment, new);
     refunds::update(order);
     refunds::end_failure_review(order);
-    publish(draft, order, PaymentEvent::RefundRequested, amount, None);
-}
-
-pub(crate) fn publish<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &Order,
-    what: PaymentEvent,
-    amount: i64,
-    code: Option<&str>,
-) {
-    let (payment, code) = (order.payment_id(), code.map(Into::into));
-    draft.publish(Event::Payment { payment, what, amount, code });
+    publish_refund(draft, order, PaymentEvent::RefundRequested, amount, None);
 }

@@ -97,7 +97,7 @@ fn reinstate_and_pay<V: View>(
     // The money is here, even if new orders are paid in the other shop by now.
     order.payment.extra.external = None;
     if let Some(earlier) = earlier {
-        deposit::credit(&mut order, earlier);
+        deposit::credit_from(draft, &ended, &mut order, earlier);
     }
     reinstate::link(draft, ended, id);
     Ok(deposit::receive(draft, order, transfer))

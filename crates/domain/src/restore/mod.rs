@@ -3,6 +3,7 @@
 //! releases the hold.
 
 pub mod command;
+pub mod history;
 pub(crate) mod hold;
 pub mod row;
 mod rules;

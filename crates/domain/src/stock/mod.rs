@@ -8,6 +8,7 @@ pub(crate) mod adjust;
 pub mod command;
 pub(crate) mod movements;
 pub mod row;
+pub mod shelf;
 
 pub use crate::journal::row::{LedgerKey, LedgerRow};
 pub use row::{Balances, Bucket, Movement, Pool, PoolId, Reason, Usage};

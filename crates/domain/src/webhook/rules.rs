@@ -12,6 +12,7 @@ use crate::field::{self, Errors};
 use crate::journal::event::EventPosition;
 use crate::journal::row::Retention;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::id::WebhookId;
 use crate::kernel::value::{
     RowStamp, SEALED_BYTES_MAX, Sealed, WEBHOOK_URL_CHARS_MAX, WEBHOOKS_MAX,
@@ -88,6 +89,8 @@ impl Rule for WebhookUpdate {
         let disabled = match self.enabled {
             None => webhook.disabled,
             Some(true) => None,
+            // Staff take over a webhook that its failures have disabled, which ends its alarm.
+            Some(false) if draft.has(Feature::CompleteEvents) => Some(DisabledBy::Staff),
             Some(false) => webhook.disabled.or(Some(DisabledBy::Staff)),
         };
         let webhook = draft.put(Webhook {

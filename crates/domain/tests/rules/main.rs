@@ -15,6 +15,7 @@ mod draw;
 mod draw_acts;
 mod draw_report_histories;
 mod draw_reports;
+mod explained;
 mod extension;
 mod fields;
 mod history;

@@ -16,6 +16,7 @@ use firstcome_domain::{Millis, UserId, View as _};
 use firstcome_testing::memory::{Lookups as _, Memory};
 use proptest::prelude::*;
 
+use crate::explained::assert_explained;
 use crate::history::{Operation, Run, Step, level_4_steps};
 use crate::mixed::Mixed;
 use crate::properties::{enough, try_each};
@@ -125,4 +126,20 @@ fn transactions_add_up_to_the_revenue_of_each_day() {
         Ok(())
     });
     enough(&met.into_inner(), &[("payment", 500), ("refund", 500)]);
+}
+
+#[test]
+fn events_explain_every_order_of_a_random_history() {
+    try_each(level_4_steps(), |steps| {
+        let mut run = Run::new();
+        for step in steps {
+            let decision = run.step(step).clone();
+            assert_explained(&run.memory, &decision);
+            if run.memory.level() == Level::FOURTH {
+                run.memory.step(&Command::new(ADMIN, raise_to(5)), Millis::new(run.now));
+            }
+        }
+        assert_eq!(run.memory.level(), Level::FIFTH);
+        Ok(())
+    });
 }

@@ -377,6 +377,7 @@ impl Shop {
 
     pub(crate) fn propose(&mut self, command: &Command) -> Step {
         let decision = self.memory.step(command, Millis::new(self.now));
+        crate::explained::assert_explained(&self.memory, &decision);
         let Ok(violations) = invariant::check(&self.memory);
         assert_eq!(violations, [], "after {command:?}");
         decision

@@ -147,11 +147,11 @@ fn failures_wait_and_three_days_of_them_disable_a_webhook() {
     let gone = round(&shop, vec![attempt(1, Some("status"))], RoundEnd::Gone);
     shop.done(Actor::Node, Action::WebhookReport(gone));
     assert_eq!(webhook(&shop).disabled, Some(DisabledBy::Gone));
-    // Disabling it says nothing new, so the reason stays.
+    // Staff take it over by disabling it themselves, which ends its alarm.
     let version = webhook(&shop).row.version;
     let disable = WebhookUpdate { enabled: Some(false), ..update(version) };
     shop.done(STAFF, Action::WebhookUpdate(disable));
-    assert_eq!(webhook(&shop).disabled, Some(DisabledBy::Gone));
+    assert_eq!(webhook(&shop).disabled, Some(DisabledBy::Staff));
 }
 
 #[test]

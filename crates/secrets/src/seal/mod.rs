@@ -9,6 +9,7 @@
 //! | 1 | is derived from that version of the master key: mails, backups, the log archive, and the wrapped keys of the cluster and of users |
 //! | 2 | is the user's own, in that version ([`DataKey`]): whatever erasing them must make unreadable |
 //! | 3 | is the cluster's own for this purpose, and the version is its number |
+//! | 4 | is derived from a key of the cluster and a client's idempotency key: stored responses |
 
 mod cluster;
 mod file;
@@ -26,7 +27,9 @@ pub use self::cluster::{
     seal_reason, seal_webhook_secret,
 };
 pub(crate) use self::cluster::{unwrap, wrap};
-pub use self::transient::{open_form, open_letter, seal_form, seal_letter};
+pub use self::transient::{
+    open_form, open_letter, open_response, seal_form, seal_letter, seal_response,
+};
 pub use self::user::{AccountField, DataKey};
 
 /// Under a key derived from the master key.
@@ -35,6 +38,8 @@ const BY_MASTER: u8 = 1;
 const BY_USER: u8 = 2;
 /// Under a key of the cluster.
 const BY_CLUSTER: u8 = 3;
+/// Under a key of one request.
+const BY_REQUEST: u8 = 4;
 const AES_256_GCM: u8 = 1;
 const HEAD_BYTES: usize = 6;
 const NONCE_BYTES: usize = 12;

@@ -1,9 +1,9 @@
-//! Short-lived values, sealed under keys derived from the master key: queued mails, and forms.
+//! Short-lived values: queued mails, forms, and stored responses.
 
 use firstcome_domain::EffectId;
 use firstcome_domain::value::{SEALED_BYTES_MAX, Sealed};
 
-use super::{BY_MASTER, SealError, open, seal};
+use super::{BY_MASTER, BY_REQUEST, SealError, open, seal};
 use crate::keys::Keys;
 
 /// Seals a mail for its effect.
@@ -39,6 +39,18 @@ pub fn open_form(keys: &Keys, action: &str, sealed: &Sealed) -> Option<Vec<u8>> 
 
 const fn form_for(action: &str) -> [&[u8]; 3] {
     [b"form", action.as_bytes(), b"fields"]
+}
+
+const RESPONSE: [&[u8]; 3] = [b"response", b"", b"body"];
+
+/// Seals a response for the retries of its request, with a key that only that request has.
+pub fn seal_response(key: &[u8; 32], plain: &[u8]) -> Option<Sealed> {
+    seal(BY_REQUEST, key, 0, &RESPONSE, plain)
+}
+
+/// Opens what [`seal_response`] has sealed.
+pub fn open_response(key: &[u8; 32], sealed: &Sealed) -> Option<Vec<u8>> {
+    open(BY_REQUEST, key, &RESPONSE, sealed)
 }
 
 #[cfg(test)]

@@ -4,12 +4,13 @@
 //! digits of the SHA-256 of everything before its underscore. So a scanner recognises a leaked key,
 //! and a mistyped one is refused without a row lookup.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use firstcome_domain::ApiKeyId;
 use sha2::{Digest as _, Sha256};
 use zeroize::Zeroizing;
 
-use crate::keys::KeyError;
-use crate::token::one_time::{draw_secret, hash_of};
+use crate::token::one_time::hash_of;
 
 /// What every key begins with.
 pub const PREFIX: &str = "fcapi_";
@@ -26,10 +27,10 @@ pub struct KeyClaim {
     pub secret: [u8; 32],
 }
 
-/// Generates a key. Its text is shown once, and its row stores the claim.
-pub fn draw(id: ApiKeyId) -> Result<(Zeroizing<String>, KeyClaim), KeyError> {
-    let secret = draw_secret()?;
-    Ok((text_of(id, &secret), KeyClaim { id, secret: hash_of(&secret) }))
+/// Makes a key from 256 secret bits. Its text goes to the client, and its row stores the claim.
+pub fn from_secret(id: ApiKeyId, bits: [u8; 32]) -> (Zeroizing<String>, KeyClaim) {
+    let secret = Zeroizing::new(URL_SAFE_NO_PAD.encode(bits));
+    (text_of(id, &secret), KeyClaim { id, secret: hash_of(&secret) })
 }
 
 /// The text of a key with this secret.
@@ -59,10 +60,14 @@ mod tests {
     #[test]
     fn a_key_is_read_as_it_was_drawn_and_no_other_text_is_one() {
         let id = ApiKeyId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ab);
-        let (text, claim) = draw(id).unwrap();
+        let (text, claim) = from_secret(id, crate::keys::random_key().unwrap());
         assert_eq!(parse(&text), Some(claim));
         assert_eq!(text.len(), 6 + 30 + 1 + 43 + 1 + 8);
-        assert_ne!(draw(id).unwrap().1, claim, "each has a secret of its own");
+        assert_ne!(
+            from_secret(id, crate::keys::random_key().unwrap()).1,
+            claim,
+            "each has a secret of its own"
+        );
         for at in 0..text.len() {
             let mut changed = text.as_bytes().to_vec();
             changed[at] = if changed[at] == b'x' { b'y' } else { b'x' };

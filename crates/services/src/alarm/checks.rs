@@ -15,7 +15,7 @@ use firstcome_storage::query::ReadView;
 use super::{HTTPS_CLOSED, RESTART_LOOP_STARTS, network};
 use crate::backup::BACKUP_FAILED;
 use crate::names::NAME_UNREACHABLE;
-use crate::{acme, draws, mail, names, payment};
+use crate::{acme, draws, mail, names, payment, webhook};
 
 /// How long before it expires a certificate raises an alarm: 14 days.
 const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
@@ -203,6 +203,13 @@ pub(super) const CHECKS: &[Check] = &[
         test: Test::Rows(payment::alarms::refund_held),
         remedy: "Top up the balance at the provider; the refunds then leave",
         page: "docs/sell/payments.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: "webhook_failing",
+        test: Test::Rows(webhook::alarm::failing),
+        remedy: "See why with `firstcome webhook deliveries`, repair the server, and enable the webhook; or disable or remove it",
+        page: "docs/integrate/events.md",
         mail_after: AT_ONCE,
     },
     Check {

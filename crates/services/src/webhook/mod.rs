@@ -4,6 +4,8 @@
 //! each secret that is valid. What the server sends back does not matter, apart from the status.
 //! When and what is sent is up to [`worker`].
 
+pub(crate) mod alarm;
+mod page;
 pub(crate) mod signing;
 mod worker;
 

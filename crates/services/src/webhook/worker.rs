@@ -10,33 +10,27 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_api_types::event::{EventBody, position_text};
 use firstcome_domain::command::{RoundEnd, WebhookReport};
 use firstcome_domain::event::EventPosition;
-use firstcome_domain::id::EventId;
-use firstcome_domain::value::{Revision, Stamp, WEBHOOKS_MAX};
+use firstcome_domain::value::WEBHOOKS_MAX;
 use firstcome_domain::webhook::row::DELIVERIES_MAX;
 use firstcome_domain::webhook::{Webhook, WebhookProgress};
 use firstcome_domain::{Action, Command, Outcome, View, WebhookId};
 use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
-use firstcome_storage::query::ReadView;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use http::StatusCode;
-use serde_json::json;
-use sha2::{Digest as _, Sha256};
 use tokio::time::Instant;
 
-use super::{Attempt, Endpoint, Message, WebhookSender, delivery};
+use super::page::page;
+use super::{Attempt, Endpoint, WebhookSender, delivery};
 use crate::after_restore::runs_effects;
 use crate::outbound::breaker::wait_ms;
 
 /// How often the leader looks for new events.
 const PERIOD: Duration = Duration::from_millis(50);
-/// Log entries whose events are read at once.
-const ENTRIES: usize = 20;
 /// From its first delivery on, a round lasts this long: so each webhook costs one log entry a second
 /// at most, and a crash repeats the events of a second.
 const ROUND: Duration = Duration::from_secs(1);
@@ -60,27 +54,6 @@ impl std::fmt::Debug for WebhookWorker {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("WebhookWorker")
     }
-}
-
-/// Something to send.
-struct Item {
-    message: Message,
-    place: EventPosition,
-    /// The webhook's position after this item is delivered.
-    then: EventPosition,
-    /// Events up to this revision are missing.
-    missed_until: Option<Revision>,
-}
-
-/// The next events that a webhook subscribes to.
-struct Page {
-    items: Vec<Item>,
-    /// The webhook's position after they are delivered.
-    then: EventPosition,
-    /// There are no more events.
-    is_last: bool,
-    /// The revision at which the page was read.
-    applied: Revision,
 }
 
 impl WebhookWorker {
@@ -165,7 +138,12 @@ impl WebhookWorker {
         let mut connection = None;
         let mut ends_at = Instant::now() + QUIET_ROUND;
         'round: loop {
-            let Ok(page) = self.node.read(|rows| page(rows, webhook, report.after)) else { return };
+            let told_until =
+                report.missed_until.max(progress.missed.map(|it| it.until)).unwrap_or_default();
+            let Ok(page) = self.node.read(|rows| page(rows, webhook, report.after, told_until))
+            else {
+                return;
+            };
             for item in page.items {
                 if !self.is_current(webhook, progress) {
                     break 'round;
@@ -184,7 +162,7 @@ impl WebhookWorker {
                     break 'round;
                 }
                 report.after = item.then;
-                report.missed_until = item.missed_until.or(report.missed_until);
+                report.missed_until = item.missed_until.max(report.missed_until);
                 if is_first {
                     ends_at = ends_at.min(Instant::now() + ROUND);
                 }
@@ -193,7 +171,7 @@ impl WebhookWorker {
                 }
             }
             report.after = report.after.max(page.then);
-            if report.after == progress.after {
+            if report.after == progress.after && report.deliveries.is_empty() {
                 let age = self.node.log_time().get().saturating_sub(progress.row.updated.now.get());
                 if age < POSITION_MS_MAX || page.applied <= progress.after.revision {
                     return;
@@ -236,63 +214,6 @@ impl WebhookWorker {
             tokio::time::sleep(Duration::from_millis(wait)).await;
             failures = REPORT_FAILURES_MAX.min(failures + 1);
         }
-    }
-}
-
-/// The events after a webhook's position that it subscribes to.
-fn page(rows: &ReadView, webhook: &Webhook, after: EventPosition) -> Page {
-    let applied = rows.applied();
-    let stamp = Stamp { revision: applied.revision.unwrap_or_default(), now: applied.now };
-    let removed = EventPosition::end_of(rows.events_removed_until());
-    let mut items = Vec::new();
-    items.extend((after < removed).then(|| missed(webhook, after, removed, stamp)));
-    let mut then = after.max(removed);
-    let entries = rows.events(then.revision, ENTRIES);
-    let is_last = entries.items.len() < ENTRIES && entries.next.is_none();
-    for entry in &entries.items {
-        let revision = entry.stamp.revision;
-        let places = (0_u16..).zip(&entry.events).map(|(offset, fact)| {
-            (EventPosition { revision, offset: offset.into() }, offset, fact)
-        });
-        let wanted = places.filter(|(place, _, fact)| *place > then && webhook.wants(fact.name()));
-        let first = items.len();
-        items.extend(wanted.map(|(place, offset, fact)| {
-            let message =
-                Message::new(entry.event_id(offset), &EventBody::of(entry, offset, fact, rows));
-            Item { message, place, then: place, missed_until: None }
-        }));
-        then = then.max(EventPosition::end_of(revision));
-        if let Some(last) = items.get_mut(first..).and_then(<[Item]>::last_mut) {
-            last.then = then;
-        }
-    }
-    if let Some(next) = entries.next {
-        // Entries without events were skipped.
-        then = then.max(EventPosition::end_of(Revision::new(next.get().saturating_sub(1))));
-    }
-    Page { items, then, is_last, applied: stamp.revision }
-}
-
-/// Tells a webhook that events were removed before it received them.
-fn missed(webhook: &Webhook, after: EventPosition, removed: EventPosition, now: Stamp) -> Item {
-    // The id is the same for every attempt, and unique to this webhook.
-    let mut hash = Sha256::new();
-    hash.update(webhook.id.get().to_be_bytes());
-    for place in [after, removed] {
-        hash.update(place.revision.get().to_be_bytes());
-        hash.update(place.offset.to_be_bytes());
-    }
-    let mut bits = [0; 16];
-    bits.iter_mut().zip(hash.finalize()).for_each(|(to, from)| *to = from);
-    let id = EventId::new(u128::from_be_bytes(bits));
-    let until = removed.revision;
-    let data = json!({ "after": position_text(after), "until_revision": until.get() });
-    let body = EventBody::notice(id, "webhook.events_missed", now, data);
-    Item {
-        message: Message::new(id, &body),
-        place: removed,
-        then: removed,
-        missed_until: Some(until),
     }
 }
 

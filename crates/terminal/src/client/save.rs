@@ -11,18 +11,19 @@ use super::http::Client;
 
 /// Writes the response to a read behind `head` into a file that only its owner can read: whole, or
 /// not at all.
+/// Returns the revision that it was read at.
 pub async fn save(
     client: &Client,
     request: Request<Document>,
     head: &[u8],
     file: &Path,
-) -> anyhow::Result<()> {
+) -> anyhow::Result<Option<u64>> {
     let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
     let cannot = || format!("cannot write {}", file.display());
     let mut part = NamedTempFile::new_in(folder.unwrap_or(Path::new("."))).with_context(cannot)?;
     part.write_all(head).with_context(cannot)?;
-    client.download(request, |bytes| part.write_all(bytes)).await?;
+    let revision = client.download(request, |bytes| part.write_all(bytes)).await?;
     part.as_file().sync_all().with_context(cannot)?;
     part.persist(file).with_context(cannot)?;
-    Ok(())
+    Ok(revision)
 }

@@ -62,7 +62,12 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
     let filter = v.query_string(&["q", "status"]);
     let page = v.page(op::list_products(), 50, &["q", "status"]).linearizable();
-    let products = or_nothing(v.send(page).await)?;
+    let mut products = or_nothing(v.send(page).await)?;
+    if let Some(text) = v.query_param("q").filter(|_| products.data.is_empty())
+        && v.shop.offers_field(op::list_products::OPERATION, "sku")
+    {
+        products = or_nothing(v.send(op::list_products().query("sku", text)).await)?;
+    }
     let rows = products.data.iter().map(|it| {
         [
             html! {
@@ -81,7 +86,7 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
             (action::button_filled(v, "products", v.path(), &defaults))
             @if v.offers(op::list_images::OPERATION) { a.button.quiet href="/console/pictures" { (text!(v, "pictures-title")) } }
         }
-        (super::search(v, ("q", &word(v, "name")), ("status", &["available", "out_of_stock", "discontinued"])))
+        (super::search(v, ("q", &text!(v, "console-products-search")), ("status", &["available", "out_of_stock", "discontinued"])))
         (table(v, ["name", "status", "price", "available"], rows))
         (more(v, &products, &filter))
     };

@@ -5,6 +5,7 @@ use firstcome_api_types::audit::OrderRevealBody;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::payment::ExternalBody;
 use firstcome_api_types::words::{LinkState, OrderConcern, OrderStatus};
+use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
@@ -137,6 +138,11 @@ fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Mar
         }
         OrderStatus::Paid => &["shipments", "cancellations"],
         OrderStatus::Shipping => &["deliveries", "shipments/correction"],
+        OrderStatus::Delivered
+            if order.status_assumed && v.shop.level.has(Feature::LateDeliveries) =>
+        {
+            &["deliveries", "shipments/correction"]
+        }
         OrderStatus::Delivered | OrderStatus::Confirmed if was_shipped => &["shipments/correction"],
         OrderStatus::ReturnRequested => &["return-receipts", "return-rejections"],
         OrderStatus::Expired if order.reinstated_as.is_none() => &["reinstatements"],

@@ -48,6 +48,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         section data-live {
             h2 { (text!(v, "console-product-general-stock")) }
             (stock::figures(v, stock::total(&product)))
+        (stock::on_hand(v, &product))
             @if !product.variants.is_empty() { (variant_table(v, &product)) }
             (sales(v, &product))
         }

@@ -24,6 +24,13 @@ pub(super) fn total(product: &ProductBody) -> Numbers {
     })
 }
 
+/// How many units of a product and its variants a count of the shelf should find.
+pub(super) fn on_hand(v: &Visit, product: &ProductBody) -> Markup {
+    let all = product.variants.iter().map(|it| &it.stock).chain([&product.stock]);
+    let units: u64 = all.filter_map(|it| it.on_hand).sum();
+    html! { p.hint { (text!(v, "console-stock-on-hand", units = units)) } }
+}
+
 pub(super) fn figures(v: &Visit, numbers: Numbers) -> Markup {
     let Numbers { sold, held, available, waiting, .. } = numbers;
     html! {

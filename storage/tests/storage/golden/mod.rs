@@ -109,7 +109,7 @@ fn one_of_each<'de, T: Deserialize<'de> + Debug>(values: &[T]) {
 
 #[test]
 fn every_outcome_and_every_fact_is_on_record() {
-    one_of_each(&[values::done(), level2::done(), level3::done()].concat());
+    one_of_each(&[values::done(), level2::done(), level3::done(), level5::results()].concat());
     one_of_each(
         &[
             values::refusals(),
@@ -120,8 +120,16 @@ fn every_outcome_and_every_fact_is_on_record() {
         ]
         .concat(),
     );
-    one_of_each(&[values::events(), level2::events(), level3::events()].concat());
-    one_of_each(&[level2::order_events(), level3::order_events(), level4::order_events()].concat());
+    one_of_each(&[values::events(), level2::events(), level3::events(), level5::events()].concat());
+    one_of_each(
+        &[
+            level2::order_events(),
+            level3::order_events(),
+            level4::order_events(),
+            level5::order_events(),
+        ]
+        .concat(),
+    );
     one_of_each(
         &[
             level2::order_notices(),

@@ -81,7 +81,7 @@ fn done_shown(done: &Done) -> String {
         Done::Address(row) => format!("address {} v{}", address_shown(row), row.row.version),
         Done::AddressRemoved => "address removed".into(),
         Done::Keyring(row) => format!("keyring v{}", row.row.version),
-        Done::Accepted => "accepted".into(),
+        Done::Response(_) | Done::Accepted => "accepted".into(),
         Done::User(id) => format!("user {id}"),
         Done::Noted(target) => format!("noted {target}"),
         Done::Session(row) => format!("session {} generation={}", row.id, row.generation),
@@ -107,7 +107,10 @@ fn event_shown(event: &Event) -> String {
             format!("{name} {order} pay_by_ms={}", pay_by.get())
         }
         Event::OrderStatus { order, from, .. } => format!("{name} {order} from={}", from.as_str()),
-        Event::Payment { payment, amount, .. } => format!("{name} {payment} amount={amount}"),
+        Event::CarriedOver { from, to, amount } => format!("{name} {from} to {to} amount={amount}"),
+        Event::Payment { payment, amount, .. } | Event::Refund { payment, amount, .. } => {
+            format!("{name} {payment} amount={amount}")
+        }
         Event::StockChanged { pool, balances, waiting } => {
             let (available, held) = (balances.available, balances.held);
             let (sold, scrapped) = (balances.sold, balances.scrapped);

@@ -375,11 +375,12 @@ impl Client {
     }
 
     /// Hands the response to a read to `take`, part by part. Fails if it ends early.
+    /// Returns the revision that it was read at.
     pub async fn download(
         &self,
         request: Request<Document>,
         mut take: impl FnMut(&[u8]) -> io::Result<()>,
-    ) -> anyhow::Result<()> {
+    ) -> anyhow::Result<Option<u64>> {
         let request = request.call;
         let stored;
         let (token, of) = match &self.session {
@@ -401,6 +402,8 @@ impl Client {
             tokio::time::timeout(self.limit, self.send_with_failover(&request, token, of));
         let response = response.await.map_err(late)??;
         let status = response.status();
+        let revision =
+            response.headers().get("x-revision").and_then(|it| it.to_str().ok()?.parse().ok());
         let mut body = response.into_body();
         if !status.is_success() {
             let body = collect(body, false).await?;
@@ -411,7 +414,7 @@ impl Client {
                 part.map_err(|error| lost(false, &format!("the file is cut off: {error}")))?;
             take(part.data_ref().map_or(&[], Bytes::as_ref))?;
         }
-        Ok(())
+        Ok(revision)
     }
 
     /// Sends a write with one idempotency key until it succeeds; retries server errors, because a

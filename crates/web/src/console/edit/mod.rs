@@ -293,7 +293,7 @@ impl Edit {
         if !changes.is_empty() {
             let ids: Vec<_> = self.path.split('/').skip(1).collect();
             let change = self.operation.with_fields(&ids, changes);
-            let IgnoredAny = v.submit(change.if_match(v.form_value("version"))).await?;
+            let IgnoredAny = v.send(change.if_match(v.form_value("version"))).await?;
         }
         let is_from_editor = ["", v.path()].contains(&v.form_value("next"));
         Ok(Page::Redirect(if is_from_editor {

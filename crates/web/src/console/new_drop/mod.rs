@@ -114,7 +114,7 @@ async fn publish(v: &Visit, product_id: &str, sale: &SaleBody) -> Result<(), Pag
         return Ok(());
     }
     let change = ProductChange { draft: Some(false), ..ProductChange::default() };
-    match v.submit(op::update_product(product_id, &change).if_match(version)).await {
+    match v.send(op::update_product(product_id, &change).if_match(version)).await {
         Err(PageError::Refused(problem)) if problem.code == Code::VersionMismatch => Ok(()),
         done => done.map(drop),
     }

@@ -96,7 +96,7 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
         Ok((changed, _)) if changed.is_empty() => (changed, Ok(())),
         Ok((changed, body)) => {
             let change = op::update_shop::OPERATION.with_fields::<ShopBody>(&[], body);
-            (changed, v.submit(change.if_match(version)).await.map(drop))
+            (changed, v.send(change.if_match(version)).await.map(drop))
         }
         Err(error) => (Vec::new(), Err(error)),
     };

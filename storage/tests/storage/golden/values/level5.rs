@@ -3,6 +3,8 @@
 use firstcome_domain::command::TransferWaive;
 use firstcome_domain::connection::Service;
 use firstcome_domain::effect::row::{AdminNotice, OrderNotice};
+use firstcome_domain::event::OrderEvent;
+use firstcome_domain::id::RefundId;
 use firstcome_domain::order::statement::WithdrawalPeriod;
 use firstcome_domain::payment::balance::{Balance, Transfer, TransferStatus};
 use firstcome_domain::payment::facts::Review;
@@ -72,7 +74,7 @@ fn add_order_desk(all: &mut Values) {
         "settings_extra.daily_mail",
         &SettingsExtra { is_daily_mail_off: true, ..Default::default() },
     );
-    add_outcomes(all, "level5.", Vec::new(), refusals());
+    add_outcomes(all, "level5.", results(), refusals());
     let action = Action::TransferWaive(TransferWaive { order: order.id });
     let command = Command {
         actor: Actor::Node,
@@ -82,6 +84,23 @@ fn add_order_desk(all: &mut Values) {
         action,
     };
     add_command(all, "if_version".to_owned(), &command);
+}
+
+pub(crate) fn order_events() -> Vec<OrderEvent> {
+    vec![OrderEvent::TotalChanged(330), OrderEvent::DeliveryReported]
+}
+
+pub(crate) fn events() -> Vec<Event> {
+    let (payment, refund, what) =
+        (ORDER.payment(), RefundId::new(331), PaymentEvent::RefundChanged);
+    vec![
+        Event::Refund { payment, refund, what, amount: 332, code: Some("lost".to_owned()) },
+        Event::CarriedOver { from: ORDER, to: OrderId::new(333), amount: 334 },
+    ]
+}
+
+pub(crate) fn results() -> Vec<Done> {
+    vec![Done::Response(Sealed(vec![7; 3]))]
 }
 
 /// Every value with its name, encoded.
@@ -98,6 +117,21 @@ pub(crate) fn all() -> Values {
     add_row(all, &closed_places());
     add_compared_order(all);
     add_order_desk(all);
+    let changes = order_events().into_iter().map(|what| Event::OrderChanged {
+        order: ORDER,
+        status: Status::Paid,
+        what,
+    });
+    let events = changes.chain(events()).collect();
+    let journal = Journal {
+        stamp: Stamp::default(),
+        actor: Actor::Node,
+        receipt: None,
+        movements: Vec::new(),
+        events,
+        node_events: Vec::new(),
+    };
+    add(all, "journal.level5", &journal);
     let renamed = Notice::Admin(AdminNotice::NameChanged(288));
     let bucket = Notice::Admin(AdminNotice::ConnectionChanged(Service::Backup));
     for (position, notice) in [

@@ -1,0 +1,25 @@
+//! One lock for each idempotency key that is in use on this node.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Weak};
+
+use firstcome_domain::receipt::ReceiptScope;
+use tokio::sync::{Mutex, OwnedMutexGuard};
+
+/// Lets a retry wait for the request that it repeats. The budgets of the routes bound its size.
+#[derive(Default)]
+pub(crate) struct KeyLocks(parking_lot::Mutex<HashMap<ReceiptScope, Weak<Mutex<()>>>>);
+
+impl KeyLocks {
+    /// Waits until no other request holds the lock of this scope.
+    pub(crate) fn lock(
+        &self,
+        scope: ReceiptScope,
+    ) -> impl Future<Output = OwnedMutexGuard<()>> + use<> {
+        let mut all = self.0.lock();
+        all.retain(|_, lock| lock.strong_count() > 0);
+        let lock = all.get(&scope).and_then(Weak::upgrade).unwrap_or_default();
+        all.insert(scope, Arc::downgrade(&lock));
+        lock.lock_owned()
+    }
+}

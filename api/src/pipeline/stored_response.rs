@@ -1,0 +1,127 @@
+//! Idempotency for requests that are more than one command.
+//!
+//! Most requests propose one command, and a retry gets its outcome from the receipt. Others call another
+//! server, change the membership, or first check a password or a code that their own success makes invalid.
+//! For these, the finished response is encrypted and stored in a receipt of its own.
+//!
+//! That takes a second log entry. If the node dies between the two, a retry runs the request again. These
+//! routes tolerate that: they refuse a used code, set the same value, or repeat a test.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_api_types::operation::JSON;
+use firstcome_domain::command::ResponseStore;
+use firstcome_domain::receipt::ReceiptKey;
+use firstcome_domain::{Action, Actor, Command, Done, Feature, Outcome, Revision, find_receipt};
+use firstcome_secrets::keys::feed;
+use firstcome_secrets::seal::{open_response, seal_response};
+use firstcome_storage::codec;
+use serde::{Deserialize, Serialize};
+
+use super::call::Call;
+use super::idempotency;
+use crate::app::App;
+use crate::problem::{Code, Problem};
+use crate::request::json::Json;
+use crate::response::success::ApiResponse;
+
+/// How long to wait for the leader, before and after the handler. Some of these routes must work without one.
+const LEADER_WAIT: Duration = Duration::from_secs(2);
+
+#[derive(Serialize, Deserialize)]
+struct StoredResponse {
+    body: String,
+    location: Option<String>,
+    version: Option<u64>,
+    revision: Option<Revision>,
+}
+
+/// Returns the response that is stored under the client's key, or runs the handler and stores its response.
+/// Errors are not stored.
+pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
+    call: Call,
+    key: String,
+    handler: fn(Call) -> F,
+) -> Result<ApiResponse, Problem> {
+    let (app, receipt) = (Arc::clone(&call.app), receipt_key(&call, &key)?);
+    let secret = call.secret_of(&key, &receipt.scope.0)?;
+    let _turn = app.keys_in_flight.lock(receipt.scope).await;
+    if app.node.leader_name().is_some() {
+        drop(tokio::time::timeout(LEADER_WAIT, app.linearize()).await);
+    }
+    if let Some(response) = find(&call, receipt, &secret)? {
+        return Ok(response);
+    }
+    let response = handler(call).await?;
+    if app.node.level().has(Feature::StoredResponses) && app.node.leader_name().is_some() {
+        // The request has succeeded, even if its response cannot be stored.
+        let stored = StoredResponse {
+            body: String::from_utf8_lossy(response.body.plain()).into_owned(),
+            location: response.location.clone(),
+            version: response.version,
+            revision: response.revision,
+        };
+        store(&app, receipt, &secret, stored).await;
+    }
+    Ok(response)
+}
+
+fn receipt_key(call: &Call, key: &str) -> Result<ReceiptKey, Problem> {
+    let mut mac = call.fingerprint_key()?;
+    let body = serde_json::from_slice(&call.body).unwrap_or_else(|_| {
+        // The body is a file, or empty.
+        feed(&mut mac, &call.body);
+        Json::Null
+    });
+    let fingerprint = call.fingerprint_with(mac, &body);
+    // Clients without a token must not collide, so each of their requests has its own scope. The query is
+    // part of the scope too, so that a dry run does not use up the key of its import.
+    let owner = call.caller.map_or_else(|| hex::encode(fingerprint), |it| it.id.to_string());
+    let principal = format!("{owner}?{}", call.query.encoded());
+    Ok(ReceiptKey {
+        scope: idempotency::scope(principal.as_bytes(), call.route, key.as_bytes()),
+        fingerprint,
+    })
+}
+
+fn find(call: &Call, key: ReceiptKey, secret: &[u8; 32]) -> Result<Option<ApiResponse>, Problem> {
+    let found = call.app.node.read(|rows| find_receipt(rows, key.scope))?;
+    let Some((receipt, _)) = found.filter(|(it, _)| call.now() < it.expires_at) else {
+        return Ok(None);
+    };
+    if receipt.key != key {
+        return Err(Problem::new(Code::IdempotencyKeyReused));
+    }
+    let Ok(Outcome::Done(Done::Response(sealed))) =
+        codec::decode_versioned(&receipt.outcome.0, "outcome")
+    else {
+        return Err(Problem::new(Code::Internal));
+    };
+    let stored = open_response(secret, &sealed).and_then(|json| serde_json::from_slice(&json).ok());
+    let StoredResponse { body, location, version, revision } =
+        stored.ok_or_else(|| Problem::new(Code::Internal))?;
+    Ok(Some(ApiResponse {
+        location,
+        version,
+        revision,
+        replayed: true,
+        ..ApiResponse::media(call.route, JSON, body.into())
+    }))
+}
+
+/// Returns `None` if the response is too large, or the cluster did not take it in time.
+async fn store(
+    app: &App,
+    key: ReceiptKey,
+    secret: &[u8; 32],
+    stored: StoredResponse,
+) -> Option<()> {
+    let sealed = seal_response(secret, &serde_json::to_vec(&stored).ok()?);
+    let response = sealed.filter(|it| it.0.len() <= ResponseStore::BYTES_MAX)?;
+    let command = Command {
+        receipt: Some(key),
+        ..Command::new(Actor::Anyone, Action::ResponseStore(ResponseStore { response }))
+    };
+    tokio::time::timeout(LEADER_WAIT, app.propose(Box::new(command))).await.ok()?.ok().map(drop)
+}

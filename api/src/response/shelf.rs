@@ -1,0 +1,31 @@
+//! Adds `unshipped` and `on_hand` to the stock that staff read. Counting takes time in proportion to the
+//! unshipped orders, so the responses that a crowd reads leave them out.
+
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::stock::StockBody;
+use firstcome_domain::stock::{PoolId, shelf};
+use firstcome_storage::query::ReadView;
+
+/// Counts the shelf for a product and its variants.
+pub(crate) fn count_product(view: &ReadView, product: &mut ProductBody) {
+    count(view, &mut product.stock);
+    product.variants.iter_mut().for_each(|it| count(view, &mut it.stock));
+}
+
+/// Counts the shelf for a sale. Like its other numbers, the result includes its variants.
+pub(crate) fn count_sale(view: &ReadView, sale: &mut SaleBody) {
+    count(view, &mut sale.stock);
+    sale.variants.iter_mut().for_each(|it| count(view, &mut it.stock));
+    sale.stock.unshipped =
+        sale.variants.iter().map(|it| it.stock.unshipped).chain([sale.stock.unshipped]).sum();
+}
+
+/// Counts the shelf for one pool.
+pub(crate) fn count(view: &ReadView, stock: &mut StockBody) {
+    let product = stock.product_id.as_ref().and_then(|id| id.parse().ok());
+    let sale = stock.sale_id.as_ref().and_then(|id| id.parse().ok());
+    let pool = product.map(PoolId::Product).or(sale.map(PoolId::Sale));
+    stock.unshipped = pool.map(|pool| shelf::unshipped(view, pool));
+    stock.on_hand = product.map(|id| shelf::on_hand(view, id));
+}

@@ -1,0 +1,262 @@
+//! The shapes of an event's `data`. They make both its JSON and its schema, so the two cannot differ.
+
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::stock::Numbers;
+use crate::words;
+
+/// An amount in an event.
+#[derive(Serialize, ToSchema)]
+pub struct EventMoney {
+    /// Minor units.
+    pub amount: i64,
+    /// `null` once the order is archived.
+    pub currency: Option<String>,
+}
+
+/// Units of one order line.
+#[derive(Serialize, ToSchema)]
+pub struct EventLine {
+    /// The sale that they come from, or the product whose general stock they are.
+    pub pool: String,
+    pub quantity: u32,
+    pub unit_price: EventMoney,
+}
+
+/// The order that an event is about.
+#[derive(Serialize, ToSchema)]
+pub struct EventOrder {
+    pub order_id: String,
+    /// `true` if it was paid through the sandbox: do not ship or book it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub test: Option<bool>,
+}
+
+/// A new order. It is unpaid, and holds its units.
+#[derive(Serialize, ToSchema)]
+pub struct OrderCreatedData {
+    pub order_id: String,
+    pub lines: Vec<EventLine>,
+    /// Includes shipping.
+    pub total: EventMoney,
+    /// The payment deadline.
+    #[schema(format = DateTime)]
+    pub pay_by: String,
+    pub source: words::OrderSource,
+    /// The log entry that placed it.
+    pub ticket: u64,
+}
+
+/// An unpaid order has more time.
+#[derive(Serialize, ToSchema)]
+pub struct OrderExtendedData {
+    pub order_id: String,
+    /// The new payment deadline.
+    #[schema(format = DateTime)]
+    pub pay_by: String,
+}
+
+/// An order has entered a status.
+#[derive(Serialize, ToSchema)]
+pub struct OrderStatusData {
+    #[serde(flatten)]
+    pub order: EventOrder,
+    pub payment_id: String,
+    pub from: words::OrderStatus,
+    pub to: words::OrderStatus,
+    /// When a timer ends the new status.
+    pub due_at: Option<String>,
+    pub tracking_no: Option<String>,
+}
+
+/// An order has changed.
+#[derive(Serialize, ToSchema)]
+pub struct OrderChangedData {
+    #[serde(flatten)]
+    pub order: EventOrder,
+    /// Its status after the change.
+    pub status: words::OrderStatus,
+}
+
+/// A shipment was corrected.
+#[derive(Serialize, ToSchema)]
+pub struct TrackingChangedData {
+    #[serde(flatten)]
+    pub order: OrderChangedData,
+    pub tracking_no: Option<String>,
+    #[schema(example = "DHL")]
+    pub carrier: Option<String>,
+}
+
+/// These units were taken out of an order.
+#[derive(Serialize, ToSchema)]
+pub struct UnitsRefundedData {
+    #[serde(flatten)]
+    pub order: OrderChangedData,
+    pub lines: Vec<EventLine>,
+}
+
+/// An order that had ended was placed again.
+#[derive(Serialize, ToSchema)]
+pub struct ReinstatedData {
+    #[serde(flatten)]
+    pub order: OrderChangedData,
+    #[schema(example = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WB")]
+    pub new_order_id: String,
+}
+
+/// Units of an order were exchanged.
+#[derive(Serialize, ToSchema)]
+pub struct ExchangedData {
+    #[serde(flatten)]
+    pub order: OrderChangedData,
+    /// The pool of the units that were taken back.
+    #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    pub from: String,
+    /// The pool of the new units.
+    #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WB")]
+    pub to: String,
+    pub quantity: u32,
+}
+
+/// The buyer withdrew from the contract for these units.
+#[derive(Serialize, ToSchema)]
+pub struct WithdrawnData {
+    #[serde(flatten)]
+    pub order: OrderChangedData,
+    pub lines: Vec<EventLine>,
+    pub effect: words::WithdrawalEffect,
+}
+
+/// Staff decided about a withdrawal.
+#[derive(Serialize, ToSchema)]
+pub struct WithdrawalDecidedData {
+    #[serde(flatten)]
+    pub order: OrderChangedData,
+    pub accepted: bool,
+}
+
+/// A new address has changed the shipping fee of an unpaid order.
+#[derive(Serialize, ToSchema)]
+pub struct TotalChangedData {
+    #[serde(flatten)]
+    pub order: OrderChangedData,
+    pub total: EventMoney,
+}
+
+/// Something has happened to a payment.
+#[derive(Serialize, ToSchema)]
+pub struct PaymentData {
+    #[serde(flatten)]
+    pub order: EventOrder,
+    pub payment_id: String,
+    pub amount: EventMoney,
+    /// The cause of a failure, the result of a dispute, or the subject of a review.
+    #[schema(example = "card_declined")]
+    pub code: Option<String>,
+    /// `true` if the order is paid in the other shop, so that no money arrives here.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub external: Option<bool>,
+}
+
+/// Something has happened to one refund. `amount` is its whole amount.
+#[derive(Serialize, ToSchema)]
+pub struct RefundData {
+    #[serde(flatten)]
+    pub payment: PaymentData,
+    /// Absent in events from before feature level 5.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "rfd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    pub refund_id: Option<String>,
+}
+
+/// Money of an ended order now belongs to the order that reinstates it.
+#[derive(Serialize, ToSchema)]
+pub struct CarriedOverData {
+    #[serde(flatten)]
+    pub payment: PaymentData,
+    #[schema(example = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WB")]
+    pub new_order_id: String,
+}
+
+/// The units of a sale, or of a product's general stock, after the change.
+#[derive(Serialize, ToSchema)]
+pub struct StockData {
+    pub pool: String,
+    #[serde(flatten)]
+    pub numbers: Numbers,
+}
+
+/// A sale has changed.
+#[derive(Serialize, ToSchema)]
+pub struct SaleData {
+    pub sale_id: String,
+    pub state: words::SaleState,
+}
+
+/// A product has changed.
+#[derive(Serialize, ToSchema)]
+pub struct ProductData {
+    pub product_id: String,
+    /// `available` or `discontinued`.
+    pub status: words::Availability,
+}
+
+/// A user has changed.
+#[derive(Serialize, ToSchema)]
+pub struct UserData {
+    pub user_id: String,
+}
+
+/// A session has begun or ended.
+#[derive(Serialize, ToSchema)]
+pub struct SessionData {
+    pub session_id: String,
+    pub user_id: String,
+}
+
+/// An entry has joined or left a line.
+#[derive(Serialize, ToSchema)]
+pub struct WaitlistData {
+    pub waitlist_entry_id: String,
+    pub pool: String,
+    /// The order that it became.
+    pub order_id: Option<String>,
+    /// Why it ended without an order.
+    pub reason: Option<words::WaitlistEntryEnd>,
+}
+
+/// An entry wants fewer units.
+#[derive(Serialize, ToSchema)]
+pub struct WaitlistLoweredData {
+    pub waitlist_entry_id: String,
+    pub pool: String,
+    pub quantity: u32,
+}
+
+/// The event has no data: read the object again.
+#[derive(Serialize, ToSchema)]
+pub struct NoData {}
+
+/// Staff have tested the webhook.
+#[derive(Serialize, ToSchema)]
+pub struct WebhookTestData {
+    pub webhook_id: String,
+}
+
+/// The events no longer lead to the current state, so read that again.
+#[derive(Serialize, ToSchema)]
+pub struct EventsMissedData {
+    /// The position of the webhook before the gap.
+    pub after: String,
+    /// The last revision in the gap.
+    pub until_revision: u64,
+    /// `expired` or `restored`.
+    #[schema(example = "restored")]
+    pub reason: String,
+    /// For `restored`: the time that the shop went back to.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub restored_to: Option<String>,
+}

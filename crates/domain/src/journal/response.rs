@@ -1,0 +1,41 @@
+//! Stores the response to a request whose result is not the outcome of one command.
+
+use serde::{Deserialize, Serialize};
+
+use crate::draft::Draft;
+use crate::field;
+use crate::kernel::actor::Actor;
+use crate::kernel::feature::Feature;
+use crate::kernel::value::Sealed;
+use crate::kernel::version::{Level, Versioned};
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::rule::Rule;
+use crate::view::View;
+
+/// Changes nothing. Its outcome is the response, so its receipt keeps that for a retry.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ResponseStore {
+    /// The response, encrypted with a key that needs the client's idempotency key.
+    pub response: Sealed,
+}
+
+impl ResponseStore {
+    /// The largest response that is stored. Only the report of a large import exceeds it.
+    pub const BYTES_MAX: usize = 64 << 10;
+}
+
+impl Versioned for ResponseStore {}
+
+impl Rule for ResponseStore {
+    const SINCE: Level = Feature::StoredResponses.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Anyone
+    }
+
+    fn decide<V: View>(&self, _: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        field::require(self.response.0.len() <= Self::BYTES_MAX, "/response", "too_long")?;
+        Ok(Done::Response(self.response.clone()))
+    }
+}

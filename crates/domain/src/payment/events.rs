@@ -1,0 +1,152 @@
+//! The events about an order's money.
+//!
+//! A program that keeps books from events needs each movement exactly once. From level 5 on, rules
+//! therefore do not choose the events about refunds and about money that pays no order. Those follow from
+//! the difference between the order and what has been announced: the order before this decision, plus the
+//! events that the decision has published so far.
+
+use std::collections::BTreeMap;
+
+use super::facts::{RefundEntry, RefundStatus};
+use super::refund_list::listed;
+use crate::draft::Draft;
+use crate::journal::event::{Event, PaymentEvent};
+use crate::kernel::feature::Feature;
+use crate::kernel::id::RefundId;
+use crate::order::row::Order;
+use crate::view::View;
+
+/// Publishes an event about the payment as a whole.
+pub(crate) fn publish<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &Order,
+    what: PaymentEvent,
+    amount: i64,
+    code: Option<&str>,
+) {
+    let (payment, code) = (order.payment_id(), code.map(Into::into));
+    draft.publish(Event::Payment { payment, what, amount, code });
+}
+
+/// Announces a change of the order's refunds. Below level 5 that is the one event given, which may stand
+/// for several refunds.
+pub(super) fn publish_refund<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &Order,
+    what: PaymentEvent,
+    amount: i64,
+    code: Option<&str>,
+) {
+    if !draft.has(Feature::CompleteEvents) {
+        return publish(draft, order, what, amount, code);
+    }
+    // This one event says both that the money came and that its refund is requested.
+    if what == PaymentEvent::DuplicateCapture
+        && let Some(refund) = order.payment.extra.refunds.last()
+    {
+        draft.publish(event_of(order, refund, what));
+    }
+    publish_difference(draft, order);
+}
+
+/// Publishes `payment.received` for any money of the order that no event has announced yet, and an event
+/// for each change of a refund.
+pub(super) fn publish_difference<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
+    let new = order.payment.captured().saturating_sub(announced_money(draft, order));
+    if new > 0 {
+        publish(draft, order, PaymentEvent::Received, new, None);
+    }
+    let mut announced = announced_refunds(draft, order);
+    for refund in listed(order).iter() {
+        let known = announced.remove(&refund.id);
+        if known.is_some_and(|(amount, _)| amount != refund.amount) {
+            draft.publish(event_of(order, refund, PaymentEvent::RefundChanged));
+        }
+        let what = event_for(refund.status);
+        if known.is_none_or(|(_, last)| last != what) {
+            draft.publish(event_of(order, refund, what));
+        }
+    }
+    // What is left was taken out of the list, for example because its transfer was reversed.
+    for (refund, _) in announced.into_iter().filter(|(_, (amount, _))| *amount > 0) {
+        let (payment, what) = (order.payment_id(), PaymentEvent::RefundChanged);
+        draft.publish(Event::Refund { payment, refund, what, amount: 0, code: None });
+    }
+}
+
+/// Announces whatever money the rules of this decision have moved without an event, so that none can
+/// forget one.
+pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
+    let has_moved = |before: Option<&Order>, now: &Order| {
+        before.map_or(0, |it| it.payment.captured()) != now.payment.captured()
+            || before.is_some_and(|it| it.payment.extra.refunds != now.payment.extra.refunds)
+    };
+    let moved = draft.written::<Order>().filter(|(before, now)| has_moved(*before, now));
+    for id in moved.map(|(_, now)| now.id).collect::<Vec<_>>() {
+        if let Some(order) = draft.get::<Order>(id).filter(|_| draft.has(Feature::CompleteEvents)) {
+            publish_difference(draft, &order);
+        }
+    }
+}
+
+/// The money that the order has received according to its events, in minor units.
+pub(super) fn announced_money<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> i64 {
+    use PaymentEvent::{DuplicateCapture, Paid, Received, TransferReversed};
+    let mut sum = draft.before::<Order>(order.id).map_or(0, |it| it.payment.captured());
+    for event in draft.events() {
+        if let Event::Payment { payment, what, amount, .. }
+        | Event::Refund { payment, what, amount, .. } = event
+            && payment.order() == order.id
+        {
+            if matches!(what, Paid | Received | DuplicateCapture) {
+                sum = sum.saturating_add(*amount);
+            } else if *what == TransferReversed {
+                sum = sum.saturating_sub(*amount);
+            }
+        } else if let Event::CarriedOver { from, to, amount } = event {
+            if *to == order.id {
+                sum = sum.saturating_add(*amount);
+            } else if *from == order.id {
+                sum = sum.saturating_sub(*amount);
+            }
+        }
+    }
+    sum
+}
+
+/// The order's refunds according to its events: the amount of each, and the event for its status.
+fn announced_refunds<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &Order,
+) -> BTreeMap<RefundId, (i64, PaymentEvent)> {
+    let mut refunds = BTreeMap::new();
+    if let Some(before) = draft.before::<Order>(order.id) {
+        refunds.extend(listed(&before).iter().map(|it| (it.id, (it.amount, event_for(it.status)))));
+    }
+    for event in draft.events() {
+        if let Event::Refund { payment, refund, what, amount, .. } = event
+            && payment.order() == order.id
+        {
+            let known = refunds.entry(*refund).or_insert((0, PaymentEvent::RefundRequested));
+            known.0 = *amount;
+            if matches!(what, PaymentEvent::Refunded | PaymentEvent::RefundFailed) {
+                known.1 = *what;
+            }
+        }
+    }
+    refunds
+}
+
+/// The event that says that a refund has reached this status.
+const fn event_for(status: RefundStatus) -> PaymentEvent {
+    match status {
+        RefundStatus::Pending => PaymentEvent::RefundRequested,
+        RefundStatus::Succeeded => PaymentEvent::Refunded,
+        RefundStatus::Failed => PaymentEvent::RefundFailed,
+    }
+}
+
+fn event_of(order: &Order, refund: &RefundEntry, what: PaymentEvent) -> Event {
+    let (payment, amount, code) = (order.payment_id(), refund.amount, refund.failure_code.clone());
+    Event::Refund { payment, refund: refund.id, what, amount, code }
+}

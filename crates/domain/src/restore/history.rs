@@ -1,0 +1,40 @@
+//! Which revisions a restore has lost.
+//!
+//! A restore or a recovery continues at a revision far above any that the old cluster reached, and its
+//! first command leaves an entry in the audit log. Every release has done that, so this works at every
+//! feature level, and for restores that an earlier release made.
+
+use std::sync::Arc;
+
+use crate::audit::row::{AuditEntry, Restores};
+use crate::journal::row::Journal;
+use crate::kernel::value::{Millis, Revision, Stamp};
+use crate::view::View;
+
+/// The first restore after a revision: the revision at which the shop continued, and the log time that
+/// it went back to.
+pub fn restore_after(view: &impl View, revision: Revision) -> Option<Stamp> {
+    entry_after(view, revision).map(|entry| entry.stamp)
+}
+
+/// The log time that the shop went back to, if a restore has lost this revision.
+///
+/// A revision is known to have survived if it, or a later one before the restore, has left a trace in the
+/// journal or the audit log. The last few before a backup may have left none. They count as lost, which
+/// only makes a reader load the state once more than necessary.
+pub fn lost_by_restore(view: &impl View, revision: Revision) -> Option<Millis> {
+    let restore = entry_after(view, revision)?;
+    let traces = [
+        view.rows::<Journal>(revision, 1).first().map(|row| row.stamp.revision),
+        view.get::<AuditEntry>(restore.seq.saturating_sub(1)).map(|entry| entry.stamp.revision),
+        Some(view.retention().events),
+    ];
+    let has_survived = revision.get() == 0
+        || traces.into_iter().flatten().any(|it| (revision..restore.stamp.revision).contains(&it));
+    (!has_survived).then_some(restore.stamp.now)
+}
+
+fn entry_after(view: &impl View, revision: Revision) -> Option<Arc<AuditEntry>> {
+    let (first, last) = ((revision, u64::MAX), (Revision::new(u64::MAX), u64::MAX));
+    view.get(view.scan::<Restores>(first, last, 1).first()?.1)
+}
