@@ -280,6 +280,8 @@ fn schemathesis_finds_the_node_as_its_document_describes_it() {
     for role in ["customer", "operator"] {
         check(&stdout(&run(here, &["token", "--role", role])), SHORT);
     }
+    // An access token lasts ten minutes, and all three runs together can take that long.
+    shop.token = shop.log_in().text("access_token").to_owned();
     check(&shop.token, WHOLE);
     let me = Request::get("/v1/me").by(&shop.token).send(&address).expect("an answer");
     assert_eq!(me.status, 200, "a request has ended the session of all others: {me:?}");

@@ -114,6 +114,11 @@ pub(crate) async fn serve(
         }
         call.body = read;
         call.require_features().await?;
+        if matches!(route.key, KeyRule::Lenient | KeyRule::Stored) && call.has_malformed_if_match()
+        {
+            // Such a request cannot be the retry of one that succeeded, so it must not get that response.
+            call.key = None;
+        }
         if let Some(key) = call.key.take_if(|_| route.key == KeyRule::Stored) {
             return Box::pin(stored_response::serve(call, key, handler)).await;
         }

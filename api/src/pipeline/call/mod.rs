@@ -31,7 +31,7 @@ pub(crate) use self::respond::PageRequest;
 use crate::app::App;
 use crate::caller::Caller;
 use crate::limit::client::ClientAddress;
-use crate::openapi::spec::Spec;
+use crate::openapi::spec::{IfMatch, Spec};
 use crate::pipeline::idempotency;
 use crate::problem::{Code, Problem};
 use crate::request::json::Json;
@@ -158,6 +158,12 @@ impl Call {
         let tag = tag.strip_prefix('"').and_then(|tag| tag.strip_suffix('"')).unwrap_or(tag);
         let digits = tag.split_once('-').map_or(tag, |(version, _)| version);
         Ok(Some(digits.parse().unwrap_or(u64::MAX)))
+    }
+
+    /// Whether the route checks `If-Match`, and the request has one that can match no version.
+    pub(super) fn has_malformed_if_match(&self) -> bool {
+        self.route.if_match != IfMatch::Unused
+            && matches!(self.if_match_sent(), Err(_) | Ok(Some(u64::MAX)))
     }
 
     /// The `id` of the last event that a client received before it reconnected.

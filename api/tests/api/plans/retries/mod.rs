@@ -156,6 +156,7 @@ async fn a_key_that_was_ignored_before_refuses_no_request_that_worked() {
     };
     rename("7").await.is_problem(412, "version_mismatch");
     assert_eq!(rename("1").await.is(200), rename("1").await.is(200));
+    rename("{}").await.is_problem(412, "version_mismatch");
 }
 
 #[tokio::test]
