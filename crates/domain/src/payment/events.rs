@@ -74,8 +74,8 @@ pub(super) fn publish_difference<V: View>(draft: &mut Draft<'_, V>, order: &Orde
     }
 }
 
-/// Announces whatever money the rules of this decision have moved without an event, so that none can
-/// forget one.
+/// Publishes any missing payment and refund events for each order whose money this decision has changed.
+/// This covers a rule that moves money without publishing an event itself.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     let has_moved = |before: Option<&Order>, now: &Order| {
         before.map_or(0, |it| it.payment.captured()) != now.payment.captured()

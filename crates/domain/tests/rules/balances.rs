@@ -335,7 +335,7 @@ fn money_received_is_revenue_plus_refunds_plus_what_is_owed() {
     enough(&met.into_inner(), &wanted.map(|it| (it, 10)));
 }
 
-/// Story: a provider's notification about nothing made the form that staff had open stale.
+/// A provider's notification that changes nothing must not invalidate a form that staff have open.
 #[test]
 fn a_lookup_at_the_provider_keeps_the_version_of_its_order() {
     let Desk { mut shop, .. } = Desk::new();

@@ -141,7 +141,7 @@ impl<S: Store> Script<S> {
         Ok(LinkReport { order: id, link, call, seen, url })
     }
 
-    /// Where the money of each order is, and which review it waits for.
+    /// Describes each order's balance, such as the amounts received and missing, and any open payment review.
     pub(super) fn money(&mut self, args: &mut ArgumentConsumer<'_>) -> Reply {
         let mut out = String::new();
         while let Some(name) = args.next_pos() {
