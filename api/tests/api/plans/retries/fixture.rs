@@ -160,6 +160,8 @@ impl Fixture {
         match operation {
             "upload_image" => return png(1, 100),
             "import_products" => body = "name,price,stock\nVase,15000KRW,100\n".into(),
+            // A longer step would make timers due, whose events come at any time after the response.
+            "advance_test_clock" => body["seconds"] = 1.into(),
             "replay_webhook" => body["after"] = "1".into(),
             "create_sale" => body["product_id"] = shop.lamp(json!({})).await["id"].take(),
             "create_order" | "join_sale_waitlist" | "join_product_waitlist" => {

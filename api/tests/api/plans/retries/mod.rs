@@ -79,7 +79,9 @@ async fn send_twice(method: &'static str, template: &str, operation: &Value) -> 
         let reply =
             content.iter().fold(ask, |ask, (media, _)| ask.raw(media, body.clone())).send().await;
         fixture.shop.idle().await;
-        (reply, (effects(site), site.mails().len(), fixture.receiver.got(0).await.len()))
+        // A replay delivers the shop's one matching event in the background, after the response.
+        let delivered = fixture.receiver.got(usize::from(name == "replay_webhook")).await.len();
+        (reply, (effects(site), site.mails().len(), delivered))
     };
     let ((first, once), (second, twice)) = (send().await, send().await);
     let is_right = if name == "erase_me" {
