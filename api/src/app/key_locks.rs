@@ -6,7 +6,8 @@ use std::sync::{Arc, Weak};
 use firstcome_domain::receipt::ReceiptScope;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-/// Lets a retry wait for the request that it repeats. The budgets of the routes bound its size.
+/// Lets a retry wait for the request that it repeats. The map stays small, because each route limits its
+/// concurrent requests.
 #[derive(Default)]
 pub(crate) struct KeyLocks(parking_lot::Mutex<HashMap<ReceiptScope, Weak<Mutex<()>>>>);
 

@@ -1,4 +1,4 @@
-//! Keeps generated clients working when a later release adds a word or a type of event.
+//! Keeps generated clients working when a later release adds an enum value or a type of event.
 
 use std::collections::BTreeSet;
 
@@ -33,7 +33,7 @@ pub(super) fn open_enums(schemas: &mut Map<String, Value>, mut responses: Vec<St
     }
 }
 
-/// Opens the references to enums within one schema, and adds its other references to `found`.
+/// Lets each enum that one schema refers to accept any string, and adds its other references to `found`.
 fn open(schema: &mut Value, enums: &BTreeSet<String>, found: &mut Vec<String>) {
     let is_nullable = schema["oneOf"][1]["type"] == "null";
     let inner = if is_nullable { &schema["oneOf"][0] } else { &*schema };

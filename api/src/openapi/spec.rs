@@ -215,12 +215,12 @@ impl Spec {
         is_about_an_order && verb != Verb::Get && name != op::reveal_order::OPERATION.name
     }
 
-    /// What it does with an `Idempotency-Key`. Reads ignore it, whatever their table says.
+    /// How the route treats an `Idempotency-Key`. GET routes always ignore it.
     pub(crate) fn key_rule(&self) -> KeyRule {
         if self.operation.verb == Verb::Get { KeyRule::Unused } else { self.key }
     }
 
-    /// What it does with `If-Match`.
+    /// How the route treats `If-Match`. Every route that changes an order accepts it.
     pub(crate) fn if_match_rule(&self) -> IfMatch {
         if self.changes_an_order() { IfMatch::Accepted } else { self.if_match }
     }

@@ -7,13 +7,13 @@ use firstcome_api_types::stock::StockBody;
 use firstcome_domain::stock::{PoolId, shelf};
 use firstcome_storage::query::ReadView;
 
-/// Counts the shelf for a product and its variants.
+/// Fills in `unshipped` and `on_hand` for a product and its variants.
 pub(crate) fn count_product(view: &ReadView, product: &mut ProductBody) {
     count(view, &mut product.stock);
     product.variants.iter_mut().for_each(|it| count(view, &mut it.stock));
 }
 
-/// Counts the shelf for a sale. Like its other numbers, the result includes its variants.
+/// Fills in `unshipped` for a sale and its variants. The sale's number includes those of its variants.
 pub(crate) fn count_sale(view: &ReadView, sale: &mut SaleBody) {
     count(view, &mut sale.stock);
     sale.variants.iter_mut().for_each(|it| count(view, &mut it.stock));
@@ -21,7 +21,7 @@ pub(crate) fn count_sale(view: &ReadView, sale: &mut SaleBody) {
         sale.variants.iter().map(|it| it.stock.unshipped).chain([sale.stock.unshipped]).sum();
 }
 
-/// Counts the shelf for one pool.
+/// Fills in `unshipped` for one pool, and `on_hand` if the pool is a product's general stock.
 pub(crate) fn count(view: &ReadView, stock: &mut StockBody) {
     let product = stock.product_id.as_ref().and_then(|id| id.parse().ok());
     let sale = stock.sale_id.as_ref().and_then(|id| id.parse().ok());

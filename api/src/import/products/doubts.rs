@@ -125,7 +125,7 @@ pub(super) fn mark(
     }
 }
 
-/// Doubts a sale price if its line has a date in a column that was not read, because the sale may be over.
+/// Marks a sale price as doubtful if its line has a date in an unknown column, because the sale may be over.
 pub(super) fn mark_dated_prices(table: &Table, families: &mut [Family]) {
     let has_word =
         |title: &str, words: &str| words.split(' ').any(|it| title.to_lowercase().contains(it));

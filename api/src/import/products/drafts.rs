@@ -1,4 +1,5 @@
-//! What a doubt about a line does to its product, and which drafts a later import publishes.
+//! Decides which imported products become drafts because their lines may have been misread, and which of
+//! those drafts a later import publishes.
 
 use super::super::report::{Note, Report};
 use super::entry::Family;

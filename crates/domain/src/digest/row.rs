@@ -9,7 +9,7 @@ use crate::kernel::version::Versioned;
 /// Each list is counted up to this number.
 pub const COUNTED_MAX: u32 = 100;
 
-/// The one row.
+/// The contents of the latest daily mail.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Digest {
     /// The morning on which the mail became due.

@@ -32,7 +32,7 @@ pub struct TaxShare {
 /// Gross amounts and the tax that they include, by tax rate.
 pub(crate) type Taxed = BTreeMap<u16, (i64, i64)>;
 
-/// One refund, as all that was given back before it and after it.
+/// One refund, with the running totals of all refunds by tax rate, before and after it.
 struct RefundPart {
     id: RefundId,
     status: RefundStatus,
@@ -71,7 +71,7 @@ impl Order {
         taxed.map(share).collect()
     }
 
-    /// What paid for it by tax rate, which is less than [`Self::tax_shares`] if staff waived a part.
+    /// The paid amount by tax rate, which is less than [`Self::tax_shares`] if staff waived a part.
     pub fn paid_tax_shares(&self) -> Vec<TaxShare> {
         let taxed = self.paid_by_rate().into_iter().filter(|(rate, part)| *rate > 0 && part.0 > 0);
         taxed.map(|(basis_points, (gross, tax))| TaxShare { basis_points, gross, tax }).collect()
@@ -115,12 +115,12 @@ impl Order {
         self.paid_at().map_or(0, |_| self.tax().saturating_sub(tax_of(&self.waived())))
     }
 
-    /// What paid for it, by tax rate. Empty if it was never paid.
+    /// The paid amount and its tax, by tax rate. Empty if the order was never paid.
     pub(crate) fn paid_by_rate(&self) -> Taxed {
         if self.paid_at().is_some() { taxed(&self.gross(), &self.waived()) } else { Taxed::new() }
     }
 
-    /// What paid for it and was not given back, by tax rate.
+    /// The paid amount less the refunds that have not failed, by tax rate.
     pub(crate) fn kept_by_rate(&self) -> Taxed {
         let standing =
             self.refund_parts().into_iter().rfind(|it| it.status != RefundStatus::Failed);

@@ -10,7 +10,7 @@ use crate::kernel::version::Versioned;
 /// The most offsets in the row. Two changes a year fill it in 32 years.
 pub const OFFSETS_MAX: usize = 64;
 
-/// The one row.
+/// The past and future UTC offsets of the shop's time zone.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ZoneOffsets {
     /// The name of the zone, as in the shop's profile.

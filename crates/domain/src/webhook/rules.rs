@@ -89,7 +89,7 @@ impl Rule for WebhookUpdate {
         let disabled = match self.enabled {
             None => webhook.disabled,
             Some(true) => None,
-            // Staff take over a webhook that its failures have disabled, which ends its alarm.
+            // If failures had already disabled the webhook, it now counts as disabled by staff. That ends its alarm.
             Some(false) if draft.has(Feature::CompleteEvents) => Some(DisabledBy::Staff),
             Some(false) => webhook.disabled.or(Some(DisabledBy::Staff)),
         };

@@ -33,7 +33,7 @@ pub(super) fn seen(order: &OrderBody) -> Markup {
     }
 }
 
-/// Those fields as this request sent them, for a form that is shown again because of a typing error.
+/// The fields of [`seen`] as this request sent them, for a form that is shown again because of a typing error.
 pub(super) fn still_seen(v: &Visit) -> Markup {
     html! {
         @for name in [ORDER, VERSION, REVISION] {
@@ -89,7 +89,7 @@ pub(super) async fn page(
     }))
 }
 
-/// The order as it is now, in the respects that forms change.
+/// Lists the order's current status, shipment, transfers and refunds.
 fn facts(v: &Visit, order: &OrderBody) -> Markup {
     let payment = &order.payment;
     html! {
