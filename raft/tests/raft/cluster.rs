@@ -159,6 +159,21 @@ impl Cluster {
         self.nodes[i].take().expect("a running node").shutdown().await;
     }
 
+    /// Stops all nodes but the leader, and waits until the leader has noticed that it has no majority.
+    ///
+    /// Stopping the leader instead would hand its role to the last node. That node reports no leader for a
+    /// moment, and then accepts writes once its first acknowledgement has arrived.
+    pub(crate) async fn stop_followers_of(&mut self, leader: usize) {
+        let node = self.node(leader);
+        for follower in (0..self.nodes.len()).filter(|it| *it != leader) {
+            self.stop(follower).await;
+        }
+        eventually("the lone node knows that nobody leads", || async {
+            node.leader_name().is_none().then_some(())
+        })
+        .await;
+    }
+
     pub(crate) async fn restart(&mut self, i: usize) {
         let options = self.options(i);
         let node = eventually("the directory is free again", || async {

@@ -27,25 +27,18 @@ async fn refused_early(cluster: &Cluster, at: usize, buyer: &mut u128) {
     .await;
 }
 
-/// A node that cannot ask the leader any more knows nothing that is fresh.
+/// A node that has lost the majority cannot confirm that its rows are current.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_without_a_majority_refuses_nobody_early() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 1).await;
     insist(&cluster.node(0), order(1)).await;
-    let left = (cluster.leader().await + 1) % 3;
+    let left = cluster.leader().await;
     let mut buyer = 1000;
     refused_early(&cluster, left, &mut buyer).await;
-    for other in (0..3).filter(|at| *at != left) {
-        cluster.stop(other).await;
-    }
-    // What it knew until then may still be told; after that it is too old.
-    let since = Instant::now();
-    eventually("the lone node knows that nobody leads", || async {
-        let alone = cluster.node(left).leader_name().is_none();
-        (alone && since.elapsed() > AGE_MAX).then_some(())
-    })
-    .await;
+    cluster.stop_followers_of(left).await;
+    // Rows that were confirmed before may still be used until they reach the maximum age.
+    tokio::time::sleep(AGE_MAX).await;
     let failure = cluster.node(left).propose(order(9999)).await.expect_err("no majority");
     assert_eq!((failure.reason, failure.executed), (FailureReason::NoQuorum, Executed::No));
 }

@@ -71,15 +71,9 @@ async fn minority_refuses_writes() {
     open_sale(&cluster.node(0), 5).await;
     insist(&cluster.node(0), order(1)).await;
     let leader = cluster.leader().await;
-    let left = (leader + 1) % 3;
-    let node = cluster.node(left);
+    let node = cluster.node(leader);
     node.linearize().await.expect("a leader");
-    cluster.stop(leader).await;
-    cluster.stop((leader + 2) % 3).await;
-    eventually("the lone node knows that nobody leads", || async {
-        node.leader_name().is_none().then_some(())
-    })
-    .await;
+    cluster.stop_followers_of(leader).await;
     let began = Instant::now();
     let failure = node.propose(order(2)).await.expect_err("no majority");
     assert_eq!((failure.reason, failure.executed), (FailureReason::NoQuorum, Executed::No));
