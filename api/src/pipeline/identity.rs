@@ -127,7 +127,11 @@ async fn of_key(app: &App, claim: KeyClaim, from: Option<IpAddr>) -> Result<Call
         app.linearize().await?;
         key = row()?;
     }
-    let key = key.ok_or_else(|| Problem::new(Code::TokenRevoked))?;
+    let key = key.ok_or_else(|| {
+        Problem::new(Code::TokenRevoked).detail(
+            "This API key was revoked, or belongs to another shop. Ask an admin for another one.",
+        )
+    })?;
     if !constant_time_eq(&key.secret, &claim.secret) {
         return Err(Problem::new(Code::TokenInvalid));
     }

@@ -109,7 +109,8 @@ async fn apikey_scope_ip_expiry() {
     // The end.
     let path = format!("{KEYS}/{}", key["id"].as_str().unwrap());
     assert_eq!(site.ask("DELETE", &path).token(root).send().await.status, 204);
-    get(&site, &key, "/v1/admin/orders").await.is_problem(401, "token_revoked");
+    let refused = get(&site, &key, "/v1/admin/orders").await.is_problem(401, "token_revoked");
+    assert!(refused["detail"].as_str().unwrap().contains("Ask an admin"), "{refused}");
     site.get(&path).token(root).send().await.is_problem(404, "not_found");
     site.ask("DELETE", &path).token(root).send().await.is_problem(404, "not_found");
 }
