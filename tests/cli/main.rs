@@ -15,6 +15,7 @@ mod draw;
 mod draw_outcome;
 mod encryption;
 mod event_reader;
+mod event_tail;
 mod fault_build;
 mod faults;
 mod file_limit;
@@ -52,6 +53,7 @@ mod second_factor;
 mod second_shop;
 mod sessions;
 mod settings;
+mod stand_in;
 #[path = "../support/mod.rs"]
 mod support;
 mod tokens;

@@ -1,96 +1,20 @@
 //! `firstcome login`: the session that the other commands use, against a stand-in for a node, whose
 //! tokens expire when the test says so.
 
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::{Output, Stdio};
+use std::sync::Barrier;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Barrier, Mutex};
-use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use crate::stand_in::{Asked, StandIn, problem};
 use crate::support::cluster::until;
 use crate::support::http::Request;
 use crate::support::process::{code, firstcome, ok, run, stderr, stdout};
 use crate::support::serve::development_node;
-
-const SILENCE_MAX: Duration = Duration::from_secs(20);
-
-/// A request, as the stand-in got it.
-#[derive(Clone, Debug)]
-struct Asked {
-    /// Method and path.
-    line: String,
-    token: Option<String>,
-    if_match: Option<String>,
-    body: Value,
-}
-
-/// Answers requests as the test says.
-struct StandIn {
-    url: String,
-    asked: Arc<Mutex<Vec<Asked>>>,
-}
-
-impl StandIn {
-    fn start(answer: impl Fn(&Asked) -> (u16, Value) + Send + Sync + 'static) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-        let url = format!("http://{}", listener.local_addr().expect("its address"));
-        let asked = Arc::new(Mutex::new(Vec::new()));
-        let (answer, seen) = (Arc::new(answer), Arc::clone(&asked));
-        // Ends with the process.
-        std::thread::spawn(move || {
-            for stream in listener.incoming().map_while(Result::ok) {
-                let (answer, seen) = (Arc::clone(&answer), Arc::clone(&seen));
-                std::thread::spawn(move || serve(stream, &*answer, &seen));
-            }
-        });
-        Self { url, asked }
-    }
-
-    /// What was asked for since the last call.
-    fn requests(&self) -> Vec<Asked> {
-        std::mem::take(&mut *self.asked.lock().expect("no panic before"))
-    }
-
-    /// The same: method, path and token.
-    fn asked(&self) -> Vec<(String, Option<String>)> {
-        self.requests().into_iter().map(|asked| (asked.line, asked.token)).collect()
-    }
-}
-
-fn serve(mut stream: TcpStream, answer: &dyn Fn(&Asked) -> (u16, Value), seen: &Mutex<Vec<Asked>>) {
-    stream.set_read_timeout(Some(SILENCE_MAX)).expect("a socket");
-    let mut reader = BufReader::new(&stream);
-    let mut lines = reader.by_ref().lines().map_while(Result::ok);
-    let Some(first) = lines.next() else { return };
-    let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-    let header = |name: &str| {
-        let found = head.iter().find_map(|line| line.strip_prefix(name)?.strip_prefix(": "));
-        found.map(ToOwned::to_owned)
-    };
-    let length = header("content-length").and_then(|bytes| bytes.parse().ok()).unwrap_or(0);
-    let mut body = vec![0; length];
-    reader.read_exact(&mut body).expect("the body");
-    let token = header("authorization").map(|value| value.replacen("Bearer ", "", 1));
-    let asked = Asked {
-        line: first.replace(" HTTP/1.1", ""),
-        token,
-        if_match: header("if-match"),
-        body: serde_json::from_slice(&body).unwrap_or_default(),
-    };
-    seen.lock().expect("no panic before").push(asked.clone());
-    let (status, body) = answer(&asked);
-    let body = if body.is_null() { String::new() } else { body.to_string() };
-    let response = format!(
-        "HTTP/1.1 {status} X\r\netag: \"7\"\r\ncontent-length: {}\r\nconnection: close\r\n\r\n{body}",
-        body.len()
-    );
-    stream.write_all(response.as_bytes()).expect("a client that waits");
-}
 
 fn tokens(generation: u32, access: &str) -> Value {
     json!({
@@ -99,10 +23,6 @@ fn tokens(generation: u32, access: &str) -> Value {
         "refresh_expires_at": "2027-01-01T00:00:00.000Z",
         "session_id": "ses_1", "user_id": "usr_1",
     })
-}
-
-fn problem(status: u16, code: &str) -> (u16, Value) {
-    (status, json!({"code": code, "title": "No", "status": status, "executed": "no"}))
 }
 
 /// Knows one password, opens sessions with the access token `a0`, and takes these access tokens.

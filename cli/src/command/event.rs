@@ -70,10 +70,17 @@ async fn tail(client: &Client, after: Option<String>, format: Format) -> anyhow:
         Some(after) => after,
         None => client.get(op::get_time()).await?.revision.to_string(),
     };
-    let mut cursor: Option<String> = None;
+    let (mut cursor, mut has_connected) = (None::<String>, false);
     loop {
         let events = op::list_events().filter("after", Some(&after).filter(|it| *it != OLDEST));
-        let response = client.send_ok(events.page(100, cursor.as_deref())).await?;
+        let events = events.page(100, cursor.as_deref());
+        // The first request is not retried, so that a wrong URL is reported at once.
+        let response = if has_connected {
+            client.read_with_retries(events).await?
+        } else {
+            client.send_ok(events).await?
+        };
+        has_connected = true;
         let page: List<EventBody> = response.parse()?;
         if format.is_json() {
             for event in response.parse::<List<Value>>()?.data {

@@ -1,6 +1,7 @@
 //! JSON over HTTP/1.1 to one node.
 
 mod failure;
+mod follow;
 mod outage;
 pub(super) mod proof;
 mod renew;
