@@ -47,14 +47,17 @@ pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
     let (app, receipt) = (Arc::clone(&call.app), receipt_key(&call, &key)?);
     let secret = call.secret_of(&key, &receipt.scope.0)?;
     let _turn = app.keys_in_flight.lock(receipt.scope).await;
-    if app.node.leader_name().is_some() {
+    let had_leader = app.node.leader_name().is_some();
+    if had_leader {
         drop(tokio::time::timeout(LEADER_WAIT, app.linearize()).await);
     }
     if let Some(response) = find(&call, receipt, &secret)? {
         return Ok(response);
     }
     let response = handler(call).await?;
-    if app.node.level().has(Feature::StoredResponses) && app.node.leader_name().is_some() {
+    // If the request itself has moved the leadership, this node may not have heard from the new leader yet.
+    let expects_leader = had_leader || app.node.leader_name().is_some();
+    if app.node.level().has(Feature::StoredResponses) && expects_leader {
         // The request has succeeded, even if its response cannot be stored.
         let stored = StoredResponse {
             body: String::from_utf8_lossy(response.body.plain()).into_owned(),
