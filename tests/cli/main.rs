@@ -32,6 +32,7 @@ mod level_3_data;
 mod level_4_data;
 mod lost_shop;
 mod maintenance;
+mod member_retries;
 mod monitoring;
 mod node;
 mod odd_arguments;

@@ -52,6 +52,11 @@ impl<'a> Request<'a> {
         Self { method: "POST", path, token: None, key: None, body, is_page: false, language: None }
     }
 
+    /// A removal.
+    pub(crate) const fn delete(path: &'a str) -> Self {
+        Self { method: "DELETE", ..Self::get(path) }
+    }
+
     /// A change.
     pub(crate) const fn patch(path: &'a str, body: &'a str) -> Self {
         Self { method: "PATCH", path, token: None, key: None, body, is_page: false, language: None }

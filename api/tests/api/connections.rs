@@ -37,7 +37,7 @@ fn stripe_at(url: &str) -> Value {
     json!({ "secret_key": "sk_test_1", "client_key": "pk_test_1", "webhook_secret": WEBHOOK_SECRET, "api_url": url })
 }
 
-fn relay_at(relay: &Relay) -> Value {
+pub(crate) fn relay_at(relay: &Relay) -> Value {
     json!({ "host": "127.0.0.1", "port": relay.port, "tls": "none", "from": "shop@shop.example" })
 }
 

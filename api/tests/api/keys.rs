@@ -12,29 +12,30 @@ use serde_json::{Value, json};
 
 use crate::site::Site;
 
-const ONE: &str = "1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
-const TWO: &str = "2:AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=";
+pub(crate) const ONE: &str = "1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
+pub(crate) const TWO: &str = "2:AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=";
 /// Another key under the number of [`ONE`].
 const OTHER: &str = "1:AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI=";
 
 const KEYS: &str = "/v1/admin/keys";
 
-fn master(lines: &[&str]) -> MasterKey {
+pub(crate) fn master(lines: &[&str]) -> MasterKey {
     MasterKey::parse(&lines.join("\n")).unwrap()
 }
 
-async fn started(lines: &[&str]) -> Site {
+pub(crate) async fn started(lines: &[&str]) -> Site {
     let dir = tempfile::tempdir().unwrap();
     let mut options = Options::new("n1", dir.path().join("n1"));
     options.bootstrap = true;
     let node = Node::start(options, Shop).await.unwrap();
-    let site = Site::serving_with(node, &master(lines), dir, ApiOptions::default()).await;
+    let options = ApiOptions { test_clock: true, ..ApiOptions::default() };
+    let site = Site::serving_with(node, &master(lines), dir, options).await;
     site.led().await;
     site
 }
 
 /// Waits until the cluster knows this many versions.
-async fn known(site: &Site, count: usize) -> Value {
+pub(crate) async fn known(site: &Site, count: usize) -> Value {
     let known = tokio::time::timeout(Duration::from_secs(20), async {
         loop {
             let seen = site.get(KEYS).token(&site.operator()).send().await.is(200);

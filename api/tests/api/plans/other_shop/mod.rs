@@ -17,10 +17,10 @@ use super::*;
 const HOLD: u32 = 900;
 const PAYMENTS: &str = "/v1/admin/payments";
 
-struct Pair {
-    shop: Shop,
+pub(super) struct Pair {
+    pub(super) shop: Shop,
     woo: WooCommerce,
-    lamp: Value,
+    pub(super) lamp: Value,
 }
 
 fn euros(amount: i64) -> Value {
@@ -28,7 +28,7 @@ fn euros(amount: i64) -> Value {
 }
 
 impl Pair {
-    async fn start() -> Self {
+    pub(super) async fn start() -> Self {
         Self::start_at(Level::KNOWN, None).await
     }
 

@@ -2,6 +2,7 @@
 //! `/openapi.json`, so a new one is covered, and fails here until its request succeeds or it is listed.
 
 mod fixture;
+mod other_setups;
 
 use std::panic::AssertUnwindSafe;
 
@@ -22,12 +23,14 @@ const WITHOUT_KEY: &str = "log_in refresh_session request_sign_in_code receive_w
 const REFUSED_BY_RULES: &str =
     "resend_mail stop_message decide_withdrawal retry_refund resolve_payment review_payment";
 
-/// These need another kind of shop: an empty one, or one with more nodes, more keys, a public name or a
-/// provider. For them, this test only shows that the route declares the key.
-const NOT_SENT: &str = "create_first_admin set_up activate_key_version retire_key_version reconcile \
-    test_checkout renew_certificate set_connection remove_connection create_invitation revoke_invitation \
-    transfer_leader add_member remove_member move_member demote_member drain_member replace_member add_name \
-    remove_name use_name";
+/// These need an empty shop, more keys, a provider or more nodes. They are sent twice by `other_setups.rs`
+/// and by `tests/cli/member_retries.rs`.
+const SENT_ELSEWHERE: &str = "create_first_admin set_up activate_key_version retire_key_version reconcile \
+    test_checkout set_connection remove_connection create_invitation revoke_invitation transfer_leader \
+    add_member remove_member move_member demote_member drain_member replace_member";
+
+/// These need a certificate authority. For them, this test only shows that the route declares the key.
+const NOT_SENT: &str = "renew_certificate add_name remove_name use_name";
 
 /// The response to a retry shows the current time, or has a new access token for the same session.
 const SHOWS_THE_PRESENT: &str = "advance_test_clock issue_token log_in_with_code";
@@ -136,7 +139,7 @@ async fn every_change_that_is_sent_twice_with_one_key_has_one_effect() {
                 .iter()
                 .any(|it| it["name"] == "Idempotency-Key");
             assert_ne!(takes_key, is_listed(WITHOUT_KEY, name), "{name}");
-            if takes_key && !is_listed(NOT_SENT, name) {
+            if takes_key && !is_listed(NOT_SENT, name) && !is_listed(SENT_ELSEWHERE, name) {
                 let sent = AssertUnwindSafe(Box::pin(send_twice(method, path, operation)));
                 faults.extend(
                     sent.catch_unwind().await.unwrap_or_else(|_| Some(format!("{name} panicked"))),
