@@ -19,7 +19,7 @@ pub(crate) struct Asked {
     pub(crate) body: Value,
 }
 
-/// Answers requests as the test says.
+/// An HTTP server that records each request, and answers it with the test's function.
 pub(crate) struct StandIn {
     pub(crate) url: String,
     asked: Arc<Mutex<Vec<Asked>>>,
@@ -41,12 +41,12 @@ impl StandIn {
         Self { url, asked }
     }
 
-    /// What was asked for since the last call.
+    /// Returns the requests that have arrived since the last call, and forgets them.
     pub(crate) fn requests(&self) -> Vec<Asked> {
         std::mem::take(&mut *self.asked.lock().expect("no panic before"))
     }
 
-    /// The same: method, path and token.
+    /// Like [`Self::requests`], but returns only the request line and the token of each.
     pub(crate) fn asked(&self) -> Vec<(String, Option<String>)> {
         self.requests().into_iter().map(|asked| (asked.line, asked.token)).collect()
     }

@@ -52,7 +52,7 @@ impl<'a> Request<'a> {
         Self { method: "POST", path, token: None, key: None, body, is_page: false, language: None }
     }
 
-    /// A removal.
+    /// A `DELETE` request without a body.
     pub(crate) const fn delete(path: &'a str) -> Self {
         Self { method: "DELETE", ..Self::get(path) }
     }

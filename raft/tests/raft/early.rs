@@ -38,7 +38,10 @@ async fn a_node_without_a_majority_refuses_nobody_early() {
     refused_early(&cluster, left, &mut buyer).await;
     cluster.stop_followers_of(left).await;
     // Rows that were confirmed before may still be used until they reach the maximum age.
-    tokio::time::sleep(AGE_MAX).await;
+    eventually("the last confirmation has expired", || async {
+        (!cluster.node(left).heard_leader_within(AGE_MAX)).then_some(())
+    })
+    .await;
     let failure = cluster.node(left).propose(order(9999)).await.expect_err("no majority");
     assert_eq!((failure.reason, failure.executed), (FailureReason::NoQuorum, Executed::No));
 }

@@ -1,4 +1,4 @@
-//! Reads for a command that runs until it is stopped, and so has to outlast a restart or an election.
+//! Retries the reads of a long-running command, so that it survives a node's restart or an election.
 
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
