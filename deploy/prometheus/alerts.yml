@@ -169,6 +169,14 @@ groups:
           description: The logs of the nodes say why, most likely that backup.dir is full or gone.
           runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/operate/backup.md
 
+      - alert: FirstcomeRemindersLate
+        expr: max(firstcome_alarm{name="reminders_late"}) == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: Not all reminders of a sale can be mailed before it opens.
+          description: firstcome alarm list names the sale. Raise mail.notices_per_day, or connect a faster relay.
+          runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/sell/reminders.md#when-they-do-not-fit
+
       - alert: FirstcomeWebhookFailing
         expr: max(firstcome_alarm{name="webhook_failing"}) == 1
         labels: {severity: ticket}

@@ -84,3 +84,15 @@ fn a_presale_takes_the_codes_that_were_printed() {
     let joined = shop.exits(0, &format!("waitlist join --sale {sale} --access-code {}", codes[2]));
     assert!(joined.ends_with(" is in line, with 0 ahead\n"), "{joined}");
 }
+
+#[test]
+fn a_buyer_books_shows_and_cancels_a_reminder() {
+    let shop = Shop::start();
+    let sale = shop.field(&format!("{} --opens-at +10d", create(&shop)), "id");
+    let remind = format!("sale remind {sale} {}", buyer(1));
+    assert_eq!(shop.field(&remind, "sale_id"), sale);
+    assert_eq!(shop.field(&format!("{remind} --show"), "status"), "no_mailbox");
+    assert_eq!(shop.json(&format!("sale show {sale}"))["reminders"], 1);
+    assert!(shop.exits(0, &format!("{remind} --cancel")).ends_with("was canceled\n"));
+    shop.exits(1, &format!("{remind} --show"));
+}

@@ -19,13 +19,14 @@ use crate::openapi::spec::{Form, IfMatch, KeyRule, Parameter, Spec};
 use crate::problem::{Code, Problem};
 
 /// The sections, in the order in which they are shown.
-const TAGS: [(&str, &str); 25] = [
+const TAGS: [(&str, &str); 26] = [
     ("catalogue", "Products and sales, with their stock. No token needed."),
     ("accounts and sessions", "Sign up, log in, and manage the caller's account."),
     ("orders", "Place orders and follow them."),
     ("payments", "Pay for orders."),
     ("addresses", "The caller's saved addresses."),
     ("wishlist", "What the caller wants to buy later."),
+    ("reminders", "A mail shortly before a sale opens."),
     ("waitlists", "Places in line for what is sold out, and draws."),
     ("staff: products", "Create and change products."),
     ("staff: sales", "Create, change, pause and close sales."),

@@ -54,6 +54,7 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
             Kind::ApiKey => "There is no such API key.",
             Kind::WaitlistEntry => "There is no such place in line, or it is not yours.",
             Kind::Message => "There is no such message.",
+            Kind::Reminder => "You have no reminder of this sale.",
             Kind::Image => "There is no such picture.",
             Kind::Webhook => "There is no such webhook.",
             Kind::Connection => "The cluster has no such connection.",

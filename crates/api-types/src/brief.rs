@@ -97,6 +97,8 @@ pub fn offer_version(sale: &SaleBody, product: u64, shop: (u64, i64)) -> String 
         follows_product: _,
         called_off_at: _,
         limit_by: _,
+        reminders: _,
+        reminders_missed: _,
         paused: _,
         state: _,
         stock: _,

@@ -69,6 +69,7 @@ pub mod product;
 pub mod product_flag;
 pub mod reconciliation;
 pub mod refund;
+pub mod reminder;
 pub mod revenue;
 pub mod rfc3339;
 pub mod sale;

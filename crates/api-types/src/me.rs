@@ -9,6 +9,7 @@ use crate::address::AddressBody;
 use crate::order::OrderBody;
 use crate::password::Password;
 use crate::patch::patch;
+use crate::reminder::ReminderBody;
 use crate::session::SessionBody;
 use crate::user::UserBody;
 use crate::waitlist::WaitlistEntryBody;
@@ -77,6 +78,9 @@ pub struct ExportBody {
     pub wishlist: Vec<ExportedWish>,
     /// Places in line; the newest 100 of those that have ended.
     pub waitlist_entries: Vec<WaitlistEntryBody>,
+    /// Reminders of sales that have not opened.
+    #[serde(default)]
+    pub reminders: Vec<ReminderBody>,
     pub sessions: Vec<SessionBody>,
     /// The newest 1,000, archived ones included; newest first.
     pub orders: Vec<OrderBody>,

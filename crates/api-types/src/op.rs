@@ -12,9 +12,9 @@ use crate::{
     access_code, address, api_key, audit, auth, certificate, checkout_test, cluster, connection,
     diagnosis, draw, effect, empty, event, extension, file, health, host, image, import, keyring,
     ledger, me, membership, message, money, month, name, operations, order, order_archive,
-    order_search, outcome, payment, payment_method, product, reconciliation, refund, revenue, sale,
-    sale_totals, second_factor, session, settings, setup, shop, stock, time, transfer, upgrade,
-    user, waitlist, webhook, wishlist, withdrawal, withdrawal_channel,
+    order_search, outcome, payment, payment_method, product, reconciliation, refund, reminder,
+    revenue, sale, sale_totals, second_factor, session, settings, setup, shop, stock, time,
+    transfer, upgrade, user, waitlist, webhook, wishlist, withdrawal, withdrawal_channel,
 };
 
 operations! {
@@ -98,6 +98,12 @@ operations! {
         => waitlist::WaitlistEntryBody;
     leave_waitlist(id): Delete "/v1/waitlist-entries/{id}";
     list_waitlist_entries(): Get "/v1/me/waitlist-entries" => List<waitlist::WaitlistEntryBody>;
+    #[since(Reminders)]
+    book_reminder(id): Put "/v1/sales/{id}/reminder" => reminder::ReminderBody;
+    #[since(Reminders)]
+    get_reminder(id): Get "/v1/sales/{id}/reminder" => reminder::ReminderBody;
+    #[since(Reminders)]
+    cancel_reminder(id): Delete "/v1/sales/{id}/reminder";
     list_wishlist(): Get "/v1/me/wishlist" => List<wishlist::WishBody>;
     set_wishlist_item(target_id): Put "/v1/me/wishlist/{target_id}", wishlist::NewQuantity
         => wishlist::WishBody;

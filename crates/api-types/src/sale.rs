@@ -72,6 +72,14 @@ pub struct SaleBody {
     /// Of a variant's sale: the whole sale, which has the window and the limit per customer.
     #[schema(example = "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub parent_id: Option<String>,
+    /// Only in staff's reads: how many buyers have booked a reminder of the whole sale.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = 1200)]
+    pub reminders: Option<u32>,
+    /// Only in staff's reads: how many of those were due, but could not be mailed before the opening.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = 0)]
+    pub reminders_missed: Option<u32>,
     /// Also the `ETag`.
     pub version: u64,
     pub created_at: String,
@@ -199,6 +207,8 @@ impl SaleBody {
             stock: stock(context),
             variants: SaleVariantBody::all_of(context),
             parent_id: sale.extra.parent.map(|id| id.to_string()),
+            reminders: None,
+            reminders_missed: None,
             version: sale.row.version,
             created_at: rfc3339::format(sale.row.created.now),
             updated_at: rfc3339::format(sale.row.updated.now),

@@ -65,6 +65,7 @@ pub use crate::product::command::{
     ProductChanges, ProductCreate, ProductSetStatus, ProductUpdate, VariantCreate,
 };
 pub use crate::reconciliation::command::{ReconciliationReport, ReconciliationRequest};
+pub use crate::reminder::command::{ReminderBook, ReminderCancel, ReminderStep};
 pub use crate::restore::command::{
     CredentialsDrop, EffectsHold, EffectsRelease, RestoreDeclare, RestoreSource,
 };
@@ -406,6 +407,9 @@ macro_rules! list_commands {
     262 DigestSend,
     263 OrdersSearch,
     264 ResponseStore,
+    265 ReminderBook,
+    266 ReminderCancel,
+    267 ReminderStep,
     $($more)*
     } };
 }

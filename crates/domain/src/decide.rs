@@ -29,6 +29,7 @@ use crate::payment::{calls, elsewhere, events as payment_events, transfer};
 use crate::permission::Needs;
 use crate::product::row::Product;
 use crate::registry::AnyRow;
+use crate::reminder::walk as reminders;
 use crate::revenue::rules as revenue;
 use crate::sale::row::Sale;
 use crate::seeded::receipts as seeded;
@@ -299,6 +300,7 @@ pub fn adds_rows(view: &impl View, command: &Command, now: Millis) -> bool {
             | Action::OrderReinstate(_)
             | Action::WishlistOrder(_)
             | Action::WishlistSet(_)
+            | Action::ReminderBook(_)
             | Action::WaitlistJoin(_)
             | Action::AddressAdd(_)
             | Action::UserSignUp(_)
@@ -370,6 +372,7 @@ fn end<V: View>(
         draft.act_as(Actor::Node);
     }
     notices::follow(&mut draft);
+    reminders::follow(&mut draft);
     calls::follow(&mut draft);
     transfer::follow(&mut draft);
     payment_events::follow(&mut draft);

@@ -64,6 +64,7 @@
 //! | webhook, delivery | an endpoint of the shop's own server that receives events; one attempt to send one |
 //! | alarm; all-clear | a condition that needs an operator; the mail which says that it has ended |
 //! | digest | the daily mail to admins about what is waiting |
+//! | reminder | a buyer's request for a mail shortly before a sale opens; also the mail about an unpaid transfer |
 //! | sweep, Tick, `due_at` | handling due rows; the command that only sweeps; when a row is due |
 //! | catch-up | running the due timers of the rows that a command touches, before deciding it |
 
@@ -107,6 +108,7 @@ pub mod payment;
 pub mod person;
 pub mod product;
 pub mod reconciliation;
+pub mod reminder;
 pub mod restore;
 pub mod revenue;
 pub mod sale;

@@ -19,6 +19,7 @@ use crate::payment::row::PaymentStatus;
 use crate::product::row::Product;
 use crate::product::variant::Variant;
 use crate::reconciliation::row::Reconciliation;
+use crate::reminder::booking::Booking;
 use crate::sale::row::Sale;
 use crate::session::row::Session;
 use crate::settings::row::Settings;
@@ -119,6 +120,8 @@ pub enum Done {
     SettingsWithExtra(Box<Settings>, Arc<SettingsExtra>),
     /// The encrypted response to a request, for its retries.
     Response(Sealed),
+    /// A reminder was booked. From level 5 on.
+    Reminder(Booking),
 }
 
 impl Done {
@@ -152,6 +155,7 @@ impl Done {
             | Self::WishesRemoved
             | Self::AddressRemoved
             | Self::Response(_)
+            | Self::Reminder(_)
             | Self::Accepted => String::new(),
         }
     }
@@ -194,6 +198,8 @@ pub enum Kind {
     Invitation,
     /// A message by staff.
     Message,
+    /// A reminder of an opening. From level 5 on.
+    Reminder,
 }
 
 /// Why a rule refused a command. The code is the contract; the fields say what would have to

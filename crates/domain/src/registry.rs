@@ -57,6 +57,9 @@ use crate::product::row::{
     Product, ProductsByName, ProductsBySku, ProductsByTicket, ProductsOffered,
 };
 use crate::reconciliation::row::{Reconciliation, ReconciliationsWanted};
+use crate::reminder::row::{
+    ReminderList, RemindersByCustomer, RemindersBySale, SaleReminder, UnfinishedReminderLists,
+};
 use crate::restore::row::{RestorePurpose, Restored};
 use crate::revenue::row::Revenue;
 use crate::revenue::tax_sums::TaxSums;
@@ -160,6 +163,9 @@ pub const INDEXES: &[IndexDef] = &[
     IndexDef::of::<BuyerMailsByEnd>(),
     IndexDef::of::<UnshippedByPool>(),
     IndexDef::of::<Restores>(),
+    IndexDef::of::<RemindersBySale>(),
+    IndexDef::of::<RemindersByCustomer>(),
+    IndexDef::of::<UnfinishedReminderLists>(),
     #[cfg(feature = "next")]
     IndexDef::of::<crate::next::index::OrdersByTotal>(),
     #[cfg(feature = "next")]
@@ -297,7 +303,7 @@ rows! {
     MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawReport, DrawPlace, EarlyStatus,
     RemovedAhead, EntryRemoval, Revenue, SmallImage, Incidents, Connection, Invitations, Acme,
     IssuedCodes, Labels, Reminder, Transaction, DrawActs, AlarmMails, RestorePurpose, ImageSizes,
-    BuyerMails, ShopNames, ClosedPlaces, ZoneOffsets, TaxSums, Digest,
+    BuyerMails, ShopNames, ClosedPlaces, ZoneOffsets, TaxSums, Digest, SaleReminder, ReminderList,
     #[cfg(feature = "next")]
     OrderNote
 }

@@ -35,6 +35,7 @@ pub mod order_archive;
 pub mod outbound;
 pub mod payment;
 pub mod picture_sizes;
+mod reminders;
 pub mod sale_feed;
 mod start;
 pub mod webhook;

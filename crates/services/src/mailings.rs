@@ -17,7 +17,7 @@ const PERIOD: Duration = Duration::from_millis(100);
 /// The pause after a step that queued no mail, and after each mail. A mail costs more than a
 /// purchase, so a fast relay must not let a mailing starve purchases.
 const PAUSE: Duration = Duration::from_millis(10);
-const PAUSE_PER_MAIL: Duration = Duration::from_millis(4);
+pub(crate) const PAUSE_PER_MAIL: Duration = Duration::from_millis(4);
 /// How long a step may take from its proposal until this node has applied it.
 const STEP_TIME: Duration = Duration::from_secs(10);
 
@@ -35,12 +35,12 @@ pub(crate) async fn walk_mailings(node: Node, per_day: impl Fn() -> Option<u32>)
                 node.read(|rows| rows.get::<Mailing>(id)).ok().flatten().map_or(0, |it| it.queued)
             };
             let (before, began) = (queued(), Instant::now());
-            if !step(&node, MailingStep { id, per_day }).await {
+            if !take_step(&node, Action::MailingStep(MailingStep { id, per_day })).await {
                 sleep(PERIOD).await;
                 break;
             }
             let mails = u32::try_from(queued().saturating_sub(before)).unwrap_or(0);
-            sleep((PAUSE_PER_MAIL * mails).saturating_sub(began.elapsed()).max(PAUSE)).await;
+            pause_after_step(mails, began).await;
         }
     }
 }
@@ -63,16 +63,21 @@ fn ready(rows: &ReadView, now: Millis, per_day: Option<u32>) -> Vec<MessageId> {
     ids
 }
 
-/// Whether the step was taken, and this node's rows show it.
-async fn step(node: &Node, step: MailingStep) -> bool {
-    let action = Action::MailingStep(step);
-    match node.propose(Command::by_node(action)).await {
+/// Waits long enough after a step that has queued this many mails, so that purchases are not starved.
+pub(crate) async fn pause_after_step(mails: u32, began: Instant) {
+    sleep((PAUSE_PER_MAIL * mails).saturating_sub(began.elapsed()).max(PAUSE)).await;
+}
+
+/// Proposes a step of a mailing or of a sale's reminders. Returns whether it was taken, and this node's
+/// rows show it.
+pub(crate) async fn take_step(node: &Node, step: Action) -> bool {
+    match node.propose(Command::by_node(step.clone())).await {
         Ok(reply) if matches!(reply.outcome, Outcome::Done(_)) => {
             node.wait_applied(reply.decided.revision, STEP_TIME).await.is_ok()
         }
         other => {
             let outcome = other.map(|reply| reply.outcome);
-            tracing::warn!(mailing = %step.id, ?outcome, "a mailing did not move");
+            tracing::warn!(?step, ?outcome, "mass mail did not move");
             false
         }
     }

@@ -93,6 +93,8 @@ function tick() {
   show();
   const clock = document.querySelector(".opening [data-until]");
   const ms = clock ? msUntil(clock) : 1000;
+  // In the last seconds, a finger that waits for the buy button must not hit another one.
+  if (clock && ms < 10_000 && isClockSet) for (const step of all("[data-prepare]")) step.remove();
   if (ms <= 0 && isClockSet && !clock?.closest("[hidden].opening")) openSale(isSending);
   // An order whose time is up no longer says that it is held.
   if (all(".won [data-until]").some((clock) => msUntil(clock) < -2000) && isClockSet && performance.now() > 5000) return loadAgain();

@@ -110,7 +110,9 @@ pub(super) fn withdraw(v: &Visit) -> Page {
 /// Wraps a login form: the saved click above it, and a button that withdraws the click below.
 pub(super) fn around(v: &Visit, content: &Markup) -> Markup {
     let Some(intent) = waiting(v) else { return content.clone() };
+    let is_reminder = intent.action.path().ends_with("/reminder");
     let (promise, price) = match (intent.action.path(), intent.field("room")) {
+        _ if is_reminder => (text!(v, "reminder-intent"), None),
         ("/orders", _) => (text!(v, "intent-buy"), intent.unit_price()),
         ("/wishlist", _) => (text!(v, "intent-wish"), None),
         (_, "draw") => (text!(v, "intent-enter"), None),
@@ -120,7 +122,7 @@ pub(super) fn around(v: &Visit, content: &Markup) -> Markup {
         div.intent {
             p { (promise) }
             p {
-                strong { (intent.field("name")) " × " (intent.field("quantity")) }
+                strong { (intent.field("name")) @if !is_reminder { " × " (intent.field("quantity")) } }
                 @if let Some(price) = price { br; (text!(v, "intent-each", price = money(v, &price))) }
             }
         }

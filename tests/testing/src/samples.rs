@@ -47,6 +47,7 @@ use firstcome_domain::payment::reminder::Reminder;
 use firstcome_domain::payment::{Call, Provider};
 use firstcome_domain::product::{Options, ProductExtra, ProductImage};
 use firstcome_domain::reconciliation::{Difference, Finding, Report};
+use firstcome_domain::reminder::{ReminderList, SaleReminder};
 use firstcome_domain::restore::RestorePurpose;
 use firstcome_domain::revenue::tax_sums::{TaxGroup, TaxLine, TaxSums};
 use firstcome_domain::revenue::transaction::{Transaction, TransactionKind};
@@ -1178,7 +1179,40 @@ pub fn level_5_actions() -> Vec<Action> {
     let attempt = Attempt::RetryCall { call: Call::Void, wait_ms: 296, code: "open".into() };
     all.push(Action::EffectReport(EffectReport { id: EffectId::new(297), attempts: 298, attempt }));
     all.extend(order_desk_actions());
+    all.extend([
+        Action::ReminderBook(ReminderBook { sale: SALE, session: Some(SessionId::new(340)) }),
+        Action::ReminderCancel(ReminderCancel { sale: SALE }),
+        Action::ReminderStep(ReminderStep {
+            sale: SALE,
+            opens_at: Millis::new(341),
+            per_day: Some(342),
+        }),
+    ]);
     all
+}
+
+/// A buyer's reminder, and the list of its sale.
+pub fn reminder_rows() -> (SaleReminder, ReminderList) {
+    let reminder = SaleReminder {
+        sale: SALE,
+        customer: UserId::new(343),
+        variant: Some(SaleId::new(344)),
+        booked: Some(Stamp { revision: Revision::new(345), now: Millis::new(346) }),
+        sessions: vec![SessionId::new(347)],
+        mailed_for: vec![Millis::new(348)],
+    };
+    let list = ReminderList {
+        sale: SALE,
+        opens_at: Millis::new(349),
+        mail_until: Millis::new(350),
+        booked: 351,
+        pending: 352,
+        next_sessions: Some(Revision::new(353)),
+        next_mail: Revision::new(354),
+        missed: 355,
+        is_finished: false,
+    };
+    (reminder, list)
 }
 
 /// The places of a draw that were closed in the other shop.

@@ -7,12 +7,14 @@ use std::sync::Arc;
 use firstcome_api_types::address::AddressBody;
 use firstcome_api_types::me::{ExportBody, ExportedWish};
 use firstcome_api_types::op;
+use firstcome_api_types::reminder::ReminderBody;
 use firstcome_api_types::session::SessionBody;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_api_types::words;
 use firstcome_domain::WaitlistEntryId;
 use firstcome_domain::address::Address;
 use firstcome_domain::order::Order;
+use firstcome_domain::reminder::{Booking, SaleReminder};
 use firstcome_domain::session::SessionKind;
 use firstcome_domain::user::User;
 use firstcome_domain::value::Sealed;
@@ -35,8 +37,8 @@ use crate::route::table::routes;
 routes! {
     with { tag: "accounts and sessions" }
 
-    /// Returns what is kept of the caller: profile, addresses, wishlist, places in line, sessions,
-    /// and the newest 1,000 orders, archived ones included.
+    /// Returns what is kept of the caller: profile, addresses, wishlist, places in line, reminders,
+    /// sessions, and the newest 1,000 orders, archived ones included.
     export_me { codes: &[NotReady] } => export;
 }
 
@@ -90,12 +92,19 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
         addresses: addresses.iter().map(address).collect::<Result<_, _>>()?,
         wishlist: wishes.iter().map(wish).collect(),
         waitlist_entries: places.into_iter().map(place).collect::<Result<_, _>>()?,
+        reminders: call.read_applied(|rows| reminders_of(rows, id))?.value,
         sessions: open.map(|session| SessionBody::of(session, caller.session)).collect(),
         orders: orders.iter().take(EXPORTED_ORDERS_MAX).map(order).collect::<Result<_, _>>()?,
         has_more_orders: orders.len() > EXPORTED_ORDERS_MAX,
         user: user_body(keys, &user.unwrap_or_else(|| Arc::new(User::unknown(id))))?,
     };
     call.shown(&body, revision)
+}
+
+fn reminders_of(rows: &ReadView, customer: UserId) -> Vec<ReminderBody> {
+    let reminders = SaleReminder::of_buyer(rows, customer);
+    let bookings = reminders.filter_map(|it| Booking::of(rows, &it, None));
+    bookings.map(|it| ReminderBody::of(&it)).collect()
 }
 
 /// A customer's orders, newest first. Stops reading once there are more than an export holds.

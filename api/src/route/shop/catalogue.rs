@@ -15,6 +15,7 @@ use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::kernel::currency::currencies;
 use firstcome_domain::product::row::{ProductsBySku, sku_key, words};
 use firstcome_domain::product::{Product, Variant};
+use firstcome_domain::reminder::ReminderList;
 use firstcome_domain::sale::{Phase, Sale};
 use firstcome_domain::stock::{Balances, Pool, PoolId};
 use firstcome_domain::value::{RowStamp, VARIANTS_MAX};
@@ -186,6 +187,9 @@ fn sale_body(view: &ReadView, sale: &Sale, time: &ReadTime, staff: bool) -> Opti
     let mut body = show_sale(view, sale, time, staff, SaleBody::of)?;
     if staff {
         shelf::count_sale(view, &mut body);
+        let list = view.get::<ReminderList>(sale.whole());
+        body.reminders = Some(list.as_ref().map_or(0, |it| it.booked));
+        body.reminders_missed = Some(list.map_or(0, |it| it.missed));
     }
     Some(body)
 }

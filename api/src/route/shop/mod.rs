@@ -11,6 +11,7 @@ pub(crate) mod payment;
 pub(crate) mod payment_callback;
 pub(crate) mod payment_method;
 pub(crate) mod profile;
+mod reminder;
 mod sale_events;
 pub(crate) mod waitlist;
 pub(crate) mod wishlist;
@@ -31,6 +32,7 @@ pub(super) static TABLES: &[&[Route]] = &[
     payment_callback::ROUTES,
     payment_method::ROUTES,
     profile::ROUTES,
+    reminder::ROUTES,
     waitlist::ROUTES,
     wishlist::ROUTES,
     withdrawal::ROUTES,

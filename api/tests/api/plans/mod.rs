@@ -11,6 +11,7 @@ mod orders;
 mod other_shop;
 mod outcome;
 mod prices;
+mod reminders;
 mod retries;
 mod search;
 mod transfers;

@@ -2,6 +2,7 @@
 
 mod admission;
 mod create;
+mod remind;
 mod test_checkout;
 mod update;
 
@@ -45,6 +46,7 @@ Examples:
   firstcome sale line sal_...
   firstcome sale access-codes sal_... --count 200 > codes.txt
   firstcome sale list --state open
+  firstcome sale remind sal_...
   firstcome sale totals sal_...
   firstcome sale pause sal_...
   firstcome sale allot sal_... --delta 100 --reason \"second batch\"
@@ -84,6 +86,8 @@ enum Verb {
     },
     /// Change the given fields of a sale.
     Update(update::Args),
+    /// As a buyer, book a mail for about an hour before the sale opens, or show or cancel that reminder.
+    Remind(remind::Args),
     /// Show the draw of a sale: its entries, root and randomness.
     Draw {
         /// Sale id (sal_...); in a sale over variants, that of the variant.
@@ -249,7 +253,8 @@ enum Verb {
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
-    let client = args.remote.client(Role::Admin)?;
+    let role = if matches!(args.verb, Verb::Remind(_)) { Role::Customer } else { Role::Admin };
+    let client = args.remote.client(role)?;
     match args.verb {
         Verb::Create(sale) => Box::pin(sale.run(&client, format)).await,
         Verb::List { state, paging } => {
@@ -267,6 +272,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 .await
         }
         Verb::Update(change) => change.run(&client, format).await,
+        Verb::Remind(reminder) => reminder.run(&client, format).await,
         Verb::Draw { id } => show(&client, op::get_draw(&id), format, object).await,
         Verb::Outcome { id } => show(&client, op::get_draw_outcome(&id), format, object).await,
         Verb::Entries { id, customer, paging } => {

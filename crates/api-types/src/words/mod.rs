@@ -88,6 +88,13 @@ words! {
         ReturnRequested "return_requested", PaymentFailed "payment_failed", Expired "expired",
         Confirmed "confirmed", Canceled "canceled", Returned "returned"
     }
+    /// `scheduled`: a mail will be sent. `sent`: it was, for the current opening. With any other status, none
+    /// is: the reminder was booked in the last hour (`too_late`), three were sent for this sale
+    /// (`limit_reached`), the buyer has no e-mail address here (`no_mailbox`), or has entered the draw.
+    ReminderStatus {
+        Scheduled "scheduled", Sent "sent", TooLate "too_late", LimitReached "limit_reached",
+        NoMailbox "no_mailbox", Entered "entered"
+    }
     /// How an order came about.
     OrderSource { Direct "direct", Wishlist "wishlist", Waitlist "waitlist" }
     /// Why an order ended early.
@@ -231,7 +238,7 @@ words! {
         Confirm "confirm", Lookup "lookup", Void "void", Refund "refund",
         SecondFactorChanged "second_factor_changed", SecondFactorGuessed "second_factor_guessed",
         Mailing "mailing", PlaceEnded "place_ended", UsePassword "use_password",
-        AdminNotice "admin_notice"
+        AdminNotice "admin_notice", Reminder "reminder"
     }
     /// Whether there will be another attempt.
     EffectState { Waiting "waiting", Failed "failed" }

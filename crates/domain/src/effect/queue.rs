@@ -22,7 +22,7 @@ pub enum Priority {
     Urgent,
     /// Other mails to one person.
     Normal,
-    /// Mails queued by mailings.
+    /// Mails queued by mailings, and reminders of an opening.
     Bulk,
 }
 

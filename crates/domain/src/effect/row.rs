@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::queue::{MailBlocker, MailByPriority, Priority};
 use crate::connection::row::Service;
-use crate::kernel::id::{EffectId, OrderId, PaymentId, RefundId, UserId, WaitlistEntryId};
+use crate::kernel::id::{EffectId, OrderId, PaymentId, RefundId, SaleId, UserId, WaitlistEntryId};
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
 use crate::kernel::version::Versioned;
@@ -127,6 +127,13 @@ pub enum Notice {
     AlarmEnded(u64),
     /// What was waiting for staff on this morning. From level 5 on.
     Digest(Millis),
+    /// A sale that they asked to be reminded of opens soon. From level 5 on.
+    Reminder {
+        /// The whole sale.
+        sale: SaleId,
+        /// Its opening when the mail was queued.
+        opens_at: Millis,
+    },
 }
 
 /// What all admins are told, because it could redirect money or sign-in codes.
@@ -238,7 +245,10 @@ impl Effect {
                 notice: Notice::AlarmRaised(_) | Notice::AlarmEnded(_),
                 ..
             }) => Some(Priority::Alarm),
-            Work::Mail(Mail::Notice { notice: Notice::Mailing(_), .. }) => Some(Priority::Bulk),
+            Work::Mail(Mail::Notice {
+                notice: Notice::Mailing(_) | Notice::Reminder { .. },
+                ..
+            }) => Some(Priority::Bulk),
             Work::Mail(Mail::Notice { .. }) => Some(Priority::Normal),
             Work::Payment(_) => None,
         }

@@ -169,6 +169,8 @@ features! {
     LateDeliveries,
     /// The response to a request can be stored under its idempotency key.
     StoredResponses,
+    /// Buyers book a mail before a sale opens, and stay signed in until then.
+    Reminders,
     /// Products are found by their SKU, and transactions by the revision that recorded them.
     IntegrationFilters,
     ;

@@ -19,6 +19,7 @@ use crate::outcome::{Done, Outcome, Refusal};
 use crate::product::row::Product;
 use crate::product::variant::Variant;
 use crate::reconciliation::row::Reconciliation;
+use crate::reminder::booking::Booking;
 use crate::sale::row::Sale;
 use crate::session::row::Session;
 use crate::settings::row::Settings;
@@ -88,7 +89,10 @@ enum DoneV1 {
     Message(Arc<Mailing>),
     #[serde(skip)]
     SettingsWithExtra(Box<Settings>, Arc<SettingsExtra>),
+    #[serde(skip)]
     Response(Sealed),
+    #[serde(skip)]
+    Reminder(Booking),
 }
 
 shapes! { Outcome as OutcomeV1, Done as DoneV1 }

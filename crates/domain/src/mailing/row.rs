@@ -278,7 +278,7 @@ pub struct Recipient {
     pub since: Revision,
 }
 
-/// The one row that counts the mails of all mailings, for `mail.notices_per_day`.
+/// The one row that counts the mails of all mailings and reminders, for `mail.notices_per_day`.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct MailingQuota {
     /// By the hour since 1970 in which they were queued.

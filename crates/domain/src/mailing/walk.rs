@@ -42,6 +42,15 @@ pub fn room(view: &impl View, now: Millis, per_day: Option<u32>) -> u32 {
     per_day.map_or(STEP_MAX, |most| most.saturating_sub(used())).min(in_outbox).min(STEP_MAX)
 }
 
+/// Counts queued mails against `mail.notices_per_day`.
+pub(crate) fn count_queued<V: View>(draft: &mut Draft<'_, V>, mails: u32) {
+    if mails > 0 {
+        let mut quota = Arc::unwrap_or_clone(draft.get::<MailingQuota>(()).unwrap_or_default());
+        quota.add(draft.now(), mails);
+        draft.put(quota);
+    }
+}
+
 /// Moves the cursor as far as one log entry may, and queues at most `room` mails.
 pub(super) fn step<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing, room: u32) {
     let mut walk = Walk { mailing, looks: LOOKED_AT_MAX, orders: STEP_MAX, mails: room };
@@ -49,11 +58,7 @@ pub(super) fn step<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing, room: u3
         let mailing = &mut walk.mailing;
         (mailing.stage, mailing.pool) = (mailing.content.stage_after(Some(mailing.stage)), 0);
     }
-    if walk.mails < room {
-        let mut quota = Arc::unwrap_or_clone(draft.get::<MailingQuota>(()).unwrap_or_default());
-        quota.add(draft.now(), room.saturating_sub(walk.mails));
-        draft.put(quota);
-    }
+    count_queued(draft, room.saturating_sub(walk.mails));
     if draft.get::<Mailing>(walk.mailing.id).as_deref() != Some(&walk.mailing) {
         draft.put(walk.mailing);
     }

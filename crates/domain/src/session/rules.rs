@@ -18,6 +18,7 @@ use crate::kernel::value::{Millis, RowStamp, SEALED_BYTES_MAX};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::{Needs, may};
+use crate::reminder::rules::renewed_idle_until;
 use crate::rule::Rule;
 use crate::second_factor::row::CheckedCode;
 use crate::second_factor::{must_set_up, rules as second_factor};
@@ -187,7 +188,8 @@ fn rotate<V: View>(draft: &mut Draft<'_, V>, command: SessionRotate) -> Result<D
     }
     if command.generation == session.generation {
         let generation = session.generation.checked_add(1).ok_or(Refusal::SessionClosed)?;
-        let idle_until = now.plus(draft.settings().refresh_idle_ms);
+        let usual = now.plus(draft.settings().refresh_idle_ms);
+        let idle_until = renewed_idle_until(draft.base(), &session, usual);
         let next = Session { generation, rotated_at: now, idle_until, ..(*session).clone() };
         return Ok(Done::Session(draft.put(next)));
     }

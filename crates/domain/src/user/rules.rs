@@ -26,6 +26,7 @@ use crate::keyring::rules::require_email_key;
 use crate::order::unpaid;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::{Needs, may, user};
+use crate::reminder::rules as reminder;
 use crate::restore::hold as restore;
 use crate::rule::Rule;
 use crate::seeded::accounts as seeded;
@@ -370,6 +371,7 @@ fn erase<V: View>(
     address::clear(draft, command.id);
     wishlist::clear(draft, command.id);
     waitlist::forget(draft, command.id);
+    reminder::forget(draft, command.id);
     draft.put(User {
         role: Role::Customer,
         status: UserStatus::Erased,

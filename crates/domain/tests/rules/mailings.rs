@@ -19,13 +19,13 @@ use crate::shop::*;
 use crate::told::finish_mailings;
 
 /// Decides without looking at the invariants, which would take long with this many rows.
-fn quickly(shop: &mut Shop, actor: Actor, action: Action) {
+pub(crate) fn quickly(shop: &mut Shop, actor: Actor, action: Action) {
     let command = Command::new(actor, action);
     assert_eq!(code(&shop.memory.step(&command, Millis::new(shop.now))), "done");
 }
 
 /// A shop whose customers from 1 on have accounts.
-fn shop_of(people: u32, sale: SaleCreate) -> Shop {
+pub(crate) fn shop_of(people: u32, sale: SaleCreate) -> Shop {
     let mut shop = Shop::empty();
     shop.sign_up(1);
     let first = (*shop.memory.get::<User>(UserId::new(1)).unwrap()).clone();

@@ -44,6 +44,7 @@ mod reconciliation;
 mod recording;
 mod records;
 mod registry;
+mod reminders;
 mod restore;
 mod retention;
 mod scripts;

@@ -221,6 +221,9 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(zone);
     memory.put(tax_sums);
     memory.put(digest);
+    let (booked, list) = firstcome_testing::samples::reminder_rows();
+    memory.put(booked);
+    memory.put(list);
     memory.put(firstcome_testing::samples::issued_codes());
     let (labels, reminder, transaction) = firstcome_testing::samples::order_rows();
     memory.put(labels);

@@ -27,6 +27,7 @@ alarm-mail_held = Es werden keine E-Mails versendet
 alarm-mail_delayed = Anmeldecodes kommen verspätet
 alarm-payment_review = Eine Zahlung braucht eine Entscheidung
 alarm-refund_held = Der Anbieter hält eine Erstattung zurück
+alarm-reminders_late = Nicht alle Erinnerungen können rechtzeitig verschickt werden
 alarm-webhook_failing = Ein Webhook erhält keine Ereignisse
 alarm-member_behind = Ein Knoten holt nicht auf
 alarm-snapshot_stuck = Ein Knoten kann seine Daten nicht empfangen

@@ -1,7 +1,7 @@
 draw-badge = Verkauf per Verlosung
-draw-explained = Wer vor dem Start teilnimmt, erhält einen zufälligen Platz. Schnell zu sein hilft also nicht.
-draw-in = Verlosung in { $countdown }
-draw-at = Verlosung: { $time }
+draw-explained = Wer rechtzeitig teilnimmt, erhält einen zufälligen Platz. Schnell zu sein hilft also nicht.
+draw-in = Teilnahmeschluss in { $countdown }
+draw-at = Teilnahmeschluss: { $time }
 draw-entries-open-at = Die Teilnahme ist ab { $time } möglich.
 draw-enter = An der Verlosung teilnehmen
 draw-enter-hint = Die Teilnahme ist kostenlos. Sie zahlen nur, wenn Sie gewinnen.

@@ -27,6 +27,7 @@ alarm-mail_held = No mail is being sent
 alarm-mail_delayed = Sign-in codes are late
 alarm-payment_review = A payment needs a decision
 alarm-refund_held = The provider is holding a refund
+alarm-reminders_late = Not all reminders can be mailed in time
 alarm-webhook_failing = A webhook is not receiving events
 alarm-member_behind = A node is not catching up
 alarm-snapshot_stuck = A node cannot receive its data

@@ -1,9 +1,9 @@
 ## The page of a sale
 
 draw-badge = Sold by draw
-draw-explained = Everyone who enters before the opening gets a random place in line, so being fast does not help.
-draw-in = Draw in { $countdown }
-draw-at = Draw on { $time }
+draw-explained = Everyone who enters in time gets a random place in line, so being fast does not help.
+draw-in = Entries close in { $countdown }
+draw-at = Entries close { $time }
 draw-entries-open-at = You can enter from { $time }.
 draw-enter = Enter the draw
 draw-enter-hint = Entering is free. You pay only if you win.

@@ -27,6 +27,7 @@ alarm-mail_held = 메일이 발송되지 않고 있습니다
 alarm-mail_delayed = 로그인 코드가 늦게 발송되고 있습니다
 alarm-payment_review = 결정이 필요한 결제가 있습니다
 alarm-refund_held = 결제사가 환불을 보류하고 있습니다
+alarm-reminders_late = 일부 판매 알림을 제때 보낼 수 없습니다
 alarm-webhook_failing = 웹훅이 이벤트를 받지 못하고 있습니다
 alarm-member_behind = 노드가 따라잡지 못하고 있습니다
 alarm-snapshot_stuck = 노드가 데이터를 받지 못하고 있습니다

@@ -1,9 +1,9 @@
 ## The page of a sale
 
 draw-badge = 추첨 판매
-draw-explained = 판매 시작 전에 응모한 모든 분께 무작위로 순번을 드립니다. 빨리 응모해도 유리하지 않습니다.
-draw-in = 추첨까지 { $countdown }
-draw-at = { $time } 추첨
+draw-explained = 마감 전에 응모한 모든 분께 무작위로 순번을 드립니다. 빨리 응모해도 유리하지 않습니다.
+draw-in = 응모 마감까지 { $countdown }
+draw-at = { $time } 응모 마감
 draw-entries-open-at = { $time }부터 응모할 수 있습니다.
 draw-enter = 응모하기
 draw-enter-hint = 응모는 무료입니다. 차례가 되었을 때만 결제합니다.

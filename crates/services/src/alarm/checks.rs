@@ -15,6 +15,7 @@ use firstcome_storage::query::ReadView;
 use super::{HTTPS_CLOSED, RESTART_LOOP_STARTS, network};
 use crate::backup::BACKUP_FAILED;
 use crate::names::NAME_UNREACHABLE;
+use crate::reminders::REMINDERS_LATE;
 use crate::{acme, draws, mail, names, payment, webhook};
 
 /// How long before it expires a certificate raises an alarm: 14 days.
@@ -203,6 +204,13 @@ pub(super) const CHECKS: &[Check] = &[
         test: Test::Rows(payment::alarms::refund_held),
         remedy: "Top up the balance at the provider; the refunds then leave",
         page: "docs/sell/payments.md",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: REMINDERS_LATE,
+        test: Test::Condition(REMINDERS_LATE),
+        remedy: "Raise the limit with `firstcome connection set smtp --notices-per-day`, connect a faster relay, or postpone the sale",
+        page: "docs/sell/reminders.md",
         mail_after: AT_ONCE,
     },
     Check {

@@ -5,7 +5,8 @@
 //! breaker pauses sending while the server fails. No error or log line holds an address or a value.
 //!
 //! - `worker`: the outbox; `options`, `sender`, `invalid`, `connection`: the settings, from the file or the rows
-//! - `letter`, `render`: mails about accounts; `order`: mails about orders; `mailing`: notices and messages
+//! - `letter`, `render`: mails about accounts; `order`: mails about orders; `mailing`: notices and messages;
+//!   `reminder`: the mail before an opening
 //! - `storefront`, `accent`: the shop's look and links; `email`, `block`: the text and the HTML of a mail
 //! - `test_mail`: the one mail that bypasses the outbox
 //! - `route`, `file`, `smtp`: the transports; `error`: why a mail was not sent
@@ -32,6 +33,7 @@ mod options;
 mod order;
 mod pace;
 mod poison;
+mod reminder;
 mod render;
 mod reply;
 mod route;
@@ -201,6 +203,18 @@ impl Mailer {
             }
             BreakerView { .. } => Capacity::Held,
         }
+    }
+
+    /// The most mass mails in 24 hours, if there is a limit.
+    pub(crate) fn notices_per_day(&self) -> Option<u32> {
+        u32::try_from(self.route().options.notices_per_day).ok().filter(|most| *most > 0)
+    }
+
+    /// The expected time between two mass mails, from how fast the relay has been.
+    pub(crate) fn bulk_gap(&self) -> Duration {
+        // One connection is kept free for codes.
+        let connections = self.throttle.lock().allowed(Instant::now()).saturating_sub(1).max(1);
+        self.pacer.lock().expected_gap(u32::try_from(connections).unwrap_or(u32::MAX))
     }
 
     /// How many of `wanted` mass mails may start now.

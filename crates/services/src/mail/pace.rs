@@ -13,6 +13,8 @@ use tokio::time::Instant;
 const HISTORY_MAX: usize = 4096;
 /// The quota to assume if the relay was at its limit from the start.
 const ASSUMED_QUOTA: u32 = 50;
+/// The time that a relay is assumed to take for one mail, until it has taken one.
+const ASSUMED_SEND_TIME: Duration = Duration::from_millis(500);
 /// Unused turns lapse after this time.
 const BURST: Duration = Duration::from_millis(250);
 /// A shorter gap between two mails limits nothing.
@@ -24,6 +26,8 @@ pub(super) struct Pacer {
     accepted: VecDeque<Instant>,
     limited_since: Option<Instant>,
     pace: Option<Pace>,
+    /// A moving average of the time that the relay takes for one mail.
+    send_time: Option<Duration>,
 }
 
 #[derive(Clone, Copy)]
@@ -47,6 +51,8 @@ impl Pacer {
 
     /// Records a successful attempt that started at `began`.
     pub(super) fn accepted(&mut self, began: Instant, now: Instant) {
+        let took = now.saturating_duration_since(began);
+        self.send_time = Some(self.send_time.map_or(took, |average| (average * 15 + took) / 16));
         if let Some(since) = self.limited_since.take_if(|since| *since < began) {
             let outage = now - since;
             let before = self.accepted.iter().filter(|at| **at + outage >= since).count();
@@ -59,6 +65,12 @@ impl Pacer {
             self.accepted.pop_front();
         }
         self.accepted.push_back(now);
+    }
+
+    /// The expected time between two mass mails that are sent over this many connections.
+    pub(super) fn expected_gap(&self, connections: u32) -> Duration {
+        let unpaced = self.send_time.unwrap_or(ASSUMED_SEND_TIME) / connections.max(1);
+        self.pace.map_or(unpaced, |pace| pace.gap.max(unpaced))
     }
 
     /// How many of `wanted` mails may start now. They count as started.

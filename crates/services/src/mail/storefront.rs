@@ -5,7 +5,7 @@ use firstcome_domain::WaitlistEntryId;
 use firstcome_domain::order::Order;
 use firstcome_domain::product::Product;
 use firstcome_domain::shop::{Profile, Seller};
-use firstcome_domain::{ImageId, OrderId};
+use firstcome_domain::{ImageId, OrderId, SaleId};
 use firstcome_i18n::{Locale, Zone, text};
 
 use super::accent::Accent;
@@ -49,6 +49,8 @@ pub(super) enum Page {
     Login,
     ForgotPassword,
     Order(OrderId),
+    /// A sale, with the sale of the chosen variant.
+    Sale(SaleId, Option<SaleId>),
     /// The waiting room of an entry in a draw.
     Place(WaitlistEntryId),
     /// The list of a buyer's waitlist entries.
@@ -105,6 +107,8 @@ impl Storefront {
             Page::Console => format!("{url}/console"),
             Page::ForgotPassword => format!("{url}/password"),
             Page::Order(id) => format!("{url}/orders/{id}"),
+            Page::Sale(id, None) => format!("{url}/sales/{id}"),
+            Page::Sale(id, Some(variant)) => format!("{url}/sales/{id}?variant={variant}"),
             Page::Place(id) => format!("{url}/places/{id}"),
             Page::Places => format!("{url}/account#places"),
         };

@@ -82,7 +82,11 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
                 @if !sale.keeps_its_price() && sale.state != SaleState::Closed { span { (text!(v, "console-price-follows-product")) } }
                 span { (word(v, "pay_within")) ": " (v.locale.span(sale.pay_within_seconds.unwrap_or(v.shop.pay_within_seconds))) }
                 span { (word(v, "per_customer_limit")) ": " (sale.per_customer_limit) }
+                @if let Some(count) = sale.reminders.filter(|it| *it > 0) { span { (word(v, "reminders")) ": " (count) } }
                 (waitlist::terms(v, &sale))
+            }
+            @if let Some(count) = sale.reminders_missed.filter(|it| *it > 0) {
+                p.refused { (text!(v, "console-reminders-missed", count = count)) }
             }
             @if let Some(note) = consequence::transfer_time(v, sale.pay_within_seconds).filter(|_| sale.state != SaleState::Closed) {
                 p.waiting { (note) }

@@ -135,6 +135,9 @@ fn sale_card(
                 span.price { (Offer::of_sale(sale).price_text(v)) }
                 @if sale.opening.is_draw() { span.soon { (text!(v, "draw-badge")) } }
                 @match sale.state {
+                    SaleState::Scheduled if sale.opening.is_draw() => span.soon {
+                        (deadline(v, &sale.opens_at, &text!(v, "draw-in", countdown = SLOT), &text!(v, "draw-at", time = SLOT)))
+                    },
                     SaleState::Scheduled => span.soon {
                         (deadline(v, &sale.opens_at, &text!(v, "catalogue-opens-in", countdown = SLOT),
                             &text!(v, "catalogue-opens-at", time = SLOT)))

@@ -19,6 +19,7 @@ mod name;
 mod order;
 mod polling;
 mod product;
+mod reminder;
 mod room;
 mod shipping;
 mod terms;
@@ -44,6 +45,9 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["sales", id]) => product::sale(v, id).await,
         (false, ["sales", id, "embed"]) => catalogue::embedded(v, id).await,
         (false, ["sales", id, "ready"]) => product::ready(v, id).await,
+        (false, ["sales", id, "reminder"]) => reminder::show(v, id).await,
+        (true, ["sales", id, "reminder"]) => reminder::book(v, id).await,
+        (true, ["sales", id, "reminder", "removal"]) => reminder::cancel(v, id).await,
         (false, ["sales", id, "calendar.ics"]) => product::calendar::file(v, id).await,
         (false, ["sales", id, "place"]) => room::find(v, id, "").await,
         (false, ["sales", id, "place", "check"]) => room::find(v, id, "/check").await,

@@ -45,6 +45,9 @@ fn notice_shown(notice: Notice) -> String {
         // The script has no name for the refund.
         return format!("OrderChanged {{ order: {order}, change: Refund }}");
     }
+    if let Notice::Reminder { sale, opens_at } = notice {
+        return format!("Reminder of {sale} opens_at_ms={}", opens_at.get());
+    }
     if let Notice::Mailing(mail) = notice {
         // The id of a notice is a hash.
         return format!("Mailing about {:?}", mail.about);
@@ -78,6 +81,7 @@ fn done_shown(done: &Done) -> String {
             format!("wish {} at {}", wish_shown(&wish.item), wish.unit_price.amount)
         }
         Done::WishesRemoved => "wishes removed".into(),
+        Done::Reminder(booking) => format!("reminder of {} {:?}", booking.sale, booking.status),
         Done::Address(row) => format!("address {} v{}", address_shown(row), row.row.version),
         Done::AddressRemoved => "address removed".into(),
         Done::Keyring(row) => format!("keyring v{}", row.row.version),

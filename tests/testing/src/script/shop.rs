@@ -1,9 +1,12 @@
-//! Commands and queries about the shop's profile, tax and mailings.
+//! Commands and queries about the shop's profile, tax, mailings and reminders.
 
 use std::fmt::Write as _;
 
-use firstcome_domain::command::{Action, MailingStep, SaleCallOff, ShopUpdate};
+use firstcome_domain::command::{
+    Action, MailingStep, ReminderBook, ReminderCancel, ReminderStep, SaleCallOff, ShopUpdate,
+};
 use firstcome_domain::mailing::{Mailing, Stage};
+use firstcome_domain::sale::Sale;
 use firstcome_domain::shop::ShippingRule;
 use firstcome_domain::value::CountryCode;
 use firstcome_domain::{MessageId, View as _};
@@ -33,6 +36,19 @@ impl<S: Store> Script<S> {
                 id: self.sale(name(args)?),
                 reason: name(args)?.into(),
             }),
+            "remind" => {
+                Action::ReminderBook(ReminderBook { sale: self.sale(name(args)?), session: None })
+            }
+            "unremind" => Action::ReminderCancel(ReminderCancel { sale: self.sale(name(args)?) }),
+            "mail_reminders" => {
+                let sale = self.sale(name(args)?);
+                let opens_at = self.store.view().get::<Sale>(sale).ok_or("no such sale")?.opens_at;
+                Action::ReminderStep(ReminderStep {
+                    sale,
+                    opens_at,
+                    per_day: number(args, "per_day")?,
+                })
+            }
             _ => return Ok(None),
         }))
     }

@@ -6,6 +6,7 @@ mod code;
 mod draw;
 mod look;
 mod profile;
+mod reminders;
 mod shipping;
 mod sizes;
 mod stale;

@@ -186,6 +186,9 @@ impl Fixture {
                     .into();
             }
             "resume_sale" => drop(self.post(&beside("pauses"), json!({})).await),
+            "cancel_reminder" => {
+                drop(shop.send("PUT", target, &self.token, &json!({})).await.is(200))
+            }
             "revoke_access_codes" => {
                 body["codes"] =
                     self.post(&beside("access-codes"), json!({ "count": 1 })).await["codes"].take();

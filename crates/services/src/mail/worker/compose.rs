@@ -17,7 +17,7 @@ use firstcome_storage::query::ReadView;
 use super::MailWorker;
 use crate::mail::order::{OrderFacts, Topic};
 use crate::mail::{Email, Letter, Storefront, Template};
-use crate::mail::{alarm_mail, digest, mailing};
+use crate::mail::{alarm_mail, digest, mailing, reminder};
 
 /// Why a mail could not be made.
 pub(super) enum ComposeError {
@@ -81,6 +81,13 @@ impl MailWorker {
                     self.read(|rows| rows.get::<Digest>(()))?.filter(|it| it.morning == morning);
                 let waiting = latest.ok_or(ComposeError::Obsolete)?.waiting;
                 return Ok(digest::render(recipient, opened.account.language, shop, waiting));
+            }
+            Notice::Reminder { sale, opens_at } => {
+                let queued = reminder::Queued { sale, customer: id, opens_at };
+                let (now, locale) = (self.node.log_time(), shop.locale(opened.account.language));
+                let written = self.read(|rows| reminder::write(rows, queued, now, locale, shop))?;
+                let (subject, body) = written.ok_or(ComposeError::Obsolete)?;
+                return Ok(Email::new(recipient, locale, shop, subject, body));
             }
             Notice::Mailing(mail) => return of_mailing(mailing::Topic::Mailing(mail)),
             Notice::PlaceEnded(entry) => return of_mailing(mailing::Topic::PlaceEnded(entry)),

@@ -28,6 +28,7 @@ use crate::after_restore::{is_on_hold, may_mail_alarms, runs_effects};
 use crate::mail::{Capacity, Email, MailError, Mailer};
 use crate::mailings::walk_mailings;
 use crate::outbound::breaker::wait_ms;
+use crate::reminders::walk_reminders;
 
 /// How often the leader looks for new mail, unless an attempt ends sooner.
 const PERIOD: Duration = Duration::from_millis(250);
@@ -36,6 +37,9 @@ const IDLE_PERIOD: Duration = Duration::from_secs(1);
 /// Sending pauses while this many results are unrecorded, because the next leader would send those
 /// mails again.
 const UNSETTLED_MAX: usize = 128;
+/// How long a new leader holds mass mail back. Meanwhile a former leader that is still running finishes and
+/// reports the mails that it had started, so that they are not sent twice.
+const HANDOVER_TIME: Duration = Duration::from_secs(3);
 /// How long a mail waits after an attempt that does not count.
 const REQUEUE_WAIT: Duration = Duration::from_millis(500);
 const REQUEUE_WAIT_MAX: Duration = Duration::from_secs(2);
@@ -79,12 +83,11 @@ impl MailWorker {
         Self { node, keys: keyring.keys(), keyring, mailer }
     }
 
-    /// Sends mail and advances mailings for as long as the node runs. Never returns.
+    /// Sends mail and advances mailings and reminders, for as long as the node runs. Never returns.
     pub async fn run(&self) {
-        let per_day = || {
-            u32::try_from(self.mailer.route().options.notices_per_day).ok().filter(|most| *most > 0)
-        };
-        tokio::join!(self.send(), self.close_idle(), walk_mailings(self.node.clone(), per_day));
+        let mailings = walk_mailings(self.node.clone(), || self.mailer.notices_per_day());
+        let reminders = walk_reminders(&self.node, &self.mailer);
+        tokio::join!(self.send(), self.close_idle(), mailings, reminders);
     }
 
     async fn close_idle(&self) {
@@ -100,13 +103,18 @@ impl MailWorker {
         // A mail stays in `taken` from the start of its attempt until the rows show the result.
         let mut taken = BTreeSet::new();
         let (mut sending, mut settling) = (FuturesUnordered::new(), FuturesUnordered::new());
+        let mut bulk_from = Instant::now();
         loop {
+            let has_mail = || self.node.read(|rows| rows.has_effects(Lane::Mail)).unwrap_or(false);
+            if !self.node.is_leader() && has_mail() {
+                bulk_from = Instant::now() + HANDOVER_TIME;
+            }
             let may_send = self.node.is_leader() && may_mail_alarms(&self.node);
             if may_send
                 && settling.len() < UNSETTLED_MAX
                 && matches!(self.keyring.follow(), Ok(true))
             {
-                for effect in self.due(&taken, sending.len()) {
+                for effect in self.due(&taken, sending.len(), bulk_from <= Instant::now()) {
                     taken.insert(effect.id);
                     sending.push(async move { (self.attempt(&effect).await, effect) });
                 }
@@ -121,7 +129,12 @@ impl MailWorker {
     }
 
     /// The mails to start now, in addition to the `in_flight` ones that are being sent.
-    fn due(&self, taken: &BTreeSet<EffectId>, in_flight: usize) -> Vec<Arc<Effect>> {
+    fn due(
+        &self,
+        taken: &BTreeSet<EffectId>,
+        in_flight: usize,
+        may_send_bulk: bool,
+    ) -> Vec<Arc<Effect>> {
         use Priority::{Alarm, Bulk, Normal, Urgent};
         // The queues in order. Each is a priority, whether its mails are held, and the limit on
         // mails in flight when it is served.
@@ -174,7 +187,7 @@ impl MailWorker {
             let mut due = Vec::new();
             for (priority, is_held, limit) in queues {
                 let room = limit.saturating_sub(in_flight + due.len());
-                if room > 0 {
+                if room > 0 && (priority != Bulk || may_send_bulk) {
                     let ids = rows.due_mails(priority, is_held, now, taken.len() + room);
                     let mut free: Vec<_> =
                         ids.into_iter().filter(|id| !taken.contains(id)).take(room).collect();

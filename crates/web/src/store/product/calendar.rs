@@ -15,9 +15,15 @@ const LINE_BYTES_MAX: usize = 75;
 /// The file. After a change of the sale, importing it again updates the event.
 pub(in crate::store) async fn file(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = load::sale(v, id).await?;
-    let summary = escaped(&text!(v, "calendar-summary", title = &sale.title, shop = &v.shop.name));
+    let (title, shop) = (&sale.title, &v.shop.name);
+    let (summary, advice) = if sale.opening.is_draw() {
+        let summary = text!(v, "calendar-draw-summary", title = title, shop = shop);
+        (summary, text!(v, "calendar-draw-description"))
+    } else {
+        (text!(v, "calendar-summary", title = title, shop = shop), text!(v, "calendar-description"))
+    };
+    let summary = escaped(&summary);
     let link = v.shop.absolute(&url::page_of(&sale.id));
-    let advice = text!(v, "calendar-description");
     let description = link.as_ref().map_or_else(|| advice.clone(), |it| format!("{advice}\n{it}"));
     let lines = [
         ("BEGIN", "VCALENDAR"),

@@ -6,6 +6,7 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use super::offer::{Offer, Variant};
+use crate::store::reminder;
 use crate::url;
 use crate::visit::Visit;
 
@@ -18,6 +19,21 @@ pub(super) struct Buyer {
     pub(super) country: Option<String>,
     /// The country of the default address, if the shop does not deliver there.
     pub(super) unserved: Option<String>,
+    /// Whether they have booked a reminder for this sale.
+    pub(super) has_reminder: bool,
+}
+
+/// The personal page of the sale, with a variant chosen.
+fn ready_url(v: &Visit, offer: &Offer<'_>, variant: Option<&str>) -> String {
+    v.offer_url(&format!("{}/ready", url::page_of(offer.id)), variant)
+}
+
+/// The main action in the last hour before the opening, when it is too late for a reminder.
+pub(super) fn login_button(v: &Visit, offer: &Offer<'_>) -> Markup {
+    html! {
+        a.button.big data-prepare href=(ready_url(v, offer, offer.chosen().map(|it| it.id)))
+            data-choice=(ready_url(v, offer, Some(CHOICE))) { (text!(v, "reminder-log-in")) }
+    }
 }
 
 /// The steps, and the calendar file. The cached page has no `buyer`: its first link leads to the
@@ -29,17 +45,19 @@ pub(super) fn section(
     buyer: Option<&Buyer>,
 ) -> Markup {
     let (page, chosen) = (url::page_of(offer.id), offer.chosen());
-    let ready = |variant: Option<&str>| v.offer_url(&format!("{page}/ready"), variant);
+    let ready = |variant: Option<&str>| ready_url(v, offer, variant);
     let account =
         |variant: Option<&str>| format!("/account?next={}#address", url::encode(&ready(variant)));
     let link = |to: &dyn Fn(Option<&str>) -> String, label: String| {
         html! { a href=(to(chosen.map(|it| it.id))) data-choice=(to(Some(CHOICE))) { (label) } }
     };
     let has_address = buyer.is_some_and(|it| it.country.is_some());
+    let has_reminder = buyer.is_some_and(|it| it.has_reminder);
+    let is_prepared = has_reminder || (buyer.is_some() && !offer.can_remind);
     let names = offer.option_names();
     let chosen_text = |value: &str| format!("{names}: {value}");
     html! {
-        section #ready data-login-ends=[buyer.and_then(|_| v.login_ends_at()).map(Millis::get)] {
+        section #ready data-prepared[is_prepared] data-login-ends=[buyer.and_then(|_| v.login_ends_at()).map(Millis::get)] {
             h2 { (text!(v, "ready-heading")) }
             ul {
                 li.done[buyer.is_some()] data-step="login" {
@@ -47,6 +65,11 @@ pub(super) fn section(
                     @else {
                         (link(&ready, text!(v, "ready-log-in")))
                         noscript { span.term { (text!(v, "ready-check")) } }
+                    }
+                }
+                @if has_reminder {
+                    li.done data-step="reminder" {
+                        a href=(v.offer_url(&reminder::path(offer.id), None)) { (text!(v, "reminder-yours")) }
                     }
                 }
                 @if !product.no_shipping {

@@ -1,6 +1,7 @@
 //! What the page of a sale says about its draw.
 
 use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::words::SaleState;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -9,7 +10,7 @@ use crate::url;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 
-/// When the draw is. The script adds the countdown, and the buyer's local time if that differs.
+/// When entries close. The script adds the countdown, and the buyer's local time if that differs.
 pub(in crate::store) fn timing(v: &Visit, sale: &SaleBody) -> Markup {
     html! {
         div.timing {
@@ -30,6 +31,7 @@ pub(super) fn links(v: &Visit, sale: &SaleBody) -> Markup {
     html! {
         p.links {
             a href={ (page) "/place" } { (text!(v, "draw-own-place")) } " "
+            @if sale.state == SaleState::Scheduled { a href={ (page) "/calendar.ics" } { (text!(v, "ready-calendar")) } " " }
             @if sale.opening.is_draw() { a href={ (page) "/draw" } { (text!(v, "room-check")) } }
         }
     }

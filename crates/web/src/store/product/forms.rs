@@ -5,12 +5,13 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
+use super::checklist;
 use super::offer::Offer;
 use super::picker::picker;
 use crate::form::hidden;
 use crate::format::time;
 use crate::store::waitlist::{ROOM_FIELD, has_room, waitlist_form};
-use crate::store::{access_code, buy};
+use crate::store::{access_code, buy, reminder};
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 use crate::{form, url};
@@ -46,7 +47,10 @@ fn draw_form(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str)
             @if offer.variants.is_empty() { (hidden("target", offer.id)) }
             @else { (picker(v, product, offer, country)) }
             (order_fields(v, product, offer))
-            button.big disabled[offer.entries_open_at.is_some()] { (text!(v, "draw-enter")) }
+            // Until entries open, the reminder takes the place of the button that cannot be pressed yet.
+            @let is_waiting = offer.entries_open_at.is_some();
+            button.big disabled[is_waiting] hidden[is_waiting && offer.can_remind] { (text!(v, "draw-enter")) }
+            @if let Some(sale) = offer.sale.filter(|_| offer.can_remind) { (reminder::button(v, sale, is_waiting)) }
             @if let Some(at) = offer.entries_open_at {
                 p { (fill(&text!(v, "draw-entries-open-at", time = SLOT), &time(v, at))) }
             } @else { p.hint { (text!(v, "draw-enter-hint")) " " (text!(v, "room-leave-page")) } }
@@ -85,11 +89,16 @@ fn order_fields(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
     }
 }
 
-/// Disabled before a sale opens; the script enables it by the cluster's clock.
+/// Disabled before a sale opens; the script enables it by the cluster's clock. Until the buyer has prepared,
+/// the stylesheet shows the next step in its place: booking a reminder, or in the last hour logging in.
 fn buy_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     html! {
         button.big data-buy disabled[offer.is_early()] data-opens[offer.is_early()] {
             (text!(v, "catalogue-buy-now"))
+        }
+        @if let Some(sale) = offer.sale.filter(|_| offer.is_early()) {
+            @if offer.can_remind { (reminder::button(v, sale, true)) }
+            @else { (checklist::login_button(v, offer)) }
         }
     }
 }

@@ -23,7 +23,7 @@ use maud::{Markup, html};
 
 use self::checklist::Buyer;
 pub(super) use self::offer::{Offer, is_sale_of, stock_text};
-use super::{buy, load, polling, terms, waitlist};
+use super::{buy, load, polling, reminder, terms, waitlist};
 use crate::error::PageError;
 use crate::format::{countdown, time};
 use crate::page::{HtmlPage, Page, Preview};
@@ -66,11 +66,12 @@ pub(super) async fn ready(v: &Visit, id: &str) -> Result<Page, PageError> {
         return Ok(Page::Redirect(v.offer_url(&url::page_of(id), chosen.as_deref())));
     }
     let country = address.map(|it| buy::country_of(v, &it).to_owned());
+    let has_reminder = reminder::of(v, id).await?.is_some();
     let buyer = match country {
         Some(country) if !v.shop.serves(&country) => {
-            Buyer { country: None, unserved: Some(country) }
+            Buyer { country: None, unserved: Some(country), has_reminder }
         }
-        country => Buyer { country, unserved: None },
+        country => Buyer { country, unserved: None, has_reminder },
     };
     sale_page(v, &sale, &*load::product(v, &sale.product_id).await?, Some(&buyer)).await
 }

@@ -3,11 +3,13 @@
 use std::fmt;
 
 use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::stock::StockBody;
 use firstcome_api_types::variant::Options;
 use firstcome_api_types::words::{Availability, DrawState, SaleAccess, SaleState, StockLevel};
+use firstcome_domain::reminder::LEAD_MS;
 use firstcome_i18n::text;
 use http::Method;
 use xxhash_rust::xxh3::xxh3_64;
@@ -29,6 +31,8 @@ pub(in crate::store) struct Offer<'a> {
     pub(super) has_waitlist: bool,
     /// When the draw starts taking entries, if it has not started yet.
     pub(super) entries_open_at: Option<&'a str>,
+    /// Whether the sale opens in more than an hour, so that a reminder would still be mailed.
+    pub(super) can_remind: bool,
     /// The sales whose free units are reserved for their waitlist.
     queued: Vec<String>,
     own_price: &'a MoneyBody,
@@ -74,6 +78,7 @@ impl<'a> Offer<'a> {
             own_price: &sale.price,
             chosen: None,
             entries_open_at: None,
+            can_remind: false,
             queued: Vec::new(),
         }
     }
@@ -111,6 +116,7 @@ impl<'a> Offer<'a> {
             own_price: &product.price,
             chosen: None,
             entries_open_at: None,
+            can_remind: false,
             queued: Vec::new(),
         }
     }
@@ -133,8 +139,12 @@ impl<'a> Offer<'a> {
         self.variants.get(self.chosen?)
     }
 
-    /// Reads how the sale's draw or admission rate affects a buyer who arrives at this moment.
+    /// Reads how the time, the sale's draw or its admission rate affect a buyer who arrives at this moment.
     pub(super) async fn with_admission(mut self, v: &Visit) -> Result<Self, PageError> {
+        if let Some(sale) = self.sale.filter(|sale| sale.state == SaleState::Scheduled) {
+            self.can_remind = v.shop.offers(op::book_reminder::OPERATION)
+                && load::ms_until(v, &sale.opens_at).await? >= LEAD_MS;
+        }
         let Some(sale) = self.sale.filter(|sale| waitlist::has_room(sale)) else { return Ok(self) };
         if matches!(sale.state, SaleState::Open | SaleState::SoldOut) {
             let lines = load::lines(v, sale).await?;

@@ -11,9 +11,11 @@ use firstcome_domain::payment::facts::Review;
 use firstcome_domain::payment::link::{
     Comparison, Counterpart, Ending, External, Link, LinkState, Mismatch, Phase,
 };
+use firstcome_domain::reminder::{Booking, MailStatus};
 use firstcome_domain::settings::row::SettingsExtra;
 use firstcome_testing::samples::{
-    closed_places, crowd_rows, level_5_actions, level_5_rows, order_desk_rows, shop_names,
+    closed_places, crowd_rows, level_5_actions, level_5_rows, order_desk_rows, reminder_rows,
+    shop_names,
 };
 
 use super::*;
@@ -86,6 +88,28 @@ fn add_order_desk(all: &mut Values) {
     add_command(all, "if_version".to_owned(), &command);
 }
 
+fn booked(status: MailStatus) -> Done {
+    Done::Reminder(Booking {
+        sale: SALE,
+        variant: Some(SaleId::new(357)),
+        booked_at: Millis::new(358),
+        opens_at: Millis::new(359),
+        status,
+        session_ends_at: Some(Millis::new(360)),
+    })
+}
+
+fn add_reminders(all: &mut Values) {
+    use MailStatus::{Entered, LimitReached, NoMailbox, Sent, TooLate};
+    let (reminder, list) = reminder_rows();
+    add_row(all, &reminder);
+    add_row(all, &list);
+    for status in [Sent, TooLate, LimitReached, NoMailbox, Entered] {
+        add(all, format!("outcome.reminder.{status:?}"), &Outcome::Done(booked(status)));
+    }
+    add(all, "outcome.reminder.missing", &Outcome::Refused(Refusal::NotFound(Kind::Reminder)));
+}
+
 pub(crate) fn order_events() -> Vec<OrderEvent> {
     vec![OrderEvent::TotalChanged(330), OrderEvent::DeliveryReported]
 }
@@ -100,7 +124,7 @@ pub(crate) fn events() -> Vec<Event> {
 }
 
 pub(crate) fn results() -> Vec<Done> {
-    vec![Done::Response(Sealed(vec![7; 3]))]
+    vec![Done::Response(Sealed(vec![7; 3])), booked(MailStatus::Scheduled)]
 }
 
 /// Every value with its name, encoded.
@@ -117,6 +141,7 @@ pub(crate) fn all() -> Values {
     add_row(all, &closed_places());
     add_compared_order(all);
     add_order_desk(all);
+    add_reminders(all);
     let changes = order_events().into_iter().map(|what| Event::OrderChanged {
         order: ORDER,
         status: Status::Paid,
@@ -140,6 +165,7 @@ pub(crate) fn all() -> Values {
         Notice::AlarmEnded(256),
         renamed,
         Notice::Digest(Millis::new(323)),
+        Notice::Reminder { sale: SALE, opens_at: Millis::new(356) },
     ]
     .into_iter()
     .chain(order_notices().into_iter().map(|change| Notice::OrderChanged { order: ORDER, change }))

@@ -1,0 +1,62 @@
+//! The caller's reminder of a sale's opening.
+
+use firstcome_api_types::op;
+use firstcome_api_types::reminder::ReminderBody;
+use firstcome_domain::command::{ReminderBook, ReminderCancel};
+use firstcome_domain::reminder::{Booking, SaleReminder};
+use firstcome_domain::sale::Sale;
+use firstcome_domain::{Action, Done, Outcome, SaleId, View as _};
+
+use super::catalogue::{missing, visible};
+use crate::openapi::spec::IfMatch;
+use crate::pipeline::call::{Call, Read, unexpected};
+use crate::problem::{Code, Problem};
+use crate::response::success::ApiResponse;
+use crate::route::table::routes;
+
+routes! {
+    with { tag: "reminders", if_match: IfMatch::Unused }
+
+    /// Books a mail for about an hour before the sale opens, and keeps the caller's session open until
+    /// after the opening. With the id of a variant's sale, the mail shows that variant. `status` says
+    /// whether a mail will be sent.
+    book_reminder { codes: &[SaleOpen, SaleClosed, ProductDiscontinued] } => book;
+
+    /// Returns the caller's reminder. It is deleted when the sale opens or closes.
+    get_reminder => get;
+
+    /// Cancels the caller's reminder.
+    cancel_reminder => cancel;
+}
+
+async fn book(call: Call) -> Result<ApiResponse, Problem> {
+    let command = ReminderBook { sale: call.id()?, session: call.caller()?.session };
+    let reply = call.propose(Action::ReminderBook(command)).await.map_err(|problem| {
+        if problem.code() == Code::SaleOpen {
+            problem.detail("The sale has opened, so it is too late for a reminder.")
+        } else {
+            problem
+        }
+    })?;
+    let Outcome::Done(Done::Reminder(booking)) = &reply.outcome else {
+        return Err(unexpected(&reply));
+    };
+    call.wrote(&ReminderBody::of(booking), &reply)
+}
+
+async fn get(call: Call) -> Result<ApiResponse, Problem> {
+    let (id, caller, now): (SaleId, _, _) = (call.id()?, call.caller()?, call.now());
+    let read = call.read(|view| {
+        let sale = view.get::<Sale>(id).filter(|sale| !sale.is_over(now))?;
+        visible(view, sale.product, false)?;
+        let reminder = view.get::<SaleReminder>((sale.whole(), caller.id))?;
+        Booking::of(view, &reminder, caller.session)
+    });
+    let Read { value, revision } = read.await?;
+    call.shown(&ReminderBody::of(&value.ok_or_else(|| missing("reminder").at(revision))?), revision)
+}
+
+async fn cancel(call: Call) -> Result<ApiResponse, Problem> {
+    let reply = call.propose(Action::ReminderCancel(ReminderCancel { sale: call.id()? })).await?;
+    call.wrote(&(), &reply)
+}

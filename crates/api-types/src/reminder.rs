@@ -1,0 +1,52 @@
+//! Reminders of a sale's opening.
+
+use std::borrow::Cow;
+
+use firstcome_domain::reminder::{Booking, MailStatus};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::rfc3339;
+use crate::words::ReminderStatus;
+
+/// A buyer's request for a mail shortly before a sale opens, or before the entries of a draw close.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Reminder)]
+pub struct ReminderBody {
+    /// Always `reminder`.
+    #[schema(example = "reminder")]
+    pub object: Cow<'static, str>,
+    /// `sal_...`: the whole sale.
+    pub sale_id: String,
+    /// The sale of the variant that it was booked with. The mail shows that variant and links to it.
+    #[schema(example = "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    pub variant_sale_id: Option<String>,
+    /// When the sale opens.
+    pub opens_at: String,
+    pub status: ReminderStatus,
+    /// When the caller's session ends unless it is renewed; `null` for a token without a session.
+    pub session_ends_at: Option<String>,
+    pub created_at: String,
+}
+
+impl ReminderBody {
+    /// Shows a reminder.
+    pub fn of(booking: &Booking) -> Self {
+        Self {
+            object: "reminder".into(),
+            sale_id: booking.sale.to_string(),
+            variant_sale_id: booking.variant.map(|id| id.to_string()),
+            opens_at: rfc3339::format(booking.opens_at),
+            status: match booking.status {
+                MailStatus::Scheduled => ReminderStatus::Scheduled,
+                MailStatus::Sent => ReminderStatus::Sent,
+                MailStatus::TooLate => ReminderStatus::TooLate,
+                MailStatus::LimitReached => ReminderStatus::LimitReached,
+                MailStatus::NoMailbox => ReminderStatus::NoMailbox,
+                MailStatus::Entered => ReminderStatus::Entered,
+            },
+            session_ends_at: booking.session_ends_at.map(rfc3339::format),
+            created_at: rfc3339::format(booking.booked_at),
+        }
+    }
+}

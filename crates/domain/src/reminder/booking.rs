@@ -1,0 +1,98 @@
+//! Who gets a reminder's mail. Pages show the same result that the leader acts on, so a buyer is never
+//! promised a mail that the rules would not send.
+
+use serde::{Deserialize, Serialize};
+
+use super::row::{LEAD_MS, SaleReminder};
+use crate::kernel::id::{SaleId, SessionId, UserId, WaitlistEntryId};
+use crate::kernel::row::REVISIONS;
+use crate::kernel::value::{Millis, WAITLIST_ENTRIES_MAX};
+use crate::sale::row::Sale;
+use crate::session::row::Session;
+use crate::stock::row::PoolId;
+use crate::user::row::User;
+use crate::view::View;
+use crate::waitlist::row::{WaitlistByCustomer, WaitlistEntry};
+
+/// The most mails that one buyer gets about one sale, however often it is postponed.
+const MAILS_MAX: usize = 3;
+
+/// Whether a reminder is mailed for the sale's current opening, and why not.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum MailStatus {
+    /// It will be mailed.
+    Scheduled,
+    /// It has been queued or sent.
+    Sent,
+    /// It was booked in the last hour before the opening.
+    TooLate,
+    /// The buyer has had three mails about this sale.
+    LimitReached,
+    /// The buyer has no active account with an e-mail address.
+    NoMailbox,
+    /// The buyer has entered the draw, and needs no reminder.
+    Entered,
+}
+
+/// A reminder as its buyer sees it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Booking {
+    /// The whole sale.
+    pub sale: SaleId,
+    /// The sale of the chosen variant.
+    pub variant: Option<SaleId>,
+    /// When it was booked.
+    pub booked_at: Millis,
+    /// When the sale opens.
+    pub opens_at: Millis,
+    /// What becomes of its mail.
+    pub status: MailStatus,
+    /// When the buyer's session ends, unless it is renewed.
+    pub session_ends_at: Option<Millis>,
+}
+
+impl Booking {
+    /// Shows a reminder to the buyer who uses `session`. Returns `None` if it was canceled.
+    pub fn of(
+        view: &impl View,
+        reminder: &SaleReminder,
+        session: Option<SessionId>,
+    ) -> Option<Self> {
+        let (booked, sale) = (reminder.booked?, view.get::<Sale>(reminder.sale)?);
+        let is_reachable = |user: &User| user.is_active() && user.account.is_some();
+        let status = if has_entered(view, &sale, reminder.customer) {
+            MailStatus::Entered
+        } else if reminder.mailed_for.contains(&sale.opens_at) {
+            MailStatus::Sent
+        } else if !view.get::<User>(reminder.customer).is_some_and(|user| is_reachable(&user)) {
+            MailStatus::NoMailbox
+        } else if reminder.mailed_for.len() >= MAILS_MAX {
+            MailStatus::LimitReached
+        } else if booked.now.plus(LEAD_MS) > sale.opens_at {
+            MailStatus::TooLate
+        } else {
+            MailStatus::Scheduled
+        };
+        let session = session.and_then(|id| view.get::<Session>(id));
+        Some(Self {
+            sale: sale.id,
+            variant: reminder.variant,
+            booked_at: booked.now,
+            opens_at: sale.opens_at,
+            status,
+            session_ends_at: session.map(|it| it.ends_at()),
+        })
+    }
+}
+
+/// Whether the sale is a draw in which the customer has an entry, for any variant.
+fn has_entered(view: &impl View, sale: &Sale, customer: UserId) -> bool {
+    if sale.extra.admission.draw.is_none() {
+        return false;
+    }
+    let first = (customer, false, REVISIONS.0, WaitlistEntryId::new(0));
+    let last = (customer, false, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
+    let waiting = view.scan::<WaitlistByCustomer>(first, last, WAITLIST_ENTRIES_MAX);
+    let mut entries = waiting.into_iter().filter_map(|(.., id)| view.get::<WaitlistEntry>(id));
+    entries.any(|entry| sale.sales_with_stock().any(|id| entry.pool == PoolId::Sale(id)))
+}

@@ -1,0 +1,134 @@
+//! One buyer's reminder, and the list of all reminders of a sale.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::id::{SaleId, SessionId, UserId};
+use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
+use crate::kernel::value::{Millis, Revision, Stamp};
+use crate::kernel::version::Versioned;
+use crate::view::View;
+
+/// How long before the opening reminders are mailed, unless the relay needs longer: one hour.
+pub const LEAD_MS: i64 = 60 * 60 * 1_000;
+/// The most reminders of one buyer that are read at once. A buyer has at most one for each scheduled sale.
+const PER_BUYER_MAX: usize = 500;
+
+/// One buyer's reminder of one sale. It is deleted when the sale opens or closes.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SaleReminder {
+    /// The whole sale.
+    pub sale: SaleId,
+    /// The buyer.
+    pub customer: UserId,
+    /// The sale of the variant that the buyer had chosen. The mail shows it and links to it.
+    pub variant: Option<SaleId>,
+    /// The log entry that booked it. `None` after a cancellation: the row stays, so that booking again does
+    /// not reset `mailed_for`.
+    pub booked: Option<Stamp>,
+    /// The sessions that booked it, which last until after the opening.
+    pub sessions: Vec<SessionId>,
+    /// The opening times for which a mail was queued.
+    pub mailed_for: Vec<Millis>,
+}
+
+impl SaleReminder {
+    /// All reminders of a buyer, including canceled ones.
+    pub fn of_buyer(view: &impl View, customer: UserId) -> impl Iterator<Item = Arc<Self>> {
+        let (first, last) = ((customer, SaleId::new(0)), (customer, SaleId::new(u128::MAX)));
+        let keys = view.scan::<RemindersByCustomer>(first, last, PER_BUYER_MAX);
+        keys.into_iter().filter_map(|(customer, sale)| view.get((sale, customer)))
+    }
+}
+
+/// The reminders of one sale: how many there are, and how far the leader has got with them.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ReminderList {
+    /// The whole sale.
+    pub sale: SaleId,
+    /// The sale's opening. When that changes, both cursors start again.
+    pub opens_at: Millis,
+    /// When it is too late to mail. This is the opening, or an hour after it if staff opened the sale early.
+    pub mail_until: Millis,
+    /// Reminders that are booked and not canceled. The number stays after their rows are deleted.
+    pub booked: u32,
+    /// How many of those `next_mail` has not reached.
+    pub pending: u32,
+    /// The booking revision of the next reminder whose sessions must be extended to a new opening.
+    pub next_sessions: Option<Revision>,
+    /// The booking revision from which reminders have not been considered for a mail.
+    pub next_mail: Revision,
+    /// Reminders that were due, but had not been queued when it became too late.
+    pub missed: u32,
+    /// Whether all its reminders have been deleted.
+    pub is_finished: bool,
+}
+
+impl ReminderList {
+    pub(super) const fn new(sale: SaleId, opens_at: Millis) -> Self {
+        Self {
+            sale,
+            opens_at,
+            mail_until: opens_at,
+            booked: 0,
+            pending: 0,
+            next_sessions: None,
+            next_mail: Revision::new(0),
+            missed: 0,
+            is_finished: false,
+        }
+    }
+
+    /// The lists of all sales that still have reminders.
+    pub fn unfinished(view: &impl View) -> Vec<Self> {
+        let (first, last) = (SaleId::new(0), SaleId::new(u128::MAX));
+        let sales = view.scan::<UnfinishedReminderLists>(first, last, usize::MAX);
+        sales.into_iter().filter_map(|sale| view.get::<Self>(sale)).map(|list| *list).collect()
+    }
+}
+
+indexes! {
+    /// The booked reminders of a sale, by the log entry that booked them.
+    RemindersBySale(1133, "reminders_by_sale", IndexKind::Stored): (SaleId, Revision, UserId);
+    /// The reminders of a buyer, including canceled ones.
+    RemindersByCustomer(1134, "reminders_by_customer", IndexKind::Stored): (UserId, SaleId);
+    /// Sales that still have reminders.
+    UnfinishedReminderLists(1135, "unfinished_reminder_lists", IndexKind::Stored): SaleId;
+}
+
+impl Versioned for SaleReminder {}
+impl Versioned for ReminderList {}
+
+impl Row for SaleReminder {
+    const TABLE: TableId = TableId(142);
+    const NAME: &'static str = "sale_reminders";
+    type Key = (SaleId, UserId);
+
+    fn key(&self) -> (SaleId, UserId) {
+        (self.sale, self.customer)
+    }
+
+    fn index(&self, rows: &mut IndexRows) {
+        rows.add::<RemindersByCustomer>((self.customer, self.sale));
+        if let Some(booked) = self.booked {
+            rows.add::<RemindersBySale>((self.sale, booked.revision, self.customer));
+        }
+    }
+}
+
+impl Row for ReminderList {
+    const TABLE: TableId = TableId(143);
+    const NAME: &'static str = "reminder_lists";
+    type Key = SaleId;
+
+    fn key(&self) -> SaleId {
+        self.sale
+    }
+
+    fn index(&self, rows: &mut IndexRows) {
+        if !self.is_finished {
+            rows.add::<UnfinishedReminderLists>(self.sale);
+        }
+    }
+}

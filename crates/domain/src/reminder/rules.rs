@@ -1,0 +1,150 @@
+//! Booking and canceling a reminder, and keeping the sessions that booked it open.
+
+use std::sync::Arc;
+
+use super::booking::Booking;
+use super::command::{ReminderBook, ReminderCancel};
+use super::row::{ReminderList, SaleReminder};
+use crate::draft::Draft;
+use crate::kernel::actor::{Actor, Role};
+use crate::kernel::feature::Feature;
+use crate::kernel::id::{SaleId, UserId};
+use crate::kernel::row::Row as _;
+use crate::kernel::value::Millis;
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Kind, Refusal};
+use crate::permission::{Needs, user};
+use crate::product::row::Product;
+use crate::rule::Rule;
+use crate::sale::row::Sale;
+use crate::sale::rules::require_not_over;
+use crate::session::row::{Session, SessionKind};
+use crate::user::row::User;
+use crate::view::View;
+
+/// How long after the opening a session that booked a reminder stays open without a visit: one day.
+const SESSION_GRACE_MS: i64 = 24 * 60 * 60 * 1_000;
+
+/// Booking again keeps the reminder's place in the list, and adds the session and the chosen variant.
+impl Rule for ReminderBook {
+    const SINCE: Level = Feature::Reminders.level();
+
+    fn needs(&self) -> Needs {
+        Needs::AnyUser
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        let (customer, sale) = (user(actor)?, whole_sale(draft, self.sale)?);
+        let product = draft.get::<Product>(sale.product).filter(|it| !it.extra.is_draft);
+        let product = product.ok_or(Refusal::NotFound(Kind::Sale))?;
+        require_not_over(&sale, draft.now())?;
+        if product.discontinued {
+            return Err(Refusal::ProductDiscontinued { product: product.id });
+        }
+        if sale.opens_at <= draft.now() {
+            return Err(Refusal::SaleOpen);
+        }
+        let mut reminder = draft.get::<SaleReminder>((sale.id, customer)).map_or_else(
+            || SaleReminder {
+                sale: sale.id,
+                customer,
+                variant: None,
+                booked: None,
+                sessions: Vec::new(),
+                mailed_for: Vec::new(),
+            },
+            Arc::unwrap_or_clone,
+        );
+        if reminder.booked.is_none() {
+            reminder.booked = Some(draft.stamp());
+            let list = draft.get::<ReminderList>(sale.id);
+            let list = list.map_or(ReminderList::new(sale.id, sale.opens_at), |list| *list);
+            let (booked, pending) = (list.booked.saturating_add(1), list.pending.saturating_add(1));
+            draft.put(ReminderList { booked, pending, ..list });
+        }
+        if self.sale != sale.id {
+            reminder.variant = Some(self.sale);
+        }
+        reminder.sessions.extend(self.session.filter(|id| !reminder.sessions.contains(id)));
+        // Dropping closed sessions keeps the list within the number of logins that a user can have.
+        let is_own_login = |it: Arc<Session>| it.user == customer && it.kind == SessionKind::Login;
+        reminder.sessions.retain(|id| draft.get::<Session>(*id).is_some_and(is_own_login));
+        extend_sessions(draft, &reminder, sale.opens_at);
+        let reminder = draft.put(reminder);
+        let booking = Booking::of(&draft.after(), &reminder, self.session);
+        Ok(Done::Reminder(booking.expect("the reminder is booked, and its sale exists")))
+    }
+}
+
+impl Rule for ReminderCancel {
+    const SINCE: Level = Feature::Reminders.level();
+
+    fn needs(&self) -> Needs {
+        Needs::AnyUser
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        let key = (whole_sale(draft, self.sale)?.id, user(actor)?);
+        let reminder = draft.get::<SaleReminder>(key).filter(|it| it.booked.is_some());
+        let reminder = reminder.ok_or(Refusal::NotFound(Kind::Reminder))?;
+        remove(draft, &reminder);
+        if !reminder.mailed_for.is_empty() {
+            let (sessions, reminder) = (Vec::new(), Arc::unwrap_or_clone(reminder));
+            draft.put(SaleReminder { booked: None, variant: None, sessions, ..reminder });
+        }
+        Ok(Done::Accepted)
+    }
+}
+
+/// Deletes all reminders of a user who is being erased.
+pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
+    for reminder in SaleReminder::of_buyer(draft.base(), customer) {
+        remove(draft, &reminder);
+    }
+}
+
+/// Deletes a reminder, and takes it out of the counts of its sale.
+fn remove<V: View>(draft: &mut Draft<'_, V>, reminder: &SaleReminder) {
+    draft.delete::<SaleReminder>(reminder.key());
+    if let Some((booked, list)) = reminder.booked.zip(draft.get::<ReminderList>(reminder.sale)) {
+        let is_pending = list.next_mail <= booked.revision;
+        let pending = list.pending.saturating_sub(is_pending.into());
+        draft.put(ReminderList { booked: list.booked.saturating_sub(1), pending, ..*list });
+    }
+}
+
+/// The sale with this id, or its parent if it is a variant's sale.
+fn whole_sale<V: View>(draft: &mut Draft<'_, V>, id: SaleId) -> Result<Arc<Sale>, Refusal> {
+    let named = draft.get::<Sale>(id);
+    named.and_then(|sale| draft.get::<Sale>(sale.whole())).ok_or(Refusal::NotFound(Kind::Sale))
+}
+
+/// Keeps the open sessions that booked a reminder from idling out before the opening. Their absolute limit
+/// still applies, and sessions of staff are not extended.
+pub(super) fn extend_sessions<V: View>(
+    draft: &mut Draft<'_, V>,
+    reminder: &SaleReminder,
+    opens_at: Millis,
+) {
+    let user = draft.get::<User>(reminder.customer).filter(|user| user.role == Role::Customer);
+    let (Some(user), now) = (user, draft.now()) else { return };
+    let idle_until = opens_at.plus(SESSION_GRACE_MS);
+    for id in &reminder.sessions {
+        let session = draft.get::<Session>(*id).filter(|it| it.is_open(Some(&user), now));
+        if let Some(session) = session.filter(|it| it.idle_until < idle_until) {
+            draft.put(Session { idle_until, ..Arc::unwrap_or_clone(session) });
+        }
+    }
+}
+
+/// The idle limit of a session that is being renewed: `usual`, or later if a reminder has extended it.
+pub(crate) fn renewed_idle_until(view: &impl View, session: &Session, usual: Millis) -> Millis {
+    if session.idle_until <= usual {
+        return usual;
+    }
+    let reminders = SaleReminder::of_buyer(view, session.user);
+    let own = reminders.filter(|it| it.sessions.contains(&session.id));
+    let sales = own.filter_map(|it| view.get::<Sale>(it.sale));
+    let ends = sales.map(|sale| sale.opens_at.plus(SESSION_GRACE_MS).min(session.idle_until));
+    ends.fold(usual, Millis::max)
+}

@@ -1,0 +1,180 @@
+//! The steps through a sale's reminders: extend their sessions after a postponement, queue their mails, and
+//! delete them once the sale has opened or closed.
+
+use std::sync::Arc;
+
+use super::booking::{Booking, MailStatus};
+use super::command::ReminderStep;
+use super::row::{LEAD_MS, ReminderList, RemindersBySale, SaleReminder};
+use super::rules::extend_sessions;
+use crate::draft::Draft;
+use crate::effect::cap::{self, Cap};
+use crate::effect::row::Notice;
+use crate::effect::rules::notify;
+use crate::kernel::actor::Actor;
+use crate::kernel::feature::Feature;
+use crate::kernel::id::{SaleId, UserId};
+use crate::kernel::row::{REVISIONS, Row as _};
+use crate::kernel::value::{Millis, Revision};
+use crate::kernel::version::Level;
+use crate::mailing::walk::{count_queued, room};
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::product::row::Product;
+use crate::rule::Rule;
+use crate::sale::row::Sale;
+use crate::sweep;
+use crate::view::View;
+
+/// The most reminders that one log entry examines.
+const BATCH_MAX: usize = 128;
+
+/// What the next step through a list does.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Task {
+    /// It extends sessions, starting with the reminder that was booked at this revision.
+    ExtendSessions(Revision),
+    /// It queues mails. The leader waits with this until the opening is near.
+    Mail,
+    /// It deletes reminders.
+    Delete,
+}
+
+impl ReminderList {
+    /// What the next step would do; `None` if there is nothing to do now.
+    pub fn task(&self, view: &impl View, now: Millis) -> Option<Task> {
+        let sale = view.get::<Sale>(self.sale).filter(|_| !self.is_finished)?;
+        if sale.is_over(now) || self.mail_until <= now {
+            return Some(Task::Delete);
+        }
+        let product = view.get::<Product>(sale.product)?;
+        let is_offered = !product.extra.is_draft && !product.discontinued;
+        let mail = (self.pending > 0 && is_offered).then_some(Task::Mail);
+        self.next_sessions.map(Task::ExtendSessions).or(mail)
+    }
+}
+
+/// A duplicate command simply takes the next step.
+impl Rule for ReminderStep {
+    const SINCE: Level = Feature::Reminders.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Node
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let list = draft.get::<ReminderList>(self.sale).filter(|it| it.opens_at == self.opens_at);
+        let Some(mut list) = list.map(|list| *list) else { return Ok(Done::Accepted) };
+        let task = list.task(&draft.after(), draft.now());
+        match task {
+            Some(Task::ExtendSessions(from)) => extend_next_sessions(draft, &mut list, from),
+            Some(Task::Mail) => queue_mails(draft, &mut list, self.per_day),
+            Some(Task::Delete) => delete(draft, &mut list),
+            None => return Ok(Done::Accepted),
+        }
+        draft.put(list);
+        Ok(Done::Accepted)
+    }
+}
+
+/// Restarts the list of each sale whose opening this decision has changed.
+pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
+    let moved = draft.written::<Sale>().filter(|(before, sale)| {
+        sale.extra.parent.is_none() && before.is_some_and(|it| it.opens_at != sale.opens_at)
+    });
+    let moved =
+        moved.map(|(_, sale)| (sale.id, sale.opens_at, sale.extra.admission.draw.is_some()));
+    for (sale, opens_at, is_draw) in moved.collect::<Vec<_>>() {
+        let Some(old) = draft.get::<ReminderList>(sale) else { continue };
+        let (booked, now) = (old.booked, draft.now());
+        let mut list =
+            ReminderList { booked, pending: booked, ..ReminderList::new(sale, opens_at) };
+        if opens_at > old.opens_at {
+            extend_next_sessions(draft, &mut list, REVISIONS.0);
+        } else if opens_at < now.plus(LEAD_MS) && !is_draw {
+            // Staff open the sale early and at short notice. A mail that says it is open is better than none.
+            list.mail_until = opens_at.max(now).plus(LEAD_MS);
+        } else if old.next_sessions.is_some() {
+            list.next_sessions = Some(REVISIONS.0);
+        }
+        draft.put(list);
+    }
+}
+
+/// The booking revisions and buyers of a sale's next reminders, from a revision on.
+fn batch(view: &impl View, sale: SaleId, from: Revision) -> Vec<(Revision, UserId)> {
+    let (first, last) = ((sale, from, UserId::new(0)), (sale, REVISIONS.1, UserId::new(u128::MAX)));
+    let keys = view.scan::<RemindersBySale>(first, last, BATCH_MAX);
+    keys.into_iter().map(|(_, revision, customer)| (revision, customer)).collect()
+}
+
+const fn after(revision: Revision) -> Revision {
+    Revision::new(revision.get().saturating_add(1))
+}
+
+fn extend_next_sessions<V: View>(
+    draft: &mut Draft<'_, V>,
+    list: &mut ReminderList,
+    from: Revision,
+) {
+    let batch = batch(draft.base(), list.sale, from);
+    list.next_sessions = Some(from);
+    for (revision, customer) in &batch {
+        if !sweep::has_room(draft) {
+            return;
+        }
+        if let Some(reminder) = draft.get::<SaleReminder>((list.sale, *customer)) {
+            extend_sessions(draft, &reminder, list.opens_at);
+        }
+        list.next_sessions = Some(after(*revision));
+    }
+    if batch.len() < BATCH_MAX {
+        list.next_sessions = None;
+    }
+}
+
+/// Whether a reminder has yet to be mailed for its sale's current opening.
+fn is_scheduled(view: &impl View, reminder: &SaleReminder) -> bool {
+    Booking::of(view, reminder, None).is_some_and(|it| it.status == MailStatus::Scheduled)
+}
+
+/// Queues the next mails, as far as the outbox and the daily limit have room.
+fn queue_mails<V: View>(draft: &mut Draft<'_, V>, list: &mut ReminderList, per_day: Option<u32>) {
+    let (room, mut queued) = (room(draft.base(), draft.now(), per_day), 0_u32);
+    for (revision, customer) in batch(draft.base(), list.sale, list.next_mail) {
+        let reminder = draft.get::<SaleReminder>((list.sale, customer));
+        if let Some(reminder) = reminder.filter(|it| is_scheduled(&draft.after(), it)) {
+            if queued == room || !sweep::has_room(draft) {
+                break;
+            }
+            if cap::admit(draft, customer, Cap::Counted) {
+                let mut reminder = Arc::unwrap_or_clone(reminder);
+                reminder.mailed_for.push(list.opens_at);
+                draft.put(reminder);
+                notify(
+                    draft,
+                    customer,
+                    Notice::Reminder { sale: list.sale, opens_at: list.opens_at },
+                );
+                queued = queued.saturating_add(1);
+            }
+        }
+        (list.next_mail, list.pending) = (after(revision), list.pending.saturating_sub(1));
+    }
+    count_queued(draft, queued);
+}
+
+/// Deletes the next reminders, and counts those whose mail should have been sent and was not.
+fn delete<V: View>(draft: &mut Draft<'_, V>, list: &mut ReminderList) {
+    // Nobody is owed a mail about a sale that was closed or called off before it opened.
+    let has_opened = draft.get::<Sale>(list.sale).is_some_and(|sale| sale.opened);
+    let mut reminders = draft.rows_before::<SaleReminder>((list.sale, UserId::new(0)), BATCH_MAX);
+    reminders.retain(|it| it.sale == list.sale);
+    for reminder in &reminders {
+        let is_pending = reminder.booked.is_some_and(|it| list.next_mail <= it.revision);
+        let is_missed = has_opened && is_pending && is_scheduled(&draft.after(), reminder);
+        list.missed = list.missed.saturating_add(is_missed.into());
+        draft.delete::<SaleReminder>(reminder.key());
+    }
+    list.is_finished = reminders.len() < BATCH_MAX;
+}

@@ -1,0 +1,251 @@
+//! Reminders: who gets a mail and how often, and how long the sessions that booked them last.
+
+use std::collections::BTreeSet;
+
+use firstcome_domain::command::*;
+use firstcome_domain::effect::{Effect, Mail, Notice, Work};
+use firstcome_domain::kernel::identity::Pass;
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::reminder::{LEAD_MS, MailStatus, ReminderList, SaleReminder};
+use firstcome_domain::sale::Admission;
+use firstcome_domain::session::Session;
+use firstcome_domain::user::User;
+use firstcome_domain::{Done, Millis, SessionId, UserId, View as _};
+use firstcome_testing::fixture;
+use proptest::prelude::*;
+
+use crate::mailings::{quickly, shop_of};
+use crate::shop::*;
+
+const OPENING: i64 = 10 * DAY;
+
+fn scheduled(admission: Admission) -> SaleCreate {
+    SaleCreate { opens_at: Millis::new(OPENING), admission, ..sale_of(SALE, 5) }
+}
+
+const fn booking(session: Option<SessionId>) -> Action {
+    Action::ReminderBook(ReminderBook { sale: SALE, session })
+}
+
+const fn cancellation() -> Action {
+    Action::ReminderCancel(ReminderCancel { sale: SALE })
+}
+
+/// Books a reminder with the buyer's session of the same number, if they have one.
+fn book(shop: &mut Shop, buyer: u128) -> MailStatus {
+    match shop.done(customer(buyer), booking(Some(SessionId::new(buyer)))) {
+        Done::Reminder(booked) => booked.status,
+        other => panic!("{other:?}"),
+    }
+}
+
+fn list(shop: &Shop) -> ReminderList {
+    *shop.memory.get::<ReminderList>(SALE).unwrap()
+}
+
+fn move_opening(shop: &mut Shop, to: i64) {
+    let update = no_update(SALE, shop.sale().row.version);
+    quickly(
+        shop,
+        STAFF,
+        Action::SaleUpdate(SaleUpdate { opens_at: Some(Millis::new(to)), ..update }),
+    );
+}
+
+/// Takes steps until they change nothing, and empties the outbox. Returns the buyers who were mailed, sorted.
+fn work(shop: &mut Shop, per_day: Option<u32>) -> Vec<u128> {
+    let mut mailed = Vec::new();
+    loop {
+        let before = (list(shop), shop.memory.all::<SaleReminder>().count());
+        let step = ReminderStep { sale: SALE, opens_at: before.0.opens_at, per_day };
+        quickly(shop, Actor::Node, Action::ReminderStep(step));
+        let queued = shop.memory.all::<Effect>().filter_map(|effect| match effect.work {
+            Work::Mail(Mail::Notice { user, notice: Notice::Reminder { .. } }) => {
+                Some((effect.id, user))
+            }
+            _ => None,
+        });
+        for (id, user) in queued.collect::<Vec<_>>() {
+            mailed.push(user.get());
+            let report = EffectReport { id, attempts: 0, attempt: Attempt::Done };
+            quickly(shop, Actor::Node, Action::EffectReport(report));
+        }
+        if before == (list(shop), shop.memory.all::<SaleReminder>().count()) {
+            mailed.sort_unstable();
+            return mailed;
+        }
+    }
+}
+
+fn session_end(shop: &Shop, number: u128) -> i64 {
+    shop.memory.get::<Session>(SessionId::new(number)).unwrap().ends_at().get()
+}
+
+#[test]
+fn a_buyer_gets_three_mails_at_most_even_if_they_cancel_and_book_again() {
+    let mut shop = shop_of(1, scheduled(Admission::default()));
+    for postponements in 0..3 {
+        assert_eq!(book(&mut shop, 1), MailStatus::Scheduled);
+        assert_eq!(work(&mut shop, None), [1]);
+        shop.done(customer(1), cancellation());
+        assert_eq!(book(&mut shop, 1), MailStatus::Sent);
+        assert_eq!((work(&mut shop, None), list(&shop).booked), (vec![], 1));
+        move_opening(&mut shop, OPENING + (postponements + 1) * DAY);
+    }
+    assert_eq!(book(&mut shop, 1), MailStatus::LimitReached);
+    assert!(work(&mut shop, None).is_empty());
+}
+
+#[test]
+fn a_step_that_was_planned_before_a_postponement_mails_nobody() {
+    let mut shop = shop_of(1, scheduled(Admission::default()));
+    book(&mut shop, 1);
+    move_opening(&mut shop, 2 * OPENING);
+    let late = ReminderStep { sale: SALE, opens_at: Millis::new(OPENING), per_day: None };
+    shop.done(Actor::Node, Action::ReminderStep(late));
+    assert_eq!(book(&mut shop, 1), MailStatus::Scheduled);
+}
+
+#[test]
+fn the_first_to_book_get_the_daily_limit_and_the_rest_are_counted_as_missed() {
+    let mut shop = shop_of(300, scheduled(Admission::default()));
+    for buyer in (1..=300).rev() {
+        quickly(&mut shop, customer(buyer), booking(None));
+    }
+    shop.now = OPENING - LEAD_MS;
+    assert_eq!(work(&mut shop, Some(100)), (201..=300).collect::<Vec<_>>());
+    shop.now = OPENING;
+    assert!(work(&mut shop, None).is_empty());
+    let ReminderList { booked, missed, is_finished, .. } = list(&shop);
+    assert_eq!((booked, missed, is_finished), (300, 200, true));
+    assert_eq!(shop.memory.all::<SaleReminder>().count(), 0);
+}
+
+#[test]
+fn entrants_of_a_draw_and_buyers_of_a_called_off_sale_get_no_mail() {
+    let mut shop = shop_of(3, scheduled(fixture::local_draw()));
+    for buyer in 1..=3 {
+        book(&mut shop, buyer);
+    }
+    for buyer in [1, 2] {
+        shop.done(customer(buyer), enter(buyer, S, 1, Pass::default()));
+    }
+    shop.done(customer(2), leave(2));
+    assert_eq!(book(&mut shop, 1), MailStatus::Entered);
+    assert_eq!(work(&mut shop, None), [2, 3]);
+
+    move_opening(&mut shop, OPENING + DAY);
+    shop.done(ADMIN, call_off(SALE));
+    assert!(work(&mut shop, None).is_empty());
+    assert_eq!((list(&shop).missed, shop.memory.all::<SaleReminder>().count()), (0, 0));
+    assert_eq!(shop.code(customer(3), booking(None)), "sale_closed");
+}
+
+#[test]
+fn a_sale_that_staff_open_early_is_still_announced() {
+    let mut shop = shop_of(1, scheduled(Admission::default()));
+    book(&mut shop, 1);
+    shop.now = DAY;
+    move_opening(&mut shop, DAY);
+    assert_eq!(work(&mut shop, None), [1]);
+    assert_eq!(shop.code(customer(1), booking(None)), "sale_open");
+}
+
+#[test]
+fn a_session_lasts_until_after_the_opening_within_its_absolute_limit() {
+    let mut shop = shop_of(2, scheduled(Admission::default()));
+    for number in [1, 2] {
+        shop.done(Actor::Anyone, open_session(number, number, 1));
+    }
+    book(&mut shop, 1);
+    // Naming another user's session extends nothing.
+    shop.done(customer(1), booking(Some(SessionId::new(2))));
+    assert_eq!([1, 2].map(|it| session_end(&shop, it)), [OPENING + DAY, 7 * DAY]);
+
+    shop.now = DAY;
+    let renew =
+        |generation| Action::SessionRotate(SessionRotate { id: SessionId::new(1), generation });
+    shop.done(Actor::Anyone, renew(0));
+    assert_eq!(session_end(&shop, 1), OPENING + DAY, "renewing must not shorten it");
+    move_opening(&mut shop, 20 * DAY);
+    assert_eq!(session_end(&shop, 1), 21 * DAY);
+    move_opening(&mut shop, 40 * DAY);
+    assert_eq!(session_end(&shop, 1), 30 * DAY);
+    shop.done(customer(1), cancellation());
+    shop.done(Actor::Anyone, renew(1));
+    assert_eq!(session_end(&shop, 1), 8 * DAY);
+}
+
+#[test]
+fn a_postponement_extends_the_sessions_of_a_crowd_but_none_of_staff() {
+    let mut shop = shop_of(250, scheduled(Admission::default()));
+    let first = (*shop.memory.get::<User>(UserId::new(1)).unwrap()).clone();
+    shop.memory.put(User { role: Role::Operator, ..first });
+    for number in 1..=250 {
+        quickly(&mut shop, Actor::Anyone, open_session(number, number, 1));
+        quickly(&mut shop, customer(number.into()), booking(Some(SessionId::new(number.into()))));
+    }
+    move_opening(&mut shop, 20 * DAY);
+    work(&mut shop, Some(0));
+    assert_eq!(session_end(&shop, 1), 7 * DAY);
+    assert!((2..=250).all(|it| session_end(&shop, it) == 21 * DAY));
+}
+
+#[test]
+fn erasing_a_buyer_deletes_their_reminders() {
+    let mut shop = shop_of(2, scheduled(Admission::default()));
+    book(&mut shop, 1);
+    book(&mut shop, 2);
+    shop.done(customer(1), Action::UserErase(UserErase { id: UserId::new(1), if_version: None }));
+    assert_eq!((list(&shop).booked, shop.memory.all::<SaleReminder>().count()), (1, 1));
+    assert_eq!(work(&mut shop, None), [2]);
+}
+
+#[test]
+fn reminders_need_level_5() {
+    let mut shop = Shop::at(Level::FOURTH).and_product();
+    shop.done(STAFF, Action::SaleCreate(scheduled(Admission::default())));
+    assert_eq!(shop.code(customer(1), booking(None)), "feature_unavailable");
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        rng_seed: prop::test_runner::RngSeed::Fixed(84),
+        failure_persistence: None,
+        ..ProptestConfig::with_cases(64)
+    })]
+
+    #[test]
+    fn no_history_mails_a_buyer_twice_for_one_opening_or_miscounts_the_list(
+        steps in prop::collection::vec((0..5_u8, 1..=4_u128, 0..4_i64), 1..60),
+    ) {
+        let mut shop = shop_of(4, scheduled(Admission::default()));
+        book(&mut shop, 1);
+        let (mut booked, mut mailed) = (BTreeSet::from([1]), BTreeSet::new());
+        for (kind, buyer, number) in steps {
+            match kind {
+                0 | 1 => {
+                    book(&mut shop, buyer);
+                    booked.insert(buyer);
+                }
+                2 => {
+                    let expected = if booked.remove(&buyer) { "done" } else { "not_found" };
+                    prop_assert_eq!(shop.code(customer(buyer), cancellation()), expected);
+                }
+                3 => move_opening(&mut shop, OPENING + number * DAY),
+                _ => {
+                    let opening = shop.sale().opens_at;
+                    for buyer in work(&mut shop, None) {
+                        prop_assert!(booked.contains(&buyer) && mailed.insert((buyer, opening)));
+                    }
+                    for buyer in &booked {
+                        let count = mailed.iter().filter(|it| it.0 == *buyer).count();
+                        prop_assert!(count == 3 || (count < 3 && mailed.contains(&(*buyer, opening))));
+                    }
+                    prop_assert_eq!(list(&shop).pending, 0);
+                }
+            }
+            prop_assert_eq!(list(&shop).booked as usize, booked.len());
+        }
+    }
+}

@@ -1,0 +1,34 @@
+reminder-book = Erinnere mich
+reminder-book-draw = Vor Teilnahmeschluss erinnern
+reminder-log-in = Anmelden und startklar sein
+reminder-intent = Sobald Sie angemeldet sind, richten wir eine Erinnerung ein für:
+reminder-yours = Ihre Erinnerung
+reminder-booked = Wir erinnern Sie
+reminder-scheduled = Etwa eine Stunde vor dem Start erhalten Sie eine E-Mail. Reserviert ist damit noch nichts.
+reminder-scheduled-draw = Etwa eine Stunde vor Teilnahmeschluss erhalten Sie eine E-Mail, falls Sie bis dahin noch nicht teilgenommen haben. Die Erinnerung ist keine Teilnahme.
+reminder-sent = Die E-Mail haben wir Ihnen schon geschickt. Ändert sich der Termin, schreiben wir Ihnen erneut.
+reminder-no-mail = Sie erhalten keine E-Mail
+reminder-too-late = Es bleibt weniger als eine Stunde. Wir schreiben Ihnen deshalb nur, wenn der Termin verschoben wird.
+reminder-limit-reached = Wir haben Sie schon dreimal an diesen Verkauf erinnert.
+reminder-no-mailbox = Wir haben keine E-Mail-Adresse von Ihnen. Tragen Sie den Termin am besten in Ihren Kalender ein.
+reminder-entered = Sie nehmen schon an der Verlosung teil und brauchen keine Erinnerung.
+reminder-none = Keine Erinnerung eingerichtet
+reminder-none-hint = Wir erinnern Sie nicht an diesen Verkauf.
+reminder-stays-logged-in = In diesem Browser bleiben Sie bis dahin angemeldet.
+reminder-login-ends = Ihre Anmeldung läuft vorher ab ({ $time }). Bitte melden Sie sich rechtzeitig neu an.
+reminder-to-sale = Zum Verkauf
+reminder-cancel = Erinnerung löschen
+
+reminder-mail-subject = { $name } startet bald
+reminder-mail = Bald startet { $name }: { $time }. Öffnen Sie die Seite ein paar Minuten vorher und prüfen Sie, ob Sie angemeldet sind. Reserviert ist noch nichts.
+reminder-mail-draw-subject = Bald ist Teilnahmeschluss für { $name }
+reminder-mail-draw = Teilnahmeschluss für { $name }: { $time }. Sie nehmen noch nicht teil. Die Teilnahme ist kostenlos, und Sie zahlen nur, wenn Sie gewinnen.
+reminder-mail-open-subject = { $name } ist gestartet
+reminder-mail-open = { $name } ist früher als angekündigt gestartet. Reserviert ist noch nichts.
+reminder-mail-paused = Der Verkauf ist gerade pausiert und kann sich deshalb verzögern.
+reminder-mail-code = Halten Sie Ihren Zugangscode bereit.
+reminder-mail-item = Ihre Erinnerung gilt für:
+reminder-mail-why = Sie erhalten diese E-Mail, weil Sie bei { $shop } um eine Erinnerung gebeten haben.
+
+calendar-draw-summary = Teilnahmeschluss für { $title } bei { $shop }
+calendar-draw-description = Nehmen Sie bis dahin an der Verlosung teil. Ob früh oder spät, ändert nichts an Ihren Chancen.

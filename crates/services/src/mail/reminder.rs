@@ -1,0 +1,97 @@
+//! The mail that reminds a buyer of a sale's opening. It is written from the rows as they are when it is
+//! sent, and dropped if it is out of date by then.
+
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::variant::full_name;
+use firstcome_domain::product::Product;
+use firstcome_domain::reminder::{Booking, MailStatus, ReminderList, SaleReminder};
+use firstcome_domain::sale::{Sale, variant};
+use firstcome_domain::{Millis, SaleId, UserId, View as _};
+use firstcome_i18n::{Locale, text};
+use firstcome_storage::query::ReadView;
+
+use super::block::{Block, PriceRow};
+use super::storefront::{Page, Storefront};
+
+/// The reminder that a queued mail is for.
+#[derive(Clone, Copy)]
+pub(super) struct Queued {
+    pub(super) sale: SaleId,
+    pub(super) customer: UserId,
+    /// The sale's opening when the mail was queued.
+    pub(super) opens_at: Millis,
+}
+
+/// Returns the subject and the body, or `None` if the mail must not be sent any more: the reminder was
+/// canceled, the buyer has entered the draw, or the sale was moved, withdrawn or is over.
+pub(super) fn write(
+    rows: &ReadView,
+    queued: Queued,
+    now: Millis,
+    l: Locale,
+    shop: &Storefront,
+) -> Option<(String, Vec<Block>)> {
+    let list = rows.get::<ReminderList>(queued.sale)?;
+    let sale = rows.get::<Sale>(queued.sale).filter(|sale| !sale.is_over(now))?;
+    let reminder = rows.get::<SaleReminder>((queued.sale, queued.customer))?;
+    let booking = Booking::of(rows, &reminder, None)?;
+    let product = rows.get::<Product>(sale.product)?;
+    let is_current = sale.opens_at == queued.opens_at && now < list.mail_until;
+    let is_offered = !product.extra.is_draft && !product.discontinued;
+    if !is_current || !is_offered || booking.status != MailStatus::Sent {
+        return None;
+    }
+    let (name, time) = (sale.title.as_str(), l.date_time(sale.opens_at.get(), &shop.zone));
+    let admission = &sale.extra.admission;
+    let (subject, news) = if admission.draw.is_some() {
+        (
+            text!(l, "reminder-mail-draw-subject", name = name),
+            text!(l, "reminder-mail-draw", name = name, time = time),
+        )
+    } else if now < sale.opens_at {
+        (
+            text!(l, "reminder-mail-subject", name = name),
+            text!(l, "reminder-mail", name = name, time = time),
+        )
+    } else {
+        (
+            text!(l, "reminder-mail-open-subject", name = name),
+            text!(l, "reminder-mail-open", name = name),
+        )
+    };
+    let body = [
+        Some(Block::Text(news)),
+        sale.paused.then(|| Block::Text(text!(l, "reminder-mail-paused"))),
+        item(rows, &sale, booking.variant, l, shop),
+        admission.needs_code.then(|| Block::Text(text!(l, "reminder-mail-code"))),
+        shop.button(text!(l, "reminder-to-sale"), Page::Sale(sale.id, booking.variant)),
+        Some(Block::Text(text!(l, "reminder-mail-why", shop = shop.name.as_str()))),
+    ];
+    Some((subject, body.into_iter().flatten().collect()))
+}
+
+/// The picture, name and price of the chosen variant, or else of the whole sale.
+fn item(
+    rows: &ReadView,
+    sale: &Sale,
+    chosen: Option<SaleId>,
+    l: Locale,
+    shop: &Storefront,
+) -> Option<Block> {
+    let shown = rows.get::<Sale>(chosen.unwrap_or(sale.id))?;
+    let product = rows.get::<Product>(shown.product)?;
+    let prices: Vec<_> = variant::all_of(rows, &shown).iter().map(|it| it.price.amount).collect();
+    let lowest = prices.iter().min().copied().unwrap_or(shown.price.amount);
+    let money = MoneyBody::of(lowest, shown.price.currency);
+    let mut price = l.money(lowest, money.exponent(), &money.currency);
+    if prices.iter().any(|it| *it != lowest) {
+        price = text!(l, "catalogue-price-from", price = price);
+    }
+    let item = PriceRow {
+        label: format!("{}, {price}", full_name(&sale.title, &product.extra.options)),
+        notes: Vec::new(),
+        amount: String::new(),
+        picture: shop.picture_url(&product),
+    };
+    Some(Block::Items { heading: text!(l, "reminder-mail-item"), items: vec![item] })
+}

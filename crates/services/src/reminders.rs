@@ -1,0 +1,183 @@
+//! The leader works through the reminders of sales, and warns when they will not all be mailed in time.
+//!
+//! Reminders are mailed an hour before the opening. If the relay would need more than half of that hour, the
+//! first ones leave earlier. The plan is computed anew from the rows for each step, so a new leader simply
+//! continues.
+
+use std::time::Duration;
+
+use firstcome_domain::command::ReminderStep;
+use firstcome_domain::mailing::row::MailingQuota;
+use firstcome_domain::mailing::walk;
+use firstcome_domain::reminder::walk::Task;
+use firstcome_domain::reminder::{LEAD_MS, ReminderList};
+use firstcome_domain::sale::Sale;
+use firstcome_domain::{Action, Millis, View as _};
+use firstcome_raft::Node;
+use firstcome_storage::query::ReadView;
+use tokio::time::{Instant, sleep};
+
+use crate::after_restore::runs_effects;
+use crate::mail::Mailer;
+use crate::mailings::{PAUSE_PER_MAIL, pause_after_step, take_step};
+
+/// The condition of a leader that cannot mail all reminders before an opening.
+pub(crate) const REMINDERS_LATE: &str = "reminders_late";
+/// How often the leader looks for a step to take.
+const PERIOD: Duration = Duration::from_millis(250);
+const DAY_MS: i64 = 24 * 3_600_000;
+/// The relay is given this many times as long as it should need, because codes and other mail go first.
+const MARGIN: u32 = 2;
+
+/// How much mass mail the shop can send.
+#[derive(Clone, Copy)]
+struct Limits {
+    /// `mail.notices_per_day`
+    per_day: Option<u32>,
+    /// The expected time between two mails.
+    gap: Duration,
+}
+
+/// Takes steps while the node leads. Never returns.
+pub(crate) async fn walk_reminders(node: &Node, mailer: &Mailer) {
+    loop {
+        let limits = Limits {
+            per_day: mailer.notices_per_day(),
+            gap: mailer.bulk_gap().max(PAUSE_PER_MAIL),
+        };
+        let planned =
+            runs_effects(node).then(|| node.read(|rows| plan(rows, node.log_time(), limits)));
+        let (ready, warning) = planned.and_then(Result::ok).unwrap_or_default();
+        node.set_condition(REMINDERS_LATE, warning);
+        // The earliest opening goes first, and gets whatever the daily limit has left.
+        let Some(list) = ready else {
+            node.pause(PERIOD, |rows| !ReminderList::unfinished(rows).is_empty()).await;
+            continue;
+        };
+        let step =
+            ReminderStep { sale: list.sale, opens_at: list.opens_at, per_day: limits.per_day };
+        let began = Instant::now();
+        if !take_step(node, Action::ReminderStep(step)).await {
+            sleep(PERIOD).await;
+            continue;
+        }
+        let after = node.read(|rows| rows.get::<ReminderList>(list.sale)).ok().flatten();
+        pause_after_step(after.map_or(0, |it| list.pending.saturating_sub(it.pending)), began)
+            .await;
+    }
+}
+
+/// Returns the list to take a step in now, and a warning about the first sale whose reminders do not fit.
+fn plan(rows: &ReadView, now: Millis, limits: Limits) -> (Option<ReminderList>, Option<String>) {
+    let mut lists = ReminderList::unfinished(rows);
+    lists.sort_by_key(|list| list.opens_at);
+    let tasks: Vec<_> = lists.iter().filter_map(|it| Some((*it, it.task(rows, now)?))).collect();
+    let to_mail: Vec<_> = tasks.iter().filter(|it| it.1 == Task::Mail).map(|it| it.0).collect();
+    // Waits until there is room for a full step: one step per sent mail would double the log entries.
+    let has_room = || {
+        walk::room(rows, now, None) >= walk::STEP_MAX && walk::room(rows, now, limits.per_day) > 0
+    };
+    let ready = tasks.iter().find(|(list, task)| {
+        *task != Task::Mail || (mail_from(list, &to_mail, limits.gap) <= now && has_room())
+    });
+    let warning = to_mail.iter().find_map(|list| {
+        let quota = rows.get::<MailingQuota>(()).unwrap_or_default();
+        let (count, why) = shortfall(list, &to_mail, &quota, now, limits)?;
+        let title = &rows.get::<Sale>(list.sale)?.title;
+        Some(format!("up to {count} reminders of \"{title}\" ({}) {why}", list.sale))
+    });
+    (ready.map(|it| it.0), warning)
+}
+
+/// The reminders that are still to be mailed for sales that open within this range.
+fn pending_between(all: &[ReminderList], first: Millis, last: Millis) -> u32 {
+    let sharing = all.iter().filter(|it| (first..=last).contains(&it.opens_at));
+    sharing.map(|it| it.pending).fold(0, u32::saturating_add)
+}
+
+/// When the next mails of a list must leave: an hour before the opening, and a day before it at the earliest.
+fn mail_from(list: &ReminderList, all: &[ReminderList], gap: Duration) -> Millis {
+    // Sales that open shortly before or after this one need the relay at the same time.
+    let pending = pending_between(all, list.opens_at.plus(-DAY_MS), list.opens_at.plus(LEAD_MS));
+    let needed = gap.saturating_mul(pending).saturating_mul(MARGIN);
+    let lead_ms = i64::try_from(needed.as_millis()).unwrap_or(DAY_MS).clamp(LEAD_MS, DAY_MS);
+    list.opens_at.plus(-lead_ms)
+}
+
+/// How many reminders of a list cannot be mailed in time, and why.
+fn shortfall(
+    list: &ReminderList,
+    all: &[ReminderList],
+    quota: &MailingQuota,
+    now: Millis,
+    limits: Limits,
+) -> Option<(u32, String)> {
+    let pending = pending_between(all, list.opens_at.plus(-DAY_MS), list.opens_at);
+    let beyond =
+        |room: u32| Some(pending.saturating_sub(room).min(list.pending)).filter(|it| *it > 0);
+    let over_quota = limits.per_day.and_then(|per_day| {
+        let count = beyond(per_day.saturating_sub(quota.used(list.opens_at.max(now))))?;
+        Some((count, format!("do not fit into mail.notices_per_day, which is {per_day}")))
+    });
+    over_quota.or_else(|| {
+        let time_left_ms = (list.mail_until.get() - now.get()).clamp(0, DAY_MS).unsigned_abs();
+        let room = Duration::from_millis(time_left_ms).as_nanos() / limits.gap.as_nanos().max(1);
+        // One step of slack, so that a booking in the last seconds raises no alarm.
+        let count = beyond(u32::try_from(room).unwrap_or(u32::MAX).saturating_add(walk::STEP_MAX))?;
+        Some((count, "cannot leave before the opening, because the relay is too slow".to_owned()))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use firstcome_domain::{Revision, SaleId};
+
+    use super::*;
+
+    const OPENING: Millis = Millis::new(100 * DAY_MS);
+
+    fn list(opens_at: Millis, pending: u32) -> ReminderList {
+        ReminderList {
+            sale: SaleId::new(1),
+            opens_at,
+            mail_until: opens_at,
+            booked: pending,
+            pending,
+            next_sessions: None,
+            next_mail: Revision::new(0),
+            missed: 0,
+            is_finished: false,
+        }
+    }
+
+    #[test]
+    fn mailing_starts_an_hour_ahead_or_as_early_as_a_slow_relay_needs() {
+        let lead_minutes = |all: &[ReminderList], gap_ms| {
+            (OPENING.get() - mail_from(&all[0], all, Duration::from_millis(gap_ms)).get()) / 60_000
+        };
+        let crowd = list(OPENING, 90_000);
+        assert_eq!(lead_minutes(&[crowd], 5), 60);
+        assert_eq!(lead_minutes(&[crowd], 100), 300);
+        assert_eq!(lead_minutes(&[crowd, crowd], 100), 600);
+        assert_eq!(lead_minutes(&[crowd, list(OPENING.plus(7 * DAY_MS), 90_000)], 100), 300);
+        assert_eq!(lead_minutes(&[crowd], 60_000), 24 * 60);
+    }
+
+    #[test]
+    fn reminders_that_exceed_the_daily_limit_or_the_relays_speed_are_counted() {
+        let now = OPENING.plus(-2 * LEAD_MS);
+        let hour = |at: Millis| at.get() / LEAD_MS;
+        // Mail that was queued two days before the opening no longer counts by then.
+        let queued = [(hour(now), 30), (hour(OPENING.plus(-2 * DAY_MS)), 500)].into();
+        let quota = MailingQuota { queued };
+        let count = |all: &[ReminderList], per_day, gap_ms| {
+            let limits = Limits { per_day, gap: Duration::from_millis(gap_ms) };
+            shortfall(&all[0], all, &quota, now, limits).map(|it| it.0)
+        };
+        let own = list(OPENING, 100);
+        assert_eq!(count(&[own], Some(130), 5), None);
+        assert_eq!(count(&[own], Some(120), 5), Some(10));
+        assert_eq!(count(&[own, list(now, 50)], Some(130), 5), Some(50));
+        assert_eq!(count(&[list(OPENING, 10_000)], None, 1_000), Some(10_000 - 7_200 - 64));
+    }
+}
