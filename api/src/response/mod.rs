@@ -10,3 +10,4 @@ pub(crate) mod shelf;
 pub(crate) mod stream;
 pub(crate) mod success;
 pub(crate) mod user;
+pub(crate) mod variant_images;

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use firstcome_domain::ImageId;
 use firstcome_domain::image::Image;
+use firstcome_domain::product::ProductImage;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -66,4 +67,26 @@ impl ImageBody {
 /// Where every node serves a picture.
 pub fn path(id: ImageId) -> String {
     format!("/v1/images/{id}")
+}
+
+/// One picture of a product.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = ProductImage)]
+pub struct ProductImageBody {
+    /// `img_...`
+    #[schema(example = "img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    pub id: String,
+    /// Its path on any node.
+    #[schema(example = "/v1/images/img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    pub url: String,
+    /// What it shows, for people who cannot see it.
+    #[schema(example = "A red sneaker from the side")]
+    pub alt: Option<String>,
+}
+
+impl ProductImageBody {
+    /// Shows a picture.
+    pub fn of(ProductImage { id, alt }: &ProductImage) -> Self {
+        Self { id: id.to_string(), url: path(*id), alt: alt.clone() }
+    }
 }

@@ -210,6 +210,10 @@ pub struct LineBody {
     pub options: Options,
     #[schema(example = "RUN-42")]
     pub sku: Option<String>,
+    /// The current main picture of its product or variant. Present when an order with one is read or
+    /// listed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub image_url: Option<String>,
     /// The tax rate that its price includes: 1900 is 19 %.
     #[serde(default)]
     #[schema(required = true)]
@@ -275,6 +279,7 @@ impl LineBody {
             name: line.name.clone(),
             options: line.extra.options.clone(),
             sku: line.extra.sku.clone(),
+            image_url: None,
             tax_basis_points: line.extra.tax_basis_points,
             quantity: line.quantity,
             unit_price: MoneyBody::of(line.unit_price.amount, line.unit_price.currency),

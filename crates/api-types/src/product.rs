@@ -3,11 +3,12 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use firstcome_domain::product::{Product, ProductImage, Variant};
+use firstcome_domain::product::{Product, Variant};
 use firstcome_domain::stock::Pool;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+pub use crate::image::ProductImageBody;
 use crate::money::MoneyBody;
 use crate::patch::{patch, present};
 use crate::sale::SaleBody;
@@ -32,10 +33,13 @@ pub struct ProductBody {
     pub description: Option<String>,
     /// The `url` of the first of `images`, or else the address that staff gave.
     pub image_url: Option<String>,
-    /// Uploaded pictures, in order.
+    /// Uploaded pictures, in order. A variant without its own has those of its parent.
     #[serde(default)]
     #[schema(required = true)]
     pub images: Vec<ProductImageBody>,
+    /// Present if it is a variant whose `images` are its own.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_own_images: bool,
     /// The shop's own name for it.
     #[schema(example = "RUN-42")]
     pub sku: Option<String>,
@@ -91,27 +95,6 @@ pub struct ProductBody {
     pub revision: u64,
 }
 
-/// One picture of a product.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
-#[schema(as = ProductImage)]
-pub struct ProductImageBody {
-    /// `img_...`
-    #[schema(example = "img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
-    pub id: String,
-    /// Its path on any node.
-    #[schema(example = "/v1/images/img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
-    pub url: String,
-    /// What it shows, for people who cannot see it.
-    #[schema(example = "A red sneaker from the side")]
-    pub alt: Option<String>,
-}
-
-impl ProductImageBody {
-    fn of(ProductImage { id, alt }: &ProductImage) -> Self {
-        Self { id: id.to_string(), url: image::path(*id), alt: alt.clone() }
-    }
-}
-
 /// An uploaded picture for a product.
 #[derive(Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -131,18 +114,24 @@ pub fn status_of(product: &Product, pool: &Pool, variants: &[Variant]) -> words:
     status_word(product.discontinued, stocked.map_or(pool, |variant| &variant.pool))
 }
 
+/// The URL of a product's main picture.
+pub fn image_url(product: &Product) -> Option<String> {
+    let uploaded = product.extra.images.first().map(|first| image::path(first.id));
+    uploaded.or_else(|| product.image_url.clone())
+}
+
 impl ProductBody {
     /// Shows a product with its stock, and its variants if it has any.
     pub fn of(product: &Product, pool: &Pool, variants: &[Variant]) -> Self {
         let extra = &product.extra;
-        let first_image = extra.images.first().map(|first| image::path(first.id));
         Self {
             object: "product".into(),
             id: product.id.to_string(),
             name: product.name.clone(),
             description: product.description.clone(),
-            image_url: first_image.or_else(|| product.image_url.clone()),
+            image_url: image_url(product),
             images: extra.images.iter().map(ProductImageBody::of).collect(),
+            has_own_images: extra.has_own_images,
             sku: extra.sku.clone(),
             draft: extra.is_draft,
             sale_only: extra.is_sale_only,
@@ -174,8 +163,8 @@ impl ProductBody {
     }
 }
 
-/// A product and its initial stock. A variant has `parent_id`, `options` and `stock`, may have `sku`
-/// and `price`, and inherits the rest. Any other product needs `name`, `price` and `stock`.
+/// A product and its initial stock. A variant has `parent_id`, `options` and `stock`, may have `sku`,
+/// `price` and `images`, and inherits the rest. Any other product needs `name`, `price` and `stock`.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({
@@ -229,7 +218,7 @@ pub struct NewProduct {
     /// Whether it can be ordered only in a sale.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sale_only: bool,
-    /// Uploaded pictures, in order.
+    /// Uploaded pictures, in order. A variant can have its own from feature level 5 on.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 8)]
     pub images: Vec<NewProductImage>,
@@ -248,8 +237,8 @@ pub struct NewProduct {
 }
 
 patch! {
-    /// The fields to change; all others keep their values. A variant has only `sku`, `options`, `price`
-    /// and `status` of its own.
+    /// The fields to change; all others keep their values. A variant has only `sku`, `options`, `price`,
+    /// `images` and `status` of its own.
     #[derive(Default, Serialize, Deserialize, ToSchema)]
     #[schema(example = json!({ "price": { "amount": 12000, "currency": "KRW" } }))]
     pub struct ProductChange {
@@ -278,7 +267,7 @@ patch! {
         pub sku: Option<String>,
         pub draft: bool,
         pub sale_only: bool,
-        /// All its pictures, in order.
+        /// All its pictures, in order. With an empty list, a variant shows its parent's again.
         #[schema(max_items = 8)]
         pub images: Vec<NewProductImage>,
         /// `null`: the shop's. Orders that exist keep their rate.

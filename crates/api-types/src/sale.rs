@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::admission::{Access, Identity, NewOpening, OpeningBody, limit_by_words};
+use crate::image::ProductImageBody;
 use crate::money::MoneyBody;
 use crate::patch::{patch, present};
 use crate::rfc3339;
@@ -151,6 +152,10 @@ pub struct SaleVariantBody {
     pub state: words::SaleState,
     /// As far as the sale discloses it.
     pub stock: StockBody,
+    /// Its own pictures, when the sale is read. Absent if it shows its parent's, and in the response
+    /// to a write.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub images: Vec<ProductImageBody>,
 }
 
 impl SaleVariantBody {
@@ -167,6 +172,7 @@ impl SaleVariantBody {
                 price: MoneyBody::of(variant.price.amount, variant.price.currency),
                 state: phase_word(phase(&context)),
                 stock: stock(&context),
+                images: Vec::new(),
             }
         };
         parent.variants.iter().map(show).collect()

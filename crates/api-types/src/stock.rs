@@ -86,18 +86,29 @@ impl StockBody {
             sale_id,
             disclosure: disclosure_word(disclosure),
             state: phase.map(phase_word),
-            level: bucketed.then(|| level(pool)).map(Into::into),
+            level: bucketed
+                .then(|| level(Numbers::of(pool.balances, pool.waiting)))
+                .map(Into::into),
             numbers: exact.then(|| Numbers::of(pool.balances, pool.waiting)),
             unshipped: None,
             on_hand: None,
             revision: pool.row.updated.revision.get(),
         }
     }
+
+    /// Reduces the exact stock that staff have read to what buyers see of it.
+    pub fn disclose(&mut self, disclosure: &words::Disclosure) {
+        let is_bucketed = *disclosure == words::Disclosure::Bucketed;
+        self.level = self.numbers.filter(|_| is_bucketed).map(|numbers| level(numbers).into());
+        self.numbers = self.numbers.filter(|_| *disclosure == words::Disclosure::Exact);
+        self.disclosure = disclosure.clone();
+        (self.unshipped, self.on_hand) = (None, None);
+    }
 }
 
-fn level(pool: &Pool) -> &'static str {
-    let low = (pool.balances.stocked() / 20).max(10);
-    match pool.balances.available {
+fn level(numbers: Numbers) -> &'static str {
+    let low = (numbers.stocked / 20).max(10);
+    match numbers.available {
         0 => "none",
         some if some <= low => "low",
         _ => "plenty",

@@ -6,6 +6,7 @@ use firstcome_domain::product::Variant;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::image::ProductImageBody;
 use crate::money::MoneyBody;
 use crate::stock::StockBody;
 use crate::words::{self, status_word};
@@ -39,6 +40,10 @@ pub struct ProductVariantBody {
     pub price: MoneyBody,
     pub status: words::Availability,
     pub stock: StockBody,
+    /// Its own pictures, when the product is read. Absent if it shows its parent's, and in the response
+    /// to a write.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub images: Vec<ProductImageBody>,
 }
 
 impl ProductVariantBody {
@@ -50,6 +55,7 @@ impl ProductVariantBody {
             price: MoneyBody::of(variant.price.amount, variant.price.currency),
             status: status_word(variant.discontinued, &variant.pool),
             stock: StockBody::exact(&variant.pool),
+            images: Vec::new(),
         }
     }
 }

@@ -63,6 +63,7 @@ use crate::permission::Needs;
 pub use crate::person::command::MailboxesFill;
 pub use crate::product::command::{
     ProductChanges, ProductCreate, ProductSetStatus, ProductUpdate, VariantCreate,
+    VariantCreateExtra,
 };
 pub use crate::reconciliation::command::{ReconciliationReport, ReconciliationRequest};
 pub use crate::reminder::command::{ReminderBook, ReminderCancel, ReminderStep};
@@ -346,7 +347,7 @@ macro_rules! list_commands {
     160 ShopUpdate,
     170 EmailChangeRequest,
     171 EmailChangeConfirm,
-    180 VariantCreate,
+    180 VariantCreate + VariantCreateExtra,
     181 CountriesFill,
     185 ImageChunkPut,
     186 ImageAdd,

@@ -26,9 +26,9 @@ use firstcome_domain::command::{
     SecondFactorRemove, SecondFactorRenew, SecondFactorReset, SecondFactorRestore, SessionClose,
     SessionIssue, SessionOpen, SessionOpenWithCode, SessionRotate, SettingsUpdate, Settlement,
     ShipTo, ShopUpdate, Tick, UserErase, UserManage, UserReveal, UserSignUp, UserUpdate,
-    UserUpdateExtra, UsersRekey, VariantCreate, WaitlistJoin, WaitlistLeave, WebhookCreate,
-    WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate, WebhookTest, WebhookUpdate,
-    WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
+    UserUpdateExtra, UsersRekey, VariantCreate, VariantCreateExtra, WaitlistJoin, WaitlistLeave,
+    WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate, WebhookTest,
+    WebhookUpdate, WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
 };
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::event::EventPosition;
@@ -464,6 +464,7 @@ fn about_the_catalogue() -> Vec<(&'static str, Actor, Action)> {
             sku: Some(format!("RUN-{size}")),
             price: None,
             stock: 2,
+            extra: VariantCreateExtra::default(),
         })
     };
     let variants = vec![(ProductId::new(42), 2), (ProductId::new(43), 1)];

@@ -511,6 +511,7 @@ pub fn product_extra() -> ProductExtra {
         has_own_price: true,
         is_discontinued_alone: true,
         cancel_until: None,
+        has_own_images: false,
     }
 }
 
@@ -612,6 +613,7 @@ fn shop_actions() -> Vec<Action> {
             sku: Some("RUN-42".into()),
             price: Some(money(91)),
             stock: 92,
+            extra: VariantCreateExtra::default(),
         }),
         Action::SaleCreate(SaleCreate {
             variants: vec![(OTHER_PRODUCT, 93)],

@@ -4,7 +4,9 @@
 //! are idempotent, even if several people send the file.
 
 use firstcome_api_types::import::ImportedLine;
-use firstcome_domain::command::{ProductCreate, ProductSetStatus, VariantCreate};
+use firstcome_domain::command::{
+    ProductCreate, ProductSetStatus, VariantCreate, VariantCreateExtra,
+};
 use firstcome_domain::id::ProductId;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::product::Product;
@@ -119,5 +121,6 @@ pub(super) fn create_variant(id: ProductId, entry: &Entry, parent: &Product) -> 
         sku: entry.sku.clone(),
         price: entry.price.filter(|price| *price != parent.price),
         stock: entry.stock.unwrap_or_default(),
+        extra: VariantCreateExtra::default(),
     })
 }

@@ -28,6 +28,7 @@ use crate::request::fields;
 use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
+use crate::response::variant_images;
 use crate::route::shop::order::{
     PLACE_ORDER, answer, current, fresh_id, lines_of_order, order_command, read_order,
 };
@@ -134,6 +135,7 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
 /// An order as staff see it. The customer's external name is shown only with `pii:reveal`.
 pub(super) fn shown(call: &Call, order: &Order) -> Result<OrderBody, Problem> {
     let mut body = OrderBody::of(order);
+    call.app.node.read(|rows| variant_images::add_to_order(rows, &mut body))?;
     if !call.caller()?.may(Permission::PiiReveal) {
         return Ok(body);
     }

@@ -8,11 +8,12 @@ use firstcome_api_types::product::{
 };
 use firstcome_domain::command::{
     ProductChanges, ProductCreate, ProductSetStatus, ProductUpdate, VariantCreate,
+    VariantCreateExtra,
 };
 use firstcome_domain::id::{ImageId, ProductId};
-use firstcome_domain::product::{Options, ProductExtra, ProductImage};
+use firstcome_domain::product::{Options, Product, ProductExtra, ProductImage};
 use firstcome_domain::value::{Currency, IMAGE_URL_CHARS_MAX, IMAGES_MAX, Money};
-use firstcome_domain::{Action, Done, Outcome};
+use firstcome_domain::{Action, Done, Feature, Outcome, Refusal, View as _};
 use firstcome_raft::Reply;
 use serde_json::json;
 use uuid::Uuid;
@@ -82,7 +83,6 @@ fn variant_command(body: NewProduct, parent: &str) -> Result<VariantCreate, Prob
         ("/waitlist", body.waitlist),
         ("/draft", body.draft),
         ("/sale_only", body.sale_only),
-        ("/images", !body.images.is_empty()),
         ("/tax_basis_points", body.tax_basis_points.is_some()),
     ] {
         fields.check(!is_sent, pointer, "inherited", "a variant has that of its parent");
@@ -96,8 +96,9 @@ fn variant_command(body: NewProduct, parent: &str) -> Result<VariantCreate, Prob
         price: body.price.map(|price| fields.money("/price", &price)),
         stock: body.stock,
         options: Options::new(),
+        extra: VariantCreateExtra { images: images(body.images, &mut fields) },
     };
-    fields.merge(command.check(), "stock options sku price amount");
+    fields.merge(command.check(), "stock options sku price amount images alt id");
     command.options = sent.map(|sent| fields.options("/options", sent.iter())).unwrap_or_default();
     fields.finish().map(|()| command)
 }
@@ -181,7 +182,29 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let order = "description image_url name price amount ships_from sku images alt id \
                  tax_basis_points options";
     fields.finish_with(command.check(), order)?;
+    if command.extra.images.is_some() {
+        require_own_images(&call, id).await?;
+    }
     answer(&call, &call.propose(Action::ProductUpdate(command)).await?)
+}
+
+/// Refuses with `feature_unavailable` if the product is a variant, and variants cannot have their own
+/// pictures yet. The rules of those levels are frozen, and would call the field inherited.
+async fn require_own_images(call: &Call, id: ProductId) -> Result<(), Problem> {
+    const FEATURE: Feature = Feature::VariantImages;
+    let node = &call.app.node;
+    if node.level().has(FEATURE) {
+        return Ok(());
+    }
+    let read = call.read_current(|rows| {
+        let is_variant = rows.get::<Product>(id).is_some_and(|it| it.extra.parent.is_some());
+        is_variant && !rows.level().has(FEATURE)
+    });
+    if read.await?.value {
+        let refusal = Refusal::FeatureUnavailable { level: FEATURE.level().0 };
+        return Err(Problem::refused(&refusal, node.applied(), true));
+    }
+    Ok(())
 }
 
 async fn discontinue(call: Call) -> Result<ApiResponse, Problem> {

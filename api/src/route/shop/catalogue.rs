@@ -31,8 +31,8 @@ use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
 use crate::request::query::wrong;
 use crate::response::cache::ReadTime;
-use crate::response::shelf;
 use crate::response::success::ApiResponse;
+use crate::response::{shelf, variant_images};
 use crate::route::table::routes;
 
 pub(super) const READ: Spec = Spec {
@@ -176,6 +176,7 @@ fn by_sku(view: &ReadView, sku: &str) -> Option<Arc<Product>> {
 
 fn product_body(view: &ReadView, product: &Product, staff: bool) -> ProductBody {
     let mut body = show_product(view, product, ProductBody::of);
+    variant_images::add_to_product(view, &mut body);
     if staff {
         shelf::count_product(view, &mut body);
     }
@@ -185,6 +186,7 @@ fn product_body(view: &ReadView, product: &Product, staff: bool) -> ProductBody 
 /// `None` if the caller may not see the sale.
 fn sale_body(view: &ReadView, sale: &Sale, time: &ReadTime, staff: bool) -> Option<SaleBody> {
     let mut body = show_sale(view, sale, time, staff, SaleBody::of)?;
+    variant_images::add_to_sale(view, &mut body);
     if staff {
         shelf::count_sale(view, &mut body);
         let list = view.get::<ReminderList>(sale.whole());

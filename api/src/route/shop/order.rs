@@ -33,6 +33,7 @@ use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::request::query::Query;
 use crate::response::success::ApiResponse;
+use crate::response::variant_images;
 use crate::route::table::routes;
 
 /// What the routes that place an order share.
@@ -214,7 +215,11 @@ pub(crate) fn page_of(
     limit: usize,
 ) -> (Vec<OrderBody>, Option<OrderCursor>) {
     let page = view.orders(filter, direction, after, limit);
-    let shown = page.items.iter().map(|order| OrderBody::of(&current(view, order)));
+    let shown = page.items.iter().map(|order| {
+        let mut body = OrderBody::of(&current(view, order));
+        variant_images::add_to_order(view, &mut body);
+        body
+    });
     (shown.collect(), page.next)
 }
 
@@ -262,7 +267,8 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let seller = seller.map(|seller| Box::new(SellerBody::of(&seller)));
     let is_personal = order.address.is_some() || !order.extra.withdrawals.is_empty();
     let key = if is_personal { call.data_key(owner)? } else { None };
-    let shown = OrderBody { seller, ..for_owner(key.as_ref(), &order)? };
+    let mut shown = OrderBody { seller, ..for_owner(key.as_ref(), &order)? };
+    call.read_applied(|view| variant_images::add_to_order(view, &mut shown))?;
     Ok(call.shown(&shown, read.revision)?.tagged(order.row.version))
 }
 

@@ -2,6 +2,7 @@
 
 mod profile;
 mod shipping;
+mod variant_images;
 mod variants;
 
 use std::cell::Cell;

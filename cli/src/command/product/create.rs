@@ -14,12 +14,10 @@ use crate::command::shop;
 use crate::command::time;
 
 /// What a variant takes from its parent.
-const INHERITED: [&str; 13] = [
+const INHERITED: [&str; 11] = [
     "name",
     "description",
     "image_url",
-    "images",
-    "alts",
     "no_shipping",
     "waitlist",
     "returnable",
@@ -77,7 +75,7 @@ pub(super) struct Args {
     /// From then on, buyers cannot cancel a paid order.
     #[arg(long, value_name = "TIME")]
     cancel_until: Option<String>,
-    /// Make it a variant of this product, from which it takes all but stock, SKU and, if given, price.
+    /// Make it a variant of this product, from which it takes all but stock, SKU and, if given, price and pictures.
     #[arg(long, value_name = "prd_...", requires = "options", conflicts_with_all = INHERITED)]
     #[arg(value_parser = parse::id)]
     parent: Option<String>,

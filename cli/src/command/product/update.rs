@@ -19,7 +19,7 @@ use crate::command::time;
 --image replaces all pictures. To keep one, give its id:
   firstcome product update prd_... --image img_... --image sole.jpg
 
-A variant has only --sku, --option and --price of its own.")]
+A variant has only --sku, --option, --price and --image of its own.")]
 pub(super) struct Args {
     /// Product id (prd_...).
     #[arg(value_parser = parse::id)]
@@ -38,7 +38,7 @@ pub(super) struct Args {
     description: Option<String>,
     #[command(flatten)]
     pictures: Pictures,
-    /// Remove all uploaded pictures.
+    /// Remove all uploaded pictures; a variant then shows its parent's.
     #[arg(long, conflicts_with_all = ["images", "alts"])]
     no_images: bool,
     /// New image URL; an empty value removes it.

@@ -139,6 +139,8 @@ features! {
     RestorePurpose,
     /// The leader makes smaller sizes of every picture.
     PictureSizes,
+    /// A variant can have its own pictures.
+    VariantImages,
     /// The mails that a buyer's own acts cause are limited per day.
     MailCap,
     /// The shop has a list of names, each with its own certificate.

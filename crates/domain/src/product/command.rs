@@ -6,9 +6,10 @@ use super::row::{Options, Product, ProductExtra, ProductImage};
 use crate::field::set;
 use crate::kernel::date::Date;
 use crate::kernel::extra::optional_fields;
+use crate::kernel::feature::Feature;
 use crate::kernel::id::ProductId;
 use crate::kernel::value::{Millis, Money};
-use crate::kernel::version::Versioned;
+use crate::kernel::version::{Level, Versioned};
 
 /// `POST /v1/admin/products`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -69,7 +70,7 @@ optional_fields! {
         pub is_draft: Option<bool>,
         /// Whether its general stock cannot be ordered.
         pub is_sale_only: Option<bool>,
-        /// All its pictures.
+        /// All its pictures. A variant without any shows its parent's.
         pub images: Option<Vec<ProductImage>>,
         /// New tax rate; `Some(None)`: the shop's.
         pub tax_basis_points: Option<Option<u16>>,
@@ -120,10 +121,13 @@ impl ProductUpdate {
         set(&mut extra.variants, &changes.variants);
         set(&mut extra.cancel_until, &changes.cancel_until);
         extra.has_own_price |= extra.parent.is_some() && self.price.is_some();
+        if let Some(images) = changes.images.as_ref().filter(|_| extra.parent.is_some()) {
+            extra.has_own_images = !images.is_empty();
+        }
     }
 
     /// The fields that a variant inherits from its parent, each with whether this update sets it.
-    pub(super) fn inherited(&self) -> impl IntoIterator<Item = (&'static str, bool)> {
+    pub(super) fn inherited(&self, level: Level) -> impl IntoIterator<Item = (&'static str, bool)> {
         [
             ("/name", self.name.is_some()),
             ("/description", self.description.is_some()),
@@ -135,7 +139,7 @@ impl ProductUpdate {
             ("/cancel_until", self.extra.cancel_until.is_some()),
             ("/draft", self.extra.is_draft.is_some()),
             ("/sale_only", self.extra.is_sale_only.is_some()),
-            ("/images", self.extra.images.is_some()),
+            ("/images", self.extra.images.is_some() && !level.has(Feature::VariantImages)),
             ("/tax_basis_points", self.extra.tax_basis_points.is_some()),
         ]
     }
@@ -156,6 +160,18 @@ pub struct VariantCreate {
     pub price: Option<Money>,
     /// Initial stock, 0..=10^9.
     pub stock: u64,
+    /// Its optional fields.
+    #[serde(skip)]
+    pub extra: VariantCreateExtra,
+}
+
+optional_fields! {
+    /// The optional fields of a [`VariantCreate`].
+    pub struct VariantCreateExtra {
+        /// Its own pictures. Without any, it shows its parent's.
+        #[since(VariantImages)]
+        pub images: Vec<ProductImage>,
+    }
 }
 
 /// `DELETE /v1/admin/products/{id}`, or `status` in a PATCH.

@@ -55,7 +55,7 @@ impl VariantCreate {
     /// Its invalid fields.
     pub fn check(&self) -> Errors {
         let errors = field::check().price("/price", self.price).units("/stock", self.stock);
-        errors.line("/sku", self.sku.as_deref(), SKU_CHARS_MAX)
+        pictures(errors, &self.extra.images).line("/sku", self.sku.as_deref(), SKU_CHARS_MAX)
     }
 }
 

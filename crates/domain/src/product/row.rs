@@ -70,6 +70,9 @@ optional_fields! {
         /// From then on, buyers cannot cancel a paid order.
         #[since(CancellationTerms)]
         pub cancel_until: Option<Millis>,
+        /// For a variant: `images` are its own, and do not follow the parent's.
+        #[since(VariantImages)]
+        pub has_own_images: bool,
     }
 }
 
@@ -158,14 +161,16 @@ impl Row for Product {
         if let Some(sku) = &self.extra.sku {
             rows.add::<ProductsBySku>((sku_key(sku), self.id));
         }
+        if self.extra.parent.is_none() || self.extra.has_own_images {
+            for image in self.extra.images.iter().map(|image| image.id).collect::<BTreeSet<_>>() {
+                rows.add::<ProductsByImage>((image, self.id));
+            }
+        }
         if self.extra.parent.is_some() {
             return;
         }
         let ticket = self.row.created.revision;
         rows.add::<ProductsByTicket>((ticket, self.id));
-        for image in self.extra.images.iter().map(|image| image.id).collect::<BTreeSet<_>>() {
-            rows.add::<ProductsByImage>((image, self.id));
-        }
         if !self.discontinued {
             rows.add::<ProductsOffered>((ticket, self.id));
         }

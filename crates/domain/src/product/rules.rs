@@ -99,6 +99,7 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &ProductCreate) -> Result<
             parent: None,
             options: Options::new(),
             has_own_price: false,
+            has_own_images: false,
             is_discontinued_alone: false,
             ..extra.clone()
         },
@@ -120,6 +121,9 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &ProductUpdate) -> Result<
     errors.refuse()?;
     fields::sku(draft, changes.sku.as_ref().and_then(Option::as_ref), product.id)?;
     command.apply(&mut product);
+    if let Some(parent) = product.extra.parent.filter(|_| !product.extra.has_own_images) {
+        product.extra.images = load(draft, parent)?.extra.images;
+    }
     let product = draft.put(product);
     publish(draft, &product, ProductEvent::Updated);
     variant_rules::follow(draft, &product, ProductEvent::Updated);

@@ -32,7 +32,8 @@ impl Rule for VariantCreate {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let errors = self.check();
-        errors.refuse_except(&["/sku"])?;
+        errors.refuse_except(&["/images/", "/sku"])?;
+        fields::images(draft, &self.extra.images, &errors)?;
         let mut parent = load(draft, self.parent)?;
         require_room(draft, &parent)?;
         require_distinct(draft, &parent, self.id, &self.options)?;
@@ -47,6 +48,8 @@ impl Rule for VariantCreate {
             sku: self.sku.clone(),
             options: self.options.clone(),
             has_own_price: self.price.is_some(),
+            images: self.extra.images.clone(),
+            has_own_images: !self.extra.images.is_empty(),
             ..ProductExtra::default()
         };
         let own = Product { id: self.id, price, due_at: None, extra, ..parent.clone() };
@@ -103,7 +106,7 @@ pub(super) fn require_own_fields<V: View>(
     let Some(parent) = product.extra.parent else {
         return field::require(options.is_none(), "/options", "needs_parent");
     };
-    for (pointer, is_changed) in command.inherited() {
+    for (pointer, is_changed) in command.inherited(draft.level()) {
         field::require(!is_changed, pointer, "inherited")?;
     }
     let parent = load(draft, parent)?;
@@ -123,6 +126,7 @@ pub(super) fn follow<V: View>(draft: &mut Draft<'_, V>, parent: &Product, what: 
 
 /// A variant with its own fields, and all others from the parent.
 pub fn inheriting(own: &Product, parent: &Product) -> Product {
+    let pictured = if own.extra.has_own_images { own } else { parent };
     Product {
         id: own.id,
         price: if own.extra.has_own_price { own.price } else { parent.price },
@@ -135,6 +139,8 @@ pub fn inheriting(own: &Product, parent: &Product) -> Product {
             parent: Some(parent.id),
             options: own.extra.options.clone(),
             has_own_price: own.extra.has_own_price,
+            images: pictured.extra.images.clone(),
+            has_own_images: own.extra.has_own_images,
             is_discontinued_alone: own.extra.is_discontinued_alone,
             ..parent.extra.clone()
         },

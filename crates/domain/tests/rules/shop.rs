@@ -248,8 +248,8 @@ pub(crate) fn product_of(id: ProductId, stock: u64) -> ProductCreate {
 /// A size of the product; its id is the size.
 pub(crate) fn variant_of(size: u128, stock: u64) -> Action {
     let (id, options) = (ProductId::new(size), [("Size".to_owned(), size.to_string())].into());
-    let (sku, price) = (None, None);
-    Action::VariantCreate(VariantCreate { id, parent: PRODUCT, options, sku, price, stock })
+    let (sku, price, extra) = (None, None, VariantCreateExtra::default());
+    Action::VariantCreate(VariantCreate { id, parent: PRODUCT, options, sku, price, stock, extra })
 }
 
 pub(crate) fn sale_of(id: SaleId, units: u64) -> SaleCreate {

@@ -3,7 +3,7 @@
 use firstcome_domain::command::{
     Action, Adjustment, Allotment, FeatureLevelRaise, ProductChanges, ProductCreate,
     ProductSetStatus, ProductUpdate, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume,
-    SaleUpdate, SettingsUpdate, StockAdjust, Tick, VariantCreate,
+    SaleUpdate, SettingsUpdate, StockAdjust, Tick, VariantCreate, VariantCreateExtra,
 };
 use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::kernel::date::Date;
@@ -38,6 +38,7 @@ impl<S: Store> Script<S> {
                     sku: None,
                     price: number(args, "price")?.map(won),
                     stock: number(args, "units")?.unwrap_or(0),
+                    extra: VariantCreateExtra::default(),
                 })
             }
             "sale" => self.sale_create(args)?,

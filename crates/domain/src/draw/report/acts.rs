@@ -234,6 +234,7 @@ fn rest_of_product(old: &Product, new: &Product) -> Product {
         has_own_price,
         is_discontinued_alone,
         cancel_until,
+        has_own_images,
         ..
     } = extra;
     let extra = ProductExtra {
@@ -248,6 +249,7 @@ fn rest_of_product(old: &Product, new: &Product) -> Product {
         has_own_price,
         is_discontinued_alone,
         cancel_until,
+        has_own_images,
         ..new.extra.clone()
     };
     Product {

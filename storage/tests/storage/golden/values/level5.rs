@@ -1,6 +1,6 @@
 //! The values that feature level 5 added.
 
-use firstcome_domain::command::TransferWaive;
+use firstcome_domain::command::{TransferWaive, VariantCreate, VariantCreateExtra};
 use firstcome_domain::connection::Service;
 use firstcome_domain::effect::row::{AdminNotice, OrderNotice};
 use firstcome_domain::event::OrderEvent;
@@ -12,6 +12,7 @@ use firstcome_domain::payment::link::{
     Comparison, Counterpart, Ending, External, Link, LinkState, Mismatch, Phase,
 };
 use firstcome_domain::reminder::{Booking, MailStatus};
+use firstcome_domain::product::ProductImage;
 use firstcome_domain::settings::row::SettingsExtra;
 use firstcome_testing::samples::{
     closed_places, crowd_rows, level_5_actions, level_5_rows, order_desk_rows, reminder_rows,
@@ -41,6 +42,22 @@ fn add_compared_order(all: &mut Values) {
     add(all, "orders.compared", &order);
     let settings = SettingsExtra { external_transfer_ms: Some(294), ..Default::default() };
     add(all, "settings_extra.transfer", &settings);
+}
+
+fn add_variant_images(all: &mut Values) {
+    let images = vec![ProductImage { id: IMAGE, alt: None }];
+    let extra = ProductExtra { images: images.clone(), has_own_images: true, ..Default::default() };
+    add(all, "products.own_images", &Product { extra, ..product() });
+    let create = VariantCreate {
+        id: OTHER_PRODUCT,
+        parent: product().id,
+        options: options(),
+        sku: None,
+        price: None,
+        stock: 340,
+        extra: VariantCreateExtra { images },
+    };
+    add_actions(all, "level5.images.", vec![Action::VariantCreate(create)]);
 }
 
 pub(crate) fn refusals() -> Vec<Refusal> {
@@ -140,6 +157,7 @@ pub(crate) fn all() -> Values {
     add_row(all, &shop_names());
     add_row(all, &closed_places());
     add_compared_order(all);
+    add_variant_images(all);
     add_order_desk(all);
     add_reminders(all);
     let changes = order_events().into_iter().map(|what| Event::OrderChanged {

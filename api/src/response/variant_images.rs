@@ -1,0 +1,38 @@
+//! Adds the pictures of variants to the products, sales and orders that are read. The response to a
+//! write is built from its stored outcome alone, which does not have them.
+
+use std::sync::Arc;
+
+use firstcome_api_types::image::ProductImageBody;
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::product::{ProductBody, image_url};
+use firstcome_api_types::sale::SaleBody;
+use firstcome_domain::View as _;
+use firstcome_domain::product::Product;
+use firstcome_storage::query::ReadView;
+
+/// Fills in `images` for the variants of a product.
+pub(crate) fn add_to_product(view: &ReadView, product: &mut ProductBody) {
+    product.variants.iter_mut().for_each(|it| it.images = own_images(view, &it.id));
+}
+
+/// Fills in `images` for the variants of a sale.
+pub(crate) fn add_to_sale(view: &ReadView, sale: &mut SaleBody) {
+    sale.variants.iter_mut().for_each(|it| it.images = own_images(view, &it.product_id));
+}
+
+/// Fills in `image_url` for the lines of an order.
+pub(crate) fn add_to_order(view: &ReadView, order: &mut OrderBody) {
+    for line in &mut order.lines {
+        line.image_url = product(view, &line.product_id).and_then(|it| image_url(&it));
+    }
+}
+
+fn own_images(view: &ReadView, id: &str) -> Vec<ProductImageBody> {
+    let variant = product(view, id).filter(|it| it.extra.has_own_images);
+    variant.iter().flat_map(|it| &it.extra.images).map(ProductImageBody::of).collect()
+}
+
+fn product(view: &ReadView, id: &str) -> Option<Arc<Product>> {
+    view.get::<Product>(id.parse().ok()?)
+}
