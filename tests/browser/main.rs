@@ -62,6 +62,11 @@ fn a_brands_shop_speaks_german_from_the_entry_to_the_withdrawal() {
     run("brand");
 }
 
+#[test]
+fn a_drop_in_three_colours_goes_from_one_form_to_its_buyer() {
+    run("whole-drop");
+}
+
 fn run(name: &str) {
     run_with(name, &[]);
 }

@@ -136,6 +136,11 @@ function enhance(field) {
     renumber();
   });
 
+  // The label of a colour's pictures follows the input that names the colour.
+  const { namedBy, label = "" } = field.parentElement?.dataset ?? {};
+  const colour = namedBy && field.form ? one(`[name="${namedBy}"]`, field.form) : undefined;
+  colour?.addEventListener("input", () => (one("legend", field).textContent = label.replace("{}", () => colour.value)));
+
   renumber();
 }
 

@@ -22,6 +22,16 @@ export function prepareProduct(before) {
   if (size || location.pathname.endsWith("/ready")) keepSize();
   all("[data-local]").forEach(showLocalTime);
   all(COUNTRY).forEach(requireByCountry);
+  showGallery();
+}
+
+// The other colours' pictures wait in templates.
+function showGallery() {
+  const id = chosenSize() ?? all("[name=among]:checked")[0]?.getAttribute("value")?.split(" ")[0];
+  const stored = [...document.querySelectorAll("template")].find((it) => it.content.querySelector(`[data-of~="${id}"]`))?.content;
+  const [shown] = all(".gallery");
+  if (stored) shown.replaceWith(stored);
+  stored?.append(shown);
   all(".slides").forEach(showPicture);
 }
 
@@ -35,6 +45,7 @@ function keepSize() {
   // A reload must find the cached page, not the personal one.
   history.replaceState(history.state, "", location.pathname.replace(/\/ready$/, "") + (query.size ? `?${query}` : ""));
   showSize();
+  showGallery();
 }
 
 /**

@@ -80,7 +80,7 @@ let isAnonymous = false;
 // The cached page does not know who reads it. In the last seconds nobody asks: it is too late to prepare.
 async function showReadiness() {
   const link = document.querySelector("[data-step=login] a") ?? document.querySelector("[data-own]");
-  if (!link) return;
+  if (!link || link.closest("[data-preview]")) return;
   if (msUntil(document.querySelector(":is(.opening, .timing) [data-until]")) < 10_000) return document.querySelector("#ready")?.remove();
   const answer = await fetch(link.dataset.own ?? link.href, { redirect: "manual", signal: AbortSignal.timeout(10_000) }).catch(() => {});
   // Somebody who logs in later gets a new session, which needs no renewal.
@@ -134,7 +134,7 @@ function expectHeartbeat() {
 function watch() {
   const page = document.querySelector("[data-sale]");
   stopWatching();
-  if (!page || document.hidden || isSending) return;
+  if (!page || page.closest("[data-preview]") || document.hidden || isSending) return;
   const own = (events = new EventSource(`/v1/sales/${page.dataset.sale}/events?consistency=local&view=brief`));
   own.addEventListener("brief", expectHeartbeat);
   own.addEventListener("brief", ({ data }) => showOrRenew(page, JSON.parse(data)));

@@ -14,7 +14,7 @@ use crate::favicon;
 
 const STYLE: &str = "text/css; charset=utf-8";
 const SCRIPT: &str = "text/javascript; charset=utf-8";
-const FILES: [(&str, &str, &str); 17] = [
+const FILES: [(&str, &str, &str); 18] = [
     ("shop.css", STYLE, include_str!("../assets/shop.css")),
     ("shop.js", SCRIPT, include_str!("../assets/shop.js")),
     ("product.js", SCRIPT, include_str!("../assets/product.js")),
@@ -30,6 +30,7 @@ const FILES: [(&str, &str, &str); 17] = [
     ("console.css", STYLE, include_str!("../assets/console.css")),
     ("profile.js", SCRIPT, include_str!("../assets/profile.js")),
     ("charts.js", SCRIPT, include_str!("../assets/charts.js")),
+    ("drop.css", STYLE, include_str!("../assets/drop.css")),
     ("pictures.css", STYLE, include_str!("../assets/pictures.css")),
     ("pictures.js", SCRIPT, include_str!("../assets/pictures.js")),
 ];

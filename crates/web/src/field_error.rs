@@ -10,8 +10,17 @@ use firstcome_i18n::{Locale, text};
 /// Members that only group other members. A form has a separate input for each of those.
 const CONTAINERS: [&str; 4] = ["query", "address", "lines", "shipping"];
 /// Fields that a form has once in each of several rows.
-const IN_ROWS: [&str; 8] =
-    ["size", "units", "scrapped", "countries", "fee", "free_from", "tax_rate", "position"];
+const IN_ROWS: [&str; 9] = [
+    "size",
+    "colour",
+    "units",
+    "scrapped",
+    "countries",
+    "fee",
+    "free_from",
+    "tax_rate",
+    "position",
+];
 /// Fields whose length is in items, and not in characters.
 const LISTS: [&str; 3] = ["/images", "/shipping", "/wishlist"];
 

@@ -1,6 +1,9 @@
 //! Pictures, in the size that a screen needs.
 
-use firstcome_api_types::image;
+use std::collections::BTreeMap;
+
+use firstcome_api_types::image::{self, ProductImageBody};
+use firstcome_api_types::variant::Options;
 use firstcome_domain::{Feature, ImageId};
 use maud::{Markup, html};
 
@@ -9,6 +12,24 @@ use crate::visit::Visit;
 /// The picture at this URL, if it was uploaded.
 fn uploaded_id(url: &str) -> Option<ImageId> {
     url.rsplit('/').next()?.parse().ok().filter(|id| image::path(*id) == url)
+}
+
+/// The option that the variants' own pictures depend on, such as the colour: variants that agree in it
+/// have the same pictures. If several do, it is the one with the fewest values.
+pub(super) fn option<'a>(
+    variants: impl Iterator<Item = (&'a Options, &'a [ProductImageBody])>,
+) -> Option<&'a str> {
+    let pictured: Vec<_> = variants.filter(|(_, images)| !images.is_empty()).collect();
+    let values = |name: &'a String| {
+        let mut seen = BTreeMap::new();
+        for (options, images) in &pictured {
+            if *seen.entry(options.get(name)?).or_insert(images) != images {
+                return None;
+            }
+        }
+        Some((seen.len(), name.as_str()))
+    };
+    pictured.first()?.0.keys().filter_map(values).min().map(|(_, name)| name)
 }
 
 /// The URL of an uploaded picture's small size. External pictures have only one size.

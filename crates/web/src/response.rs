@@ -25,6 +25,9 @@ pub(super) fn html(
     let control = if is_public && !v.has_own_language() { "public, max-age=1" } else { "no-store" };
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static(control));
     headers.insert(header::VARY, HeaderValue::from_static("accept-language"));
+    if url::is_preview(v.path()) {
+        headers.insert("x-robots-tag", HeaderValue::from_static("noindex"));
+    }
     add_security_headers(v, headers);
     let body = accept.grant(&mut response, page);
     *response.body_mut() = Body::from(body);

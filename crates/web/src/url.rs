@@ -31,6 +31,11 @@ pub(super) fn is_embedded(path: &str) -> bool {
     path.strip_prefix("/sales/").and_then(|it| it.split_once('/')).is_some_and(|it| it.1 == "embed")
 }
 
+/// Whether the page at this path shows staff a draft.
+pub(super) fn is_preview(path: &str) -> bool {
+    path.trim_end_matches('/').ends_with("/preview")
+}
+
 /// The login page, which then redirects to `next`.
 pub(super) fn login(next: &str) -> String {
     format!("/login?next={}", encode(next))

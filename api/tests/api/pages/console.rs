@@ -56,9 +56,10 @@ async fn staff_run_a_drop_in_the_console() {
     browser.shows("for example 12.50EUR");
     browser.shows("value=\"Mug\"");
 
-    browser.open("/console").await;
+    browser.open("/console/drops/new").await;
     let product = browser.page.split_once("<option value=\"").unwrap().1;
     let product = product.split('"').next().unwrap().to_owned();
+    browser.open(&format!("/console/sales/new?product_id={product}")).await;
     let sale =
         [("product_id", &*product), ("title", "Drop"), ("units", "4"), ("per_customer_limit", "2")];
     browser.submit("/console/sales", &sale).await;

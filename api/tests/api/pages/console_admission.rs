@@ -161,9 +161,14 @@ async fn feature_level_1_has_none_of_the_fields() {
     let product = site.product("Lamp", 2).await;
     let sale = site.sale_of(&product, json!({ "opens_at": site.instant(3_600_000) })).await;
     let mut browser = staff(&site, Role::Admin);
-    for page in ["/console", "/console/settings", &path(&sale, "/console/sales", "/edit")] {
+    let form = format!("/console/sales/new?product_id={}", product["id"].as_str().unwrap());
+    for (page, time_to_pay) in [
+        (form.as_str(), "pay_within"),
+        ("/console/settings", "pay_within_seconds"),
+        (&path(&sale, "/console/sales", "/edit"), "pay_within_seconds"),
+    ] {
         browser.open(page).await;
-        browser.shows("name=\"pay_within_seconds\"");
+        browser.shows(&format!("name=\"{time_to_pay}\""));
         for name in ["opening.", "admit_per_second", "limit_by", "access\""] {
             browser.lacks(&format!("name=\"{name}"));
         }

@@ -200,6 +200,7 @@ async fn variants_are_added_changed_and_put_on_sale() {
 
     let restock = [("variant", text(&variants[1], "id")), ("delta", "2"), ("reason", "found")];
     browser.submit(&format!("{page}/stock-adjustments"), &restock).await;
+    browser.open(&format!("/console/sales/new?product_id={}", &page[18..])).await;
     browser
         .submit(
             "/console/sales",
@@ -230,6 +231,10 @@ async fn at_level_1_the_console_offers_only_what_works() {
         .await;
     let id = browser.after("href=\"/console/products/");
     browser.open("/console").await;
+    browser.shows("href=\"/console/sales/new\"");
+    browser.open("/console/sales/new").await;
+    browser.shows(&format!("<option value=\"{id}\""));
+    browser.open(&format!("/console/sales/new?product_id={id}")).await;
     browser
         .submit("/console/sales", &[("product_id", &id), ("title", "Lamps"), ("units", "1")])
         .await;

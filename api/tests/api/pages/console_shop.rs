@@ -85,7 +85,9 @@ async fn times_are_typed_and_read_in_the_shops_zone() {
     let site = shop().await;
     let mut browser = in_berlin(&site).await;
     let (product, day) = (site.product("Lamp", 1).await, clock_changes(&site, 10));
-    browser.open("/console").await;
+    browser
+        .open(&format!("/console/sales/new?product_id={}", product["id"].as_str().unwrap()))
+        .await;
     browser.shows("Opens at (Europe/Berlin)");
     let (ten, twice) = (format!("{day}T10:00"), format!("{day}T02:30"));
     let fields = [

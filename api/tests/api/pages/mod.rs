@@ -22,6 +22,7 @@ mod rush;
 mod second_factor;
 mod setup;
 mod storefront;
+mod whole_drop;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

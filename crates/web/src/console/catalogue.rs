@@ -7,7 +7,7 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
 
-use super::{action, cell, more, new_sale, product, require_staff, stock, table, titled};
+use super::{action, cell, more, new_drop, product, require_staff, stock, table, titled};
 use crate::error::{PageError, or_nothing};
 use crate::format::{money, time};
 use crate::page::Page;
@@ -20,7 +20,7 @@ pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
     let sales = v.send(v.page(op::list_sales(), 50, &[])).await?;
     let products = v.send(op::list_products().query("limit", 100)).await?;
     let body = html! {
-        (sale_buttons(v, &products.data).await?)
+        div.steps { (new_drop::button(v, None)) }
         section data-live { (sale_rows(v, &sales.data, &products.data)) }
         (more(v, &sales, ""))
     };
@@ -42,20 +42,6 @@ pub(super) fn sale_rows(v: &Visit, sales: &[SaleBody], products: &[ProductBody])
         ]
     });
     table(v, ["title", "status", "opening", "available", "stock"], rows)
-}
-
-/// The buttons that make a drop, or a sale of one of these products.
-pub(super) async fn sale_buttons(v: &Visit, products: &[ProductBody]) -> Result<Markup, PageError> {
-    if !v.may(op::create_sale::OPERATION) {
-        return Ok(html! {});
-    }
-    let new_sale = if products.is_empty() {
-        let label = text!(v, "console-catalogue-start-with-product");
-        html! { a.button.quiet href="/console/products" { (label) } }
-    } else {
-        new_sale::button(v, products).await?
-    };
-    Ok(html! { div.steps { (new_drop(v)) (new_sale) } })
 }
 
 pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
@@ -82,7 +68,7 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
     let defaults = json!({ "returnable": "true" });
     let body = html! {
         div.steps {
-            (new_drop(v))
+            (new_drop::button(v, None))
             (action::button_filled(v, "products", v.path(), &defaults))
             @if v.offers(op::list_images::OPERATION) { a.button.quiet href="/console/pictures" { (text!(v, "pictures-title")) } }
         }
@@ -96,8 +82,4 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
 fn thumbnail(v: &Visit, product: Option<&ProductBody>) -> Markup {
     let url = product.and_then(|it| it.image_url.as_deref()).map(|url| picture::thumbnail(v, url));
     html! { span.picture { @if let Some(url) = url { img src=(url) alt="" loading="lazy"; } } }
-}
-
-fn new_drop(v: &Visit) -> Markup {
-    html! { @if v.may(op::create_sale::OPERATION) && v.shop.offers_field(op::create_sale::OPERATION, "opening") { a.button href="/console/drops/new" { (text!(v, "console-drop-new")) } } }
 }

@@ -16,6 +16,7 @@ mod checklist;
 mod checkout_test;
 mod choices;
 mod cluster;
+mod colours;
 mod confirmation;
 mod conflict;
 mod connections;
@@ -39,13 +40,13 @@ mod month;
 mod names;
 mod navigation;
 mod new_drop;
-mod new_sale;
 mod order;
 mod order_address;
 mod order_lookup;
 mod order_search;
 mod orders;
 mod outbox;
+mod paced;
 mod packing_slips;
 mod payments;
 pub(crate) mod pictures;
@@ -90,10 +91,8 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["sales"]) => catalogue::sales(v).await,
         (false, ["checklist"]) => checklist::show(v).await,
         (true, ["checklist"]) => checklist::send_test_mail(v).await,
-        (false, ["drops"] | ["drops", "new"]) => new_drop::show(v).await,
-        (true, ["drops"]) => new_drop::submit(v).await,
-        (false, ["sales", "new"]) => new_sale::show(v).await,
-        (true, ["sales"]) => new_sale::submit(v).await,
+        (false, ["drops"] | ["drops" | "sales", "new"]) => new_drop::show(v).await,
+        (true, ["drops" | "sales"]) => new_drop::submit(v).await,
         (false, ["sales", id]) => sale::show(v, id).await,
         (false, ["sales", id, "entries"]) => entries::list(v, id).await,
         (true, ["sales", id, "checkout-tests"]) => checkout_test::show(v, id).await,
@@ -108,6 +107,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["products"]) => catalogue::products(v).await,
         (false, ["products", id]) => product::show(v, id).await,
         (true, ["products", id, "variant-order"]) => variant_order::submit(v, id).await,
+        (_, ["products", id, "pictures"]) => colours::page(v, id, is_form).await,
         (_, ["pictures", rest @ ..]) => pictures::page(v, rest, is_form).await,
         (false, ["sales" | "products", id, "ledger"]) => ledger::show(v, id).await,
         (false, ["orders"]) => orders::list(v).await,
@@ -160,7 +160,7 @@ pub fn console_form_fields(method: &Method, path: &str) -> Option<Vec<&'static s
         return Some(shop::request_fields());
     }
     let page: Vec<_> = path.split('/').skip(2).filter(|part| *part != "admin").collect();
-    let new_sale = Some((op::create_sale::OPERATION, new_sale::fields()));
+    let new_sale = Some((op::create_sale::OPERATION, new_drop::fields()));
     let forms = [new_sale, action::fields(&page.join("/")), edit::fields(&page)];
     let (_, fields) = forms.into_iter().flatten().find(|(operation, _)| is(operation))?;
     Some(fields.iter().filter_map(|field| field.0.split('.').next()).collect())

@@ -11,25 +11,19 @@ use serde_json::json;
 
 use super::field::IMAGES;
 use super::{
-    action, audience, cell, consequence, edit, new_sale, or_dash, require_staff, stock, table,
-    titled,
+    action, audience, cell, colours, consequence, edit, new_drop, or_dash, require_staff, stock,
+    table, titled,
 };
 use crate::error::PageError;
 use crate::format::{money, time};
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::{badge, word};
-use crate::{form, url};
+use crate::{form, picture, url};
 
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     require_staff(v).await?;
     let product = v.send(op::get_product(id)).await?;
-    let is_variant = product.parent_id.is_some();
-    let new_sale = if is_variant {
-        html! {}
-    } else {
-        new_sale::button(v, std::slice::from_ref(&product)).await?
-    };
     let variants = product.variants.iter().map(|it| (it.id.as_str(), &it.options));
     let (restock, variant) =
         (format!("products/{id}/stock-adjustments"), stock::variant_select(v, variants));
@@ -41,7 +35,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             (action::button_with(v, &restock, v.path(), &variant))
             (add_variant(v, &product))
             (super::variant_order::button(v, &product))
-            (new_sale)
+            @if colours::is_offered(v, &product) { a.button.quiet href={ (v.path()) "/pictures" } { (text!(v, "drop-colour-pictures")) } }
+            @if product.parent_id.is_none() { (new_drop::button(v, Some(&product))) }
             (super::message::button(v))
         }
         @if !product.images.is_empty() { (IMAGES.shown(v, &json!(product.images))) }
@@ -65,8 +60,11 @@ pub(super) fn status(v: &Visit, product: &ProductBody) -> Markup {
     }
 }
 
-/// A notice that buyers do not see a draft, with the button that publishes it.
+/// A notice that buyers do not see a draft, with the buttons that preview and publish it.
 pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Markup {
+    // On the console's page of a sale, the preview is that of the sale.
+    let preview =
+        format!("{}/preview", v.path().trim_end_matches('/').trim_start_matches("/console"));
     html! {
         @if product.draft && product.parent_id.is_none() && v.may(op::update_product::OPERATION) {
             form.waiting.steps method="post" action={ "/console/products/" (product.id) "/edit" } {
@@ -76,6 +74,7 @@ pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Markup {
                     (text!(v, "console-product-draft"))
                     @if let Some(mail) = consequence::line_mail(v, audience::of_product(product)) { " " (mail) }
                 }
+                a.button.quiet href=(preview) { (text!(v, "drop-preview")) }
                 button { (text!(v, "console-product-publish")) }
             }
         }
@@ -102,9 +101,7 @@ fn facts(v: &Visit, product: &ProductBody) -> Markup {
 
 /// The button, unless the product is a variant, or has units or sales of its own.
 fn add_variant(v: &Visit, product: &ProductBody) -> Markup {
-    let is_unused =
-        stock::total(product).stocked == 0 && product.sales.as_ref().is_none_or(Vec::is_empty);
-    if product.parent_id.is_some() || (product.variants.is_empty() && !is_unused) {
+    if product.parent_id.is_some() || (product.variants.is_empty() && !stock::is_unused(product)) {
         return html! {};
     }
     let currency = &product.price.currency;
@@ -124,7 +121,10 @@ fn variant_table(v: &Visit, product: &ProductBody) -> Markup {
         let page = format!("/console/products/{}", variant.id);
         [
             html! {
-                a href=(page) { (options_text(&variant.options)) }
+                a.pictured[!variant.images.is_empty()] href=(page) {
+                    @if let Some(image) = variant.images.first() { span.picture { img src=(picture::thumbnail(v, &image.url)) alt="" loading="lazy"; } }
+                    (options_text(&variant.options))
+                }
                 @if variant.status == Availability::Discontinued { " " (badge(v, &variant.status)) }
             },
             or_dash(variant.sku.as_ref().map(|sku| html! { code { (sku) } })),

@@ -24,6 +24,11 @@ pub(super) fn total(product: &ProductBody) -> Numbers {
     })
 }
 
+/// Whether a product has never had units, and has no sale. Only then can it get its first variant.
+pub(super) fn is_unused(product: &ProductBody) -> bool {
+    total(product).stocked == 0 && product.sales.as_ref().is_none_or(Vec::is_empty)
+}
+
 /// How many units of a product and its variants a count of the shelf should find.
 pub(super) fn on_hand(v: &Visit, product: &ProductBody) -> Markup {
     let all = product.variants.iter().map(|it| &it.stock).chain([&product.stock]);

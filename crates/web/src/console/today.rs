@@ -75,7 +75,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     }
     let body = html! {
         (checklist::summary(v).await)
-        @if may(Permission::SalesWrite) { (catalogue::sale_buttons(v, &products).await?) }
+        @if may(Permission::SalesWrite) { div.steps { (super::new_drop::button(v, None)) } }
         dl.figures {
             (counter(v, "to_ship", "orders?status=paid&parcel=true", &parcels))
             @if let Some(listed) = &listed { (counter(v, "attention", "orders?attention=any", listed)) }

@@ -53,6 +53,8 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["sales", id, "place", "check"]) => room::find(v, id, "/check").await,
         (false, ["sales", id, "draw"]) => draw_check::public(v, id).await,
         (false, ["products", id]) => product::product(v, id).await,
+        (false, ["sales", id, "preview"]) => product::draft::sale(v, id).await,
+        (false, ["products", id, "preview"]) => product::draft::product(v, id).await,
 
         (false, ["orders"]) => order::list(v).await,
         (true, ["orders"]) => click::follow(v, buy::place(v).await).await,

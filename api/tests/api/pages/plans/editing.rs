@@ -99,7 +99,7 @@ async fn a_new_price_names_the_sales_that_follow_and_those_that_keep_theirs() {
     let (form, opens_at) = (path(&lamp, "/console/products", ""), site.instant(HOUR_MS));
     let mut sales = Vec::new();
     for (title, price) in [("Empty", ""), ("Same", "12.90"), ("Own <b>", "9.90")] {
-        admin.open(&form).await;
+        admin.open(&format!("/console/sales/new?product_id={}", text(&lamp, "id"))).await;
         let entered = [
             ("product_id", text(&lamp, "id")),
             ("title", title),

@@ -9,14 +9,14 @@ use crate::console::admission;
 use crate::console::field::Kind::{
     Flag, Number, NumberOr, OneOf, Pick, Price, Text, Time, VariantOptions,
 };
-use crate::console::field::{DISCLOSURE, Field, PRODUCT_DETAILS, ROLES};
+use crate::console::field::{DISCLOSURE, Field, IMAGES, PRODUCT_DETAILS, ROLES};
 
 const STATUS: Field = Field("status", OneOf(&["available", "discontinued"]));
 pub(super) static PRODUCT: LazyLock<Vec<Field>> = LazyLock::new(|| {
     [&[Field("name", Text), Field("price", Price), STATUS], &PRODUCT_DETAILS[..]].concat()
 });
 pub(super) const VARIANT: &[Field] =
-    &[Field("options", VariantOptions), Field("sku", Text), Field("price", Price), STATUS];
+    &[Field("options", VariantOptions), Field("sku", Text), Field("price", Price), STATUS, IMAGES];
 pub(super) const SALE: &[Field] = &[
     Field("title", Text),
     Field("closes_at", Time),

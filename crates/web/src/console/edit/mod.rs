@@ -131,6 +131,12 @@ impl Edit {
                     product.status = Availability::Available;
                 }
                 offered = if product.parent_id.is_some() { VARIANT } else { &PRODUCT }.to_vec();
+                if product.parent_id.is_some() && !product.has_own_images {
+                    // The field holds a variant's own pictures, not those that it inherits.
+                    product.images.clear();
+                    offered
+                        .retain(|it| it.0 != "images" || v.shop.level.has(Feature::VariantImages));
+                }
                 // With pictures, `image_url` follows from the first.
                 offered.retain(|field| field.0 != "image_url" || product.images.is_empty());
                 let (name, current) = (full_name(&product.name, &product.options), json!(product));

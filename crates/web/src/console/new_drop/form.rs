@@ -1,121 +1,212 @@
 //! The form of a drop.
 
-use firstcome_domain::value::VARIANTS_MAX;
+use firstcome_api_types::op;
+use firstcome_api_types::product::ProductBody;
 use firstcome_i18n::text;
 use firstcome_input::flag;
+use http::Method;
 use maud::{Markup, html};
 
-use super::plan::{PAY_UNIT, PAY_WITHIN, draw_seconds, row_fields};
+use super::plan::{PAY_SECONDS, PAY_UNIT, PAY_WITHIN, can_hide, draw_seconds};
+use super::{grid, stocked};
 use crate::console::field::Kind::{Number, Paragraphs, Price, Text, Time};
-use crate::console::field::{Field, IMAGES};
-use crate::console::{admission, consequence, pictures};
-use crate::form::{count_input, error, hidden, is_invalid, new_key};
+use crate::console::field::{DISCLOSURE, Field, IMAGES};
+use crate::console::{admission, colours, consequence, pictures, stock};
+use crate::form::{count_input, error, hidden, new_key};
 use crate::visit::Visit;
 use crate::words::word;
-use http::Method;
+use crate::{assets, url};
 
-/// The style sheet shows an empty row only once the row before it is in use.
-const ROWS: usize = 40;
-
-pub(super) fn empty(v: &Visit, now: &str) -> Markup {
-    let size = word(v, "size");
-    form(v, &new_key(), &|name| match name {
+/// The form with its defaults, for a new product or for this one.
+pub(super) fn empty(v: &Visit, product: Option<&ProductBody>, now: &str) -> Markup {
+    let value = |name: &str| match name {
         "now" => now.to_owned(),
-        "option" => size.clone(),
+        "title" => product.map(|it| it.name.clone()).unwrap_or_default(),
+        "units" => product.map(|it| stock::total(it).available.to_string()).unwrap_or_default(),
         "per_customer_limit" => "1".to_owned(),
         "sale_only" => "true".to_owned(),
-        _ => String::new(),
-    })
+        _ => grid::default_name(v, name).unwrap_or_default(),
+    };
+    Form { v, product, value: &value }.render(&new_key())
 }
 
 /// The form of this request, as it was filled in.
-pub(super) fn as_sent(v: &Visit, key: &str) -> Markup {
-    form(v, key, &|name| v.form_value(name).to_owned())
+pub(super) fn as_sent(v: &Visit, product: Option<&ProductBody>, key: &str) -> Markup {
+    Form { v, product, value: &|name| v.form_value(name).to_owned() }.render(key)
 }
 
-fn form(v: &Visit, key: &str, value: &dyn Fn(&str) -> String) -> Markup {
-    let input = |field: Field, is_required| field.input(v, &value(field.name()), is_required);
-    let is_set = |name: &str| flag::read(&value(name)) == Ok(true);
-    let checkbox = |name: &str, label: String, hint: String| {
-        html! {
-            label.check {
-                input type="checkbox" name=(name) value="true" checked[is_set(name)];
-                span { (label) small { (hint) } (error(v, name)) }
-            }
-        }
-    };
-    let is_used = |row: &usize| row_fields(*row).iter().any(|name| !value(name).is_empty());
-    let rows = (ROWS..VARIANTS_MAX).rfind(is_used).map_or(ROWS, |last| last + 1);
-    let shop = &v.shop.details;
+/// Leads to the form for one of these products.
+pub(super) fn chooser(v: &Visit, products: &[ProductBody]) -> Markup {
     html! {
-        @if shop.time_zone.is_none() || shop.currency.is_none() {
-            p.waiting { (text!(v, "console-drop-profile-missing")) " " a href="/console/shop#region" { (text!(v, "console-drop-to-profile")) } }
-        }
-        form.sections method="post" action="/console/drops" enctype=(pictures::ENCODING) {
-            (hidden("key", key)) (hidden("now", &value("now"))) (hidden("next", "/console/drops/new"))
-            section {
-                h2 { (word(v, "product_id")) }
-                div.fields {
-                    (input(Field("name", Text), true))
-                    (input(Field("price", Price), true))
-                    div.field { label { span { (text!(v, "console-drop-ships")) }
-                        select name="no_shipping" {
-                            option value="false" { (text!(v, "console-drop-ships-parcel")) }
-                            option value="true" selected[is_set("no_shipping")] { (text!(v, "console-drop-ships-nothing")) }
-                        }
-                        (error(v, "no_shipping"))
-                    } }
-                    (input(Field("description", Paragraphs), false))
-                    (input(IMAGES, false))
-                }
+        form.chooser action="/console/sales/new" {
+            label { span { (text!(v, "drop-existing-product")) }
+                select name="product_id" { @for it in products {
+                    option value=(it.id) { (it.name) " (" (stock::total(it).available) ")" }
+                } }
             }
-            section {
-                h2 { (text!(v, "console-drop-sizes")) }
-                p.hint { (text!(v, "console-drop-sizes-hint")) }
-                div.fields { (input(Field("option", Text), false)) }
-                div.growing.sizes { @for row in 0..rows { (size_row(v, row, value)) } }
-                div.fields {
-                    div.field { label { span { (text!(v, "console-drop-units-without-sizes")) }
-                        (count_input(v, "units", &value("units")))
-                    } }
-                }
-            }
-            section {
-                h2 { (text!(v, "console-drop-sale")) }
-                div.fields {
-                    (input(Field("opens_at", Time), false))
-                    (input(Field("per_customer_limit", Number), true))
-                }
-            }
-            section #admission {
-                h2 { (text!(v, "console-admission-title")) }
-                div.fields { (admission::inputs_of(v, true)) }
-                details open[v.method() == Method::POST] {
-                    summary { (text!(v, "console-drop-more")) }
-                    div.fields { (admission::inputs_of(v, false)) (input(Field("closes_at", Time), false)) }
-                    div.fields { (input(PAY_WITHIN, false)) (input(PAY_UNIT, false)) }
-                    p.hint { (text!(v, "console-pay-within-default", time = v.locale.span(v.shop.pay_within_seconds), draw = v.locale.span(draw_seconds(v)))) }
-                    (checkbox("waitlist", word(v, "waitlist"), text!(v, "console-drop-waitlist-hint")))
-                    (checkbox("sale_only", word(v, "sale_only"), word(v, "hint.sale_only")))
-                    (checkbox("draft", word(v, "draft"), word(v, "hint.draft")))
-                }
-                @if let Some(note) = consequence::transfer_time(v, None) { p.waiting { (note) } }
-            }
-            button { (text!(v, "console-drop-create")) }
+            button.quiet { (text!(v, "drop-use-product")) }
         }
     }
 }
 
-fn size_row(v: &Visit, row: usize, value: &dyn Fn(&str) -> String) -> Markup {
-    let [size, units] = row_fields(row);
-    let label = |name| html! { span { (word(v, name)) span.hidden { " " (row + 1) } } };
-    html! {
-        div {
-            label { (label("size"))
-                input name=(size) value=(value(&size)) placeholder=" " autocomplete="off" aria-invalid=[is_invalid(v, &size)];
-                (error(v, &size))
+pub(super) fn style() -> Markup {
+    html! { link rel="stylesheet" href=(assets::path("drop.css")); }
+}
+
+struct Form<'a> {
+    v: &'a Visit,
+    /// `None` for a new product.
+    product: Option<&'a ProductBody>,
+    /// The text of each field.
+    value: &'a dyn Fn(&str) -> String,
+}
+
+impl Form<'_> {
+    fn render(&self, key: &str) -> Markup {
+        let (v, shop) = (self.v, &self.v.shop.details);
+        let (action, next) = self.product.map_or_else(
+            || ("/console/drops", "/console/drops/new".to_owned()),
+            |it| ("/console/sales", url::with("/console/sales/new", "product_id", &it.id)),
+        );
+        html! {
+            @if self.product.is_none() && (shop.time_zone.is_none() || shop.currency.is_none()) {
+                p.waiting { (text!(v, "console-drop-profile-missing")) " " a href="/console/shop#region" { (text!(v, "console-drop-to-profile")) } }
             }
-            label { (label("units")) (count_input(v, &units, &value(&units))) }
+            form.sections.drop method="post" action=(action) enctype=(pictures::ENCODING) {
+                (hidden("key", key)) (hidden("now", &(self.value)("now"))) (hidden("next", &next))
+                section {
+                    h2 { (word(v, "product_id")) }
+                    @if let Some(product) = self.product { (self.existing_product(product)) } @else { (self.new_product()) }
+                }
+                section { h2 { (text!(v, "drop-units")) } (self.units()) }
+                section { h2 { (text!(v, "console-drop-sale")) } (self.sale()) }
+                section #admission { h2 { (text!(v, "console-admission-title")) } (self.admission()) }
+                (self.buttons(action))
+            }
+        }
+    }
+
+    fn input(&self, field: Field, is_required: bool) -> Markup {
+        let own = self.product.map(|it| it.price.currency.as_str());
+        let currency = own.or(self.v.shop.details.currency.as_deref());
+        field.input_in(self.v, &(self.value)(field.name()), is_required, currency)
+    }
+
+    fn is_set(&self, name: &str) -> bool {
+        flag::read(&(self.value)(name)) == Ok(true)
+    }
+
+    fn checkbox(&self, name: &str, hint: &str) -> Markup {
+        html! {
+            label.check {
+                input type="checkbox" name=(name) value="true" checked[self.is_set(name)];
+                span { (word(self.v, name)) small { (hint) } (error(self.v, name)) }
+            }
+        }
+    }
+
+    /// Whether the product is one that can be a draft, or be sold only in sales.
+    fn has_flags(&self) -> bool {
+        self.v.shop.offers_field(op::update_product::OPERATION, "draft")
+            && self.product.is_none_or(|it| it.parent_id.is_none())
+    }
+
+    fn new_product(&self) -> Markup {
+        let v = self.v;
+        html! {
+            div.fields {
+                (self.input(Field("name", Text), true))
+                (self.input(Field("price", Price), true))
+                div.field { label { span { (text!(v, "console-drop-ships")) }
+                    select name="no_shipping" {
+                        option value="false" { (text!(v, "console-drop-ships-parcel")) }
+                        option value="true" selected[self.is_set("no_shipping")] { (text!(v, "console-drop-ships-nothing")) }
+                    }
+                    (error(v, "no_shipping"))
+                } }
+                (self.input(Field("description", Paragraphs), false))
+                (self.input(IMAGES, false))
+            }
+        }
+    }
+
+    fn existing_product(&self, product: &ProductBody) -> Markup {
+        let v = self.v;
+        html! {
+            (hidden("product_id", &product.id))
+            p.facts {
+                a href={ "/console/products/" (product.id) } { (product.name) }
+                span { (crate::format::money(v, &product.price)) }
+            }
+            @if self.has_flags() && !product.sale_only { (self.checkbox("sale_only", &word(v, "hint.sale_only"))) }
+        }
+    }
+
+    fn units(&self) -> Markup {
+        let v = self.v;
+        let plain = |label: String| {
+            html! { div.fields { div.field { label { span { (label) } (count_input(v, "units", &(self.value)("units"))) } } } }
+        };
+        let Some(product) = self.product else {
+            return html! { (grid::inputs(v, self.value)) (plain(text!(v, "console-drop-units-without-sizes"))) };
+        };
+        let is_unused =
+            product.variants.is_empty() && stock::is_unused(product) && self.has_flags();
+        html! {
+            @if grid::is_sent(v) || (is_unused && v.method() != Method::POST) {
+                p { (text!(v, "drop-product-without-units")) }
+                (grid::inputs(v, self.value)) (error(v, "units"))
+            } @else if product.variants.is_empty() {
+                (plain(format!("{} ({})", word(v, "units"), text!(v, "drop-up-to", left = stock::total(product).available))))
+            } @else {
+                (stocked::inputs(v, product)) (error(v, "units"))
+                @if colours::is_offered(v, product) { (colours::inputs(v, product)) }
+            }
+        }
+    }
+
+    fn sale(&self) -> Markup {
+        html! {
+            @if self.product.is_some() { p.hint { (text!(self.v, "console-action-create-sale-note")) } }
+            div.fields {
+                @if self.product.is_some() { (self.input(Field("title", Text), false)) (self.input(Field("price", Price), false)) }
+                (self.input(Field("opens_at", Time), false))
+                (self.input(Field("per_customer_limit", Number), true))
+            }
+        }
+    }
+
+    fn admission(&self) -> Markup {
+        let v = self.v;
+        html! {
+            div.fields { (admission::inputs(v, true)) }
+            details open[v.method() == Method::POST] {
+                summary { (text!(v, "console-drop-more")) }
+                div.fields { (admission::inputs(v, false)) (self.input(Field("closes_at", Time), false)) (self.input(DISCLOSURE, false)) }
+                div.fields {
+                    @if v.optional_form_value(PAY_SECONDS.0).is_some() { (self.input(PAY_SECONDS, false)) }
+                    @else { (self.input(PAY_WITHIN, false)) (self.input(PAY_UNIT, false)) }
+                }
+                p.hint { (text!(v, "console-pay-within-default", time = v.locale.span(v.shop.pay_within_seconds), draw = v.locale.span(draw_seconds(v)))) }
+                (self.checkbox("waitlist", &text!(v, "console-drop-waitlist-hint")))
+                @if self.product.is_none() { (self.checkbox("sale_only", &word(v, "hint.sale_only"))) }
+            }
+            @if let Some(note) = consequence::transfer_time(v, None) { p.waiting { (note) } }
+        }
+    }
+
+    /// The draft's button comes first, so that pressing Enter in a field publishes nothing.
+    fn buttons(&self, action: &str) -> Markup {
+        let v = self.v;
+        let can_save = self.has_flags() && self.product.is_none_or(can_hide);
+        html! {
+            @if self.has_flags() && self.product.is_some_and(|it| !it.draft) {
+                p.hint { @if can_save { (text!(v, "drop-draft-hides-product")) } @else { (text!(v, "drop-draft-impossible")) } }
+            }
+            div.steps {
+                @if can_save { button.quiet formaction=(action) name="draft" value="true" { (text!(v, "drop-save-draft")) } }
+                button name=[self.has_flags().then_some("draft")] value="false" { (text!(v, "drop-publish")) }
+            }
         }
     }
 }

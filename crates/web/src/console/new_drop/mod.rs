@@ -1,57 +1,104 @@
-//! "New drop": one form that creates a product, its sizes and their sale.
+//! "New drop": one form that creates a sale, and its product and variants unless they exist.
 //!
 //! That takes several requests, and it may be interrupted after any of them. So the whole form is
-//! checked first, the product is a draft until the sale exists, and each request's idempotency key
+//! checked first, a new product is a draft until the sale exists, and each request's idempotency key
 //! is derived from the form's. Resubmitting the form resumes the work, and creates nothing twice.
 
 mod form;
+mod grid;
 mod plan;
-
-use std::time::Duration;
+mod stocked;
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use firstcome_api_types::operation::Request;
-use firstcome_api_types::product::NewProduct;
-use firstcome_api_types::product::ProductChange;
-use firstcome_api_types::sale::{NewSaleVariant, SaleBody};
+use firstcome_api_types::product::{NewProduct, ProductBody, ProductChange};
+use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::time::TimeBody;
 use firstcome_i18n::text;
-use maud::html;
+use maud::{Markup, html};
 use serde::de::DeserializeOwned;
 
-use self::plan::Plan;
-use super::{link, redisplay, require_staff, titled};
+use self::grid::Cell;
+use self::plan::{PAY_SECONDS, Plan, Subject, Units};
+use super::field::{DISCLOSURE, Field, Kind};
+use super::{admission, colours, link, paced, redisplay, require_staff, titled};
 use crate::error::PageError;
 use crate::form::new_key;
 use crate::page::Page;
 use crate::problem::Problem;
+use crate::url;
 use crate::visit::Visit;
 
-/// Staff may make 20 requests a second by default, and the next page needs some of them.
-const PACE: Duration = Duration::from_millis(50);
+/// The fields of the form that are named after those of a new sale.
+pub(super) fn fields() -> Vec<Field> {
+    let names = "product_id title units price opens_at closes_at per_customer_limit waitlist";
+    let named = names.split(' ').map(|name| Field(name, Kind::Given));
+    let others = [&[PAY_SECONDS, DISCLOSURE], admission::OPENING, admission::TERMS].concat();
+    named.chain(others).collect()
+}
+
+/// The link to the form, for any product or for this one.
+pub(super) fn button(v: &Visit, product: Option<&ProductBody>) -> Markup {
+    let path = match product {
+        Some(product) => url::with("/console/sales/new", "product_id", &product.id),
+        None if can_create_products(v) => "/console/drops/new".to_owned(),
+        None => "/console/sales/new".to_owned(),
+    };
+    html! { @if v.may(op::create_sale::OPERATION) { a.button.quiet[product.is_some()] href=(path) { (text!(v, "console-drop-new")) } } }
+}
+
+/// Feature level 1 has no drafts, so the form takes only existing products there.
+fn can_create_products(v: &Visit) -> bool {
+    v.shop.offers_field(op::create_product::OPERATION, "draft")
+}
 
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
-    // Refused below feature level 2, which has no drafts.
-    v.send(op::get_shop()).await?;
     let TimeBody { now, .. } = v.send(op::get_time()).await?;
-    Ok(titled(&text!(v, "console-drop-new"), &form::empty(v, &now)))
+    let body = if let Some(id) = v.query_param("product_id") {
+        form::empty(v, Some(&v.send(op::get_product(&id)).await?), &now)
+    } else {
+        if v.path().starts_with("/console/drops") {
+            // This path promises a new product, and the request is refused where there can be none.
+            v.send(op::get_shop()).await?;
+        }
+        let products = v.send(op::list_products().query("limit", 100)).await?.data;
+        html! {
+            @if !products.is_empty() { (form::chooser(v, &products)) }
+            @if can_create_products(v) { (form::empty(v, None, &now)) }
+            @else { p { a href="/console/products" { (text!(v, "console-catalogue-start-with-product")) } } }
+        }
+    };
+    Ok(titled(&text!(v, "console-drop-new"), &html! { (form::style()) (body) }))
 }
 
 pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
-    let title = text!(v, "console-drop-new");
     let TimeBody { now, .. } = v.send(op::get_time()).await?;
-    let plan = match Plan::entered(v, &now) {
-        Err(PageError::Refused(problem)) => {
-            return Ok(redisplay(v, &title, &problem, || form::as_sent(v, v.form_value("key"))));
-        }
+    let existing = match v.optional_form_value("product_id") {
+        Some(id) => Some(v.send(op::get_product(&id)).await?),
+        None => None,
+    };
+    let again = |problem: &Problem, key: &str, created: Option<&str>| {
+        redisplay(v, &text!(v, "console-drop-new"), problem, || {
+            html! {
+                (form::style())
+                @if let Some(id) = created { p.waiting { (text!(v, "console-drop-product-exists")) " " (link(v, id)) } }
+                (form::as_sent(v, existing.as_ref(), key))
+            }
+        })
+    };
+    let plan = match Plan::entered(v, existing.as_ref(), &now) {
+        Err(PageError::Refused(problem)) => return Ok(again(&problem, v.form_value("key"), None)),
         plan => plan?,
     };
-    let (product_id, sale) = match post(v, op::create_product(&plan.product), "").await {
-        Ok(product) => (Some(product.id.clone()), finish(v, &plan, &product.id).await),
-        Err(error) => (None, Err(error)),
+    let (created, sale) = match &plan.subject {
+        Subject::Existing(id) => (None, finish(v, &plan, id).await),
+        Subject::New(product) => match post(v, op::create_product(product), "").await {
+            Ok(product) => (Some(product.id.clone()), finish(v, &plan, &product.id).await),
+            Err(error) => (None, Err(error)),
+        },
     };
     match sale {
         Ok(sale) => Ok(Page::Redirect(format!("/console/sales/{}", sale.id))),
@@ -61,78 +108,108 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
                 problem.body.title = text!(v, "console-drop-sent-before");
                 problem.body.detail = Some(text!(v, "console-drop-sent-before-detail"));
             }
-            let body = || {
-                html! {
-                    @if let Some(id) = &product_id { p.waiting { (text!(v, "console-drop-product-exists")) " " (link(v, id)) } }
-                    (form::as_sent(v, &new_key()))
-                }
-            };
-            Ok(redisplay(v, &title, &problem, body))
+            Ok(again(&problem, &new_key(), created.as_deref()))
         }
         // The error page sends the same form again.
         Err(error) => Err(error),
     }
 }
 
-/// Adds the sizes and the sale to the draft, and publishes it.
+/// Gives the product its variants, their pictures and the sale, and then its final flags.
 async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, PageError> {
-    let (before, _) = v.get_with_etag(op::get_product(product_id)).await?;
-    let is_finished = !before.draft || before.sales.is_some_and(|sales| !sales.is_empty());
-    if is_finished && before.variants.len() < plan.sizes.len() {
-        // The form has gained a size since it was completed. That size has an unused key, so it
+    let (product, version) = v.get_with_etag(op::get_product(product_id)).await?;
+    let is_new = matches!(plan.subject, Subject::New(_));
+    let has_sale = product.sales.as_ref().is_some_and(|sales| !sales.is_empty());
+    if let Units::New(cells) = &plan.units
+        && (has_sale || (is_new && !product.draft))
+        && product.variants.len() < cells.len()
+    {
+        // The form has gained a variant since it was completed. That one has an unused key, so it
         // would be created with units that are in no sale.
         let mut problem = Problem::field("", "", String::new());
         problem.body.errors.clear();
         problem.body.code = Code::IdempotencyKeyReused;
         return Err(PageError::Refused(Box::new(problem)));
     }
-    let mut variants = Vec::new();
-    for (position, (options, units)) in plan.sizes.iter().enumerate() {
-        tokio::time::sleep(PACE).await;
-        let variant = NewProduct {
-            parent_id: Some(product_id.to_owned()),
-            options: Some(options.clone()),
-            stock: *units,
-            ..NewProduct::default()
-        };
-        let variant = post(v, op::create_product(&variant), &format!("-{position}")).await?;
-        variants.push(NewSaleVariant { product_id: variant.id, units: *units });
+    if !is_new && !has_sale {
+        // Buyers must not see a draft's sale or be able to order new stock, even for a moment.
+        let is_stocked = matches!(plan.units, Units::New(_));
+        let draft = plan.draft.filter(|is_draft| *is_draft);
+        set_flags(v, &product, version, draft, plan.sale_only && is_stocked).await?;
     }
+    let variants = match &plan.units {
+        Units::Plain(_) => Vec::new(),
+        Units::Stocked(variants) => variants.clone(),
+        Units::New(cells) => create_variants(v, &product, cells, is_new).await?,
+    };
+    colours::save(v, &plan.pictures).await?;
     let sale = op::create_sale::OPERATION.with_fields(&[], plan.sale(product_id, variants));
     let sale: SaleBody = post(v, sale, "").await?;
-    if !plan.stays_draft {
-        publish(v, product_id, &sale).await?;
+
+    // The product may have been changed after the sale was created: by an earlier attempt, or by
+    // somebody whose change a resubmitted form must not undo.
+    let (product, version) = v.get_with_etag(op::get_product(product_id)).await?;
+    if product.revision <= sale.revision {
+        match set_flags(v, &product, version, plan.draft, plan.sale_only).await {
+            Err(PageError::Refused(problem)) if problem.code == Code::VersionMismatch => {}
+            done => done?,
+        }
     }
     Ok(sale)
 }
 
-/// Publishes the draft, unless the product was changed after the sale was created: by an earlier
-/// attempt, or by somebody whose change a resubmitted form must not undo.
-async fn publish(v: &Visit, product_id: &str, sale: &SaleBody) -> Result<(), PageError> {
-    let (product, version) = v.get_with_etag(op::get_product(product_id)).await?;
-    if product.revision > sale.revision {
-        return Ok(());
+/// Creates the variants, and returns their ids with their units.
+async fn create_variants(
+    v: &Visit,
+    product: &ProductBody,
+    cells: &[Cell],
+    is_new: bool,
+) -> Result<Vec<(String, u64)>, PageError> {
+    let mut variants = Vec::new();
+    for (position, Cell { options, units, images }) in cells.iter().enumerate() {
+        // After a refusal, the form has a new key, but an existing product keeps what it got.
+        if let Some(made) = product.variants.iter().find(|it| !is_new && it.options == *options) {
+            variants.push((made.id.clone(), *units));
+            continue;
+        }
+        paced::pause().await;
+        let variant = NewProduct {
+            parent_id: Some(product.id.clone()),
+            options: Some(options.clone()),
+            stock: *units,
+            images: images.clone(),
+            ..NewProduct::default()
+        };
+        let variant = post(v, op::create_product(&variant), &format!("-{position}")).await?;
+        variants.push((variant.id, *units));
     }
-    let change = ProductChange { draft: Some(false), ..ProductChange::default() };
-    match v.send(op::update_product(product_id, &change).if_match(version)).await {
-        Err(PageError::Refused(problem)) if problem.code == Code::VersionMismatch => Ok(()),
-        done => done.map(drop),
-    }
+    Ok(variants)
 }
 
-/// Creates something under the form's key and a suffix. Waits out the rate limit, for as long as the
-/// page may take.
+/// Sets `draft` if it is given, and turns `sale_only` on if asked to. Writes only if that is a change.
+async fn set_flags(
+    v: &Visit,
+    product: &ProductBody,
+    version: String,
+    draft: Option<bool>,
+    sale_only: bool,
+) -> Result<(), PageError> {
+    let draft = draft.filter(|draft| *draft != product.draft);
+    let sale_only = (sale_only && !product.sale_only).then_some(true);
+    if draft.is_none() && sale_only.is_none() {
+        return Ok(());
+    }
+    let change = ProductChange { draft, sale_only, ..ProductChange::default() };
+    let request = op::update_product(&product.id, &change).if_match(version);
+    paced::retry(|| v.send(request.clone())).await.map(drop)
+}
+
+/// Creates something under the form's key and a suffix.
 async fn post<T: DeserializeOwned>(
     v: &Visit,
     request: Request<T>,
     suffix: &str,
 ) -> Result<T, PageError> {
     let request = request.key(format!("{}{suffix}", v.form_value("key")));
-    loop {
-        match v.send(request.clone()).await {
-            Err(PageError::Refused(problem)) if problem.code == Code::RateLimited => {}
-            done => return done,
-        }
-        tokio::time::sleep(4 * PACE).await;
-    }
+    paced::retry(|| v.send(request.clone())).await
 }

@@ -1,27 +1,29 @@
 //! The form of a drop, parsed and validated, so that invalid input cannot fail it halfway through.
 
-use firstcome_api_types::product::NewProduct;
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::product::{NewProduct, ProductBody};
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::{DisclosureBody, NewSale, NewSaleVariant};
-use firstcome_api_types::variant::Options;
 use firstcome_domain::Millis;
 use firstcome_domain::settings::PAY_WITHIN_MS;
 use firstcome_domain::value::{
-    DESCRIPTION_CHARS_MAX, LINE_QUANTITY_MAX, NAME_CHARS_MAX, OPTION_CHARS_MAX, STOCK_QUANTITY_MAX,
-    VARIANTS_MAX,
+    DESCRIPTION_CHARS_MAX, LINE_QUANTITY_MAX, NAME_CHARS_MAX, STOCK_QUANTITY_MAX, TITLE_CHARS_MAX,
 };
 use firstcome_i18n::text;
 use serde_json::{Map, Value, json};
 
-use crate::console::field::{Field, IMAGES, Kind};
-use crate::console::{admission, decimal, local_time};
+use super::grid::{self, Cell};
+use super::stocked;
+use crate::console::field::{DISCLOSURE, Field, IMAGES, Kind};
+use crate::console::{admission, colours, decimal, local_time, pictures, stock};
 use crate::error::PageError;
 use crate::form::{Errors, clean, count, flag};
 use crate::visit::Visit;
-use crate::words::word;
 
-/// An opening within the last minute does not count as past.
-const OPENED_AGO_MAX_MS: i64 = 60_000;
+/// For a new product, an opening within the last minute does not count as past.
+const NEW_OPENED_AGO_MAX_MS: i64 = 60_000;
+/// For an existing product, the limit is the API's.
+const OPENED_AGO_MAX_MS: i64 = 86_400_000;
 /// Further ahead than five years is a typo.
 const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * 86_400_000;
 /// A draw's winners may be offline: half a day gives them time to sleep and read their mail.
@@ -29,83 +31,124 @@ const DRAW_PAY_WITHIN_SECONDS: i64 = 12 * 3600;
 
 pub(super) const PAY_WITHIN: Field = Field("pay_within", Kind::Number);
 pub(super) const PAY_UNIT: Field = Field("pay_unit", Kind::Pick(&["minutes", "hours"]));
+/// A form may send this in place of the two above.
+pub(super) const PAY_SECONDS: Field = Field("pay_within_seconds", Kind::Number);
 
-/// What to create.
+/// What goes into the sale.
+pub(super) enum Units {
+    /// Of a product without variants.
+    Plain(u64),
+    /// Of variants that have to be created.
+    New(Vec<Cell>),
+    /// Of existing variants, by their ids.
+    Stocked(Vec<(String, u64)>),
+}
+
+/// The product of a drop.
+pub(super) enum Subject {
+    /// It is created as a draft, whatever the form says.
+    New(Box<NewProduct>),
+    /// Its id.
+    Existing(String),
+}
+
+/// What to create and change.
 pub(super) struct Plan {
-    /// A draft, whatever the form says.
-    pub(super) product: NewProduct,
-    /// Each with its units.
-    pub(super) sizes: Vec<(Options, u64)>,
-    pub(super) stays_draft: bool,
+    pub(super) subject: Subject,
+    pub(super) units: Units,
+    /// For existing variants.
+    pub(super) pictures: colours::Changes,
+    /// Whether the product ends up as a draft; `None` leaves an existing one as it is.
+    pub(super) draft: Option<bool>,
+    pub(super) sale_only: bool,
+    title: String,
+    /// `None`: the sale follows its product.
+    price: Option<MoneyBody>,
     opens_at: Millis,
     closes_at: Option<Millis>,
     limit: u32,
     pay_within_seconds: Option<i64>,
+    disclosure: DisclosureBody,
     waitlist: bool,
     /// Further members of the sale.
     admission: Map<String, Value>,
 }
 
 impl Plan {
-    /// Reads the form of this request. `now` is log time.
-    pub(super) fn entered(v: &Visit, now: &str) -> Result<Self, PageError> {
+    /// Reads the form of this request, for a new product or for this one. `now` is log time.
+    pub(super) fn entered(
+        v: &Visit,
+        product: Option<&ProductBody>,
+        now: &str,
+    ) -> Result<Self, PageError> {
         let mut errors = Errors::default();
-        let name = errors.check("name", clean(v, v.form_value("name"), NAME_CHARS_MAX, false));
-        let description = v.optional_form_value("description").and_then(|text| {
-            let text = text.replace("\r\n", "\n");
-            errors.check("description", clean(v, &text, DESCRIPTION_CHARS_MAX, true))
-        });
-        let images = errors.check(IMAGES.0, IMAGES.entered(v, None));
-        let currency = v.shop.details.currency.as_deref();
-        let price = errors.check("price", decimal::price(v, v.form_value("price"), currency));
-        let (sizes, stock) = units(v, &mut errors);
-        let (opens_at, closes_at) = window(v, rfc3339::parse(now).unwrap_or_default(), &mut errors);
+        let [sale_only, draft, waitlist] = ["sale_only", "draft", "waitlist"]
+            .map(|name| errors.check(name, flag(v, name)).flatten());
+        let sale_only = sale_only.unwrap_or(false);
+        let (subject, units, name) = if let Some(product) = product {
+            let hides = draft == Some(true) && !product.draft;
+            if hides && !can_hide(product) {
+                errors.add("draft", text!(v, "drop-draft-impossible"));
+            }
+            let units = existing_units(v, product, hides, &mut errors);
+            (Subject::Existing(product.id.clone()), units, product.name.clone())
+        } else {
+            let (new, units) = new_product(v, sale_only, &mut errors);
+            let name = new.name.clone().unwrap_or_default();
+            (Subject::New(Box::new(new)), units, name)
+        };
+        let pictures = product.map(|it| colours::entered(v, it, &mut errors)).unwrap_or_default();
+        let title = v.optional_form_value("title");
+        let title =
+            title.and_then(|it| errors.check("title", clean(v, &it, TITLE_CHARS_MAX, false)));
+        let price = product.and_then(|product| own_price(v, product, &mut errors));
+        let ago_max_ms = if product.is_some() { OPENED_AGO_MAX_MS } else { NEW_OPENED_AGO_MAX_MS };
+        let now = rfc3339::parse(now).unwrap_or_default();
+        let (opens_at, closes_at) = window(v, now, ago_max_ms, &mut errors);
         let limit = v.optional_form_value("per_customer_limit").and_then(|typed| {
             errors.check("per_customer_limit", count(v, &typed, 1..=LINE_QUANTITY_MAX))
         });
-        let [sale_only, stays_draft, waitlist, no_shipping] =
-            ["sale_only", "draft", "waitlist", "no_shipping"]
-                .map(|name| errors.check(name, flag(v, name)).flatten().unwrap_or(false));
+        let disclosure = v.optional_form_value(DISCLOSURE.0).and_then(|word| {
+            let read = serde_json::from_value(word.into());
+            errors.check(DISCLOSURE.0, read.map_err(|_| text!(v, "field-choice")))
+        });
         let admission = admission::entered(v, &mut errors);
         let pay_within_seconds = time_to_pay(v, admission.contains_key("opening"), &mut errors);
         errors.finish(v)?;
-        let product = NewProduct {
-            name,
-            description,
-            price,
-            stock,
-            images: images.and_then(|it| serde_json::from_value(it).ok()).unwrap_or_default(),
-            draft: true,
-            sale_only,
-            no_shipping,
-            ..NewProduct::default()
-        };
         Ok(Self {
-            product,
-            sizes,
-            stays_draft,
+            subject,
+            units,
+            pictures,
+            draft: draft.or_else(|| product.is_none().then_some(false)),
+            sale_only,
+            title: title.unwrap_or(name),
+            price,
             opens_at,
             closes_at,
             limit: limit.unwrap_or(1),
             pay_within_seconds,
-            waitlist,
+            disclosure: disclosure.unwrap_or_default(),
+            waitlist: waitlist.unwrap_or(false),
             admission,
         })
     }
 
-    /// The sale of all units.
-    pub(super) fn sale(&self, product_id: &str, variants: Vec<NewSaleVariant>) -> Value {
+    /// The request for the sale. `variants` are ids with their units.
+    pub(super) fn sale(&self, product_id: &str, variants: Vec<(String, u64)>) -> Value {
+        let units = if let Units::Plain(units) = self.units { Some(units) } else { None };
+        let variants =
+            variants.into_iter().map(|(product_id, units)| NewSaleVariant { product_id, units });
         let mut sale = json!(NewSale {
             product_id: product_id.to_owned(),
-            title: self.product.name.clone().unwrap_or_default(),
-            units: variants.is_empty().then_some(self.product.stock),
-            variants: Some(variants).filter(|variants| !variants.is_empty()),
-            price: None,
+            title: self.title.clone(),
+            units,
+            variants: units.is_none().then(|| variants.collect()),
+            price: self.price.clone(),
             opens_at: rfc3339::format(self.opens_at),
             closes_at: self.closes_at.map(rfc3339::format),
             per_customer_limit: self.limit,
             pay_within_seconds: self.pay_within_seconds,
-            disclosure: DisclosureBody::Exact,
+            disclosure: self.disclosure,
             waitlist: self.waitlist,
             opening: None,
             admit_per_second: None,
@@ -121,46 +164,86 @@ impl Plan {
     }
 }
 
-/// The names of the two inputs of a row of sizes.
-pub(super) fn row_fields(row: usize) -> [String; 2] {
-    [format!("size{row}"), format!("units{row}")]
+/// Whether a product can be a draft without hiding another sale or a waitlist from its buyers.
+pub(super) fn can_hide(product: &ProductBody) -> bool {
+    let has_sales = product.sales.as_ref().is_some_and(|sales| !sales.is_empty());
+    product.draft || (!has_sales && stock::total(product).waiting == 0)
 }
 
-/// The sizes with their units, or else the units of the product.
-fn units(v: &Visit, errors: &mut Errors) -> (Vec<(Options, u64)>, u64) {
-    let rows = (0..VARIANTS_MAX).map(|row| (row, row_fields(row).map(|name| v.form_value(&name))));
-    let rows: Vec<_> = rows.filter(|(_, typed)| *typed != ["", ""]).collect();
-    let plain = v.form_value("units");
-    if rows.is_empty() == plain.is_empty() {
+fn new_product(v: &Visit, sale_only: bool, errors: &mut Errors) -> (NewProduct, Units) {
+    let name = errors.check("name", clean(v, v.form_value("name"), NAME_CHARS_MAX, false));
+    let description = v.optional_form_value("description").and_then(|text| {
+        let text = text.replace("\r\n", "\n");
+        errors.check("description", clean(v, &text, DESCRIPTION_CHARS_MAX, true))
+    });
+    let mut images =
+        errors.check(IMAGES.0, pictures::entered_list(v, IMAGES.0)).unwrap_or_default();
+    let currency = v.shop.details.currency.as_deref();
+    let price = errors.check("price", decimal::price(v, v.form_value("price"), currency));
+    let no_shipping = errors.check("no_shipping", flag(v, "no_shipping")).flatten();
+    let (cells, plain) = (grid::entered(v, errors), v.form_value("units"));
+    let mut stock = 0;
+    if cells.is_none() == plain.is_empty() {
         errors.add("units", text!(v, "console-drop-sizes-or-units"));
-    } else if rows.is_empty() {
-        let stock = errors.check("units", count(v, plain, 1..=STOCK_QUANTITY_MAX));
-        return (Vec::new(), stock.unwrap_or_default());
+    } else if cells.is_none() {
+        stock = errors.check("units", count(v, plain, 1..=STOCK_QUANTITY_MAX)).unwrap_or_default();
     }
-    let option = v.optional_form_value("option").unwrap_or_else(|| word(v, "size"));
-    let option =
-        errors.check("option", clean(v, &option, OPTION_CHARS_MAX, false)).unwrap_or_default();
-    let mut sizes: Vec<(Options, u64)> = Vec::new();
-    for (row, [size, units]) in rows {
-        let name = format!("size/{row}");
-        let size = errors.check(&name, clean(v, size, OPTION_CHARS_MAX, false));
-        let units = errors.check(&format!("units/{row}"), count(v, units, 0..=STOCK_QUANTITY_MAX));
-        let Some(size) = size else { continue };
-        let options = Options::from([(option.clone(), size)]);
-        if sizes.iter().any(|(other, _)| *other == options) {
-            errors.add(&name, text!(v, "console-drop-size-twice"));
-        }
-        sizes.push((options, units.unwrap_or_default()));
+    if images.is_empty() {
+        // Lists and link previews show the product's own picture.
+        images.extend(cells.iter().flatten().find_map(|cell| cell.images.first().cloned()));
     }
-    (sizes, 0)
+    let product = NewProduct {
+        name,
+        description,
+        price,
+        stock,
+        images,
+        draft: true,
+        sale_only,
+        no_shipping: no_shipping.unwrap_or(false),
+        ..NewProduct::default()
+    };
+    (product, cells.map_or(Units::Plain(stock), Units::New))
 }
 
-fn window(v: &Visit, now: Millis, errors: &mut Errors) -> (Millis, Option<Millis>) {
+/// The API checks that there are enough units, since a form that is sent again finds them gone. Only if
+/// the form `hides` the product are they checked here: that happens first, and a refusal would not undo it.
+fn existing_units(v: &Visit, product: &ProductBody, hides: bool, errors: &mut Errors) -> Units {
+    if grid::is_sent(v) {
+        let cells = grid::entered(v, errors);
+        if cells.is_none() {
+            errors.add("units", text!(v, "console-new-sale-no-variant"));
+        }
+        Units::New(cells.unwrap_or_default())
+    } else if product.variants.is_empty() {
+        let most = if hides { stock::total(product).available } else { STOCK_QUANTITY_MAX };
+        Units::Plain(
+            errors.check("units", count(v, v.form_value("units"), 0..=most)).unwrap_or_default(),
+        )
+    } else {
+        Units::Stocked(stocked::entered(v, product, hides, errors))
+    }
+}
+
+/// The price of the sale, unless it is the one that the product and all its variants have anyway.
+fn own_price(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Option<MoneyBody> {
+    let typed = v.optional_form_value("price")?;
+    let price = errors.check("price", decimal::price(v, &typed, Some(&product.price.currency)))?;
+    let is_implied = price == product.price && product.variants.iter().all(|it| it.price == price);
+    (!is_implied).then_some(price)
+}
+
+fn window(
+    v: &Visit,
+    now: Millis,
+    ago_max_ms: i64,
+    errors: &mut Errors,
+) -> (Millis, Option<Millis>) {
     let mut time = |name: &str| {
         v.optional_form_value(name).and_then(|_| errors.check(name, local_time::entered(v, name)))
     };
     let (opens_at, closes_at) = (time("opens_at"), time("closes_at"));
-    if opens_at.is_some_and(|at| at < now.plus(-OPENED_AGO_MAX_MS)) {
+    if opens_at.is_some_and(|at| at < now.plus(-ago_max_ms)) {
         errors.add("opens_at", text!(v, "console-drop-opening-past"));
     } else if opens_at.is_some_and(|at| at > now.plus(OPENS_AHEAD_MAX_MS)) {
         errors.add("opens_at", text!(v, "console-drop-opening-far"));
@@ -181,7 +264,8 @@ pub(super) fn draw_seconds(v: &Visit) -> i64 {
 /// The time to pay in seconds; `None` for the shop's setting.
 fn time_to_pay(v: &Visit, is_draw: bool, errors: &mut Errors) -> Option<i64> {
     let Some(typed) = v.optional_form_value(PAY_WITHIN.0) else {
-        return is_draw.then(|| draw_seconds(v));
+        let seconds = errors.check(PAY_SECONDS.0, PAY_SECONDS.entered(v, None))?.as_i64();
+        return seconds.or_else(|| is_draw.then(|| draw_seconds(v)));
     };
     let unit = errors.check(PAY_UNIT.0, PAY_UNIT.entered(v, None))?;
     let seconds = if unit == "hours" { 3600 } else { 60 };

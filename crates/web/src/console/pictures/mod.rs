@@ -15,8 +15,9 @@ mod library;
 mod upload;
 
 use firstcome_api_types::image;
+use firstcome_api_types::product::NewProductImage;
 use firstcome_domain::ImageId;
-use firstcome_domain::value::IMAGES_MAX;
+use firstcome_domain::value::{ALT_CHARS_MAX, IMAGES_MAX};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde::{Deserialize, Serialize};
@@ -176,6 +177,20 @@ impl Kind {
             (Self::Single, Some(last)) => last.id.clone(),
         }
     }
+}
+
+/// The pictures in a list field, checked as the API would check them. The error is shown to the user.
+pub(super) fn entered_list(v: &Visit, name: &str) -> Result<Vec<NewProductImage>, String> {
+    let why = refusals(v, name);
+    if !why.is_empty() {
+        return Err(why.replace('\n', " "));
+    }
+    let checked = Kind::List.parse(v.form_value(name)).into_iter().map(|Picture { id, alt }| {
+        let alt = alt.map(|alt| form::clean(v, &alt, ALT_CHARS_MAX, false)).transpose();
+        let alt = alt.map_err(|why| format!("{}: {why}", text!(v, "pictures-alt")))?;
+        Ok(NewProductImage { id, alt })
+    });
+    checked.collect()
 }
 
 /// Why files were not added to a field: a line for each.

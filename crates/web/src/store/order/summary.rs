@@ -9,8 +9,8 @@ use super::{has_parcel, is_unshipped};
 use crate::format::money;
 use crate::store::buy::times;
 use crate::store::{shipping, terms};
-use crate::url;
 use crate::visit::Visit;
+use crate::{picture, url};
 
 /// The table on the order's page, the checkout and the receipt.
 pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Markup {
@@ -25,6 +25,7 @@ pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Markup {
                 @for line in &order.lines {
                     tr {
                         th scope="row" {
+                            @if let Some(url) = &line.image_url { img src=(picture::thumbnail(v, url)) alt="" loading="lazy"; }
                             a href=(url::page_of(line.sale_id.as_ref().unwrap_or(&line.product_id))) { (line.name) }
                             @if !line.options.is_empty() { span.options { (options_text(&line.options)) } }
                             span.term { (line.quantity) " × " (money(v, &line.unit_price)) }

@@ -1,22 +1,67 @@
 //! The pictures of a product, whole and side by side. Without script, the thumbnails are anchors.
 //! With it, a later slide loads only when the visitor moves to it.
 
-use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::product::{ProductBody, ProductImageBody};
+use firstcome_api_types::sale::SaleBody;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
+use super::offer::Offer;
 use crate::picture;
 use crate::visit::Visit;
 
-pub(in crate::store) fn of(v: &Visit, product: &ProductBody) -> Markup {
-    let uploaded = product.images.iter().map(|it| (it.url.as_str(), it.alt.as_deref()));
+/// The pictures of what somebody waits for. `line` is the id of the sale, or of one of its variants.
+pub(in crate::store) fn of_line(
+    v: &Visit,
+    product: &ProductBody,
+    sale: &SaleBody,
+    line: &str,
+) -> Markup {
+    let variant = sale.variants.iter().find(|it| it.sale_id == line);
+    gallery(v, product, variant.map(|it| it.images.as_slice()).unwrap_or_default(), None)
+}
+
+/// The pictures of the colour that the offer shows. Those of the other colours are in templates, which
+/// load nothing until the script puts one on the page.
+pub(super) fn of_offer(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
+    if offer.variants.iter().all(|it| it.images.is_empty()) {
+        return gallery(v, product, &[], None);
+    }
+    let mut sets: Vec<(&[ProductImageBody], Vec<&str>)> = Vec::new();
+    for variant in &offer.variants {
+        match sets.iter_mut().find(|set| set.0 == variant.images) {
+            Some(set) => set.1.push(variant.id),
+            None => sets.push((variant.images, vec![variant.id])),
+        }
+    }
+    // Until a variant is chosen, a product without pictures shows those of its first.
+    let first = offer.variants.first().filter(|_| product.image_url.is_none());
+    let shown = offer.shown().or(first).map(|it| it.images).unwrap_or_default();
+    let ids = sets.iter().find(|set| set.0 == shown).map(|set| set.1.join(" "));
+    html! {
+        (gallery(v, product, shown, ids.as_deref()))
+        @for (images, ids) in sets.iter().filter(|set| set.0 != shown) {
+            template { (gallery(v, product, images, Some(&ids.join(" ")))) }
+        }
+    }
+}
+
+/// `own` are the pictures of the variants with these `ids`. Without any, the product's are shown.
+fn gallery(
+    v: &Visit,
+    product: &ProductBody,
+    own: &[ProductImageBody],
+    ids: Option<&str>,
+) -> Markup {
+    let images = if own.is_empty() { &product.images } else { own };
+    let uploaded = images.iter().map(|it| (it.url.as_str(), it.alt.as_deref()));
     let mut pictures: Vec<_> = uploaded.collect();
     if pictures.is_empty() {
         pictures.extend(product.image_url.as_deref().map(|url| (url, None)));
     }
     let has_many = pictures.len() > 1;
     html! {
-        div.gallery {
+        div.gallery data-of=[ids] {
             @if pictures.is_empty() {
                 span.picture aria-hidden="true" { (product.name.chars().next().unwrap_or('·')) }
             } @else {

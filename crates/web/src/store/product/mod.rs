@@ -6,6 +6,7 @@ pub(super) mod calendar;
 mod checklist;
 mod conditions;
 mod costs;
+pub(super) mod draft;
 pub(super) mod draw;
 mod forms;
 pub(super) mod gallery;
@@ -148,9 +149,9 @@ async fn sale_page(
         offer.is_early() || offer.entries_open_at.is_some() || sale.state == SaleState::Paused;
     Ok(Page::Html(HtmlPage {
         refresh_seconds: is_waiting.then_some(refresh),
-        refresh_to: Some(offer.url(v, offer.chosen().map(|it| it.id))),
+        refresh_to: Some(offer.url(v, offer.choice())),
         is_public: buyer.is_none() && v.access_code().is_none(),
-        ..page(v, &sale.title, &sale.id, product, &panel)
+        ..page(v, &sale.title, &sale.id, (product, &offer), &panel)
     }))
 }
 
@@ -209,16 +210,25 @@ fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
         }
     };
     let is_public = v.access_code().is_none();
-    Page::Html(HtmlPage { is_public, ..page(v, &product.name, &product.id, product, &panel) })
+    Page::Html(HtmlPage {
+        is_public,
+        ..page(v, &product.name, &product.id, (product, &offer), &panel)
+    })
 }
 
 fn about(product: &ProductBody) -> Markup {
     html! { @if let Some(text) = &product.description { div.about { (markdown::render(text)) } } }
 }
 
-fn page(v: &Visit, title: &str, id: &str, product: &ProductBody, panel: &Markup) -> HtmlPage {
+fn page(
+    v: &Visit,
+    title: &str,
+    id: &str,
+    (product, offer): (&ProductBody, &Offer<'_>),
+    panel: &Markup,
+) -> HtmlPage {
     let description = product.description.as_deref();
-    let body = html! { article.product { (gallery::of(v, product)) (panel) } };
+    let body = html! { article.product { (gallery::of_offer(v, product, offer)) (panel) } };
     let preview = Preview {
         path: url::page_of(id),
         description: description.map(markdown::summary),

@@ -4,7 +4,7 @@ use std::fmt;
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::op;
-use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::product::{ProductBody, ProductImageBody};
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::stock::StockBody;
 use firstcome_api_types::variant::Options;
@@ -17,8 +17,8 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::error::PageError;
 use crate::format::money;
 use crate::store::{load, waitlist};
-use crate::url;
 use crate::visit::Visit;
+use crate::{picture, url};
 
 /// A sale, or the general stock of a product.
 #[derive(Clone)]
@@ -37,6 +37,10 @@ pub(in crate::store) struct Offer<'a> {
     queued: Vec<String>,
     own_price: &'a MoneyBody,
     chosen: Option<usize>,
+    /// The option that buyers choose first, if that is not the first by name.
+    lead: Option<&'a str>,
+    /// The first variant of the colour that was chosen without a size.
+    colour: Option<usize>,
 }
 
 /// One size, or whatever else the options name.
@@ -50,6 +54,8 @@ pub(super) struct Variant<'a> {
     pub(super) options: &'a Options,
     pub(super) price: &'a MoneyBody,
     pub(super) stock: &'a StockBody,
+    /// Its own; without any, it shows those of the product.
+    pub(super) images: &'a [ProductImageBody],
     pub(super) is_gone: bool,
     /// Of general stock: whether a sale has units of it.
     pub(super) is_in_sale: bool,
@@ -66,6 +72,7 @@ impl<'a> Offer<'a> {
             options: &it.options,
             price: &it.price,
             stock: &it.stock,
+            images: &it.images,
             is_gone: it.state == SaleState::SoldOut || is_empty(&it.stock),
             is_in_sale: false,
         });
@@ -77,6 +84,8 @@ impl<'a> Offer<'a> {
             has_waitlist: sale.waitlist,
             own_price: &sale.price,
             chosen: None,
+            lead: None,
+            colour: None,
             entries_open_at: None,
             can_remind: false,
             queued: Vec::new(),
@@ -104,6 +113,7 @@ impl<'a> Offer<'a> {
             options: &it.options,
             price: &it.price,
             stock: &it.stock,
+            images: &it.images,
             is_gone: it.status != Availability::Available,
             is_in_sale: sales.iter().any(|sale| has_units(sale, &it.id)),
         });
@@ -115,18 +125,57 @@ impl<'a> Offer<'a> {
             has_waitlist: product.waitlist,
             own_price: &product.price,
             chosen: None,
+            lead: None,
+            colour: None,
             entries_open_at: None,
             can_remind: false,
             queued: Vec::new(),
         }
     }
 
-    /// Chooses the variant with this id of a sale or a product, or else the only one.
+    /// Chooses the variant with this id of a sale or a product, or else the only one. The name of a
+    /// colour in place of an id chooses that colour, and no size.
     pub(super) fn choosing(mut self, id: Option<&str>) -> Self {
         let is_named = |it: &Variant<'_>| id == Some(it.id) || id == Some(it.product_id);
         let only = (self.variants.len() == 1).then_some(0);
         self.chosen = self.variants.iter().position(is_named).or(only);
+        self.lead = picture::option(self.variants.iter().map(|it| (it.options, it.images)));
+        self.colour = self.variants.iter().position(|it| id.is_some() && self.colour_of(it) == id);
         self
+    }
+
+    /// What to pass to [`Self::choosing`] for the same choice.
+    pub(super) fn choice(&self) -> Option<&'a str> {
+        self.chosen().map(|it| it.id).or_else(|| self.colour_of(self.variants.get(self.colour?)?))
+    }
+
+    /// Whether buyers choose a colour, and then a size.
+    pub(super) fn has_colours(&self) -> bool {
+        self.variants.iter().all(|it| it.options.len() > 1)
+    }
+
+    /// The names and values of a variant's options, in the order in which buyers choose them.
+    pub(super) fn options_of(&self, variant: &Variant<'a>) -> Vec<(&'a str, &'a str)> {
+        let all = variant.options.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        let mut options: Vec<_> = all.collect();
+        options.sort_by_key(|(name, _)| Some(*name) != self.lead);
+        options
+    }
+
+    /// The value of the option that buyers choose first.
+    pub(super) fn colour_of(&self, variant: &Variant<'a>) -> Option<&'a str> {
+        let led = self.lead.and_then(|name| variant.options.get(name));
+        led.or_else(|| variant.options.values().next()).map(String::as_str)
+    }
+
+    /// The variant whose colour the page shows. Among colours, the first is chosen from the start.
+    pub(super) fn shown(&self) -> Option<&Variant<'a>> {
+        self.variants.get(self.chosen.or(self.colour).or_else(|| self.has_colours().then_some(0))?)
+    }
+
+    /// Whether choosing a variant would change the pictures on the page.
+    pub(super) fn has_other_pictures(&self, variant: &Variant<'_>) -> bool {
+        variant.images != self.shown().map(|it| it.images).unwrap_or_default()
     }
 
     /// The URL that shows this page again, with a variant chosen.
@@ -147,7 +196,11 @@ impl<'a> Offer<'a> {
         }
         let Some(sale) = self.sale.filter(|sale| waitlist::has_room(sale)) else { return Ok(self) };
         if matches!(sale.state, SaleState::Open | SaleState::SoldOut) {
-            let lines = load::lines(v, sale).await?;
+            let lines = match load::lines(v, sale).await {
+                // The lines of a draft are not public, and nobody can join them.
+                Err(error) if error.is_missing() && url::is_preview(v.path()) => return Ok(self),
+                lines => lines?,
+            };
             let queued = lines.lines.iter().filter(|it| {
                 it.waiting > 0 || it.draw.as_ref().is_some_and(|it| *it != DrawState::Drawn)
             });

@@ -1,4 +1,4 @@
-//! The choice of a variant. With several options, the first one, such as the colour, is a choice of its own.
+//! The choice of a variant. With several options, one of them, such as the colour, is a choice of its own.
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_i18n::text;
@@ -12,33 +12,43 @@ use crate::store::buy::AMONG;
 use crate::visit::{Visit, price_field_of};
 
 /// The stylesheet shows only the sizes that follow the chosen colour.
-pub(super) fn picker(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
-    let mut groups: Vec<(Option<&String>, Vec<&Variant<'_>>)> = Vec::new();
+pub(super) fn picker<'a>(
+    v: &Visit,
+    product: &ProductBody,
+    offer: &Offer<'a>,
+    country: &str,
+) -> Markup {
+    let mut groups: Vec<(Option<&str>, Vec<&Variant<'_>>)> = Vec::new();
     for variant in &offer.variants {
-        let first = variant.options.values().next();
-        match groups.iter_mut().find(|group| group.0 == first) {
+        let colour = offer.colour_of(variant);
+        match groups.iter_mut().find(|group| group.0 == colour) {
             Some(group) => group.1.push(variant),
-            None => groups.push((first, vec![variant])),
+            None => groups.push((colour, vec![variant])),
         }
     }
-    let sizes = |variants: &[&Variant<'_>], skip: usize| {
+    let sizes = |variants: &[&Variant<'a>], skip: usize| {
+        let options = |variant: &Variant<'a>| offer.options_of(variant).into_iter().skip(skip);
         html! {
-            legend { (joined(variants.iter().take(1).flat_map(|it| it.options.keys()).skip(skip))) }
-            @for it in variants { (size(v, product, offer, it, (country, &joined(it.options.values().skip(skip))))) }
+            legend { (joined(variants.iter().take(1).flat_map(|it| options(it)).map(|it| it.0))) }
+            @for it in variants { (size(v, product, offer, it, (country, &joined(options(it).map(|it| it.1))))) }
         }
     };
-    if offer.variants.iter().any(|it| it.options.len() < 2) {
+    if !offer.has_colours() {
         return html! { fieldset #sizes.sizes { (sizes(&offer.variants.iter().collect::<Vec<_>>(), 0)) } };
     }
-    let shown = offer.chosen().or(offer.variants.first());
+    let shown = offer.shown();
     html! {
         fieldset #sizes.sizes {
-            legend { (joined(shown.iter().flat_map(|it| it.options.keys()).take(1))) }
-            @for (value, variants) in &groups {
+            legend { (joined(shown.iter().flat_map(|it| offer.options_of(it)).take(1).map(|it| it.0))) }
+            @for (colour, variants) in &groups {
                 @let ids: Vec<_> = variants.iter().map(|it| it.id).collect();
                 label.swatch {
                     input type="radio" name=(AMONG) value=(ids.join(" ")) checked[shown.is_some_and(|it| ids.contains(&it.id))];
-                    span { (joined(value.iter().copied())) }
+                    span { (colour.unwrap_or_default()) }
+                    // Without script, other pictures need another page.
+                    @if variants.first().is_some_and(|it| offer.has_other_pictures(it)) {
+                        noscript { a href=(offer.url(v, *colour)) aria-label=[colour] {} }
+                    }
                 }
                 fieldset.sizes { (sizes(variants, 1)) }
             }
@@ -46,8 +56,8 @@ pub(super) fn picker(v: &Visit, product: &ProductBody, offer: &Offer<'_>, countr
     }
 }
 
-fn joined<'a>(words: impl Iterator<Item = &'a String>) -> String {
-    words.map(String::as_str).collect::<Vec<_>>().join(" / ")
+fn joined<'a>(words: impl Iterator<Item = &'a str>) -> String {
+    words.collect::<Vec<_>>().join(" / ")
 }
 
 fn size(
@@ -72,8 +82,9 @@ fn size(
                 @else if variant.is_in_sale { (text!(v, "catalogue-in-the-sale")) }
                 @else { (text!(v, "catalogue-sold-out")) }
             }
-            // Without script the page reloads until the opening, so the choice must be in its URL.
-            @if offer.is_early() {
+            // Without script the page reloads until the opening, and other pictures need another page, so
+            // the choice must be in its URL.
+            @if offer.is_early() || offer.has_other_pictures(variant) {
                 noscript { a href=(offer.url(v, Some(variant.id))) aria-label=(variant.label()) {} }
             }
         }

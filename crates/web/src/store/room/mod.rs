@@ -52,7 +52,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     };
     let body = html! {
         article.product.room {
-            (gallery::of(v, &product))
+            (gallery::of_line(v, &product, &entry.sale, &entry.line))
             div #room.offer {
                 p.subject { a href=(entry.sale_page()) { (entry.name()) } " × " (entry.body.quantity) }
                 (notice(v))

@@ -1,0 +1,161 @@
+//! The pictures of each colour of a product: one field for all variants that share a value of an option.
+
+use firstcome_api_types::op;
+use firstcome_api_types::product::{NewProductImage, ProductBody, ProductChange, ProductImageBody};
+use firstcome_api_types::variant::ProductVariantBody;
+use firstcome_domain::Feature;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+use serde_json::json;
+
+use super::pictures::{self, Kind};
+use super::{paced, redisplay, require_staff, titled};
+use crate::error::PageError;
+use crate::form::{self, Errors};
+use crate::page::Page;
+use crate::picture;
+use crate::visit::Visit;
+
+/// The variants that have the same value of the option that [`option`] names.
+struct Colour<'p> {
+    name: &'p str,
+    variants: Vec<&'p ProductVariantBody>,
+}
+
+impl Colour<'_> {
+    fn images(&self) -> &[ProductImageBody] {
+        let mut own = self.variants.iter().map(|it| it.images.as_slice());
+        own.find(|images| !images.is_empty()).unwrap_or_default()
+    }
+
+    /// Its field is named after one of its variants, so it stays valid if they are sorted meanwhile.
+    fn field(&self, v: &Visit) -> String {
+        let names = || self.variants.iter().map(|it| format!("images-{}", it.id));
+        names()
+            .find(|name| v.form().contains_key(name))
+            .or_else(|| names().next())
+            .unwrap_or_default()
+    }
+}
+
+/// New pictures, each list with the id of its product or variant.
+pub(super) type Changes = Vec<(String, Vec<NewProductImage>)>;
+
+/// The option that stands for the colour: the one that the pictures depend on, or else the first that
+/// is not the size.
+pub(super) fn option(product: &ProductBody) -> Option<&str> {
+    let pictured = picture::option(product.variants.iter().map(|it| (&it.options, &*it.images)));
+    let names = || product.variants.iter().take(1).flat_map(|it| it.options.keys());
+    let is_size = |name: &str| {
+        firstcome_i18n::Locale::all().any(|locale| text!(locale, "drop-option-size") == name)
+    };
+    pictured.or_else(|| names().find(|name| !is_size(name)).map(String::as_str))
+}
+
+fn colours(product: &ProductBody) -> Vec<Colour<'_>> {
+    let Some(option) = option(product) else { return Vec::new() };
+    let mut colours: Vec<Colour<'_>> = Vec::new();
+    for variant in &product.variants {
+        let Some(name) = variant.options.get(option) else { continue };
+        match colours.iter_mut().find(|it| it.name == name) {
+            Some(colour) => colour.variants.push(variant),
+            None => colours.push(Colour { name, variants: vec![variant] }),
+        }
+    }
+    colours
+}
+
+/// Whether the product has colours, and the visitor can give them pictures.
+pub(super) fn is_offered(v: &Visit, product: &ProductBody) -> bool {
+    v.shop.level.has(Feature::VariantImages)
+        && v.may(op::update_product::OPERATION)
+        && option(product).is_some()
+}
+
+/// A field for each colour, with its current pictures or those that were sent.
+pub(super) fn inputs(v: &Visit, product: &ProductBody) -> Markup {
+    html! { @for colour in colours(product) {
+        @let field = colour.field(v);
+        @let text = v.form().get(&field).cloned().unwrap_or_else(|| Kind::List.text(&json!(colour.images())));
+        (Kind::List.input(v, &field, &text!(v, "drop-pictures-of", colour = colour.name), &text))
+    } }
+}
+
+/// What the form of this request changes. In a colour whose field is unchanged, only variants without
+/// pictures get them, so a variant keeps pictures that were set for it alone.
+pub(super) fn entered(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Changes {
+    let (mut changes, mut cover) = (Changes::new(), None);
+    for colour in colours(product) {
+        let field = colour.field(v);
+        if !v.form().contains_key(&field) {
+            continue;
+        }
+        let Some(images) = errors.check(&field, pictures::entered_list(v, &field)) else {
+            continue;
+        };
+        let is_current = |own: &[ProductImageBody]| {
+            own.iter().map(|it| (&it.id, &it.alt)).eq(images.iter().map(|it| (&it.id, &it.alt)))
+        };
+        let is_changed = !is_current(colour.images());
+        // The first variant is written last: if the work is interrupted, the field still counts as
+        // changed when the form is sent again.
+        for variant in colour.variants.iter().rev() {
+            if !is_current(&variant.images) && (is_changed || variant.images.is_empty()) {
+                changes.push((variant.id.clone(), images.clone()));
+            }
+        }
+        cover = cover.or_else(|| images.first().cloned());
+    }
+    // Lists and link previews show the product's own picture.
+    let cover = cover.filter(|_| product.image_url.is_none());
+    changes.extend(cover.map(|image| (product.id.clone(), vec![image])));
+    changes
+}
+
+pub(super) async fn save(v: &Visit, changes: &Changes) -> Result<(), PageError> {
+    for (id, images) in changes {
+        paced::pause().await;
+        let (_, version) = paced::retry(|| v.get_with_etag(op::get_product(id))).await?;
+        let change = ProductChange { images: Some(images.clone()), ..ProductChange::default() };
+        let request = op::update_product(id, &change).if_match(version);
+        paced::retry(|| v.send(request.clone())).await?;
+    }
+    Ok(())
+}
+
+/// The page that changes only the pictures.
+pub(super) async fn page(v: &Visit, id: &str, is_form: bool) -> Result<Page, PageError> {
+    require_staff(v).await?;
+    let product = v.send(op::get_product(id).linearizable()).await?;
+    if !is_offered(v, &product) {
+        return Err(PageError::NotFound);
+    }
+    let title = text!(v, "drop-colour-pictures");
+    let body = || {
+        html! {
+            p.hint { (product.name) }
+            form.sections method="post" action=(v.path()) enctype=(pictures::ENCODING) {
+                (form::hidden("next", v.path()))
+                (inputs(v, &product))
+                button { (text!(v, "console-edit-save")) }
+            }
+        }
+    };
+    if !is_form {
+        return Ok(titled(&title, &body()));
+    }
+    match submit(v, &product).await {
+        Ok(()) => Ok(Page::Redirect(format!("/console/products/{}", product.id))),
+        Err(PageError::Refused(problem)) if problem.is_about_input() => {
+            Ok(redisplay(v, &title, &problem, body))
+        }
+        Err(error) => Err(error),
+    }
+}
+
+async fn submit(v: &Visit, product: &ProductBody) -> Result<(), PageError> {
+    let mut errors = Errors::default();
+    let changes = entered(v, product, &mut errors);
+    errors.finish(v)?;
+    save(v, &changes).await
+}

@@ -1,0 +1,29 @@
+//! Requests of a form that makes many of them, within the rate limit of staff.
+
+use std::time::Duration;
+
+use firstcome_api_types::code::Code;
+
+use crate::error::PageError;
+
+/// Staff may make 20 requests a second by default, and the next page needs some of them.
+const PACE: Duration = Duration::from_millis(50);
+
+/// Leaves room between two requests of a series.
+pub(super) async fn pause() {
+    tokio::time::sleep(PACE).await;
+}
+
+/// Repeats a request while it is rate limited, for as long as the page may take.
+pub(super) async fn retry<T, F>(send: impl Fn() -> F) -> Result<T, PageError>
+where
+    F: Future<Output = Result<T, PageError>>,
+{
+    loop {
+        match send().await {
+            Err(PageError::Refused(problem)) if problem.code == Code::RateLimited => {}
+            done => return done,
+        }
+        tokio::time::sleep(4 * PACE).await;
+    }
+}

@@ -1,0 +1,76 @@
+//! The preview of a draft: the page that buyers will get, for staff alone.
+//!
+//! It reads with the visitor's token, so the API decides who sees it. It is never cached or indexed.
+
+use firstcome_api_types::op;
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::words::Availability;
+use firstcome_i18n::text;
+use maud::html;
+
+use super::{product_page, sale_page};
+use crate::error::PageError;
+use crate::form::{hidden, key};
+use crate::page::{HtmlPage, Page};
+use crate::visit::Visit;
+use crate::{assets, url};
+
+pub(in crate::store) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let mut sale = v.send(op::get_sale(id)).await?;
+    if let Some(whole) = &sale.parent_id {
+        return Ok(Page::Redirect(v.offer_url(&preview_of(whole), Some(id))));
+    }
+    let product = v.send(op::get_product(&sale.product_id)).await?;
+    if !product.draft {
+        return Ok(Page::Redirect(url::page_of(id)));
+    }
+    disclose(&mut sale);
+    Ok(as_preview(v, &product, id, sale_page(v, &sale, &product, None).await?))
+}
+
+pub(in crate::store) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let product = v.send(op::get_product(id)).await?;
+    if !product.draft {
+        return Ok(Page::Redirect(url::page_of(id)));
+    }
+    if let Some(parent) = &product.parent_id {
+        return Ok(Page::Redirect(v.offer_url(&preview_of(parent), Some(id))));
+    }
+    let sales = product.sales.as_deref().unwrap_or_default();
+    let is_for_sale = product.status == Availability::Available && !product.sale_only;
+    // If only a sale has its units, buyers get the page of that sale.
+    if let Some(sale) = sales.iter().min_by_key(|it| &it.opens_at).filter(|_| !is_for_sale) {
+        return Ok(Page::Redirect(preview_of(&sale.id)));
+    }
+    Ok(as_preview(v, &product, id, product_page(v, &product, sales)))
+}
+
+fn preview_of(id: &str) -> String {
+    format!("{}/preview", url::page_of(id))
+}
+
+/// Staff read exact stock, whatever the sale discloses to buyers.
+fn disclose(sale: &mut SaleBody) {
+    let stocks = sale.variants.iter_mut().map(|it| &mut it.stock).chain([&mut sale.stock]);
+    stocks.for_each(|stock| stock.disclose(&sale.disclosure));
+}
+
+/// Makes the page of a sale or product private, and puts the button that publishes it on top.
+fn as_preview(v: &Visit, product: &ProductBody, id: &str, page: Page) -> Page {
+    let Page::Html(shown) = page else { return page };
+    let console = format!("/console{}", url::page_of(id));
+    let editor = format!("/console/products/{}/edit", product.id);
+    let body = html! {
+        link rel="stylesheet" href=(assets::path("drop.css"));
+        form.preview method="post" action=(editor) {
+            (key()) (hidden("next", &console)) (hidden("draft", "false"))
+            (hidden("version", &format!("\"{}\"", product.version)))
+            p { (text!(v, "drop-preview-notice")) }
+            a.button.quiet href=(console) { (text!(v, "drop-preview-back")) }
+            @if product.parent_id.is_none() { button { (text!(v, "drop-preview-publish")) } }
+        }
+        div data-preview { (shown.body) }
+    };
+    Page::Html(HtmlPage::new(shown.title, body))
+}
