@@ -20,9 +20,10 @@ run(async () => {
   await logIn(page, ADMIN, "/console");
   done("an admin is logged in");
 
-  await follow(page, "Start with a product");
+  await follow(page, "Products");
   await submit(page, "/products", { name: "Lamp", price: "15000KRW", stock: "100", no_shipping: "true" });
   await follow(page, "Lamp");
+  await follow(page, "New drop");
   await submit(page, "/sales", { title: "First drop", units: "100" });
   done("the sale is open");
 

@@ -25,7 +25,8 @@ const shop = (paths) => [
 ];
 const staff = (paths) => [
   ["today", "/console"],
-  ...["sales", "products", "api-keys"].map((name) => [name, `/console/${name}`, unfold]),
+  ["sales", "/console/sales"],
+  ...["products", "api-keys"].map((name) => [name, `/console/${name}`, unfold]),
   ...["orders", "outbox", "webhooks", "users", "audit", "settings", "cluster", "names", "connections"].map((name) => [name, `/console/${name}`]),
   ...["sale", "product", "order"].map((name) => [name, `/console${paths[name]}`]),
   ["ledger", `${paths.drop}/ledger`],

@@ -20,6 +20,7 @@ async function aDropOutlivesItsLeader({ cluster, sessions, paths }) {
   await logIn(page, ADMIN, "/console/products");
   await submit(page, "/products", { name: "Tea set", price: "49.50EUR", stock: "50", no_shipping: "true" });
   await follow(page, "Tea set");
+  await follow(page, "New drop");
   await submit(page, "/sales", { title: "Spring drop", units: "3" });
   paths.drop = pathOf(page);
   const sale = { id: paths.drop.split("/").pop() };

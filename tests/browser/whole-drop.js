@@ -21,7 +21,7 @@ const hoodie = (fill) => `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 4
   <path d="M170 66Q200 105 230 66M165 205H235L248 248H152Z" fill="none" stroke="#fff6" stroke-width="3"/></svg>`;
 
 async function see(page, name) {
-  await page.screenshot({ path: `${process.argv[2]}/whole-drop-${name}.jpg`, fullPage: true, caret: "initial" });
+  await page.screenshot({ path: `${process.argv[2]}/whole-drop-${name}.png`, fullPage: true, caret: "initial" });
   await inspect(page, name);
 }
 

@@ -376,7 +376,6 @@ word-hint-description = Markdown: **bold**, - lists, [links](https://…).
 word-hint-draft = Only staff see the product and its sales, until you publish it.
 word-hint-intro = A few lines of plain text, up to 1,000 characters.
 word-hint-opens_at = Empty: now.
-word-hint-option = Such as Size or Colour.
 word-hint-options = Such as “Size: 42” or “Colour: Red, Size: 42”.
 word-hint-payment_instructions = Shown with every unpaid order: account holder, bank and account number.
 word-hint-per_customer_limit = Over all sizes together.

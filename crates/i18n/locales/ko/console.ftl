@@ -361,7 +361,6 @@ word-hint-description = 마크다운: **굵게**, - 목록, [링크](https://…
 word-hint-draft = 공개하기 전에는 직원만 상품과 판매를 볼 수 있습니다.
 word-hint-intro = 서식 없는 짧은 글을 1,000자까지 입력할 수 있습니다.
 word-hint-opens_at = 비워 두면 지금 시작합니다.
-word-hint-option = 예: 사이즈, 색상
 word-hint-options = 예: “사이즈: 270”, “색상: 빨강, 사이즈: 270”
 word-hint-payment_instructions = 미결제 주문에 표시됩니다. 예금주, 은행, 계좌 번호를 입력하세요.
 word-hint-per_customer_limit = 모든 사이즈를 합한 수량입니다.
