@@ -167,8 +167,8 @@ async function anotherSiteShowsTheSale(world) {
   await page.frameLocator("iframe").locator(".countdown").waitFor();
   if (process.env.FULL_TOUR) await page.screenshot({ path: `${process.argv[2]}/brand-embedded.jpg` });
   assert.deepEqual(await page.context().cookies(), []);
-  await page.frameLocator("iframe").locator("a").click();
-  await page.waitForURL(`**/sales/${sale.id}`);
+  const [tab] = await Promise.all([page.context().waitForEvent("page"), page.frameLocator("iframe").locator("a").click()]);
+  await tab.waitForURL(`**/sales/${sale.id}`);
 }
 
 function mails(cluster) {

@@ -38,6 +38,11 @@ fn a_new_buyer_pays_in_few_steps_in_a_shop_with_real_material() {
 }
 
 #[test]
+fn buyers_get_through_after_back_and_without_storage_and_are_told_about_cookies() {
+    run("detours");
+}
+
+#[test]
 fn open_pages_follow_a_change_of_plans() {
     run("plans");
 }

@@ -6,13 +6,13 @@
 const assert = require("node:assert/strict");
 const { ADMIN, Cluster, PHONE, customers, run, tomorrow, until } = require("./cluster");
 const { record, tour } = require("./tour");
-const { complaints, logIn, sees, submit, visitor } = require("./visitor");
+const { complaints, logIn, reveal, sees, submit, visitor } = require("./visitor");
 
 // A busy machine should not cause elections of its own.
 const SETTINGS = 'raft.election_min = "1500ms"\nraft.election_max = "2500ms"\nbeacon.relays = ""\n';
 const NAME = "Fjell Runner Gore-Tex Jubiläumssondereditionswanderschuh in moss green";
 const address = { recipient: "Kim", phone: PHONE, line1: "Sejong-daero 110" };
-const unfold = (text) => (page) => page.locator(`main details:has(form[action$="${text}"]) > summary`).first().click();
+const unfold = (text) => (page) => reveal(page.locator(`main details form[action$="${text}"]`).first());
 
 async function change(cluster, kind, id, body) {
   const { version } = await cluster.api(`GET ${kind}/${id}`);

@@ -27,6 +27,7 @@ async function aDropOutlivesItsLeader({ cluster, sessions, paths }) {
   for (const token of customers(3)) await cluster.buy(sale, token);
   await page.waitForSelector(".bar[aria-label='0 paid, 3 held, 0 left']");
   const [late] = customers(1);
+  await page.click("#traffic summary");
   for (const { name } of cluster.nodes) {
     await until(`refusals of ${name} show`, async () => {
       await cluster.buy(sale, late);

@@ -31,12 +31,18 @@ async function visitor(node, { hosts = [], ...options } = {}) {
   return tab;
 }
 
+/** Opens every fold that hides this element, from the outside in. */
+async function reveal(element) {
+  const folded = element.locator("xpath=ancestor::details[not(@open)]/summary");
+  while (await folded.count()) await folded.first().click();
+}
+
 /** Fills in and sends the form whose action ends like this. */
 async function submit(page, action, fields = {}) {
   const selector = `main form[action$="${action}"]`;
   const form = page.locator(selector).first();
   await form.waitFor({ state: "attached" });
-  if (!(await form.isVisible())) await form.locator("xpath=../summary").click();
+  await reveal(form);
   for (const [name, value] of Object.entries(fields)) {
     const field = form.locator(`[name="${name}"]`);
     const folded = field.locator("xpath=ancestor::details[not(@open)]/summary");
@@ -77,4 +83,4 @@ async function sees(page, text) {
 
 const pathOf = (page) => new URL(page.url()).pathname;
 
-module.exports = { DESK_SIZE, PHONE_SIZE, complaints, follow, logIn, pathOf, sees, submit, upload, visitor };
+module.exports = { DESK_SIZE, PHONE_SIZE, complaints, follow, logIn, pathOf, reveal, sees, submit, upload, visitor };

@@ -10,9 +10,10 @@ use firstcome_api_types::op;
 use firstcome_domain::draw::plan::Chain;
 use firstcome_domain::image::Image;
 use firstcome_domain::image::sizes::ImageSizes;
+use firstcome_domain::order::Order;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{ImageId, Millis, Revision, View as _};
+use firstcome_domain::{ImageId, Millis, OrderId, Revision, View as _};
 use firstcome_http::{
     BrowserTokens, Click, DefaultAddress, Host, Priority, ProviderRate, ShopDefaults, ShopState,
 };
@@ -39,6 +40,8 @@ const METRICS_BYTES_MAX: usize = 4 << 20;
 const IN_TOUCH: Duration = Duration::from_secs(2);
 /// How long a page waits for this node to catch up, before it asks the leader.
 const CATCH_UP_WAIT: Duration = Duration::from_secs(1);
+/// The life of a token that a page uses in a buyer's name: longer than any page waits for the API.
+const BUYER_TOKEN_SECONDS: u64 = 60;
 
 static TLS: LazyLock<Option<TlsConnector>> = LazyLock::new(outbound::tls);
 
@@ -132,6 +135,11 @@ impl Host for NodeHost {
     fn token_ends_at(&self, token: &str) -> Option<Millis> {
         let bearer = bearer::verify(&self.app.keys, &self.app.options.issuers, token).ok()?;
         if let Bearer::Session(claim) = bearer { Some(claim.life.ends_at()) } else { None }
+    }
+
+    fn buyer_token(&self, order: OrderId) -> Option<String> {
+        let order = self.app.node.read(|rows| rows.get::<Order>(order)).ok()??;
+        Some(self.app.keys.mint(order.customer, Role::Customer, BUYER_TOKEN_SECONDS))
     }
 
     fn read_body(&self, body: Body, bytes_max: usize) -> BoxFuture<'_, Result<Bytes, StatusCode>> {

@@ -93,6 +93,8 @@ async fn the_checklist_names_what_is_missing_until_it_is_set() {
     let on_nodes = ["payments: provider sandbox", "mail: relay", "backups: schedule"];
     let in_rows = [
         "shop: url time_zone",
+        "tax: tax_basis_points",
+        "shipping: shipping",
         "seller: legal_name address email phone registration",
         "legal_pages: terms privacy returns",
         "second_factor: second_factor",
@@ -100,14 +102,15 @@ async fn the_checklist_names_what_is_missing_until_it_is_set() {
     assert_eq!(missing(&site).await, [&on_nodes[..], &in_rows].concat());
 
     let profile = json!({
-        "url": "https://shop.example", "time_zone": "Europe/Berlin",
+        "url": "https://shop.example", "time_zone": "Europe/Berlin", "tax_basis_points": 0,
+        "shipping": [{ "countries": ["KR"], "fee": { "amount": 0, "currency": "KRW" } }],
         "seller": { "legal_name": "N", "address": "A", "email": "n@shop.example", "phone": "1" },
         "pages": { "terms": "T", "privacy": "P", "returns": "R" },
     });
     change(&site, "/v1/shop", "/v1/admin/shop", profile).await;
     let settings = "/v1/admin/settings";
     change(&site, settings, settings, json!({ "ship_after_seconds": 60 })).await;
-    let left = ["seller: registration", "timers: ship_after_seconds", in_rows[3]];
+    let left = ["seller: registration", "timers: ship_after_seconds", in_rows[5]];
     assert_eq!(missing(&site).await, [&on_nodes[..], &left].concat());
     let transfer = json!({ "payment_instructions": "IBAN DE02 1203 0000 0000 2020 51" });
     change(&site, "/v1/shop", "/v1/admin/shop", transfer).await;

@@ -12,7 +12,7 @@ use firstcome_domain::kernel::version::Level;
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::shop::row::Shop;
 use firstcome_domain::value::CountryCode;
-use firstcome_domain::{AddressId, ImageId, Millis, Revision};
+use firstcome_domain::{AddressId, ImageId, Millis, OrderId, Revision};
 use futures_util::future::BoxFuture;
 use http::{HeaderMap, Request, StatusCode};
 
@@ -53,6 +53,9 @@ pub trait Host: Send + Sync {
     fn code_wait_seconds(&self) -> Option<u32>;
     /// When the access token of a session expires.
     fn token_ends_at(&self, token: &str) -> Option<Millis>;
+    /// A token of an order's customer that lasts for one request of a page. Only for a caller that has
+    /// proof of acting for them.
+    fn buyer_token(&self, order: OrderId) -> Option<String>;
     /// Reads a whole body, within the API's time limits.
     fn read_body(&self, body: Body, bytes_max: usize) -> BoxFuture<'_, Result<Bytes, StatusCode>>;
     /// Encrypts a form so that every node can open it, for this action only.

@@ -81,8 +81,12 @@ function takeSample() {
 const charts = document.querySelector(".charts");
 if (charts) {
   // Pressing a button loads the page again, and that should not wipe the charts.
-  samples = JSON.parse(sessionStorage.getItem(location.pathname)) ?? [];
-  addEventListener("pagehide", () => sessionStorage.setItem(location.pathname, JSON.stringify(samples)));
+  try {
+    samples = JSON.parse(sessionStorage.getItem(location.pathname)) ?? [];
+    addEventListener("pagehide", () => sessionStorage.setItem(location.pathname, JSON.stringify(samples)));
+  } catch {
+    // Storage is turned off.
+  }
   addEventListener("refreshed", takeSample);
   addEventListener("resize", drawAll);
   charts.hidden = false;

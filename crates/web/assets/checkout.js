@@ -4,8 +4,6 @@ const checkout = document.querySelector("#checkout");
 const button = checkout.querySelector("button");
 const refusal = checkout.querySelector(".refused");
 const { provider, clientKey, clientSecret, orderId, amount, taxFree, name, email, done, back } = checkout.dataset;
-// The page that the provider returns to confirms by itself only in the tab that began the payment.
-sessionStorage.paying = done;
 
 // Each prepares its form, and returns what the button does.
 const providers = {

@@ -1,7 +1,13 @@
-// The header: the count of the cart, which a cached page cannot have, and a logo that must show on any page.
+// The header: what a cached page cannot know about its reader, and a logo that must show on any page.
 
-/** Shows what the cookie says. */
-export function showCount() {
+/** Shows the count of the cart and the link to an unfinished order, as the cookies have them. */
+export function showOwnHeader() {
+  const link = document.querySelector("#unfinished");
+  if (!link) return;
+  const orders = [...document.cookie.matchAll(/(?:^|; )(?:__Host-)?fc_un_(\w+)=/g)].map(([, id]) => `/orders/${id}`);
+  const order = orders.sort().reverse().find((it) => !location.pathname.startsWith(it) && !document.querySelector(`main [href="${it}"]`));
+  link.toggleAttribute("hidden", !order);
+  if (order) link.setAttribute("href", order);
   const count = /(?:^|; )(?:__Host-)?fc_ct=([1-9]\d*)/.exec(document.cookie)?.[1] ?? "";
   for (const part of document.querySelectorAll(".count")) Object.assign(part, { textContent: count, hidden: !count });
 }
@@ -22,6 +28,18 @@ async function markTone(logo) {
   }
   logo.dataset.tone = cover > 250 * 32 * 32 ? "own" : light > 0.6 * cover ? "light" : "dark";
 }
+
+// `navigator.cookieEnabled` is true in some browsers that block cookies.
+function keepsCookies() {
+  document.cookie = "probe=1; SameSite=Lax";
+  const isKept = document.cookie.includes("probe=1");
+  document.cookie = "probe=; SameSite=Lax; Max-Age=0";
+  return isKept;
+}
+
+document.querySelector("#no-cookies")?.toggleAttribute("hidden", keepsCookies());
+// Another tab may have placed or paid an order.
+addEventListener("visibilitychange", showOwnHeader);
 
 const logo = document.querySelector(".brand img");
 if (logo instanceof HTMLImageElement) markTone(logo).catch(() => {});

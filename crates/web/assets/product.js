@@ -40,7 +40,7 @@ function showGallery() {
 function keepSize() {
   const id = chosenSize();
   if (id) remembered(id);
-  const query = new URLSearchParams([...new URLSearchParams(location.search)].filter(([name]) => name === "lang"));
+  const query = new URLSearchParams([...new URLSearchParams(location.search)].filter(([name]) => name === "lang" || name === "code"));
   if (id) query.set("variant", id);
   // A reload must find the cached page, not the personal one.
   history.replaceState(history.state, "", location.pathname.replace(/\/ready$/, "") + (query.size ? `?${query}` : ""));

@@ -1,7 +1,7 @@
 // Countdowns, live stock and retries. Without this script, the pages are links and forms that work all
 // the same.
 
-import { showCount } from "./header.js";
+import { showOwnHeader } from "./header.js";
 import { USUAL_SECONDS_MAX, nextInterval, rest } from "./polling.js";
 import { chosenSize, prepareProduct, showOwnCopy, showSize } from "./product.js";
 import { openSale, showSale } from "./sale.js";
@@ -11,6 +11,16 @@ const all = (selector, from = document) => [...from.querySelectorAll(selector)];
 const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 const parse = async (answer) => new DOMParser().parseFromString(await answer.text(), "text/html");
 const setOffline = (isOffline) => document.querySelector("#offline")?.toggleAttribute("hidden", !isOffline);
+
+// What this tab remembers across pages. Where storage is turned off or full, it lasts for one page.
+const memory = (() => {
+  try {
+    sessionStorage.works = true;
+    return sessionStorage;
+  } catch {
+    return {};
+  }
+})();
 
 // A form is on its way: the page must not load anything that would cut it off.
 let isSending = false;
@@ -23,7 +33,7 @@ let isClockSet = false;
 // What an earlier page of this tab has measured holds for a few minutes.
 function recallClock() {
   try {
-    const [at, measured] = JSON.parse(sessionStorage.clock);
+    const [at, measured] = JSON.parse(memory.clock);
     return Math.abs(Date.now() - at) < 300_000 ? measured : undefined;
   } catch {
     return undefined;
@@ -48,12 +58,8 @@ async function measureClock() {
   }
   const { now, test_clock } = await answer.json();
   const measured = Date.parse(now) - (sent + Date.now()) / 2;
-  try {
-    // A slow response says little, and a test clock jumps.
-    if (Date.now() - sent < 500 && !test_clock) sessionStorage.clock = JSON.stringify([sent, measured]);
-  } catch {
-    // Storage is turned off.
-  }
+  // A slow response says little, and a test clock jumps.
+  if (Date.now() - sent < 500 && !test_clock) memory.clock = JSON.stringify([sent, measured]);
   return measured;
 }
 
@@ -231,13 +237,13 @@ async function order(form) {
   const body = new URLSearchParams(new FormData(form));
   // A reload meanwhile brings a form with a new key.
   const pending = `key:${body.get("target")}`;
-  body.set("key", (sessionStorage[pending] ??= body.get("key")));
+  body.set("key", (memory[pending] ??= body.get("key")));
   for (let tries = 1; ; tries++) {
     try {
       const answer = await fetchExpecting(form.action, { method: "POST", body, signal: AbortSignal.timeout(30_000) });
       if (answer.status < 500 && answer.status !== 429) {
         const page = await parse(answer);
-        sessionStorage.removeItem(pending);
+        delete memory[pending];
         return showOutcome(answer, page);
       }
     } catch {
@@ -289,6 +295,8 @@ function showOutcome(answer, page) {
   history.pushState("swapped", "", answer.redirected ? answer.url : location.href);
   document.title = page.title;
   document.querySelector("main").replaceWith(main);
+  // Its language buttons lead back to the page that it came with.
+  document.querySelector(".bottom")?.replaceWith(...all(".bottom", page));
   main.focus();
   scrollTo(0, 0);
   isSending = false;
@@ -310,7 +318,7 @@ function start() {
   loadLater();
   for (const picture of all("img[src^='/v1/images/']")) keepLoading(picture);
   prepareProduct();
-  if (document.querySelector(".count")) showCount();
+  showOwnHeader();
   watch();
   follow();
 }
@@ -322,11 +330,20 @@ function keepLoading(picture) {
   if (picture.complete && !picture.naturalWidth) picture.onerror();
 }
 
+// A change of language keeps the size and the access code, which the cached page does not know.
+function keepChoices(form) {
+  const next = new URL(new URL(form.action).searchParams.get("next"), location.href);
+  const choices = { variant: chosenSize(), code: document.querySelector(".offer [name=access_code]")?.value };
+  for (const [name, value] of Object.entries(choices)) if (value) next.searchParams.set(name, value);
+  form.action = `/language?${new URLSearchParams({ next: next.pathname + next.search })}`;
+}
+
 // A second click would do no harm, but nobody should wonder whether it did.
 addEventListener("submit", (event) => {
   const form = event.target;
   // A download leaves the page as it is.
   if (form.matches("[data-download]")) return;
+  if (form.matches(".languages")) keepChoices(form);
   if (form.matches(".buy[action='/orders']") && !event.submitter?.hasAttribute("formaction")) {
     event.preventDefault();
     if (!isSending) order(form);
@@ -361,7 +378,7 @@ addEventListener("pageshow", ({ persisted }) => {
 });
 
 for (const form of all("form[data-pending]")) waitToResend(form, 1).then(() => form.requestSubmit());
-for (const form of all("form[data-returned]")) if (sessionStorage.paying === location.pathname) form.requestSubmit();
+for (const form of all("form[data-at-once]")) form.requestSubmit();
 // A reload must not make another secret.
 if (document.querySelector(".secret")) history.replaceState(null, "", document.querySelector("main a.button").href);
 

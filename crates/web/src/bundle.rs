@@ -1,7 +1,8 @@
 //! Joins a script and the modules that it imports, so that a visitor needs one request for all.
 //!
 //! It knows only the forms that our scripts use: `import { a, b } from "./file.js";` on one line, and
-//! `export` before `function` or `const`.
+//! `export` before `function` or `const`. It leaves out indentation and lines of comment, so no
+//! string may span lines.
 
 /// The modules in one text. Each may import those before it.
 pub(super) fn bundle<'a>(modules: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
@@ -9,7 +10,7 @@ pub(super) fn bundle<'a>(modules: impl IntoIterator<Item = (&'a str, &'a str)>) 
     for (name, text) in modules {
         let mut exports = Vec::new();
         lines.push("{".to_owned());
-        for line in text.lines() {
+        for line in text.lines().map(str::trim_start).filter(|line| is_code(line)) {
             let import = line.strip_prefix("import ").and_then(|it| it.split_once(" from \"./"));
             if let Some((names, file)) = import {
                 lines.push(format!(
@@ -27,6 +28,13 @@ pub(super) fn bundle<'a>(modules: impl IntoIterator<Item = (&'a str, &'a str)>) 
     lines.join("\n") + "\n"
 }
 
+fn is_code(line: &str) -> bool {
+    let is_comment = ["//", "* "].iter().any(|start| line.starts_with(start))
+        || matches!(line, "/**" | "*" | "*/")
+        || (line.starts_with("/**") && line.find("*/") == Some(line.len() - 2));
+    !line.is_empty() && !is_comment
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -39,5 +47,12 @@ mod tests {
             {\nfunction a() {}\nconst b = 1;\nmodules[\"x.js\"] = { a, b };\n}\n\
             {\nconst { a } = modules[\"x.js\"];\na();\nmodules[\"y.js\"] = {  };\n}\n";
         assert_eq!(text, expected);
+    }
+
+    #[test]
+    fn comments_and_indentation_are_left_out() {
+        let text = "// One.\n\n/**\n * Two.\n */\n/** Three. */\n  /** @type {A} */ a(\"//\");";
+        let code = "{\n/** @type {A} */ a(\"//\");\nmodules";
+        assert!(bundle([("x.js", text)]).contains(code));
     }
 }

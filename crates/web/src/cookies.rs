@@ -1,9 +1,12 @@
 //! Cookies: the tokens of a login, a click that waits for a login, and how far a buyer has seen their
-//! entries; their language, and what pages know of their cart. Scripts can read only its count.
+//! entries; their language, their unfinished orders, and what pages know of their cart. Scripts can
+//! read only the cart's count and the ids of those orders.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use firstcome_api_types::session::TokensBody;
+use firstcome_domain::OrderId;
 use firstcome_http::BrowserTokens;
 use http::{HeaderMap, HeaderValue, header};
 
@@ -24,6 +27,14 @@ const LANGUAGE: &str = "fc_lg";
 const COUNT: &str = "fc_ct";
 /// The order that the cart became, until it is paid.
 const CHECKOUT: &str = "fc_co";
+/// Followed by the id of an [unfinished](crate::store::unfinished) order. Each has a cookie of its own,
+/// which the browser drops when the time to pay ends, whatever its clock says.
+const UNFINISHED: &str = "fc_un_";
+/// The most unfinished orders that a browser remembers.
+pub(super) const UNFINISHED_MAX: usize = 5;
+/// Shows the second step of a login that the browser keeps cookies.
+const PROBE: &str = "fc_ok";
+const PROBE_SECONDS: u64 = 60 * 60;
 const NAMES: [&str; 8] = [ACCESS, REFRESH, DEVICE, INTENT, SEEN, LANGUAGE, COUNT, CHECKOUT];
 /// No other site can set a cookie with this prefix, not even one below the same domain.
 const PREFIX: &str = "__Host-";
@@ -43,6 +54,10 @@ pub(super) struct Cookies {
     pub(super) language: Option<String>,
     pub(super) checkout: Option<String>,
     pub(super) count: u32,
+    /// The ids of unfinished orders, each with a fingerprint of the click that placed it.
+    pub(super) unfinished: BTreeMap<String, String>,
+    /// Whether the browser sent any cookie of this shop.
+    pub(super) were_sent: bool,
     /// The revision that the browser sent.
     pub(super) seen: u64,
     /// The one that this request has reached.
@@ -67,8 +82,10 @@ impl Cookies {
         let mut cookies = Self { is_secure, ..Self::default() };
         let [access, refresh, device, intent, seen, language, count, checkout] =
             NAMES.map(|name| cookies.name(name));
+        let (own, unfinished) = (cookies.name("fc_"), cookies.name(UNFINISHED));
         for (name, value) in pairs(headers) {
             let kept = Some(value.trim().to_owned()).filter(|value| !value.is_empty());
+            cookies.were_sent |= name.trim().starts_with(&own);
             match name.trim() {
                 name if name == access => cookies.access = kept,
                 name if name == refresh => cookies.refresh = kept,
@@ -78,6 +95,11 @@ impl Cookies {
                 name if name == checkout => cookies.checkout = kept,
                 name if name == count => cookies.count = value.trim().parse().unwrap_or(0),
                 name if name == seen => cookies.seen = value.trim().parse().unwrap_or(0),
+                name if cookies.unfinished.len() < UNFINISHED_MAX => {
+                    let id =
+                        name.strip_prefix(&unfinished).filter(|id| id.parse::<OrderId>().is_ok());
+                    cookies.unfinished.extend(id.map(str::to_owned).zip(kept));
+                }
                 _ => {}
             }
         }
@@ -128,16 +150,46 @@ impl Cookies {
         self.checkout = order.map(str::to_owned);
     }
 
+    /// Remembers an order for this long, in place of the oldest if there are too many. Without a
+    /// `click`, it keeps the one that it has.
+    pub(super) fn keep_unfinished(&mut self, order: &str, click: Option<String>, seconds: u64) {
+        let known = self.unfinished.remove(order);
+        if self.unfinished.len() >= UNFINISHED_MAX
+            && let Some(oldest) = self.unfinished.keys().next().cloned()
+        {
+            self.forget_unfinished(&oldest);
+        }
+        let click = click.or(known).unwrap_or_else(|| "0".to_owned());
+        self.set(&format!("{UNFINISHED}{order}"), &click, seconds);
+        self.unfinished.insert(order.to_owned(), click);
+    }
+
+    pub(super) fn forget_unfinished(&mut self, order: &str) {
+        if self.unfinished.remove(order).is_some() {
+            self.set(&format!("{UNFINISHED}{order}"), "", 0);
+        }
+    }
+
+    /// Sets a cookie, unless the browser has one already.
+    pub(super) fn probe(&mut self) {
+        if !self.were_sent {
+            self.set(PROBE, "1", PROBE_SECONDS);
+        }
+    }
+
     /// Forgets the session.
     pub(super) fn clear(&mut self) {
         self.set(ACCESS, "", 0);
         self.set(REFRESH, "", 0);
         (self.access, self.refresh) = (None, None);
         self.keep_count(0);
+        for order in self.unfinished.clone().keys() {
+            self.forget_unfinished(order);
+        }
     }
 
     fn set(&mut self, name: &str, value: &str, seconds: u64) {
-        let hidden = if name == COUNT { "" } else { " HttpOnly;" };
+        let hidden = if name == COUNT || name.starts_with(UNFINISHED) { "" } else { " HttpOnly;" };
         let name = self.name(name);
         let secure = if self.is_secure { "; Secure" } else { "" };
         let text =

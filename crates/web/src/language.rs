@@ -12,26 +12,38 @@ use crate::url;
 use crate::visit::Visit;
 use crate::visit::language::offered;
 
-/// A button for each language, if the shop has several.
+/// A button for each language, if the shop has several. The setup page has none, because it follows
+/// the browser as the console does.
 pub(crate) fn buttons(v: &Visit, current: Locale, class: &str) -> Markup {
-    // A shared page may repeat only what is in its cache key.
-    let here = if v.method() == Method::POST {
-        v.next_without_code()
-    } else if v.path().starts_with("/legal/") {
-        v.path().to_owned()
-    } else {
-        let kept: &[&str] = if url::is_shared(v.path()) { &[] } else { &["next"] };
-        let query = v.query_string(&["q", "cursor", "variant"]) + &v.query_string(kept);
-        format!("{}{}", v.path(), query.replacen('&', "?", 1))
-    };
-    html! { @if v.shop.languages.len() > 1 {
-        form.(class) method="post" action=(url::with("/language", "next", &here)) {
+    html! { @if v.shop.languages.len() > 1 && v.path() != "/setup" {
+        form.(class) method="post" action=(url::with("/language", "next", &here(v))) {
             @for locale in &v.shop.languages {
                 button.quiet name="language" value=(locale.tag()) lang=(locale.tag())
                     aria-pressed=(locale.base() == current.base()) { (text!(*locale, "language-name")) }
             }
         }
     } }
+}
+
+/// The URL that shows this page again, with all that the visitor brought to it.
+fn here(v: &Visit) -> String {
+    let path = v.path();
+    if v.method() == Method::POST {
+        let is_login =
+            matches!(path, "/login" | "/login/code" | "/login/code-session" | "/sign-up");
+        return if is_login { url::with(path, "next", &v.next()) } else { v.next() };
+    }
+    if url::ignores_query(path) {
+        return path.to_owned();
+    }
+    if url::is_shared(path) {
+        // A shared page may repeat only what is in its cache key. With a code, it is not shared.
+        let query = v.query_string(&["q", "cursor", "variant"]).replacen('&', "?", 1);
+        return url::with_code(format!("{path}{query}"), v.access_code().as_deref());
+    }
+    let pairs = form_urlencoded::parse(v.uri().query().unwrap_or_default().as_bytes());
+    let kept = pairs.filter(|(name, _)| name != "lang");
+    kept.fold(path.to_owned(), |page, (name, value)| url::with(&page, &url::encode(&name), &value))
 }
 
 /// Saves the language in a cookie. If the buyer is logged in, their mail switches to it too.

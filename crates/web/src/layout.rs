@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use firstcome_i18n::text;
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use crate::page::{HtmlPage, Preview};
 use crate::visit::Visit;
@@ -41,7 +41,7 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
                     a.skip href="#main" { (text!(v, "layout-skip-to-content")) }
                     header.top {
                         a.brand href=(v.home()) { (brand(v, logo)) }
-                        @if is_console { (console::navigation(v)) } @else { (shop_navigation(v, shown)) }
+                        @if is_console { (console::navigation(v)) } @else { (shop_navigation(v, shown)) (store::unfinished::banner(v, shown)) }
                         p #offline role="status" hidden { (text!(v, "layout-offline")) }
                     }
                 }
@@ -66,12 +66,11 @@ fn brand(v: &Visit, logo: Option<String>) -> Markup {
 /// Open Graph needs absolute URLs, so an uploaded picture is left out unless the profile has a `url`.
 fn link_preview(v: &Visit, title: &str, preview: &Preview) -> Markup {
     let image = preview.image.as_ref().or(v.shop.details.logo_url.as_ref());
-    let image = image
-        .and_then(|it| if it.starts_with('/') { v.shop.absolute(it) } else { Some(it.clone()) });
+    let image = image.and_then(|it| v.shop.picture_url(it));
     html! {
         meta property="og:type" content="website";
         meta property="og:site_name" content=(v.shop.name);
-        meta property="og:title" content=(title);
+        meta property="og:title" content=(preview.title.as_deref().unwrap_or(title));
         @if let Some(text) = &preview.description {
             meta name="description" content=(text);
             meta property="og:description" content=(text);
@@ -83,6 +82,11 @@ fn link_preview(v: &Visit, title: &str, preview: &Preview) -> Markup {
         @if let Some(url) = image {
             meta property="og:image" content=(url);
             meta name="twitter:card" content=(if preview.image.is_some() { "summary_large_image" } else { "summary" });
+        }
+        @if preview.is_unlisted { meta name="robots" content="noindex"; }
+        @if let Some(data) = &preview.data {
+            // Only `<` can end a script element early, and JSON has it only in strings.
+            script type="application/ld+json" { (PreEscaped(data.to_string().replace('<', "\\u003c"))) }
         }
     }
 }

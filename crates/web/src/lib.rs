@@ -1,9 +1,10 @@
 //! The storefront and the console.
 //!
 //! A page is a client of the REST API: it calls its own node as the visitor. So the API's rules and
-//! limits apply, and no page can do what another client cannot. The little else that it needs from
-//! the node, such as the shop's public [`profile`], comes from its [`Host`]. Everything works with
-//! links and forms; scripts add countdowns and live stock.
+//! limits apply, and no page can do what another client cannot, except to confirm a payment that
+//! returns to another browser. The little else that it needs from the node, such as the shop's public
+//! [`profile`], comes from its [`Host`]. Everything works with links and forms; scripts add countdowns
+//! and live stock.
 //!
 //! Start with [`mod@serve`], [`visit`] (the request and the API client) and [`layout`]. The pages are in [`store`],
 //! [`console`] and, for both, [`auth`]. Their texts are in `crates/i18n/locales/`.
@@ -75,6 +76,8 @@ const STORE: &[&str] = &[
     "sign-up",
     "withdrawal",
     "language",
+    "robots.txt",
+    "sitemap.xml",
 ];
 const CONSOLE: &[&str] = &["console"];
 

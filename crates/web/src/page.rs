@@ -3,12 +3,15 @@
 use axum::body::Body;
 use http::StatusCode;
 use maud::Markup;
+use serde_json::Value;
 
 /// The result of a page handler.
 pub(crate) enum Page {
     Html(HtmlPage),
     /// 303 to this path.
     Redirect(String),
+    /// A text for crawlers, which is the same for everyone. Its path decides its media type.
+    Text(String),
     /// A file to save: JSON, CSV or a calendar, as its name says.
     Download {
         name: &'static str,
@@ -41,6 +44,22 @@ pub(crate) struct Preview {
     pub(crate) description: Option<String>,
     /// A path, or a full URL. Without one, the logo is shown.
     pub(crate) image: Option<String>,
+    /// The title, if it says more than that of the page.
+    pub(crate) title: Option<String>,
+    /// Structured data, as JSON-LD.
+    pub(crate) data: Option<Value>,
+    /// Whether search engines are asked to leave the page out.
+    pub(crate) is_unlisted: bool,
+}
+
+impl Preview {
+    pub(crate) const fn new(
+        path: String,
+        description: Option<String>,
+        image: Option<String>,
+    ) -> Self {
+        Self { path, description, image, title: None, data: None, is_unlisted: false }
+    }
 }
 
 impl Page {

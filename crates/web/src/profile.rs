@@ -67,6 +67,11 @@ impl Profile {
     pub(crate) fn absolute(&self, path: &str) -> Option<String> {
         Some(format!("{}{path}", self.details.url.as_ref()?.trim_end_matches('/')))
     }
+
+    /// The full URL of a picture. An uploaded one has none unless the shop has a `url`.
+    pub(crate) fn picture_url(&self, url: &str) -> Option<String> {
+        if url.starts_with('/') { self.absolute(url) } else { Some(url.to_owned()) }
+    }
 }
 
 /// Keeps the profile of one node up to date.

@@ -10,7 +10,7 @@ use http::{HeaderMap, HeaderValue, StatusCode, header};
 use crate::url;
 use crate::visit::Visit;
 
-/// The response with a page.
+/// The response with a page, or with a file for crawlers.
 pub(super) fn html(
     v: &Visit,
     accept: &Accept,
@@ -21,8 +21,13 @@ pub(super) fn html(
     let mut response = Response::new(Body::empty());
     *response.status_mut() = status;
     let headers = response.headers_mut();
-    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));
-    let control = if is_public && !v.has_own_language() { "public, max-age=1" } else { "no-store" };
+    let html = "text/html; charset=utf-8";
+    let (media, control) = match url::crawler_media(v.path()) {
+        Some(media) if is_public => (media, "public, max-age=300"),
+        _ if is_public && !v.has_own_language() => (html, "public, max-age=1"),
+        _ => (html, "no-store"),
+    };
+    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(media));
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static(control));
     headers.insert(header::VARY, HeaderValue::from_static("accept-language"));
     if url::is_preview(v.path()) {

@@ -58,7 +58,7 @@ async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     let page = in_time(&v).await;
     if let Some(key) = key.filter(|_| url::is_shared(v.path())) {
         match &page {
-            Ok(Page::Html(_)) => {}
+            Ok(Page::Html(_) | Page::Text(_)) => {}
             Err(error) if error.wait().is_some() => {
                 if let Some(page) = pages.cache.get_stale(&key) {
                     return response::html(&v, accept, StatusCode::OK, page, true);
@@ -118,12 +118,16 @@ async fn submit(v: &mut Visit) -> Result<Page, PageError> {
     let Some(click) = intent::take(v) else {
         if !v.next().starts_with("/console") {
             store::cart::count(v).await;
+            store::unfinished::recall(v).await;
         }
-        return Ok(intent::expired(v).unwrap_or(page));
+        return Ok(auth::cookie_check::after_login(v, intent::expired(v).unwrap_or(page)));
     };
     v.resume(click.action, click.form);
     v.priority = Some(v.host.admit_purchase(&v.tokens()).await);
-    in_time(v).await
+    let page = in_time(v).await;
+    // After the click, which must not wait for it.
+    store::unfinished::recall(v).await;
+    page
 }
 
 async fn in_time(v: &Visit) -> Result<Page, PageError> {
@@ -136,6 +140,13 @@ pub(super) fn respond(pages: &Pages, visit: &Visit, accept: &Accept, page: Page)
     match page {
         Page::Redirect(to) => response::redirect(visit, &to),
         Page::Download { name, body } => response::download(visit, name, body),
+        Page::Text(text) => {
+            let text = Content::from(text).shared();
+            if let Some(key) = visit.cache_key() {
+                pages.cache.put(key, text.clone());
+            }
+            response::html(visit, accept, StatusCode::OK, text, true)
+        }
         Page::Html(shown) => {
             let text = Content::from(layout::document(visit, &shown)).shared();
             let keeps = shown.is_public && shown.status == StatusCode::OK;
@@ -166,6 +177,7 @@ async fn route(v: &Visit) -> Result<Page, PageError> {
     match (is_form, parts.as_slice()) {
         (false, ["login"]) => Ok(auth::login_page(v, None)),
         (false, ["login", "code" | "code-session"]) => Ok(auth::code::reopened(v)),
+        (false, ["login", "check"]) => Ok(auth::cookie_check::page(v)),
         (true, ["login"]) => auth::log_in(v).await,
         (true, ["login", "code"]) => auth::code::request(v).await,
         (true, ["login", "code-session"]) => auth::code::log_in(v).await,

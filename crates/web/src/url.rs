@@ -1,5 +1,7 @@
 //! Builds the URLs of pages.
 
+pub(super) const SITEMAP: &str = "/sitemap.xml";
+
 /// Percent-encodes text for a URL.
 pub(super) fn encode(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect()
@@ -28,7 +30,8 @@ pub(super) fn with(page: &str, name: &str, value: &str) -> String {
 
 /// Whether other sites may show the page at this path in a frame.
 pub(super) fn is_embedded(path: &str) -> bool {
-    path.strip_prefix("/sales/").and_then(|it| it.split_once('/')).is_some_and(|it| it.1 == "embed")
+    let rest = path.strip_prefix("/sales/").or_else(|| path.strip_prefix("/products/"));
+    rest.and_then(|it| it.split_once('/')).is_some_and(|it| it.1 == "embed")
 }
 
 /// Whether the page at this path shows staff a draft.
@@ -59,5 +62,25 @@ pub(super) fn is_sale(target: &str) -> bool {
 /// Whether the page at this path is the same for everyone, and made from calls of the API.
 pub(super) fn is_shared(path: &str) -> bool {
     let parts: Vec<&str> = path.trim_matches('/').split('/').collect();
-    matches!(parts[..], [""] | ["sales" | "products", _] | ["sales", _, "draw" | "embed"])
+    matches!(
+        parts[..],
+        ["" | "sitemap.xml"]
+            | ["sales" | "products", _]
+            | ["sales" | "products", _, "embed"]
+            | ["sales", _, "draw"]
+    )
+}
+
+/// The media type of the file for crawlers at this path, if there is one.
+pub(super) fn crawler_media(path: &str) -> Option<&'static str> {
+    match path.trim_matches('/') {
+        "robots.txt" => Some("text/plain; charset=utf-8"),
+        "sitemap.xml" => Some("application/xml; charset=utf-8"),
+        _ => None,
+    }
+}
+
+/// Whether the shared page at this path is the same whatever the query.
+pub(super) fn ignores_query(path: &str) -> bool {
+    path.starts_with("/legal/") || crawler_media(path).is_some()
 }

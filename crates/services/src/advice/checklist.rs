@@ -55,6 +55,8 @@ pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
         ("mail", relay(node.mail, mail::alarms::held(rows, node.now))),
         ("backups", backups(node.cluster, node.backups)),
         ("shop", address_and_zone(&shop.profile, run)),
+        ("tax", tax(&shop.profile, run)),
+        ("shipping", shipping(&shop.profile, run)),
         ("seller", seller(&shop.profile, run)),
         ("legal_pages", legal_pages(&shop.profile, run)),
         ("timers", timers(&rows.settings(), run)),
@@ -189,6 +191,22 @@ fn address_and_zone(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
         finding(name, format!("The shop has no {name}, so {effect}. {run} `{command}`."))
     };
     unset.map(advise).collect()
+}
+
+fn tax(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
+    let advice = format!(
+        "The shop has no tax rate, so orders show no tax. {run} `firstcome shop set --tax PERCENT`, \
+         with 0 if you charge none."
+    );
+    Vec::from_iter(profile.tax_basis_points.is_none().then(|| finding("tax_basis_points", advice)))
+}
+
+fn shipping(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
+    let advice = format!(
+        "The shop has no shipping rules, so it ships to every country for free. {run} \
+         `firstcome shop set --shipping COUNTRY=FEE`, even if the fee is 0."
+    );
+    Vec::from_iter(profile.shipping.is_empty().then(|| finding("shipping", advice)))
 }
 
 fn seller(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {

@@ -7,7 +7,7 @@ use firstcome_api_types::op;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::{form_page, legal_notes, login_page, redisplay};
+use super::{cookie_check, form_page, legal_notes, login_page, redisplay};
 use crate::error::PageError;
 use crate::form::{field, hidden};
 use crate::page::Page;
@@ -16,15 +16,15 @@ use crate::visit::Visit;
 use crate::{form, intent, url};
 
 /// The first step.
-pub(super) fn address_form(v: &Visit) -> Markup {
+pub(super) fn address_form(v: &Visit, next: &str) -> Markup {
     html! {
         form method="post" action="/login/code" {
-            (hidden("next", &v.next())) (intent::marker(v))
+            (hidden("next", next)) (intent::marker(v))
             (field(v, &text!(v, "auth-e-mail"), "email", "email", v.form_value("email"), "email"))
             button.big { (text!(v, "auth-send-me-code")) }
             p.hint {
                 (text!(v, "auth-code-intro")) " "
-                a href={ "/login/code?next=" (url::encode(&v.next())) } { (text!(v, "auth-have-code")) }
+                a href={ "/login/code?next=" (url::encode(next)) } { (text!(v, "auth-have-code")) }
             }
         }
     }
@@ -81,6 +81,7 @@ pub(crate) fn reopened(v: &Visit) -> Page {
 
 /// Without a `note`, which names the address, the form asks for that.
 fn code_page(v: &Visit, note: Option<&str>, problem: Option<&Problem>) -> Page {
+    cookie_check::probe(v);
     let (next, email) = (v.next(), v.form_value("email"));
     let kept = html! { (hidden("next", &next)) (intent::marker(v)) };
     let form = html! {

@@ -1,6 +1,7 @@
 //! Sign-up, login, logout and password reset.
 
 pub(crate) mod code;
+pub(crate) mod cookie_check;
 mod second_factor;
 
 use firstcome_api_types::auth::{
@@ -46,10 +47,24 @@ pub(super) fn form_page(v: &Visit, title: &str, problem: Option<&Problem>, form:
     Page::Html(HtmlPage { status, ..HtmlPage::new(title, body) })
 }
 
-/// The login page. It offers sign-in by code, unless the shop has that off or the visitor wants a
-/// password.
+/// The login page. On the way to an order, it says what is waiting.
 pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let next = v.next();
+    let (title, forms) = login_forms(v, &next);
+    let content = html! {
+        (cookie_check::warning(v))
+        @if next.starts_with("/orders/") {
+            @if next.contains("/confirmations/") { p.intent { (text!(v, "login-for-payment")) } }
+            @else { p { (text!(v, "login-for-order")) } }
+        }
+        (intent::around(v, &forms))
+    };
+    form_page(v, &title, problem, &content)
+}
+
+/// The title and the forms of a login. They offer sign-in by code, unless the shop has that off or the
+/// visitor wants a password.
+pub(super) fn login_forms(v: &Visit, next: &str) -> (String, Markup) {
     let form = html! {
         form method="post" action="/login" {
             input type="hidden" name="next" value=(next);
@@ -58,24 +73,23 @@ pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
             (field(v, &text!(v, "auth-password"), "password", "password", "", "current-password"))
             button.big { (text!(v, "auth-log-in")) }
         }
-        p { a href={ "/sign-up?next=" (url::encode(&next)) } {
+        p { a href={ "/sign-up?next=" (url::encode(next)) } {
             (text!(v, "auth-no-account"))
         } }
         p { a href="/password" { (text!(v, "auth-forgot-password")) } }
     };
     let wants_password = next.starts_with("/console") || retry_form::has_password(v);
-    let (title, form) = match (v.shop.details.code_login, wants_password) {
+    match (v.shop.details.code_login, wants_password) {
         (true, false) => {
             let folded = html! { details { summary { (text!(v, "auth-with-password")) } (form) } };
-            (text!(v, "ready-log-in"), html! { (code::address_form(v)) (folded) })
+            (text!(v, "ready-log-in"), html! { (code::address_form(v, next)) (folded) })
         }
         (true, true) if !next.starts_with("/console") => {
-            let link = html! { p { a href=(url::login(&next)) { (text!(v, "auth-with-code")) } } };
+            let link = html! { p { a href=(url::login(next)) { (text!(v, "auth-with-code")) } } };
             (text!(v, "auth-log-in"), html! { (form) (link) })
         }
         _ => (text!(v, "auth-log-in"), form),
-    };
-    form_page(v, &title, problem, &intent::around(v, &form))
+    }
 }
 
 pub(super) async fn log_in(v: &Visit) -> Result<Page, PageError> {
@@ -123,6 +137,7 @@ pub(super) async fn log_out(v: &Visit) -> Result<Page, PageError> {
 /// The first step of signing up: an address that a code is mailed to.
 pub(super) fn email_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let form = html! {
+        (cookie_check::warning(v))
         form method="post" action="/sign-up" {
             input type="hidden" name="next" value=(v.next());
             (intent::marker(v))
@@ -135,6 +150,7 @@ pub(super) fn email_page(v: &Visit, problem: Option<&Problem>) -> Page {
 
 /// The second step. `proof` is set once the code has been confirmed.
 fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Page {
+    cookie_check::probe(v);
     let form = html! {
         form method="post" action="/sign-up" {
             input type="hidden" name="next" value=(v.next());

@@ -106,7 +106,13 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
                 (chart(v, "rates", &text!(v, "console-sale-per-second-whole-shop"), ["orders", "refusals", "expiries"]))
             }
         }
-        @if let Some(cluster) = &cluster { section data-live { (nodes(v, cluster)) } }
+        @if let Some(cluster) = &cluster {
+            // The script replaces only the table, so that this stays open.
+            details #traffic {
+                summary { (text!(v, "console-sale-traffic-per-second")) }
+                section data-live { (nodes(v, cluster)) }
+            }
+        }
         section data-live {
             h2 { (text!(v, "console-sale-latest-orders")) }
             (orders::rows(v, &orders.data, &[]))
@@ -120,8 +126,8 @@ pub(super) fn state(v: &Visit, sale: &SaleBody) -> Markup {
     badge(v, if sale.called_off_at.is_some() { "called_off" } else { sale.state.as_str() })
 }
 
-/// The buttons. The script replaces them only when the set changes, so that no form closes while in
-/// use.
+/// The buttons, of which a running sale folds those that are seldom needed. The script replaces them
+/// only when the set changes, so that no form closes while in use.
 async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Markup {
     let is_over = matches!(sale.state, SaleState::Closed | SaleState::Discontinued);
     let can_call_off = call_off::is_offered(v, sale).await;
@@ -140,12 +146,20 @@ async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Mar
     let closing = html! { div.consequences data-live { @for text in closing.iter().flatten().filter(|_| !is_over) { p { (text) } } } };
     let link = v.shop.absolute(&url::page_of(&sale.id)).unwrap_or_else(|| url::page_of(&sale.id));
     let offered = (is_over, sale.paused, can_call_off, sale.variants.len(), add_variant.is_some());
+    let for_buyers = html! {
+        (message::button(v))
+        @if can_call_off { a.button.quiet href={ (v.path()) "/cancellations" } { (text!(v, "console-call-off")) "…" } }
+    };
     html! {
         div.steps data-live={ (format!("{offered:?}")) (sale.access) } {
-            @if is_over { (closing) } @else {
+            @if is_over { (closing) (for_buyers) } @else {
                 button type="button" data-scripted hidden data-copy=(link) data-done=(text!(v, "console-copied")) { (text!(v, "console-copy-link")) }
                 (button(if sale.paused { "resumptions" } else { "pauses" }))
                 (edit::button(v))
+            }
+            @if product.is_some_and(|it| it.no_shipping) { (export::door_list_button(v, &sale.id)) }
+            @if !is_over { (unfolding(&text!(v, "console-sale-more"), &html! { div.steps {
+                (unfolding(&text!(v, "console-embed"), &embedding(v, sale)))
                 @if sale.access == SaleAccess::Code {
                     (access_codes::button(v, &sale.id))
                     (button("access-code-revocations"))
@@ -154,11 +168,8 @@ async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Mar
                 @if let Some(button) = add_variant { (button) }
                 (button("extensions"))
                 (button_with("closures", &closing))
-            }
-            (message::button(v))
-            @if !is_over { (unfolding(&text!(v, "console-embed"), &embedding(v, sale))) }
-            @if product.is_some_and(|it| it.no_shipping) { (export::door_list_button(v, &sale.id)) }
-            @if can_call_off { a.button.quiet href={ (v.path()) "/cancellations" } { (text!(v, "console-call-off")) "…" } }
+                (for_buyers)
+            } })) }
         }
     }
 }
@@ -215,10 +226,7 @@ fn nodes(v: &Visit, cluster: &ClusterBody) -> Markup {
             rate("refusals"),
         ]
     });
-    html! {
-        h2 { (text!(v, "console-sale-traffic-per-second")) }
-        (table(v, ["node", "role", "requests", "refusals"], rows))
-    }
+    table(v, ["node", "role", "requests", "refusals"], rows)
 }
 
 /// A row for each variant.

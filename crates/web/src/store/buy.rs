@@ -17,7 +17,7 @@ use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
 
-use super::{access_code, shipping};
+use super::{access_code, shipping, unfinished};
 use crate::error::PageError;
 use crate::form::hidden;
 use crate::format::money;
@@ -91,17 +91,26 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
         expected_total,
         access_code: v.access_code(),
     };
-    let current = async {
+    let current = || async move {
         let price = if url::is_sale(target) {
             v.send(op::get_sale(target)).await?.price
         } else {
             v.send(op::get_product(target)).await?.price
         };
-        Ok(Some(times(&price, quantity)))
+        Ok::<_, PageError>(Some(times(&price, quantity)))
     };
     let key = order_key(v, quantity);
+    if !is_sale
+        && let Some(page) = Box::pin(unfinished::ask_before_repeating(v, target, &key)).await?
+    {
+        // The question repeats the form, so a new price has to be accepted first.
+        return Ok(match shown.zip(current().await?) {
+            Some((old, new)) if old != new => new_price_page(v, quantity, &old, &new),
+            _ => page,
+        });
+    }
     let request = |id, later, total| op::create_order(&body(id, later, total));
-    match order(v, &key, shown.as_ref(), request, current).await {
+    match order(v, &key, shown.as_ref(), request, current()).await {
         Ok(Ordered::Placed(id)) => Ok(Page::Redirect(url::order(&id))),
         Ok(Ordered::PriceChanged(new)) => {
             Ok(new_price_page(v, quantity, &shown.unwrap_or_default(), &new.unwrap_or_default()))
@@ -136,9 +145,13 @@ pub(super) async fn order(
         let fee = parcel_to.and_then(|it| v.shop.details.shipping_fee(&it.country, subtotal));
         fee.map_or_else(|| subtotal.clone(), |fee| shipping::total(subtotal, &fee))
     });
+    let placed = |order: &OrderBody| {
+        unfinished::note_placed(v, order, key);
+        Ordered::Placed(order.id.clone())
+    };
     let first = |id, later| request(id, later, expected.clone());
     let total = match post_with_address(v, key, address, first).await {
-        Ok(order) => return Ok(Ordered::Placed(order.id.clone())),
+        Ok(order) => return Ok(placed(&order)),
         Err(error) => error.new_total().cloned().ok_or(error)?,
     };
     let subtotal = current.await?;
@@ -149,7 +162,7 @@ pub(super) async fn order(
     // lose the units.
     let (key, second) = (format!("{key}-fee"), |id, later| request(id, later, Some(total.clone())));
     let order = post_with_address(v, &key, address, second).await?;
-    Ok(Ordered::Placed(order.id.clone()))
+    Ok(placed(&order))
 }
 
 /// The refusal of a click whose page showed another price.
@@ -174,7 +187,7 @@ fn new_price_page(v: &Visit, quantity: u32, shown: &MoneyBody, subtotal: &MoneyB
             form.buy method="post" action="/orders" {
                 (hidden("target", target)) (hidden("next", &url::page_of(target))) (form::key())
                 (price_fields(&price, no_shipping)) (hidden("quantity", &quantity.to_string()))
-                (access_code::kept(v))
+                (access_code::kept(v)) (unfinished::answer(v))
                 button.big data-buy { (text!(v, "buy-for", total = money(v, subtotal))) }
             }
             @if v.shop.details.plus_tax { p.hint { (text!(v, "elsewhere-plus-tax")) } }

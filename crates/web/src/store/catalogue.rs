@@ -9,7 +9,7 @@ use firstcome_api_types::words::{Availability, SaleState};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::product::{Offer, current_sales, is_sale_of, stock_text};
+use super::product::{Offer, current_sales, is_sale_of, stock_text, successor};
 use super::{load, polling};
 use crate::error::{PageError, or_nothing};
 use crate::format::deadline;
@@ -22,6 +22,8 @@ use firstcome_api_types::image;
 const SALES_MAX: usize = 48;
 /// Maximum number of unlisted products to read for the pictures of their sales.
 const LOOKUPS_MAX: usize = 8;
+/// The target of a link that opens a new tab.
+const NEW_TAB: Option<&str> = Some("_blank");
 
 pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
     let search = v.query_param("q");
@@ -71,10 +73,13 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
             }
         }
     };
-    let image = featured.first().and_then(product_of).and_then(|it| it.image_url.clone());
+    let image = featured
+        .iter()
+        .find(|it| successor::is_public(it))
+        .and_then(product_of)
+        .and_then(|it| it.image_url.clone());
     let title = v.shop.name.clone();
-    let preview =
-        Some(Preview { path: "/".to_owned(), description: v.shop.details.intro.clone(), image });
+    let preview = Some(Preview::new("/".to_owned(), v.shop.details.intro.clone(), image));
     Ok(Page::Html(HtmlPage { is_public: true, preview, ..HtmlPage::new(title, body) }))
 }
 
@@ -89,19 +94,44 @@ fn introduction(v: &Visit) -> Markup {
     } }
 }
 
-/// A sale's card for a frame on another site. It follows its own cached copy.
-pub(super) async fn embedded(v: &Visit, id: &str) -> Result<Page, PageError> {
+/// A sale's card for a frame on another site. Once the sale has ended, it is that of its successor.
+pub(super) async fn embedded_sale(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = load::whole_sale(v, id).await?;
     let product = load::product(v, &sale.product_id).await?;
-    let seconds = polling::page_seconds(v, Some(&sale.opens_at));
+    let next = successor::of(v, &sale, &product).await?;
+    embedded(v, &product, Some(next.as_ref().unwrap_or(&sale))).await
+}
+
+/// The card of a product's current or next sale, or else of the product itself.
+pub(super) async fn embedded_product(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let product = load::product(v, id).await?;
+    let sale = successor::best_sale(v, &product, None).await?;
+    let sale = sale.filter(|it| it.state != SaleState::SoldOut || !is_for_sale(&product));
+    embedded(v, &product, sale.as_ref()).await
+}
+
+/// The page in the frame. It follows its own cached copy, and its link opens a new tab.
+async fn embedded(
+    v: &Visit,
+    product: &ProductBody,
+    sale: Option<&SaleBody>,
+) -> Result<Page, PageError> {
+    let card = match sale {
+        Some(sale) if sale.product_id == product.id => sale_card(v, sale, Some(product), NEW_TAB),
+        Some(sale) => {
+            sale_card(v, sale, Some(&*load::product(v, &sale.product_id).await?), NEW_TAB)
+        }
+        None => large_product_card(v, product),
+    };
+    let seconds = polling::page_seconds(v, sale.map(|it| it.opens_at.as_str()));
     let body = html! {
         h1.hidden { (v.shop.name) }
-        div.featured data-live data-every=(seconds) { (sale_card(v, &sale, Some(&product), Some("_top"))) }
+        div.featured data-live data-every=(seconds) { (card) }
     };
     Ok(Page::Html(HtmlPage {
         is_public: true,
         refresh_seconds: Some(seconds),
-        ..HtmlPage::new(&sale.title, body)
+        ..HtmlPage::new(sale.map_or(&product.name, |it| &it.title), body)
     }))
 }
 
@@ -152,8 +182,28 @@ fn sale_card(
     }
 }
 
+/// A product without a sale, in the shape of a sale's card.
+fn large_product_card(v: &Visit, product: &ProductBody) -> Markup {
+    html! {
+        a.card href=(url::page_of(&product.id)) target=[NEW_TAB] {
+            (tile(v, Some(product), &product.name, "35rem"))
+            span.caption {
+                span.name { (product.name) }
+                span.price { (Offer::of_product(product, &[]).price_text(v)) }
+                @if !is_for_sale(product) { span.stock { (text!(v, "catalogue-not-on-sale")) } }
+                span.button { (text!(v, "card-see-product")) }
+            }
+        }
+    }
+}
+
+/// Whether a product's general stock can be ordered.
+pub(super) fn is_for_sale(product: &ProductBody) -> bool {
+    product.status == Availability::Available && !product.sale_only
+}
+
 fn product_card(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Markup {
-    let is_for_sale = product.status == Availability::Available && !product.sale_only;
+    let is_for_sale = is_for_sale(product);
     let sale = sales.iter().find(|sale| !is_for_sale && is_sale_of(sale, product));
     let offer = sale.map_or_else(|| Offer::of_product(product, &[]), Offer::of_sale);
     html! {

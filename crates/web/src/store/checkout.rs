@@ -13,8 +13,8 @@ use firstcome_api_types::words::{OrderStatus, PaymentProvider};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::legal;
 use super::order::summary;
+use super::{legal, payment_pass};
 use crate::error::PageError;
 use crate::form::hidden;
 use crate::format::money;
@@ -40,7 +40,7 @@ const STRIPE_POLICY: &str = "default-src 'none'; \
     img-src 'self' data: https:; base-uri 'none'; frame-ancestors 'none'";
 
 /// The field with the URL that the provider returned to, including its query.
-const RETURNED_TO: &str = "returned_to";
+pub(super) const RETURNED_TO: &str = "returned_to";
 
 /// A button for each way to pay.
 pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> Markup {
@@ -210,7 +210,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
                 data-client-secret=[checkout.client_secret] data-order-id=[checkout.provider_order_id]
                 data-amount=(order.total.amount) data-name=(name) data-email=[checkout.customer_email]
                 data-tax-free=[checkout.tax_free_amount] data-back=(back)
-                data-done={ (back) "/confirmations/" (form::new_key()) } {
+                data-done={ (back) "/confirmations/" (payment_pass::issue(v, id)) } {
                 div #card {}
                 p.refused role="alert" hidden {
                     (text!(v, "checkout-form-not-loaded"))
@@ -227,18 +227,20 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
 }
 
 /// The page that the provider returns the buyer to. The key is in the URL, so a reload is the same
-/// attempt.
+/// attempt. The script sends the form only if the key is a pass, which no stranger's link can have.
 pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Result<Page, PageError> {
     if v.query_param("redirect_status").is_some_and(|status| status == "failed") {
         // Stripe returns failed payments here too. Confirming one would only use up an attempt.
         return Ok(Page::Redirect(format!("/orders/{id}?code=authentication_required")));
     }
     // The app of a bank may return to another browser.
-    let tokens = v.tokens();
-    tokens.access.or(tokens.refresh).ok_or(PageError::Unauthenticated)?;
+    let (tokens, has_pass) = (v.tokens(), payment_pass::is_valid(v, id, key));
+    if !has_pass && tokens.access.or(tokens.refresh).is_none() {
+        return Err(PageError::Unauthenticated);
+    }
     let title = text!(v, "checkout-completing-your-payment");
     let body = html! {
-        form.notice method="post" action={ "/orders/" (id) "/confirmations" } data-returned {
+        form.notice method="post" action={ "/orders/" (id) "/confirmations" } data-returned data-at-once[has_pass] {
             h1 { (title) }
             (hidden("key", key)) (hidden("next", &format!("/orders/{id}")))
             (hidden(RETURNED_TO, &v.uri().to_string()))
@@ -255,6 +257,9 @@ pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Result<Page, PageError
 /// total.
 pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = match v.send(op::get_order(id)).await {
+        Err(error) if payment_pass::is_needed(v, id, &error) => {
+            return Box::pin(payment_pass::confirm(v, id)).await;
+        }
         Err(PageError::Unauthenticated) if v.form().contains_key(RETURNED_TO) => {
             return Ok(Page::Redirect(url::login(v.form_value(RETURNED_TO))));
         }

@@ -5,14 +5,15 @@ use firstcome_api_types::code::Code;
 use firstcome_domain::command::RequestedLine;
 use firstcome_domain::stock::PoolId;
 
-use super::buy;
+use super::{buy, unfinished};
 use crate::error::PageError;
 use crate::page_cache::Key;
 use crate::visit::Visit;
 
-/// The cache key of a buy form's page: all of its fields except the idempotency key.
+/// The cache key of a buy form's page: all of its fields except the idempotency key. A buyer with
+/// an unfinished order gets a page of their own, which leads to that order.
 pub(crate) fn cache_key(v: &Visit) -> Option<Key> {
-    if v.uri() != "/orders" || v.access_code().is_some() {
+    if v.uri() != "/orders" || v.access_code().is_some() || !unfinished::known(v).is_empty() {
         return None;
     }
     let mut form = form_urlencoded::Serializer::new(String::new());

@@ -8,6 +8,7 @@ pub(crate) mod cart;
 mod catalogue;
 mod checkout;
 mod click;
+mod crawlers;
 mod credentials;
 mod draw_check;
 mod email_change;
@@ -17,12 +18,14 @@ mod load;
 pub(crate) mod loser;
 mod name;
 mod order;
+mod payment_pass;
 mod polling;
 mod product;
 mod reminder;
 mod room;
 mod shipping;
 mod terms;
+pub(crate) mod unfinished;
 mod waitlist;
 
 pub(crate) use waitlist::waitlist_form;
@@ -42,8 +45,10 @@ pub(super) fn is_purchase(path: &str) -> bool {
 pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Page, PageError> {
     match (is_form, parts) {
         (false, [""]) => catalogue::home(v).await,
+        (false, ["robots.txt"]) => Ok(crawlers::robots(v)),
+        (false, ["sitemap.xml"]) => crawlers::sitemap(v).await,
         (false, ["sales", id]) => product::sale(v, id).await,
-        (false, ["sales", id, "embed"]) => catalogue::embedded(v, id).await,
+        (false, ["sales", id, "embed"]) => catalogue::embedded_sale(v, id).await,
         (false, ["sales", id, "ready"]) => product::ready(v, id).await,
         (false, ["sales", id, "reminder"]) => reminder::show(v, id).await,
         (true, ["sales", id, "reminder"]) => reminder::book(v, id).await,
@@ -55,6 +60,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["products", id]) => product::product(v, id).await,
         (false, ["sales", id, "preview"]) => product::draft::sale(v, id).await,
         (false, ["products", id, "preview"]) => product::draft::product(v, id).await,
+        (false, ["products", id, "embed"]) => catalogue::embedded_product(v, id).await,
 
         (false, ["orders"]) => order::list(v).await,
         (true, ["orders"]) => click::follow(v, buy::place(v).await).await,

@@ -143,6 +143,16 @@ impl Visit {
         self.api(false).send(request).await
     }
 
+    /// Sends a request with this token, whoever is logged in.
+    pub(crate) async fn send_as<T: DeserializeOwned>(
+        &self,
+        token: &str,
+        request: Request<T>,
+    ) -> Result<T, PageError> {
+        let response = collect(self.open(&request.call, Some(token), None).await?).await?;
+        decode(response.body()).map_err(|why| Api::unreadable(request.call.is_write(), why))
+    }
+
     /// Reads something public from this node. On 404 it reads again, not locally: the object may be
     /// too new to have reached this node.
     pub(crate) async fn get_local<T: Object>(

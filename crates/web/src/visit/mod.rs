@@ -198,7 +198,7 @@ impl Visit {
     /// The page's cache key, in case it is public. Ignores unknown parameters, which links from
     /// other sites add.
     pub(super) fn cache_key(&self) -> Option<page_cache::Key> {
-        let takes_query = !self.path().starts_with("/legal/");
+        let takes_query = !url::ignores_query(self.path());
         let known = ["q", "cursor", "variant"];
         let known = known.map(|name| self.query_param(name).filter(|_| takes_query));
         let version = self.shop.details.version;

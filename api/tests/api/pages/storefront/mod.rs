@@ -3,7 +3,9 @@
 mod cart;
 mod click;
 mod code;
+mod detours;
 mod draw;
+mod links;
 mod look;
 mod profile;
 mod reminders;

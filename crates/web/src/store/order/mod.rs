@@ -34,7 +34,7 @@ use crate::visit::Visit;
 const REFRESH_SECONDS: u32 = 3;
 
 async fn load(v: &Visit, id: &str) -> Result<OrderBody, PageError> {
-    v.send(op::get_order(id)).await
+    v.send(op::get_order(id)).await.inspect(|order| super::unfinished::note(v, order))
 }
 
 fn is_unshipped(order: &OrderBody) -> bool {
@@ -49,6 +49,9 @@ fn is_confirming(order: &OrderBody) -> bool {
 /// The customer's orders.
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let orders = v.send(v.page(op::list_orders(), 20, &[])).await?;
+    for order in &orders.data {
+        super::unfinished::note(v, order);
+    }
     let body = html! {
         h1 { (text!(v, "common-my-orders")) }
         @if orders.data.is_empty() {
@@ -88,6 +91,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
 
 /// The link in a mail may be opened in a browser where somebody else is logged in.
 fn not_found(v: &Visit, id: &str) -> Page {
+    v.cookies.lock().forget_unfinished(id);
     let title = text!(v, "order-not-found");
     let body = html! {
         section.notice data-code="not_found" {

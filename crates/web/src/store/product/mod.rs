@@ -13,6 +13,8 @@ pub(super) mod gallery;
 mod live;
 mod offer;
 mod picker;
+mod preview;
+pub(super) mod successor;
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
@@ -27,7 +29,7 @@ pub(super) use self::offer::{Offer, is_sale_of, stock_text};
 use super::{buy, load, polling, reminder, terms, waitlist};
 use crate::error::PageError;
 use crate::format::{countdown, time};
-use crate::page::{HtmlPage, Page, Preview};
+use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 use crate::{markdown, url};
@@ -55,7 +57,7 @@ pub(super) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
     if let Some(parent) = &sale.parent_id {
         return Ok(Page::Redirect(v.offer_url(&url::page_of(parent), Some(&sale.id))));
     }
-    sale_page(v, &sale, &*load::product(v, &sale.product_id).await?, None).await
+    successor::page(v, &sale).await
 }
 
 /// The personal page of a sale before its opening, with what a logged-in buyer still has to do.
@@ -85,7 +87,10 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
     let mut sales = product.sales.clone().unwrap_or_default();
     let rank = |sale: &SaleBody| CURRENT.iter().position(|state| sale.state == *state);
-    sales.sort_by_key(|sale| (rank(sale).unwrap_or(CURRENT.len()), sale.opens_at.clone()));
+    sales.sort_by_key(|sale| {
+        let is_last_resort = rank(sale).is_none();
+        (is_last_resort, !successor::is_public(sale), rank(sale), sale.opens_at.clone())
+    });
     let is_for_sale = product.status == Availability::Available && !product.sale_only;
     // If the sale is sold out too, offer the product's own waitlist instead.
     let has_waitlist = product.waitlist && !product.sale_only;
@@ -151,7 +156,7 @@ async fn sale_page(
         refresh_seconds: is_waiting.then_some(refresh),
         refresh_to: Some(offer.url(v, offer.choice())),
         is_public: buyer.is_none() && v.access_code().is_none(),
-        ..page(v, &sale.title, &sale.id, (product, &offer), &panel)
+        ..page(v, &sale.title, &offer, product, &panel)
     }))
 }
 
@@ -210,10 +215,7 @@ fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
         }
     };
     let is_public = v.access_code().is_none();
-    Page::Html(HtmlPage {
-        is_public,
-        ..page(v, &product.name, &product.id, (product, &offer), &panel)
-    })
+    Page::Html(HtmlPage { is_public, ..page(v, &product.name, &offer, product, &panel) })
 }
 
 fn about(product: &ProductBody) -> Markup {
@@ -223,16 +225,16 @@ fn about(product: &ProductBody) -> Markup {
 fn page(
     v: &Visit,
     title: &str,
-    id: &str,
-    (product, offer): (&ProductBody, &Offer<'_>),
+    offer: &Offer<'_>,
+    product: &ProductBody,
     panel: &Markup,
 ) -> HtmlPage {
-    let description = product.description.as_deref();
-    let body = html! { article.product { (gallery::of_offer(v, product, offer)) (panel) } };
-    let preview = Preview {
-        path: url::page_of(id),
-        description: description.map(markdown::summary),
-        image: product.image_url.clone(),
+    let is_gone = offer.is_sold_out || offer.variants.iter().any(|it| it.is_gone);
+    let body = html! {
+        // Without script, a shared page cannot know that its reader holds the last unit.
+        @if is_gone { noscript { p.successor { a href="/orders" { (text!(v, "unfinished-without-script")) } } } }
+        article.product { (gallery::of_offer(v, product, offer)) (panel) }
     };
+    let preview = preview::of(v, title, product, offer);
     HtmlPage { preview: Some(preview), ..HtmlPage::new(title, body) }
 }

@@ -43,6 +43,7 @@ pub(in crate::store) fn removal(v: &Visit, entry: &WaitlistEntryBody) -> Option<
 
 async fn turn(v: &Visit, entry: &Entry, id: &str) -> Result<(String, Markup), PageError> {
     let order = v.read_own(op::get_order(id)).await?;
+    crate::store::unfinished::note(v, &order);
     if order.status != OrderStatus::PaymentPending {
         let link = html! {
             @if let Some(text) = why_canceled(v, &order) { p.refused { (text) } }

@@ -1,0 +1,52 @@
+//! Tells a visitor whose browser blocks cookies why logging in cannot work.
+//!
+//! A login from a browser that sent none of our cookies is followed by one more request, which shows
+//! whether the session was kept. A login in two steps is spared that, because its first step sets a
+//! cookie. With scripts, the login page finds out before anything is typed.
+
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use crate::page::Page;
+use crate::url;
+use crate::visit::Visit;
+
+/// Sets a cookie for the next step of a login to send back.
+pub(super) fn probe(v: &Visit) {
+    v.cookies.lock().probe();
+}
+
+/// The page after a login, by way of the check unless the browser is known to keep cookies.
+pub(crate) fn after_login(v: &Visit, page: Page) -> Page {
+    match page {
+        Page::Redirect(to) if !v.cookies.lock().were_sent => {
+            Page::Redirect(url::with("/login/check", "next", &to))
+        }
+        page => page,
+    }
+}
+
+/// The page `/login/check`.
+pub(crate) fn page(v: &Visit) -> Page {
+    if v.cookies.lock().were_sent {
+        return Page::Redirect(v.next());
+    }
+    let title = text!(v, "cookies-blocked");
+    let body = html! {
+        section.notice data-code="cookies_blocked" {
+            h1 { (title) }
+            p { (text!(v, "cookies-blocked-hint")) }
+            p { a.button href=(url::login(&v.next())) { (text!(v, "common-try-again")) } }
+        }
+    };
+    Page::private(title, body)
+}
+
+/// The warning that `header.js` shows if it cannot set a cookie.
+pub(super) fn warning(v: &Visit) -> Markup {
+    html! { @if !v.cookies.lock().were_sent {
+        div #no-cookies.refused role="alert" hidden {
+            strong { (text!(v, "cookies-blocked")) } p { (text!(v, "cookies-blocked-hint")) }
+        }
+    } }
+}

@@ -1,0 +1,84 @@
+//! `robots.txt` and the sitemap. Both are the same for everyone, and cached like a shared page.
+
+use firstcome_api_types::op;
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::words::SaleState;
+use maud::{PreEscaped, html};
+
+use super::catalogue::is_for_sale;
+use super::product::successor::is_public;
+use super::product::{current_sales, is_sale_of};
+use crate::error::PageError;
+use crate::page::Page;
+use crate::url;
+use crate::visit::Visit;
+
+/// The most that one request of the API lists.
+const PAGE_SIZE: u32 = 100;
+/// The sitemap has the newest products, from this many requests.
+const PRODUCT_PAGES_MAX: usize = 10;
+
+/// Crawlers need the pictures below `/v1/`, and must not pass on a link with an access code.
+const RULES: &str = "\
+User-agent: *
+Allow: /v1/images/
+Disallow: /v1/
+Disallow: /account
+Disallow: /cart
+Disallow: /console
+Disallow: /login
+Disallow: /orders
+Disallow: /password
+Disallow: /places
+Disallow: /setup
+Disallow: /sign-up
+Disallow: /wishlist
+Disallow: /withdrawal
+Disallow: /*?*code=
+Disallow: /*?*q=
+";
+
+pub(super) fn robots(v: &Visit) -> Page {
+    let sitemap = v.shop.absolute(url::SITEMAP).map(|url| format!("\nSitemap: {url}\n"));
+    Page::Text(format!("{RULES}{}", sitemap.unwrap_or_default()))
+}
+
+/// The start page, the sales and the products. A sitemap needs full URLs, so a shop without a `url`
+/// has none. It is read without a token, so it cannot contain a draft.
+pub(super) async fn sitemap(v: &Visit) -> Result<Page, PageError> {
+    let home = v.shop.absolute("/").ok_or(PageError::NotFound)?;
+    let mut sales = current_sales(v).await?;
+    let sold_out = op::list_sales().query("limit", PAGE_SIZE).query("state", SaleState::SoldOut);
+    sales.extend(v.send_public(sold_out).await?.data);
+    let products = products(v).await?;
+    let of_sales = sales.iter().filter(|it| is_public(it)).map(|it| &it.id);
+    let of_products = products.iter().filter(|it| !is_behind_code(it, &sales)).map(|it| &it.id);
+    let urls = of_sales.chain(of_products).filter_map(|id| v.shop.absolute(&url::page_of(id)));
+    let xml = html! {
+        (PreEscaped("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"))
+        urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9" {
+            @for address in std::iter::once(home).chain(urls) { url { loc { (address) } } "\n" }
+        }
+    };
+    Ok(Page::Text(xml.into_string()))
+}
+
+async fn products(v: &Visit) -> Result<Vec<ProductBody>, PageError> {
+    let (mut products, mut cursor) = (Vec::new(), None::<String>);
+    for _ in 0..PRODUCT_PAGES_MAX {
+        let page = v.send_public(op::list_products().page(PAGE_SIZE, cursor)).await?;
+        products.extend(page.data);
+        cursor = page.next_cursor;
+        if cursor.is_none() {
+            break;
+        }
+    }
+    Ok(products)
+}
+
+/// Whether a product can be had only in sales that need a code.
+fn is_behind_code(product: &ProductBody, sales: &[SaleBody]) -> bool {
+    let mut own = sales.iter().filter(|sale| is_sale_of(sale, product)).peekable();
+    !is_for_sale(product) && own.peek().is_some() && !own.any(is_public)
+}

@@ -1,0 +1,81 @@
+//! Finishes a payment whose buyer comes back in another browser, as the app of a bank may do.
+//!
+//! Toss takes the money only if the shop confirms within ten minutes, which a login by mail may not
+//! allow. So the URL that the provider returns to has a pass: a sealed expiry time, bound to one
+//! order. It lets any browser confirm that order's payment. It logs nobody in, and shows nothing of
+//! the order but its number and whether it is paid.
+
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
+use firstcome_api_types::payment::Confirmation;
+use firstcome_api_types::words::{OrderStatus, PaymentStatus};
+use firstcome_i18n::text;
+use maud::html;
+
+use super::checkout::RETURNED_TO;
+use crate::error::PageError;
+use crate::page::Page;
+use crate::sealed_form::{self, Form};
+use crate::visit::Visit;
+use crate::{auth, form};
+
+/// Time to fill in the provider's form, approve in the bank's app, and come back.
+const LIFE_SECONDS: i64 = 60 * 60;
+
+/// Not a request path, so that a pass cannot be opened as any other sealed form.
+fn purpose(order: &str) -> String {
+    format!("payment of {order}")
+}
+
+/// The last segment of the URL that a provider returns to. It is also the idempotency key of the
+/// confirmation, since each pass differs from all others.
+pub(super) fn issue(v: &Visit, order: &str) -> String {
+    let end = sealed_form::now() + LIFE_SECONDS;
+    sealed_form::seal_until(&*v.host, &purpose(order), &Form::new(), end)
+        .unwrap_or_else(form::new_key)
+}
+
+pub(super) fn is_valid(v: &Visit, order: &str, pass: &str) -> bool {
+    sealed_form::open(&*v.host, &purpose(order), pass, sealed_form::now()).is_some()
+}
+
+/// Whether this request's form has a pass, and needs it: the order could not be read, because nobody
+/// or somebody else is logged in.
+pub(super) fn is_needed(v: &Visit, order: &str, error: &PageError) -> bool {
+    (matches!(error, PageError::Unauthenticated) || error.is_missing())
+        && is_valid(v, order, v.form_value("key"))
+}
+
+/// Confirms the payment in the buyer's name, and says how that went.
+pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let token = id.parse().ok().and_then(|id| v.host.buyer_token(id)).ok_or(PageError::Timeout)?;
+    let order = v.send_as(&token, op::get_order(id)).await?;
+    let body = Confirmation {
+        amount: order.total.amount,
+        payment_key: v.optional_form_value("payment_key"),
+        provider_order_id: v.optional_form_value("provider_order_id"),
+    };
+    match v.send_as(&token, v.keyed(op::confirm_payment(&order.payment.id, &body))).await {
+        // The error page sends the form again.
+        Err(error) if error.wait().is_some() && error.code() != Some(Code::OutcomeUnknown) => {
+            return Err(error);
+        }
+        _ => {}
+    }
+    let order = v.send_as(&token, op::get_order(id)).await?;
+    let is_confirming = order.payment.status == PaymentStatus::Confirming;
+    let title = if is_confirming {
+        text!(v, "returned-checking")
+    } else if order.paid_at.is_some() && order.status != OrderStatus::Canceled {
+        text!(v, "returned-paid")
+    } else {
+        text!(v, "returned-unpaid")
+    };
+    let content = html! {
+        p.hint { (text!(v, "order-id", id = order.name())) }
+        @if is_confirming { p.waiting { (text!(v, "returned-checking-hint")) } }
+        p { (text!(v, "returned-elsewhere")) }
+        (auth::login_forms(v, v.form_value(RETURNED_TO)).1)
+    };
+    Ok(auth::form_page(v, &title, None, &content))
+}

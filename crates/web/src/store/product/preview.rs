@@ -1,0 +1,124 @@
+//! What other sites learn about an offer: the preview of its link, and its structured data.
+//!
+//! A sale that needs a code gives them neither price nor date, and asks not to be indexed.
+
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::words::{Availability, SaleState};
+use firstcome_i18n::text;
+use serde_json::{Value, json};
+
+use super::offer::Offer;
+use crate::page::Preview;
+use crate::visit::Visit;
+use crate::{markdown, url};
+
+pub(super) fn of(v: &Visit, title: &str, product: &ProductBody, offer: &Offer<'_>) -> Preview {
+    let summary = product.description.as_deref().map(markdown::summary);
+    let plain = Preview::new(url::page_of(offer.id), summary.clone(), product.image_url.clone());
+    if offer.needs_code() || product.draft {
+        return Preview { is_unlisted: true, ..plain };
+    }
+    let data = structured_data(v, product, offer, summary.as_deref());
+    let price = offer.price_text(v);
+    // Some apps show only the title, and search engines do not use it.
+    let title = Some(format!("{title} · {price}"));
+    let parts = [offer.sale.map(|sale| timing(v, sale)), summary, Some(price)];
+    let description = Some(parts.into_iter().flatten().collect::<Vec<_>>().join(" · "));
+    Preview { title, description, data: Some(data), ..plain }
+}
+
+/// Apps keep a preview for days, so it names times and never the stock.
+fn timing(v: &Visit, sale: &SaleBody) -> String {
+    let time = |at: &str| {
+        rfc3339::parse(at).map(|it| v.locale.date_time(it.get(), &v.shop.zone)).unwrap_or_default()
+    };
+    match sale.state {
+        SaleState::Closed | SaleState::Discontinued => text!(v, "catalogue-this-sale-is-over"),
+        _ if sale.opening.is_draw() => {
+            text!(v, "draw-at", time = time(&sale.opens_at))
+        }
+        _ => text!(v, "catalogue-opens-at", time = time(&sale.opens_at)),
+    }
+}
+
+/// A `Product` of schema.org.
+fn structured_data(
+    v: &Visit,
+    product: &ProductBody,
+    offer: &Offer<'_>,
+    summary: Option<&str>,
+) -> Value {
+    let prices = || offer.variants.iter().map(|it| it.price);
+    let lowest = prices().min_by_key(|it| it.amount).unwrap_or_else(|| offer.price());
+    let highest = prices().max_by_key(|it| it.amount).unwrap_or(lowest);
+    let mut terms = if lowest == highest {
+        json!({ "@type": "Offer", "price": decimal(lowest) })
+    } else {
+        json!({
+            "@type": "AggregateOffer", "lowPrice": decimal(lowest), "highPrice": decimal(highest),
+            "offerCount": offer.variants.len(),
+        })
+    };
+    terms["priceCurrency"] = json!(lowest.currency);
+    terms["availability"] = json!(format!("https://schema.org/{}", availability(product, offer)));
+    terms["availabilityStarts"] = json!(offer.sale.map(|it| &it.opens_at));
+    terms["availabilityEnds"] = json!(offer.sale.and_then(|it| it.closes_at.as_ref()));
+    terms["url"] = json!(v.shop.absolute(&url::page_of(offer.id)));
+    without_nulls(json!({
+        "@context": "https://schema.org", "@type": "Product", "name": product.name,
+        "description": summary, "sku": product.sku,
+        "image": product.image_url.as_deref().and_then(|it| v.shop.picture_url(it)),
+        "offers": without_nulls(terms),
+    }))
+}
+
+/// `PreOrder` means that orders are taken already, so a sale that has not opened is out of stock.
+fn availability(product: &ProductBody, offer: &Offer<'_>) -> &'static str {
+    let is_on = offer.sale.map_or(!product.sale_only, |it| it.state == SaleState::Open);
+    if product.status == Availability::Discontinued {
+        "Discontinued"
+    } else if offer.is_sold_out && offer.sale.is_some() {
+        "SoldOut"
+    } else if offer.is_sold_out || !is_on {
+        "OutOfStock"
+    } else {
+        "InStock"
+    }
+}
+
+fn without_nulls(mut object: Value) -> Value {
+    if let Some(members) = object.as_object_mut() {
+        members.retain(|_, value| !value.is_null());
+    }
+    object
+}
+
+/// An amount in major units, with a point and without grouping.
+fn decimal(money: &MoneyBody) -> String {
+    let decimals = usize::from(money.exponent());
+    let mut digits = format!("{:0width$}", money.amount, width = decimals + 1);
+    if decimals > 0 {
+        digits.insert(digits.len() - decimals, '.');
+    }
+    digits
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_price_has_the_decimals_of_its_currency() {
+        for (amount, currency, expected) in [
+            (123_450, "EUR", "1234.50"),
+            (5, "EUR", "0.05"),
+            (0, "KRW", "0"),
+            (1500, "KWD", "1.500"),
+        ] {
+            assert_eq!(decimal(&MoneyBody { amount, currency: currency.to_owned() }), expected);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! Links that last: the link and the card of a sale that has ended lead to its product's next sale.
+//!
+//! Sales are read without a token, so a draft's are never found.
+
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::words::{SaleAccess, SaleState};
+use firstcome_i18n::text;
+use http::Method;
+use maud::html;
+
+use super::{CURRENT, current_sales, is_sale_of, sale_page};
+use crate::error::PageError;
+use crate::page::{HtmlPage, Page};
+use crate::store::load;
+use crate::url;
+use crate::visit::Visit;
+
+/// Whether anybody may buy in a sale, so that the shop may advertise it.
+pub(in crate::store) fn is_public(sale: &SaleBody) -> bool {
+    sale.access != SaleAccess::Code
+}
+
+/// The public sale to send buyers of a product to: one that is on, else the next to open, else the
+/// last that sold out. With `after`, only a sale that can take that one's place.
+pub(in crate::store) async fn best_sale(
+    v: &Visit,
+    product: &ProductBody,
+    after: Option<&SaleBody>,
+) -> Result<Option<SaleBody>, PageError> {
+    let mut sales = product.sales.clone().unwrap_or_default();
+    if let Some(parent) = &product.parent_id {
+        sales.extend(load::product(v, parent).await?.sales.iter().flatten().cloned());
+    }
+    let is_candidate = |it: &SaleBody| {
+        let is_later = after.is_none_or(|old| old.opens_at < it.opens_at);
+        is_public(it)
+            && it.parent_id.is_none()
+            && after.is_none_or(|old| old.id != it.id)
+            && (CURRENT.contains(&it.state) || (it.state == SaleState::SoldOut && is_later))
+    };
+    sales.retain(is_candidate);
+    if sales.is_empty() && !product.variants.is_empty() {
+        // The parent's sales do not include a sale of a single variant.
+        sales = current_sales(v).await?;
+        sales.retain(|it| is_sale_of(it, product) && is_candidate(it));
+    }
+    let rank = |it: &SaleBody| CURRENT.iter().take_while(|state| it.state != **state).count();
+    Ok(sales.into_iter().min_by(|one, other| {
+        let by_time = one.opens_at.cmp(&other.opens_at);
+        let is_upcoming = one.state == SaleState::Scheduled;
+        rank(one).cmp(&rank(other)).then(if is_upcoming { by_time } else { by_time.reverse() })
+    }))
+}
+
+/// The sale that follows one that is over or sold out.
+pub(in crate::store) async fn of(
+    v: &Visit,
+    sale: &SaleBody,
+    product: &ProductBody,
+) -> Result<Option<SaleBody>, PageError> {
+    if CURRENT.contains(&sale.state) { Ok(None) } else { best_sale(v, product, Some(sale)).await }
+}
+
+/// The page at a sale's own URL. Once the sale has closed, that is the page of its successor, which a
+/// crowd can share where it could not share a redirect. A sale that is sold out may get units back,
+/// and one that was called off has to say so: these keep their page, and link to the successor.
+pub(super) async fn page(v: &Visit, sale: &SaleBody) -> Result<Page, PageError> {
+    let product = load::product(v, &sale.product_id).await?;
+    // A refused form is shown again for the sale that it named.
+    let next = if v.method() == Method::POST { None } else { of(v, sale, &product).await? };
+    let Some(next) = next else { return sale_page(v, sale, &product, None).await };
+    let (page, note) = if sale.state == SaleState::SoldOut || sale.called_off_at.is_some() {
+        let link = html! { a href=(url::page_of(&next.id)) { (text!(v, "successor-link")) ": " (next.title) } };
+        (sale_page(v, sale, &product, None).await?, link)
+    } else {
+        let product = load::product(v, &next.product_id).await?;
+        (sale_page(v, &next, &product, None).await?, html! { (text!(v, "successor-shown")) })
+    };
+    let Page::Html(page) = page else { return Ok(page) };
+    Ok(Page::Html(HtmlPage { body: html! { p.successor { (note) } (page.body) }, ..page }))
+}

@@ -1,0 +1,134 @@
+//! Leads a buyer back to an order that they have not paid for.
+//!
+//! A cookie names each such order until its time to pay ends. A personal page links to the order
+//! from its header. A shared page has the same link hidden, and `header.js` fills it in from the
+//! cookie, so that the page stays cached and nobody makes another request.
+
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::words::OrderStatus;
+use firstcome_api_types::{op, rfc3339};
+use firstcome_i18n::text;
+use http::StatusCode;
+use maud::{Markup, html};
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::cookies::UNFINISHED_MAX;
+use crate::error::PageError;
+use crate::form::{self, hidden};
+use crate::page::{HtmlPage, Page};
+use crate::visit::Visit;
+use crate::{sealed_form, url};
+
+/// The field with which a buyer asks for a second order of the same product.
+const ANOTHER: &str = "another";
+/// How long the browser remembers an order that has no deadline.
+const OPEN_ENDED_SECONDS: u64 = 24 * 60 * 60;
+
+/// Makes the browser remember or forget an order, whichever its status calls for.
+pub(super) fn note(v: &Visit, order: &OrderBody) {
+    remember(v, order, None);
+}
+
+/// Like `note`, for the order that the click with this idempotency key has placed.
+pub(super) fn note_placed(v: &Visit, order: &OrderBody, key: &str) {
+    remember(v, order, Some(fingerprint(key)));
+}
+
+fn remember(v: &Visit, order: &OrderBody, click: Option<String>) {
+    let mut cookies = v.cookies.lock();
+    if order.status != OrderStatus::PaymentPending {
+        return cookies.forget_unfinished(&order.id);
+    }
+    let seconds =
+        order.pay_by.as_deref().and_then(rfc3339::parse).map_or(OPEN_ENDED_SECONDS, |at| {
+            u64::try_from(at.get() / 1000 - sealed_form::now()).unwrap_or(0)
+        });
+    cookies.keep_unfinished(&order.id, click, seconds);
+}
+
+fn fingerprint(key: &str) -> String {
+    format!("{:x}", xxh3_64(key.as_bytes()))
+}
+
+/// Tells a browser that has just logged in about its buyer's unpaid orders, and about no others.
+pub(crate) async fn recall(v: &Visit) {
+    let unpaid = op::list_orders().query("status", OrderStatus::PaymentPending.as_str());
+    let Ok(orders) = v.send(unpaid.query("limit", UNFINISHED_MAX).local()).await else { return };
+    for id in known(v).iter().filter(|id| orders.data.iter().all(|it| it.id != **id)) {
+        v.cookies.lock().forget_unfinished(id);
+    }
+    for order in &orders.data {
+        note(v, order);
+    }
+}
+
+/// The ids of the orders that the browser remembers, oldest first.
+pub(super) fn known(v: &Visit) -> Vec<String> {
+    v.cookies.lock().unfinished.keys().cloned().collect()
+}
+
+/// The link in the header. It leaves out an order that the page is about, or links to already.
+pub(crate) fn banner(v: &Visit, shown: &HtmlPage) -> Markup {
+    let orders = if shown.is_public { Vec::new() } else { known(v) };
+    let link = orders.iter().rev().map(|id| url::order(id)).find(|link| {
+        !v.path().starts_with(link) && !shown.body.0.contains(&format!("href=\"{link}\""))
+    });
+    html! {
+        a #unfinished hidden[link.is_none()] href=[link] {
+            (text!(v, "unfinished-banner")) " " strong { (text!(v, "unfinished-go-on")) }
+        }
+    }
+}
+
+/// The page that asks before a click orders a product of which the buyer has an unpaid order. A sale
+/// needs none, because the API refuses that. `None` if the click may go ahead.
+pub(super) async fn ask_before_repeating(
+    v: &Visit,
+    product: &str,
+    key: &str,
+) -> Result<Option<Page>, PageError> {
+    let click = fingerprint(key);
+    // The same click again, as after a lost response, finds its own order.
+    let is_retry = v.cookies.lock().unfinished.values().any(|it| *it == click);
+    if is_retry || v.form().contains_key(ANOTHER) {
+        return Ok(None);
+    }
+    for id in known(v) {
+        let order = match v.send(op::get_order(&id)).await {
+            Err(PageError::Refused(problem)) if matches!(problem.status, 404 | 410) => {
+                v.cookies.lock().forget_unfinished(&id);
+                continue;
+            }
+            order => order?,
+        };
+        note(v, &order);
+        let has_it = order.lines.iter().any(|it| it.product_id == product && it.sale_id.is_none());
+        if has_it && order.status == OrderStatus::PaymentPending {
+            return Ok(Some(question(v, &order)));
+        }
+    }
+    Ok(None)
+}
+
+/// Carries the buyer's wish for a second order into the form that follows this request's.
+pub(super) fn answer(v: &Visit) -> Markup {
+    html! { @if v.form().contains_key(ANOTHER) { (hidden(ANOTHER, "true")) } }
+}
+
+fn question(v: &Visit, order: &OrderBody) -> Page {
+    let title = text!(v, "unfinished-repeated");
+    let body = html! {
+        section.notice data-code="already_holding" {
+            h1 { (title) }
+            p { @for line in &order.lines { strong { (line.full_name()) " × " (line.quantity) } br; } }
+            p { (text!(v, "unfinished-repeated-hint")) }
+            p { a.button.big href=(url::order(&order.id)) { (text!(v, "unfinished-go-on")) } }
+            form method="post" action="/orders" {
+                @for (name, value) in v.form().iter().filter(|(name, _)| *name != "key") { (hidden(name, value)) }
+                (form::key()) (hidden(ANOTHER, "true"))
+                button.big.quiet { (text!(v, "unfinished-another")) }
+            }
+        }
+    };
+    Page::Html(HtmlPage { status: StatusCode::CONFLICT, ..HtmlPage::new(title, body) })
+}
