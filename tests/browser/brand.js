@@ -39,6 +39,7 @@ async function setUp(cluster) {
   const images = [{ id: await upload("side.jpg", side(COLOURS.ember), 1000) }, { id: await upload("pair.jpg", pair(COLOURS.ember), 1000) }];
   await setProfile(cluster, {
     name: "Nordkick", url, logo, cover, currency: "EUR", country: "DE", time_zone: "Europe/Berlin", tax_basis_points: 1900, withdrawal: true,
+    delivery_time: "2 bis 4 Werktage",
     accent_color: COLOURS.ember.bold, background_color: "#f6f1e7", typeface: "serif", intro: "Kleine Auflagen, genäht in Porto.",
     shipping: [{ countries: ["DE", "AT"], fee: euros(490) }], seller: { legal_name: "Nordkick GmbH", address: "Musterstraße 1\n10119 Berlin" },
     header_links: [{ label: "Über uns", url: "/legal/seller" }], footer_links: [{ label: "Instagram", url: "https://social.example/nordkick" }],
@@ -148,6 +149,9 @@ async function aCartTellsTheTruth({ socks }, page, see) {
   await page.goto("/");
   assert.equal(await page.innerText(".count"), "4");
   await page.goto("/cart");
+  await checkOut("2");
+  await page.waitForSelector(".refused[data-code=price_changed]");
+  await see("new-total");
   await checkOut("2");
   assert.match(await page.innerText(".lines"), /2 ×/);
   assert(!(await page.isVisible(".count")));

@@ -56,7 +56,7 @@ run(async () => {
     const path = pathOf(buyer);
     await record(buyer, "other-shop-unpaid");
     await submit(buyer, "/payments");
-    assert.equal(await buyer.getByRole("link", { name: `Pay at ${HOST}` }).getAttribute("href"), `https://${HOST}/pay`);
+    assert.equal(await buyer.getByRole("link", { name: "Order and pay" }).getAttribute("href"), `https://${HOST}/pay`);
     return path;
   };
   const pay = async (path, text, change = { state: "paid" }) => {

@@ -50,7 +50,7 @@ async function aNewBuyerPays(world) {
   const shipping = [{ countries: ["DE"], fee: eur(490), free_from: eur(30_000) }];
   await setProfile(cluster, { name: "Nordkick", currency: "EUR", country: "DE", tax_basis_points: 1900, shipping, pages: { terms: "Be kind.", privacy: "We keep little." } });
   const socks = await cluster.api("POST admin/products", { name: "Socks", price: eur(1200), stock: 9 });
-  const [buy, mail, send, pay] = ["Buy now", "Send me a code", "Send it here", "Pay (test"].map((name) => ({ name }));
+  const [buy, mail, send, pay] = ["Reserve now", "Send me a code", "Continue to payment", "Pay (test"].map((name) => ({ name }));
   const allowCodes = async (isOn) => {
     firstcome(`settings set code_login=${isOn} --url ${cluster.nodes[0].url}`);
     await until("the login follows", async () => (await (await fetch(`${cluster.nodes[0].url}/login`)).text()).includes("/login/code") === isOn);
@@ -60,11 +60,11 @@ async function aNewBuyerPays(world) {
   if ("code_login" in (await cluster.api("GET shop"))) await allowCodes(false);
   const signUp = [{ name: "I have no account yet", role: "link" }, mail, { name: "Create my account" }];
   const byPassword = await countSteps(cluster, `/products/${socks.id}`, "kim@example.com", [buy, ...signUp, send, pay]);
-  assert.deepEqual(byPassword.counts, [8, 6], "docs/sell/store.md has these numbers");
+  assert.deepEqual(byPassword.counts, [7, 6], "docs/sell/store.md has these numbers");
   await byPassword.page.close();
   await allowCodes(true);
   const byCode = await countSteps(cluster, `/products/${socks.id}`, "lena@example.com", [buy, mail, { name: "Continue" }, send, pay]);
-  assert.deepEqual(byCode.counts, [7, 5], "docs/sell/store.md has these numbers");
+  assert.deepEqual(byCode.counts, [6, 5], "docs/sell/store.md has these numbers");
   world.page = byCode.page;
 }
 
@@ -175,7 +175,7 @@ async function everyPage({ cluster, page, paths }) {
     ]],
     ["real", await page.context().storageState(), [
       ["cart", "/wishlist"],
-      ["transfer", paths.unpaid, (page) => page.click("text=/bank transfer|계좌 이체/")],
+      ["transfer", `${paths.unpaid}/transfer`],
       ["receipt", `${paths.order}/receipt`],
       ["room", paths.room, unfold],
       ["account", "/account"],

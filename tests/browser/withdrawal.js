@@ -32,6 +32,9 @@ async function aTransferFromClickToPaid({ cluster, buyer, staff, shoes }) {
   await buyer.click("[data-buy]:visible");
   await sees(buyer, "Waiting for your address");
   await submit(buyer, "/address", address);
+  await record(buyer, "transfer-reserved");
+  assert.equal(await buyer.getByText(BANK).count(), 0);
+  await submit(buyer, "/commitments");
   for (const text of [BANK, "₩92,000"]) await sees(buyer, text);
   await record(buyer, "transfer-asked");
 

@@ -18,7 +18,9 @@ pub(crate) fn clean_address(
     default: Country,
     fields: &mut Fields,
 ) -> DeliveryAddress {
-    let phone = fields.phone(format!("{at}/phone"), &sent.phone);
+    // Responses show a missing number as an empty text, which a client may send back.
+    let phone = Some(sent.phone.as_str()).filter(|it| !it.trim().is_empty());
+    let phone = fields.phone_if_any(format!("{at}/phone"), phone);
     clean_except_phone(DeliveryAddress { phone, ..sent }, at, default, fields)
 }
 
@@ -144,11 +146,11 @@ mod tests {
             [at("recipient", "too_long"), at("line1", "too_long")].concat(),
             "all wrong fields at once"
         );
-        for phone in ["12345678", "+82-10-1234-5678-000", "01012345678"] {
+        for phone in ["", "12345678", "+82-10-1234-5678-000", "01012345678"] {
             assert_eq!(wrong(DeliveryAddress { phone: phone.to_owned(), ..address() }), []);
         }
         let digits = "1".repeat(21);
-        for phone in ["", "1234567", "--------", &digits, "phone-number"] {
+        for phone in ["1234567", "--------", &digits, "phone-number"] {
             let bad = DeliveryAddress { phone: phone.to_owned(), ..address() };
             assert_eq!(wrong(bad), at("phone", "invalid"), "{phone}");
         }

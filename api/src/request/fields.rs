@@ -170,9 +170,9 @@ impl Fields {
         text.map(|text| self.text(pointer, &text, chars_max, multiline))
     }
 
-    /// A phone number, as it is stored.
-    pub(crate) fn phone(&mut self, pointer: impl Display, text: &str) -> String {
-        let number = phone::read(text);
+    /// A phone number, as it is stored: empty if there is none.
+    pub(crate) fn phone_if_any(&mut self, pointer: impl Display, text: Option<&str>) -> String {
+        let number = text.map_or(Ok(String::new()), phone::read);
         number
             .inspect_err(|why| self.wrong(pointer, "invalid", &why.to_string()))
             .unwrap_or_default()

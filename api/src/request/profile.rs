@@ -21,7 +21,7 @@ use std::collections::HashSet;
 const ORDER: &str = "name url time_zone currency country logo accent_color tax_basis_points seller \
     legal_name address phone registration email pages terms privacy returns shipping countries fee \
     free_from amount intro payment_instructions languages color_scheme background_color typeface \
-    corners cover header_links footer_links label";
+    corners cover header_links footer_links label delivery_time";
 
 /// Makes a change to a profile, unless a field is invalid.
 pub(crate) fn apply(change: ShopChange, profile: &mut Profile) -> Result<(), Problem> {
@@ -38,6 +38,9 @@ pub(crate) fn apply(change: ShopChange, profile: &mut Profile) -> Result<(), Pro
     merge(&mut profile.intro, change.intro, |it| fields.tidy_if_any("/intro", Some(it), true));
     merge(&mut profile.payment_instructions, change.payment_instructions, |it| {
         fields.tidy_if_any("/payment_instructions", Some(it), true)
+    });
+    merge(&mut profile.delivery_time, change.delivery_time, |it| {
+        fields.tidy_if_any("/delivery_time", Some(it), false)
     });
     profile.withdrawal = change.withdrawal.unwrap_or(profile.withdrawal);
     let look = &mut profile.look;

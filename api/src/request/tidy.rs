@@ -36,7 +36,7 @@ pub(crate) fn codes(body: &mut Json<'_>) {
 pub(crate) fn blanks(body: &mut Json<'_>) -> bool {
     let mut found = false;
     each_text(body, "", &mut |name, member| {
-        // Clients expect the code `invalid` for an empty phone number; `null` would give `required`.
+        // Clients expect the code `invalid` for an empty phone number, which `null` would not give.
         if let Json::Text(text) = member
             && name != "phone"
             && blank::filled(text).is_none()

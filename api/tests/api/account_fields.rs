@@ -40,7 +40,7 @@ fn routes() -> Vec<Route> {
             "POST",
             "/v1/auth/sign-up",
             person,
-            &["email", "password", "name", "phone", "verification_token"],
+            &["email", "password", "name", "verification_token"],
         ),
         route(
             "POST",
@@ -72,7 +72,7 @@ fn routes() -> Vec<Route> {
             json!({ "email": "a@b.c", "code": "123456" }),
             &["email", "code"],
         ),
-        route("POST", "/v1/me/addresses", address.clone(), &["recipient", "phone", "line1"]),
+        route("POST", "/v1/me/addresses", address.clone(), &["recipient", "line1"]),
         route("PATCH", "/v1/me/addresses/adr_00000000000000000000000001", change, &[]),
         route(
             "PUT",

@@ -190,7 +190,8 @@ async fn bad_input_is_refused_with_its_pointer() {
         assert_eq!(json["errors"][0]["pointer"], format!("/{name}"), "{change}: {json}");
         assert!(!json.to_string().contains(&long), "what was sent is not repeated");
     }
-    for (name, required) in [("recipient", true), ("phone", true), ("line1", true), ("city", false)]
+    for (name, required) in
+        [("recipient", true), ("phone", false), ("line1", true), ("city", false)]
     {
         let mut body = least("Kim");
         body.as_object_mut().unwrap().remove(name);
@@ -219,7 +220,7 @@ async fn bad_input_is_refused_with_its_pointer() {
             ask.send().await.is_problem(404, "not_found");
         }
     }
-    assert_eq!(list(&site, 1).await.len(), 2);
+    assert_eq!(list(&site, 1).await.len(), 3);
     let kept = site.get(&path(&address)).token(&site.customer(1)).send().await.is(200);
     assert_eq!(kept, address);
 }
@@ -269,7 +270,9 @@ async fn single_fields_change() {
         let removed = patch(&site, 1, &address, &json!({ name: null })).send().await.is(200);
         assert!(removed.get(name).is_none(), "{removed}");
     }
-    for name in ["recipient", "phone", "country", "line1", "is_default"] {
+    let removed = patch(&site, 1, &address, &json!({ "phone": null })).send().await.is(200);
+    assert_eq!(removed["phone"], "");
+    for name in ["recipient", "country", "line1", "is_default"] {
         let kept = patch(&site, 1, &address, &json!({ name: null })).send().await;
         let problem = kept.is_problem(422, "validation_failed");
         let error = &problem["errors"][0];

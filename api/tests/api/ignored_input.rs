@@ -27,6 +27,7 @@ fn is_empty(value: &Value) -> bool {
     match value {
         Value::Array(items) => items.is_empty(),
         Value::Object(fields) => fields.values().all(Value::is_null),
+        Value::String(text) => text.is_empty(),
         _ => value.is_null(),
     }
 }
@@ -41,7 +42,9 @@ fn names(reply: &Reply, pointer: &str) {
 #[tokio::test]
 async fn null_in_a_patch_removes_a_value_or_is_refused() {
     let site = Site::start().await;
-    let (admin, customer) = (site.admin(), site.customer(1));
+    let user = crate::accounts::signed_up(&site, "kim@example.com").await;
+    let user: firstcome_domain::UserId = user["id"].as_str().unwrap().parse().unwrap();
+    let (admin, customer) = (site.admin(), site.customer(user.get()));
     let create = async |list: &str, token: &str, body: Value| {
         site.post(list).token(token).key("k").json(&body).send().await.is(201)
     };
@@ -68,7 +71,7 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
         "languages": ["de"], "color_scheme": "dark", "typeface": "mono", "corners": "round",
         "background_color": "#101010", "header_links": links, "footer_links": links,
         "seller": { "phone": "1" }, "pages": { "terms": "T" }, "tax_basis_points": 1000,
-        "intro": "Hello", "payment_instructions": "IBAN",
+        "intro": "Hello", "payment_instructions": "IBAN", "delivery_time": "2 days",
         "shipping": [{ "countries": ["*"], "fee": { "amount": 1, "currency": "KRW" } }],
     });
     patch("/v1/shop", "/v1/admin/shop", &admin, profile).await.1.is(200);
@@ -81,6 +84,7 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
             "/v1/admin/products/{id}" => (product["id"].as_str().unwrap(), &admin),
             "/v1/admin/sales/{id}" => (sale["id"].as_str().unwrap(), &admin),
             "/v1/me/addresses/{id}" => (address["id"].as_str().unwrap(), &customer),
+            "/v1/me" => ("", &customer),
             "/v1/admin/users/{id}" => ("usr_00000000000000000000000001", &admin),
             "/v1/admin/webhooks/{id}" => ("whk_00000000000000000000000001", &admin),
             "/v1/waitlist-entries/{id}" => ("wle_00000000000000000000000001", &customer),
@@ -110,7 +114,7 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
             }
         }
     }
-    assert!(removed >= 17 && refused >= 37, "{removed} removed, {refused} refused");
+    assert!(removed >= 20 && refused >= 35, "{removed} removed, {refused} refused");
 }
 
 /// Story: `{"force": true}` in the body of a DELETE was dropped without a word.

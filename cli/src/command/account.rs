@@ -91,6 +91,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             print(&response, format, |_: &Value| next)
         }
         Verb::Set { name, phone, language } => {
+            let phone = phone.map(|it| Some(it).filter(|it| !it.is_empty()));
             show(&client, op::update_me(&ProfileChange { name, phone, language }), format, object)
                 .await
         }

@@ -39,7 +39,7 @@ enum Verb {
         recipient: String,
         /// Phone number: digits, + and -.
         #[arg(long)]
-        phone: String,
+        phone: Option<String>,
         /// First line.
         #[arg(long)]
         line1: String,
@@ -120,7 +120,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             let body = DeliveryAddress {
                 label,
                 recipient,
-                phone,
+                phone: phone.unwrap_or_default(),
                 country,
                 postcode,
                 region,
@@ -139,7 +139,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             let body = AddressChange {
                 label: optional.label.map(or_null),
                 recipient: recipient.map(Some),
-                phone: phone.map(Some),
+                phone: phone.map(or_null),
                 country: optional.country.map(Some),
                 postcode: optional.postcode.map(or_null),
                 region: optional.region.map(or_null),

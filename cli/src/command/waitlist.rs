@@ -53,6 +53,9 @@ enum Verb {
         key: Option<String>,
         #[command(flatten)]
         delivery: Delivery,
+        /// Only reserve: nothing is binding before the payment, or `firstcome order commit`.
+        #[arg(long)]
+        reserve: bool,
         /// Access code, for a sale that needs one.
         #[arg(long, value_name = "CODE")]
         access_code: Option<String>,
@@ -91,7 +94,7 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Customer)?;
     match args.verb {
-        Verb::Join { sale, product, quantity, key, delivery, access_code } => {
+        Verb::Join { sale, product, quantity, key, delivery, reserve, access_code } => {
             let Delivery { address, address_id, address_later } = delivery;
             let (join, id) = match (sale, product) {
                 (Some(sale), _) => (op::join_sale_waitlist::OPERATION, sale),
@@ -104,6 +107,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 address_id,
                 address: None,
                 address_later,
+                reserve,
                 access_code,
             };
             let body = with_raw(&entry, "address", address);

@@ -59,6 +59,9 @@ enum Verb {
         key: Option<String>,
         #[command(flatten)]
         delivery: Box<Delivery>,
+        /// Only reserve: nothing is binding before the payment, or `firstcome order commit`.
+        #[arg(long)]
+        reserve: bool,
         /// Access code, for a sale that needs one.
         #[arg(long, value_name = "CODE")]
         access_code: Option<String>,
@@ -93,7 +96,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             let done = |_: &Value| "the wishlist is empty\n".to_owned();
             show(&client, op::clear_wishlist(), format, done).await
         }
-        Verb::Order { key, delivery, access_code, expected_total } => {
+        Verb::Order { key, delivery, reserve, access_code, expected_total } => {
             let expected_total = match expected_total {
                 Some(total) => Some(total.resolve(currency(&client)).await?),
                 None => None,
@@ -104,6 +107,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 address: None,
                 expected_total,
                 address_later,
+                reserve,
                 access_code,
             };
             let body = with_raw(&order, "address", address);

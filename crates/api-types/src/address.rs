@@ -24,6 +24,7 @@ pub struct AddressBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub label: Option<String>,
     pub recipient: String,
+    /// Empty if there is none.
     pub phone: String,
     /// Two capital letters of ISO 3166-1.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -96,8 +97,9 @@ pub struct DeliveryAddress {
     /// The recipient, 1 to 50 characters.
     #[schema(min_length = 1, max_length = 50)]
     pub recipient: String,
-    /// As people write it. Stored as its digits, `+` and `-`, with `x` before an extension.
-    #[schema(min_length = 8)]
+    /// As people write it. Stored as its digits, `+` and `-`, with `x` before an extension. Empty if there
+    /// is none.
+    #[serde(default, deserialize_with = "empty_if_null")]
     pub phone: String,
     /// Two letters of ISO 3166-1, or AC, EA, IC, TA or XK; the country of the deployment unless sent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -157,6 +159,10 @@ impl DeliveryAddress {
     }
 }
 
+fn empty_if_null<'de, D: serde::Deserializer<'de>>(from: D) -> Result<String, D::Error> {
+    Option::deserialize(from).map(Option::unwrap_or_default)
+}
+
 patch! {
     /// The fields to change; all others keep their values.
     #[derive(Clone, Default, Serialize, Deserialize, ToSchema)]
@@ -167,8 +173,9 @@ patch! {
         pub label: Option<String>,
         #[schema(min_length = 1, max_length = 50)]
         pub recipient: Option<String> as String,
+        /// `null` removes it.
         #[schema(min_length = 8)]
-        pub phone: Option<String> as String,
+        pub phone: Option<String>,
         #[schema(example = "KR", pattern = "^[A-Za-z]{2}$")]
         pub country: Option<String> as String,
         /// `null` or an empty text removes it.

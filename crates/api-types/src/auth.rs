@@ -36,8 +36,9 @@ pub struct SignUpRequest {
     #[schema(min_length = 1, max_length = 50)]
     pub name: String,
     /// 8 to 20 digits, `+` and `-`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 8)]
-    pub phone: String,
+    pub phone: Option<String>,
     /// From the confirmation of the address.
     pub verification_token: String,
     /// A first saved address.

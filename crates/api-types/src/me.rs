@@ -21,9 +21,9 @@ patch! {
         /// 1 to 50 characters.
         #[schema(min_length = 1, max_length = 50)]
         pub name: String,
-        /// 8 to 20 digits, `+` and `-`.
+        /// 8 to 20 digits, `+` and `-`. `null` removes it.
         #[schema(min_length = 8)]
-        pub phone: String,
+        pub phone: Option<String>,
         /// The language of their mails: one of the shop's `languages`.
         #[schema(max_length = 16, example = "en")]
         pub language: String,

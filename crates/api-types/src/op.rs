@@ -43,7 +43,10 @@ operations! {
     get_line(id): Get "/v1/sales/{id}/line" => draw::WaitlistsBody;
     #[since(Pictures)]
     get_image(id): Get "/v1/images/{id}" as "image/*";
+    #[since(Reservations: reserve)]
     create_order(): Post "/v1/orders", order::NewOrder => order::OrderBody;
+    #[since(Reservations)]
+    commit_order(id): Post "/v1/orders/{id}/commitments", order::NewCommitment => order::OrderBody;
     list_orders(): Get "/v1/orders" => List<order::OrderBody>;
     get_order(id): Get "/v1/orders/{id}" => order::OrderBody;
     cancel_order(id): Post "/v1/orders/{id}/cancellations" => order::OrderBody;
@@ -87,9 +90,12 @@ operations! {
     #[since(Withdrawals: withdrawal)]
     #[since(Storefront: languages, color_scheme, background_color, typeface, corners, cover)]
     #[since(Storefront: header_links, footer_links)]
+    #[since(Reservations: delivery_time)]
     update_shop(): Patch "/v1/admin/shop", shop::ShopChange => shop::ShopBody;
+    #[since(Reservations: reserve)]
     join_sale_waitlist(id): Post "/v1/sales/{id}/waitlist-entries", waitlist::NewWaitlistEntry
         => waitlist::WaitlistEntryBody;
+    #[since(Reservations: reserve)]
     join_product_waitlist(id): Post "/v1/products/{id}/waitlist-entries", waitlist::NewWaitlistEntry
         => waitlist::WaitlistEntryBody;
     get_waitlist_entry(id): Get "/v1/waitlist-entries/{id}" => waitlist::WaitlistEntryBody;
@@ -109,6 +115,7 @@ operations! {
         => wishlist::WishBody;
     remove_wishlist_item(target_id): Delete "/v1/me/wishlist/{target_id}";
     clear_wishlist(): Delete "/v1/me/wishlist";
+    #[since(Reservations: reserve)]
     order_wishlist(): Post "/v1/me/wishlist/orders", wishlist::NewWishlistOrder => order::OrderBody;
 
     // Accounts and sessions.

@@ -118,6 +118,12 @@ pub struct OrderBody {
     /// Present if that shop may add tax to the total.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub plus_tax: bool,
+    /// Present if it is only a reservation, or ended as one: its buyer has neither paid nor committed to it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reservation: bool,
+    /// When its buyer committed to the reservation, if they did so without paying.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub committed_at: Option<String>,
     /// Present if its buyer was shown how to pay by transfer.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub transfer_asked: bool,
@@ -345,6 +351,8 @@ impl OrderBody {
             handed_over: order.is_handed_over(),
             external: order.is_external(),
             plus_tax: order.payment.extra.external.as_ref().is_some_and(|it| it.adds_tax),
+            reservation: order.is_uncommitted(),
+            committed_at: order.extra.committed_at.map(rfc3339::format),
             transfer_asked: order.extra.is_transfer_asked,
             changed_after_label: order.extra.had_label,
             withdrawal_offered: order.extra.offers_withdrawal,
@@ -608,6 +616,9 @@ pub struct NewOrder {
     /// Holds the units without an address. It must follow before the payment.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub address_later: bool,
+    /// Only reserves: the order binds its buyer once they pay or commit to it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reserve: bool,
     /// The total the buyer saw, with shipping. If it differs, the order is refused with `price_changed`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected_total: Option<MoneyBody>,
@@ -615,6 +626,16 @@ pub struct NewOrder {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "7K3M-Q9XD-2HRT-B8WN")]
     pub access_code: Option<String>,
+}
+
+/// What the buyer of a reservation commits to.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "expected_total": { "amount": 12_390, "currency": "EUR" } }))]
+pub struct NewCommitment {
+    /// The total the buyer saw, with shipping. If it differs, the request is refused with `price_changed`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_total: Option<MoneyBody>,
 }
 
 /// A sale or a product, with a quantity.

@@ -61,6 +61,9 @@ pub struct ShopBody {
     /// How to pay by transfer, in plain text. Buyers see it when no provider takes their payment.
     #[schema(example = "IBAN DE02 1203 0000 0000 2020 51")]
     pub payment_instructions: Option<String>,
+    /// How long a parcel takes. Buyers see it above the button that binds them.
+    #[schema(example = "2 to 4 working days")]
+    pub delivery_time: Option<String>,
     /// Whether buyers have a function to withdraw from the contract, as the EU asks for.
     #[serde(default)]
     #[schema(required = true)]
@@ -236,6 +239,7 @@ impl ShopBody {
             terms_version: shop.terms_version(),
             shipping: profile.shipping.iter().enumerate().map(rule).collect(),
             intro: profile.intro.clone(),
+            delivery_time: profile.delivery_time.clone(),
             payment_instructions: profile.payment_instructions.clone(),
             withdrawal: profile.withdrawal,
             languages: if profile.languages.is_empty() {
@@ -346,6 +350,9 @@ patch! {
         /// How to pay by transfer, in plain text.
         #[schema(max_length = 1_000, example = "IBAN DE02 1203 0000 0000 2020 51")]
         pub payment_instructions: Option<String>,
+        /// How long a parcel takes, in one line of plain text.
+        #[schema(max_length = 100, example = "2 to 4 working days")]
+        pub delivery_time: Option<String>,
         /// Whether buyers have a function to withdraw from the contract. Orders that had it keep it.
         pub withdrawal: bool,
         /// The languages of pages and mails, its own first: `en`, `ko` or `de`.

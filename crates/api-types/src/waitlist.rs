@@ -154,6 +154,9 @@ pub struct NewWaitlistEntry {
     /// Holds the units without an address. It must follow before the payment.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub address_later: bool,
+    /// Its turn only reserves: the order binds its buyer once they pay or commit to it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reserve: bool,
     /// Required if the sale has `access: "code"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "7K3M-Q9XD-2HRT-B8WN")]

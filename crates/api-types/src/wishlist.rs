@@ -113,6 +113,9 @@ pub struct NewWishlistOrder {
     /// Holds the units without an address. It must follow before the payment.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub address_later: bool,
+    /// Only reserves: the order binds its buyer once they pay or commit to it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reserve: bool,
     /// The total the buyer saw. If it differs, the order is refused with `price_changed`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected_total: Option<MoneyBody>,

@@ -51,6 +51,7 @@ pub use crate::order::command::{
     ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw, ShipTo, WithdrawalByCode,
     WithdrawalDecide, WithdrawalRecord,
 };
+pub use crate::order::reservation::{OrderCommit, OrderReserve, WaitlistReserve, WishlistReserve};
 pub use crate::order_archive::command::ArchiveCommit;
 use crate::outcome::{Done, Refusal};
 pub use crate::payment::command::{
@@ -411,6 +412,10 @@ macro_rules! list_commands {
     265 ReminderBook,
     266 ReminderCancel,
     267 ReminderStep,
+    268 OrderReserve,
+    269 WishlistReserve,
+    270 WaitlistReserve,
+    271 OrderCommit,
     $($more)*
     } };
 }

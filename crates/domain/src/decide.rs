@@ -9,7 +9,9 @@ use std::sync::Arc;
 
 use crate::audit::rules as audit;
 use crate::change::Change;
-use crate::command::{Action, Actor, Command, WaitlistJoin, WishlistSet};
+use crate::command::{
+    Action, Actor, Command, OrderReserve, WaitlistJoin, WaitlistReserve, WishlistSet,
+};
 use crate::draft::Draft;
 use crate::draw::report::{acts, terms};
 use crate::extension::rules as extension;
@@ -235,12 +237,14 @@ pub fn early_refusal(
     let later = clock.map_or(log_time, |clock| log_time.max(clock));
     let draft_at = |now| Draft::new(view, Stamp { now, ..Stamp::default() });
     if let Action::WishlistSet(WishlistSet { target, .. })
+    | Action::WaitlistReserve(WaitlistReserve(WaitlistJoin { target, .. }))
     | Action::WaitlistJoin(WaitlistJoin { target, .. }) = &command.action
     {
         return create::target(&mut draft_at(later), *target).err();
     }
     // An order of a whole wishlist is never refused here: the list may have changed since the view.
-    let (Action::OrderCreate(fields), Some(customer)) = (&command.action, command.actor.user())
+    let (Action::OrderCreate(fields) | Action::OrderReserve(OrderReserve(fields)), Some(customer)) =
+        (&command.action, command.actor.user())
     else {
         return None;
     };
@@ -297,6 +301,9 @@ pub fn adds_rows(view: &impl View, command: &Command, now: Millis) -> bool {
         command.action,
         Action::OrderCreate(_)
             | Action::OrderCreateFor(_)
+            | Action::OrderReserve(_)
+            | Action::WishlistReserve(_)
+            | Action::WaitlistReserve(_)
             | Action::OrderReinstate(_)
             | Action::WishlistOrder(_)
             | Action::WishlistSet(_)

@@ -41,6 +41,7 @@ use crate::label::row::Labels;
 use crate::mailing::row::{Mailing, MailingQuota, MailingsUnderWay, MessagesByTicket, Recipient};
 #[cfg(feature = "next")]
 use crate::next::row::OrderNote;
+use crate::order::reservation::ReservingEntry;
 use crate::order::row::{
     EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool,
     OngoingOrders, Order, OrdersByCharge, OrdersByConcern, OrdersByCustomer, OrdersByPool,
@@ -304,6 +305,7 @@ rows! {
     RemovedAhead, EntryRemoval, Revenue, SmallImage, Incidents, Connection, Invitations, Acme,
     IssuedCodes, Labels, Reminder, Transaction, DrawActs, AlarmMails, RestorePurpose, ImageSizes,
     BuyerMails, ShopNames, ClosedPlaces, ZoneOffsets, TaxSums, Digest, SaleReminder, ReminderList,
+    ReservingEntry,
     #[cfg(feature = "next")]
     OrderNote
 }

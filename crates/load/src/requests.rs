@@ -117,6 +117,7 @@ pub(super) fn order(sale_id: &str) -> NewOrder {
         address: None,
         expected_total: None,
         address_later: false,
+        reserve: false,
         access_code: None,
     }
 }
@@ -128,6 +129,7 @@ pub(super) const fn entry() -> NewWaitlistEntry {
         address_id: None,
         address: None,
         address_later: false,
+        reserve: false,
         access_code: None,
     }
 }

@@ -68,9 +68,14 @@ function show(entry, state, line) {
   toggle("closed-list", line.draw !== "collecting");
   toggle("frozen", "undrawn" in entry ? line.draw !== "collecting" : line.draw === "frozen");
   const hasLost = !("undrawn" in entry) && line.stock.available === 0 && line.stock.held === 0 && Boolean(line.stock.sold);
-  write("h1", () => (hasLost ? entry.lost : entry.hoping));
+  // A place that the cursor has just passed has won, and its own page is about to say so.
+  const hasWon = (placeAhead(entry) ?? Infinity) < line.cursor;
+  const isNotDrawn = !hasLost && !hasWon && placeAhead(entry) !== undefined && units === 0;
+  write("h1", () => (hasLost ? entry.lost : isNotDrawn ? entry.notDrawn : entry.hoping));
   toggle("lost", hasLost);
-  toggle("hoping", !hasLost);
+  toggle("not-drawn", isNotDrawn);
+  toggle("none-left", hasLost || isNotDrawn);
+  toggle("hoping", !hasLost && !isNotDrawn);
   toggle("short", units !== undefined && people > units);
   toggle("close", people === units);
   toggle("good", units !== undefined && people < units);

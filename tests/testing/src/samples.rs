@@ -1270,5 +1270,27 @@ fn order_desk_actions() -> Vec<Action> {
         Action::DigestSend(DigestSend(digest)),
         Action::OrdersSearch(OrdersSearch { found: vec![ORDER] }),
         Action::ResponseStore(ResponseStore { response: Sealed(vec![7; 40]) }),
+        Action::OrderReserve(OrderReserve(OrderCreate {
+            id: ORDER,
+            lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }],
+            address: Some(ShipTo::Later),
+            expected_total: None,
+            pass: Pass::default(),
+        })),
+        Action::WishlistReserve(WishlistReserve(WishlistOrder {
+            id: ORDER,
+            address: Some(ShipTo::Saved(ADDRESS)),
+            expected_total: None,
+            pass: Pass::default(),
+        })),
+        Action::WaitlistReserve(WaitlistReserve(WaitlistJoin {
+            id: ENTRY,
+            target: PoolId::Sale(SALE),
+            quantity: 2,
+            address: Some(ShipTo::Later),
+            pass: Pass::default(),
+            salt: Some([1; 32]),
+        })),
+        Action::OrderCommit(OrderCommit { id: ORDER, expected_total: None }),
     ]
 }

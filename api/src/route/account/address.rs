@@ -58,11 +58,11 @@ fn changed_address(
     fields: &mut Fields,
 ) -> DeliveryAddress {
     // An unchanged phone number is not validated again, so that it cannot block another change.
-    let phone = kept("/phone", body.phone, fields).filter(|sent| *sent != old.phone);
+    let phone = body.phone.filter(|sent| sent.as_ref() != Some(&old.phone));
     DeliveryAddress {
         label: body.label.unwrap_or(old.label),
         recipient: kept("/recipient", body.recipient, fields).unwrap_or(old.recipient),
-        phone: phone.map_or(old.phone, |sent| fields.phone("/phone", &sent)),
+        phone: phone.map_or(old.phone, |sent| fields.phone_if_any("/phone", sent.as_deref())),
         country: kept("/country", body.country, fields).or(old.country),
         postcode: body.postcode.unwrap_or(old.postcode),
         region: body.region.unwrap_or(old.region),

@@ -141,7 +141,8 @@ async fn sign_up(call: Call) -> Result<ApiResponse, Problem> {
     let mut fields = Fields::default();
     let SignUpRequest { email, password, name, phone, verification_token, address, terms_version } =
         body;
-    let new = NewAccount { email: &email, password: &password, name: &name, phone: &phone };
+    let new =
+        NewAccount { email: &email, password: &password, name: &name, phone: phone.as_deref() };
     let (email, profile) = new.check(&call, &mut fields);
     let clean = |address: DeliveryAddress| {
         clean_address(address, "/address", call.default_country(), &mut fields)

@@ -101,7 +101,7 @@ pub(crate) struct NewAccount<'b> {
     pub(crate) email: &'b str,
     pub(crate) password: &'b Password,
     pub(crate) name: &'b str,
-    pub(crate) phone: &'b str,
+    pub(crate) phone: Option<&'b str>,
 }
 
 impl NewAccount<'_> {
@@ -112,7 +112,7 @@ impl NewAccount<'_> {
         let shop_name = shop_name(call);
         fields.accept("/password", password::check(self.password.as_ref(), &[local, &shop_name]));
         let name = fields.text("/name", self.name, 50, false);
-        (email, Profile { name, phone: fields.phone("/phone", self.phone) })
+        (email, Profile { name, phone: fields.phone_if_any("/phone", self.phone) })
     }
 }
 

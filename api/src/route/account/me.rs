@@ -110,8 +110,8 @@ async fn changed(
     let old = opened.profile()?;
     let mut fields = Fields::default();
     let name = change.name.map_or(old.name, |sent| fields.text("/name", &sent, 50, false));
-    let phone = change.phone.filter(|sent| *sent != old.phone);
-    let phone = phone.map_or(old.phone, |sent| fields.phone("/phone", &sent));
+    let phone = change.phone.filter(|sent| sent.as_ref() != Some(&old.phone));
+    let phone = phone.map_or(old.phone, |sent| fields.phone_if_any("/phone", sent.as_deref()));
     let language = change.language.and_then(|tag| {
         let locale = Locale::from_tag(&tag)
             .filter(|it| call.languages().iter().any(|own| own.base() == it.base()));

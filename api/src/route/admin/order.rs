@@ -160,8 +160,15 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
             access_code,
             ..
         } = body;
-        let order =
-            NewOrder { lines, address_id, address, address_later, expected_total, access_code };
+        let order = NewOrder {
+            lines,
+            address_id,
+            address,
+            address_later,
+            reserve: false,
+            expected_total,
+            access_code,
+        };
         let customer_id = customer.id;
         let order = order_command(order, &call, customer)?;
         Ok(Action::OrderCreateFor(OrderCreateFor { customer: customer_id, order }))

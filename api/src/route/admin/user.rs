@@ -149,7 +149,7 @@ async fn bootstrap(call: Call) -> Result<ApiResponse, Problem> {
     let body: AdminRequest = call.json()?;
     let mut fields = Fields::default();
     let AdminRequest { email, password, name, phone } = body;
-    let new = NewAccount { email: &email, password: &password, name: &name, phone: &phone };
+    let new = NewAccount { email: &email, password: &password, name: &name, phone: Some(&phone) };
     let (email, profile) = new.check(&call, &mut fields);
     fields.finish()?;
     let email = email.ok_or_else(|| Problem::new(Code::Internal))?;

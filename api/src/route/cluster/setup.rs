@@ -42,7 +42,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let SetupRequest { token, email, password, name, phone } = call.json()?;
     require_usable(&call, &token).await?;
     let mut fields = Fields::default();
-    let new = NewAccount { email: &email, password: &password, name: &name, phone: &phone };
+    let new = NewAccount { email: &email, password: &password, name: &name, phone: Some(&phone) };
     let (email, profile) = new.check(&call, &mut fields);
     fields.finish()?;
     let email = email.ok_or_else(|| Problem::new(Code::Internal))?;

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
-use firstcome_api_types::order::{NewLine, NewOrder, NewReturn, OrderBody};
+use firstcome_api_types::order::{NewCommitment, NewLine, NewOrder, NewReturn, OrderBody};
 use firstcome_api_types::shop::SellerBody;
 use firstcome_domain::command::{
-    OrderCancel, OrderConfirm, OrderCreate, OrderReturn, OrderReturnLines, RequestedLine,
-    ReturnWithdraw,
+    OrderCancel, OrderCommit, OrderConfirm, OrderCreate, OrderReserve, OrderReturn,
+    OrderReturnLines, RequestedLine, ReturnWithdraw,
 };
 use firstcome_domain::extension::lazy;
 use firstcome_domain::id::OrderId;
@@ -91,6 +91,14 @@ routes! {
     /// Returns one of the caller's orders, with its address.
     get_order => get;
 
+    /// Commits the buyer to a reservation without a payment: a free order is completed, and the buyer of
+    /// any other is asked for a bank transfer, if the shop takes those. An order that already binds its
+    /// buyer stays as it is.
+    commit_order {
+        body_optional: true,
+        codes: &[OrderNotPayable, AddressRequired, PaymentInProgress, PriceChanged],
+    } => commit;
+
     /// Cancels an unpaid or paid order.
     cancel_order {
         key: KeyRule::Required, body_optional: true, codes: &[NotCancelable],
@@ -169,10 +177,25 @@ pub(crate) fn fresh_id() -> OrderId {
 
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let make = || {
-        let order = order_command(call.json()?, &call, Customer::caller(&call)?)?;
-        Ok(Action::OrderCreate(order))
+        let body: NewOrder = call.json()?;
+        let reserves = body.reserve;
+        let order = order_command(body, &call, Customer::caller(&call)?)?;
+        Ok(if reserves {
+            Action::OrderReserve(OrderReserve(order))
+        } else {
+            Action::OrderCreate(order)
+        })
     };
     answer(&call, &call.propose_sealed(make).await?, "/v1/orders")
+}
+
+async fn commit(call: Call) -> Result<ApiResponse, Problem> {
+    let (id, NewCommitment { expected_total }) = (call.id()?, call.json()?);
+    let mut fields = Fields::default();
+    let expected_total = expected_total.map(|total| fields.money("/expected_total", &total));
+    fields.finish()?;
+    let reply = call.propose(Action::OrderCommit(OrderCommit { id, expected_total })).await?;
+    answer(&call, &reply, "/v1/orders")
 }
 
 /// The order after a write.

@@ -8,7 +8,7 @@ use firstcome_api_types::waitlist::{
     NewWaitlistEntry, POSITION_MAX, WaitlistEntryBody, WaitlistEntryChange,
 };
 use firstcome_domain::address::Address;
-use firstcome_domain::command::{WaitlistJoin, WaitlistLeave, WaitlistLower};
+use firstcome_domain::command::{WaitlistJoin, WaitlistLeave, WaitlistLower, WaitlistReserve};
 use firstcome_domain::draw::tree::{self, Tree as _};
 use firstcome_domain::draw::{Draw, Lot, tree_of};
 use firstcome_domain::field;
@@ -86,7 +86,7 @@ routes! {
 async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiResponse, Problem> {
     let target = target(&call.path_id);
     let make = || {
-        let NewWaitlistEntry { quantity, address_id, address, address_later, access_code } =
+        let NewWaitlistEntry { quantity, address_id, address, address_later, reserve, access_code } =
             call.json()?;
         let mut fields = Fields::default();
         fields.add(field::check().quantity("/quantity", quantity));
@@ -101,7 +101,12 @@ async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiRespo
         let salt = may_have_draw.then(rand::random::<[u8; 32]>);
         let id = WaitlistEntryId::new(Uuid::now_v7().as_u128());
         let address = delivery.ship_to(&call, Customer::caller(&call)?)?;
-        Ok(Action::WaitlistJoin(WaitlistJoin { id, target, quantity, address, pass, salt }))
+        let join = WaitlistJoin { id, target, quantity, address, pass, salt };
+        Ok(if reserve {
+            Action::WaitlistReserve(WaitlistReserve(join))
+        } else {
+            Action::WaitlistJoin(join)
+        })
     };
     let reply = call.propose_sealed(make).await?;
     let Outcome::Done(Done::WaitlistEntry { entry, position }) = &reply.outcome else {

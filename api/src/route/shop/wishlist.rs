@@ -3,7 +3,9 @@
 use firstcome_api_types::op;
 use firstcome_api_types::wishlist::{NewQuantity, NewWishlistOrder, WishBody};
 use firstcome_api_types::words;
-use firstcome_domain::command::{WishlistClear, WishlistOrder, WishlistRemove, WishlistSet};
+use firstcome_domain::command::{
+    WishlistClear, WishlistOrder, WishlistRemove, WishlistReserve, WishlistSet,
+};
 use firstcome_domain::field;
 use firstcome_domain::product::Product;
 use firstcome_domain::sale::Sale;
@@ -112,8 +114,14 @@ async fn take_off(call: Call, action: Action) -> Result<ApiResponse, Problem> {
 
 async fn order(call: Call) -> Result<ApiResponse, Problem> {
     let make = || {
-        let NewWishlistOrder { address_id, address, address_later, expected_total, access_code } =
-            call.json()?;
+        let NewWishlistOrder {
+            address_id,
+            address,
+            address_later,
+            reserve,
+            expected_total,
+            access_code,
+        } = call.json()?;
         let mut fields = Fields::default();
         let delivery = Delivery::clean(&call, address_id, address, &mut fields);
         let delivery = delivery.or_later(address_later, &mut fields);
@@ -121,7 +129,12 @@ async fn order(call: Call) -> Result<ApiResponse, Problem> {
         fields.finish()?;
         let address = delivery.ship_to(&call, Customer::caller(&call)?)?;
         let pass = call.pass(access_code.as_deref())?;
-        Ok(Action::WishlistOrder(WishlistOrder { id: fresh_id(), address, expected_total, pass }))
+        let order = WishlistOrder { id: fresh_id(), address, expected_total, pass };
+        Ok(if reserve {
+            Action::WishlistReserve(WishlistReserve(order))
+        } else {
+            Action::WishlistOrder(order)
+        })
     };
     order::answer(&call, &call.propose_sealed(make).await?, "/v1/orders")
 }

@@ -308,6 +308,8 @@ async fn a_free_order_has_no_payment_and_a_download_has_no_parcel() {
     browser.shows("There is nothing to pay.");
     let saved = [&ADDRESS[..], &[("save", "true")]].concat();
     browser.submit(&format!("{order}/address"), &saved).await;
+    browser.lacks("/payments");
+    browser.submit(&format!("{order}/commitments"), &[]).await;
     browser.shows("<h1>Ordered</h1>");
     browser.lacks("/payments");
 

@@ -219,7 +219,7 @@ async fn watchers_at_the_same_address_take_neither_the_order_page_nor_a_cached_o
     // Past the time for which a cached page counts as fresh.
     tokio::time::sleep_until(cached_at + Duration::from_millis(1100)).await;
     watcher.open(&page).await;
-    watcher.shows("Buy now");
+    watcher.shows("Reserve now");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -12,6 +12,7 @@ mod other_shop;
 mod outcome;
 mod prices;
 mod reminders;
+mod reservations;
 mod retries;
 mod search;
 mod transfers;

@@ -80,7 +80,7 @@ async fn anything_else_holds_the_order_until_staff_decide() {
     decide(&shop, &made, json!({ "accept": true })).await.is_problem(409, "wrong_status");
     for order in [&old, &labeled, &gone, &made] {
         let (effect, mail) = ann.withdraw(order).await;
-        mail.says(&["write to you with our decision"]);
+        mail.says(&["write to you about the next steps"]);
         assert_eq!(effect, "with_staff");
     }
     assert_eq!(listed(&shop, "attention=withdrawal").await.len(), 4);
@@ -90,7 +90,7 @@ async fn anything_else_holds_the_order_until_staff_decide() {
     is_invalid(&decide(&shop, &made, json!({ "accept": false })).await, "/reason", "required");
     let rejection = json!({ "accept": false, "reason": "It is made to measure." });
     decide(&shop, &made, rejection).await.is(201);
-    ann.mail().await.says(&["was declined", "It is made to measure."]);
+    ann.mail().await.says(&["the right of withdrawal does not apply", "It is made to measure."]);
     shop.act(ORDERS, &made, "/shipments", json!({})).await.is(201);
     for (order, shipped, status) in [
         (&old, false, "return_requested"),

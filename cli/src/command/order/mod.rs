@@ -30,7 +30,7 @@ use firstcome_terminal::parse;
 
 use super::argument::{signed, with_raw};
 use super::time;
-use firstcome_api_types::order::{Acknowledgement, NewWithdrawal, ReceivedLine};
+use firstcome_api_types::order::{Acknowledgement, NewCommitment, NewWithdrawal, ReceivedLine};
 use firstcome_api_types::withdrawal::WithdrawalDecision;
 
 /// The help for an [`OrderName`].
@@ -101,6 +101,11 @@ enum Verb {
         /// Saved address of the order's customer (adr_...), instead of --address.
         #[arg(long, group = "to", value_parser = parse::id)]
         address_id: Option<String>,
+    },
+    /// Commit to a reservation without paying: completes a free one, or asks for a bank transfer.
+    Commit {
+        #[arg(help = ORDER)]
+        id: OrderName,
     },
     /// Pay for an order, in full.
     Pay {
@@ -278,6 +283,7 @@ impl Verb {
             | Self::Confirm { id }
             | Self::Return { id, .. }
             | Self::Withdraw(withdrawal::Statement { id, .. })
+            | Self::Commit { id }
             | Self::WithdrawReturn { id } => Some(id),
             _ => None,
         }
@@ -355,6 +361,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         }
         Verb::Exchange { id, from, to, quantity } => {
             op::exchange_units(id.as_str(), &NewExchange { from, to, quantity }).call
+        }
+        Verb::Commit { id } => {
+            op::commit_order(&id_of(&id).await?, &NewCommitment { expected_total: None }).call
         }
         Verb::Confirm { id } => op::confirm_order(&id_of(&id).await?).call,
         Verb::Return { id, lines } => {

@@ -29,6 +29,9 @@ pub(super) struct Args {
     pub(super) key: Option<String>,
     #[command(flatten)]
     delivery: Delivery,
+    /// Only reserve: nothing is binding before the payment, or `firstcome order commit`.
+    #[arg(long, conflicts_with_all = ["customer", "for_subject"])]
+    reserve: bool,
     /// Access code, for a sale that needs one.
     #[arg(long, value_name = "CODE")]
     access_code: Option<String>,
@@ -103,6 +106,7 @@ impl Args {
         };
         // Without the fields for staff, this is also the body that a customer sends.
         let body = with_raw(&order, "address", address);
+        let body = with_raw(&body, "reserve", self.reserve.then_some(Value::Bool(true)));
         show(client, create.with_fields::<()>(&[], body).key_if_any(self.key), format, placed).await
     }
 }
@@ -122,6 +126,11 @@ pub(crate) fn placed(order: &OrderBody) -> String {
         let [subtotal, shipping, tax] =
             [&order.subtotal, &order.shipping, &order.tax].map(Cell::cell);
         text.push_str(&format!("subtotal {subtotal}, shipping {shipping}, included tax {tax}\n"));
+    }
+    if order.reservation {
+        text.push_str(&format!(
+            "it is only reserved: pay for it, or firstcome order commit {id}\n"
+        ));
     }
     if order.address_required {
         text.push_str(&format!("it needs an address first: firstcome order address {id} --help\n"));

@@ -169,6 +169,9 @@ features! {
     CompleteEvents,
     /// A delivery can be reported after a timer has assumed it.
     LateDeliveries,
+    /// An order can begin as a reservation, which binds its buyer only once they commit to it. The profile
+    /// has a delivery time.
+    Reservations,
     /// The response to a request can be stored under its idempotency key.
     StoredResponses,
     /// Buyers book a mail before a sale opens, and stay signed in until then.

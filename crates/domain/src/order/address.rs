@@ -80,6 +80,10 @@ impl Rule for OrderAddressSet {
         if has_links && draft.has(Feature::ComparedStates) {
             mismatch::after_new_address(&mut order);
         }
+        if is_own && order.total != total {
+            // The buyer has to commit to the new total.
+            order.extra.committed_at = None;
+        }
         if lacked_address || order.total != total {
             ask_for_transfer(draft, &mut order, lacked_address);
         }
@@ -98,13 +102,18 @@ impl Rule for OrderAddressSet {
     }
 }
 
-/// Mails the bank details once an unpaid order has its final total, or another one.
-fn ask_for_transfer<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, is_first: bool) {
+/// Mails the bank details once an unpaid order binds its buyer and has its final total, or another one.
+pub(super) fn ask_for_transfer<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &mut Order,
+    is_first: bool,
+) {
     let status = order.status;
     let takes_transfers =
         draft.get::<Shop>(()).is_some_and(|it| it.profile.payment_instructions.is_some());
     if status != Status::PaymentPending
         || order.amount_missing() == 0
+        || order.awaits_commitment()
         || order.is_external()
         || !takes_transfers
         || !draft.has(Feature::Transfers)

@@ -52,7 +52,7 @@ impl Rule for OrderCreate {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
-        create(draft, user(actor)?, self, Source::Direct)
+        create(draft, user(actor)?, self)
     }
 }
 
@@ -75,7 +75,7 @@ impl Rule for OrderCreateFor {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         require_active(draft, self.customer)?;
-        create(draft, self.customer, &self.order, Source::Direct)
+        create(draft, self.customer, &self.order)
     }
 }
 
@@ -114,22 +114,22 @@ impl ResolvedLine {
 }
 
 /// Sets units aside for the customer, or refuses with the first rule that says no.
-pub(crate) fn create<V: View>(
+fn create<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
     command: &OrderCreate,
-    source: Source,
 ) -> Result<Done, Refusal> {
-    create_at(draft, customer, command, source, None)
+    create_at(draft, customer, command, Source::Direct, None, false)
 }
 
-/// Like `create`, and records the place in a draw that won the order.
+/// Like `create`, for any kind of order. `draw_place` is the place in a draw that won it.
 pub(crate) fn create_at<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
     command: &OrderCreate,
     source: Source,
     draw_place: Option<u32>,
+    is_reservation: bool,
 ) -> Result<Done, Refusal> {
     let (wanted, address) = resolve_lines(draft, customer, command)?;
     announce(draft, command);
@@ -159,8 +159,17 @@ pub(crate) fn create_at<V: View>(
     let parcel = address.as_ref().filter(|_| lines.iter().any(|line| !line.extra.no_shipping));
     let tax_country = tax_country(draft, parcel);
     let address = address.map(|address| address.sealed);
-    let placement =
-        Placement { id, customer, lines, terms, address, tax_country, source, reinstates: None };
+    let placement = Placement {
+        id,
+        customer,
+        lines,
+        terms,
+        address,
+        tax_country,
+        source,
+        reinstates: None,
+        is_reservation,
+    };
     Ok(Done::Order(place(draft, placement)))
 }
 

@@ -81,12 +81,12 @@ pub(crate) fn pay<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order>
     transition(draft, order, Status::Paid)
 }
 
-/// Pays an order that costs nothing, once it has any address that it needs.
+/// Pays an order that costs nothing, once it binds its buyer and has any address that it needs.
 pub(super) fn pay_if_free<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) -> Arc<Order> {
     let external = order.payment.extra.external.as_ref();
     let needs_link =
         external.is_some_and(|it| !it.links.is_empty() || !draft.has(Feature::ComparedStates));
-    let is_free = order.total == 0 && !needs_link;
+    let is_free = order.total == 0 && !needs_link && !order.awaits_commitment();
     if !is_free || order.status != Status::PaymentPending || order.lacks_address() {
         return order;
     }

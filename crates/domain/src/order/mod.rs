@@ -23,6 +23,7 @@ pub(crate) mod precondition;
 pub mod price;
 pub(crate) mod refund;
 pub(crate) mod reinstate;
+pub mod reservation;
 pub(crate) mod returns;
 pub mod row;
 pub mod statement;

@@ -48,12 +48,22 @@ pub(super) struct Placement {
     pub(super) tax_country: Option<CountryCode>,
     pub(super) source: Source,
     pub(super) reinstates: Option<OrderId>,
+    pub(super) is_reservation: bool,
 }
 
 /// Places the order. Its pools must have the units available.
 pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> Arc<Order> {
-    let Placement { id, customer, lines, terms, address, tax_country, source, reinstates } =
-        placement;
+    let Placement {
+        id,
+        customer,
+        lines,
+        terms,
+        address,
+        tax_country,
+        source,
+        reinstates,
+        is_reservation,
+    } = placement;
     let Terms { total, shipping, currency, pay_within_ms, access_code } = terms;
     uses::count(draft, access_code, 1);
     let pay_by = draft.now().plus(pay_within_ms);
@@ -81,7 +91,8 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
         .map(|it| External { adds_tax: it.adds_external_tax, ..External::default() }.into());
     let takes_transfers = payment.extra.external.is_none()
         && shop.as_ref().is_some_and(|it| it.profile.payment_instructions.is_some());
-    let is_transfer_asked = takes_transfers && total > 0 && draft.has(Feature::Transfers);
+    let is_transfer_asked =
+        takes_transfers && total > 0 && !is_reservation && draft.has(Feature::Transfers);
     let order = draft.put(Order {
         id,
         customer,
@@ -110,6 +121,7 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
             is_fee_split,
             tax_country,
             is_transfer_asked,
+            is_reservation,
             offers_withdrawal: shop.is_some_and(|it| it.profile.withdrawal),
             ..OrderExtra::default()
         },
@@ -120,12 +132,12 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
     let (status, is_direct) = (order.status, source != Source::Waitlist);
     if is_direct && status == Status::PaymentPending && takes_transfers {
         // Without an address the total is not final, so the bank details follow later.
-        let notice = if order.lacks_address() && draft.has(Feature::Transfers) {
-            Notice::OrderChanged { order: id, change: OrderNotice::AddressWanted }
-        } else {
-            Notice::Order { order: id, status }
-        };
-        notify_customer(draft, customer, notice);
+        if order.lacks_address() && draft.has(Feature::Transfers) {
+            let change = OrderNotice::AddressWanted;
+            notify_customer(draft, customer, Notice::OrderChanged { order: id, change });
+        } else if !is_reservation {
+            notify_customer(draft, customer, Notice::Order { order: id, status });
+        }
     }
     order
 }

@@ -147,6 +147,7 @@ pub(crate) fn place_again<V: View>(
         tax_country: ended.extra.tax_country,
         source: Source::Direct,
         reinstates: Some(ended.id),
+        is_reservation: ended.is_uncommitted(),
     };
     place(draft, placement)
 }

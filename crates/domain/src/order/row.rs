@@ -353,6 +353,10 @@ optional_fields! {
         pub withdrawal_period: Option<WithdrawalPeriod>,
         /// A timer confirmed it, and nobody had reported its arrival. From level 5 on.
         pub is_confirmed_unreported: bool,
+        /// It began as a [reservation](super::reservation). From level 5 on.
+        pub is_reservation: bool,
+        /// When its buyer committed to the reservation and its current total, without paying.
+        pub committed_at: Option<Millis>,
         /// When something was last noted on it.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,
@@ -494,6 +498,21 @@ impl Order {
             && self.reason == Some(EndReason::ByStaff)
             && self.paid_at().is_none()
             && self.payment.extra.balance.as_ref().is_some_and(|it| it.has_reversal())
+    }
+
+    /// Whether it is a reservation that its buyer has neither committed to nor sent money for. It may have
+    /// ended.
+    pub fn is_uncommitted(&self) -> bool {
+        self.extra.is_reservation
+            && self.extra.committed_at.is_none()
+            && self.paid_at().is_none()
+            && self.payment.captures.is_empty()
+            && self.payment.deposit() == 0
+    }
+
+    /// Whether it holds its units, but does not bind its buyer yet.
+    pub fn awaits_commitment(&self) -> bool {
+        self.status == Status::PaymentPending && self.is_uncommitted()
     }
 
     /// Whether it cannot be paid yet, because its address is to follow.

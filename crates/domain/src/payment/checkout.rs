@@ -162,7 +162,7 @@ pub(super) fn start_attempt<V: View>(draft: &mut Draft<'_, V>, order: &mut Order
 }
 
 /// Returns the order if it awaits payment, and refuses otherwise.
-fn unpaid(order: Order) -> Result<Order, Refusal> {
+pub(crate) fn unpaid(order: Order) -> Result<Order, Refusal> {
     if order.status != Status::PaymentPending {
         let refusal = Refusal::OrderNotPayable { status: order.status };
         return seeded::behind_the_fence(&order).ok_or(refusal);
@@ -171,13 +171,13 @@ fn unpaid(order: Order) -> Result<Order, Refusal> {
 }
 
 /// Refuses to pay for an order whose address is still to follow.
-pub(super) fn require_address(order: &Order) -> Result<(), Refusal> {
+pub(crate) fn require_address(order: &Order) -> Result<(), Refusal> {
     let waits = order.status == Status::PaymentPending && order.lacks_address();
     if waits { Err(Refusal::AddressRequired) } else { Ok(()) }
 }
 
 /// Refuses while a provider is taking the money.
-fn require_idle(order: &Order) -> Result<(), Refusal> {
+pub(crate) fn require_idle(order: &Order) -> Result<(), Refusal> {
     let is_idle = order.payment.status != PaymentStatus::Confirming;
     if is_idle { Ok(()) } else { Err(Refusal::PaymentInProgress) }
 }

@@ -11,7 +11,7 @@ use crate::kernel::version::Versioned;
 
 /// The most characters in the shop's URL.
 pub const URL_CHARS_MAX: usize = 200;
-/// The most characters in the shop's name, and in the name of its time zone.
+/// The most characters in the shop's name, in the name of its time zone, and in its delivery time.
 pub const NAME_CHARS_MAX: usize = 100;
 /// The most characters in each of the seller's details.
 pub const SELLER_CHARS_MAX: usize = 500;
@@ -81,6 +81,9 @@ optional_fields! {
         /// How its pages look.
         #[since(Storefront)]
         pub look: Box<Look>,
+        /// How long a parcel takes, in the shop's own words.
+        #[since(Reservations)]
+        pub delivery_time: Option<String>,
     }
 }
 

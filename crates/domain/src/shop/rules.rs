@@ -92,6 +92,7 @@ impl Profile {
             .line("/seller/phone", seller.phone.as_deref(), SELLER_CHARS_MAX)
             .text("/seller/address", seller.address.as_deref(), SELLER_CHARS_MAX, true)
             .text("/seller/registration", seller.registration.as_deref(), SELLER_CHARS_MAX, true)
+            .line("/delivery_time", self.delivery_time.as_deref(), NAME_CHARS_MAX)
             .text("/intro", self.intro.as_deref(), TEXT_CHARS_MAX, true)
             .text(
                 "/payment_instructions",

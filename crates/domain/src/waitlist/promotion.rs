@@ -25,8 +25,8 @@ use crate::kernel::row::REVISIONS;
 use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
 use crate::order::command::{OrderCreate, RequestedLine, ShipTo};
-use crate::order::create;
 use crate::order::row::{Order, Source, Status};
+use crate::order::{create, reservation};
 use crate::outcome::{Done, Refusal};
 use crate::person::limit::Buyer;
 use crate::product::row::Product;
@@ -276,13 +276,17 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
         pass: Pass { access_code: entry.access_code, claim: None },
     };
     let place = places::of_entry(draft, entry).map(|it| it.place);
-    let mut created = create::create_at(draft, entry.customer, &command, Source::Waitlist, place);
+    let is_reservation = reservation::is_reserving(draft, entry.id);
+    let create_order = |draft: &mut Draft<'_, V>, command: &OrderCreate| {
+        create::create_at(draft, entry.customer, command, Source::Waitlist, place, is_reservation)
+    };
+    let mut created = create_order(draft, &command);
     let is_not_served = matches!(created, Err(Refusal::CountryNotServed { .. }));
     if is_not_served || matches!(created, Err(Refusal::Backlog)) {
         // The shipping rules have changed, or the country is not known yet: the buyer provides an
         // address later.
         command.address = Some(ShipTo::Later);
-        created = create::create_at(draft, entry.customer, &command, Source::Waitlist, place);
+        created = create_order(draft, &command);
     }
     match created {
         Ok(Done::Order(order)) => {
@@ -290,7 +294,7 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
             if is_not_served {
                 places::mark_order_blocked(draft, &order);
             }
-            // A free order is paid at once, and gets its confirmation mail instead.
+            // A free order that is paid at once gets its confirmation mail instead.
             let waits = order.status == Status::PaymentPending;
             if waits && user.is_some_and(|user| user.account.is_some()) {
                 notify(draft, &order);

@@ -23,6 +23,7 @@ use crate::kernel::id::{OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::WAITLIST_ENTRIES_MAX;
 use crate::mailing::people;
+use crate::order::reservation::{ReservingEntry, is_reserving};
 use crate::order::row::{Line, Order};
 use crate::product::row::Product;
 use crate::sale::row::Sale;
@@ -148,6 +149,9 @@ fn finish<V: View>(
     uses::count(draft, entry.access_code, -1);
     if let Some(sale) = entry.access_code.and_then(|_| sale_of(draft, entry)) {
         uses::keep(draft, &sale, entry.customer, entry.access_code, 1);
+    }
+    if is_reserving(draft, entry.id) {
+        draft.delete::<ReservingEntry>(entry.id);
     }
     let (order, reason) = (end.ok(), end.err());
     let entry = draft.put(WaitlistEntry {

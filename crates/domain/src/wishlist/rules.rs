@@ -69,7 +69,7 @@ impl Rule for WishlistOrder {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
-        order(draft, user(actor)?, self)
+        order(draft, user(actor)?, self, false)
     }
 }
 
@@ -116,10 +116,11 @@ pub(crate) fn clear<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
 
 /// Orders everything on the list, or refuses with the first rule that says no. `create` takes what
 /// was bought off the list.
-fn order<V: View>(
+pub(crate) fn order<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
     command: &WishlistOrder,
+    is_reservation: bool,
 ) -> Result<Done, Refusal> {
     let lines = lines(draft, customer);
     if lines.is_empty() {
@@ -128,7 +129,7 @@ fn order<V: View>(
     field::require(lines.len() <= LINES_MAX, "/wishlist", "too_long")?;
     let WishlistOrder { id, address, expected_total, pass } = command.clone();
     let command = OrderCreate { id, lines, address, expected_total, pass };
-    create::create(draft, customer, &command, Source::Wishlist)
+    create::create_at(draft, customer, &command, Source::Wishlist, None, is_reservation)
 }
 
 /// The lines for an order of the whole list, in the order in which they were added, and at most one

@@ -79,6 +79,7 @@ const PLAIN: &[(&str, &str, &str)] = &[
     ("shop", "background_color", "public"),
     ("shop", "color_scheme", "public"),
     ("shop", "corners", "public"),
+    ("shop", "delivery_time", "public"),
     ("shop", "email", "the seller's, and public"),
     ("shop", "footer_links", "public"),
     ("shop", "header_links", "public"),

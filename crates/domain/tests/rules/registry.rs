@@ -20,6 +20,7 @@ use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{IndexDef, IndexKind, LiveRows, TableId};
 use firstcome_domain::mailing::Audience;
 use firstcome_domain::mailing::row::{MailingQuota, Recipient};
+use firstcome_domain::order::reservation::ReservingEntry;
 use firstcome_domain::order_archive::{ArchiveFile, ArchivedOrder, CarryForward, FileId};
 use firstcome_domain::payment::facts::DisputeStatus;
 use firstcome_domain::person::row::PersonCharge;
@@ -200,6 +201,7 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(place);
     memory.put(early);
     memory.put(removed);
+    memory.put(ReservingEntry { entry: removal.entry });
     memory.put(removal);
     let (revenue, small) = firstcome_testing::samples::shop_rows();
     memory.put(revenue);

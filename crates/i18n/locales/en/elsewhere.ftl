@@ -1,6 +1,5 @@
 elsewhere-pay = Continue to payment
-elsewhere-link = Pay at { $shop }
-elsewhere-link-hint = You pay there, and get your confirmation from there. This link is only for you.
+elsewhere-link-hint = You pay at { $shop }, and get your confirmation from there. This link is only for you.
 elsewhere-no-link = The payment page is not ready yet. Your order stays reserved, so please try again in a minute.
 elsewhere-ending = This order is ending
 elsewhere-closing = We are checking that no payment is under way; if one is, the order stays yours.

@@ -1,6 +1,5 @@
 elsewhere-pay = 결제하러 가기
-elsewhere-link = { $shop }에서 결제하기
-elsewhere-link-hint = 결제와 주문 확인은 그곳에서 진행됩니다. 이 링크는 본인만 사용하세요.
+elsewhere-link-hint = 결제와 주문 확인은 { $shop }에서 진행됩니다. 이 링크는 본인만 사용하세요.
 elsewhere-no-link = 결제 페이지가 아직 준비되지 않았습니다. 주문은 계속 예약되어 있으니 잠시 후 다시 시도해 주세요.
 elsewhere-ending = 주문을 종료하는 중입니다
 elsewhere-closing = 진행 중인 결제가 있는지 확인하고 있으며, 결제가 확인되면 주문은 유지됩니다.

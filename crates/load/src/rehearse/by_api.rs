@@ -50,7 +50,7 @@ impl Way for ByApi {
             email: email.to_owned(),
             password: PASSWORD.to_owned().into(),
             name: format!("Buyer {}", self.number),
-            phone: PHONE.to_owned(),
+            phone: Some(PHONE.to_owned()),
             verification_token: verified.verification_token.into_owned(),
             address: None,
             terms_version: None,

@@ -8,14 +8,21 @@ use super::accent::Accent;
 const RULE: &str = "border-top:1px solid #ddd;";
 const AMOUNT_CHARS_MAX: usize = 14;
 
+/// A file that is attached to a mail.
+pub(super) struct File {
+    pub(super) name: String,
+    pub(super) media_type: &'static str,
+    pub(super) content: String,
+}
+
 /// A piece of a mail's body.
 pub(super) enum Block {
     /// Paragraphs, separated by empty lines.
     Text(String),
     /// Good news, large and in the shop's colour. It stands above the greeting.
     Banner(String),
-    /// A file with its name and its JSON. It is not part of the text.
-    Attachment(&'static str, String),
+    /// A file. It is not part of the text.
+    Attachment(File),
     /// A text whose line breaks matter.
     Lines(String),
     /// A code or token for the reader to copy. It has a line of the plain part to itself.

@@ -4,7 +4,7 @@ use std::fmt;
 
 use firstcome_i18n::{Locale, text};
 
-use super::block::{Block, escape};
+use super::block::{Block, File, escape};
 use super::storefront::Storefront;
 
 /// A mail that is ready to be sent.
@@ -17,8 +17,7 @@ pub struct Email {
     pub(super) subject: String,
     pub(super) text: String,
     pub(super) html: String,
-    /// The name and the JSON of a file.
-    pub(super) attachment: Option<(&'static str, String)>,
+    pub(super) attachments: Vec<File>,
     /// Whether it is one of a mailing to many people.
     pub(super) is_bulk: bool,
 }
@@ -33,9 +32,9 @@ impl Email {
         mut body: Vec<Block>,
     ) -> Self {
         let files = body.extract_if(.., |it| matches!(it, Block::Attachment(..)));
-        let attachment = files.last().and_then(|it| {
-            if let Block::Attachment(name, json) = it { Some((name, json)) } else { None }
-        });
+        let attachments = files
+            .filter_map(|it| if let Block::Attachment(file) = it { Some(file) } else { None })
+            .collect();
         let below_banner = usize::from(matches!(body.first(), Some(Block::Banner(_))));
         body.insert(below_banner, Block::Text(text!(locale, "mail-greeting")));
         let (font, radius) = shop.look;
@@ -60,7 +59,7 @@ impl Email {
             subject,
             text: plain.join("\n\n") + "\n",
             html,
-            attachment,
+            attachments,
             is_bulk: false,
         }
     }

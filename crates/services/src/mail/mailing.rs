@@ -27,7 +27,7 @@ use firstcome_secrets::fairness::{FairnessKeys, Statement};
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 use serde_json::json;
 
-use super::block::Block;
+use super::block::{Block, File};
 use super::order::name_of;
 use super::storefront::{Page, Storefront};
 
@@ -330,7 +330,8 @@ impl Writer<'_> {
             EntryDrawBody::of(lot, leaf, &self.keys.sign(&Statement::Entry { sale, index, leaf }));
         let receipt =
             json!({ "id": entry.id.to_string(), "sale_id": sale.to_string(), "draw": draw });
-        Some(Block::Attachment("receipt.json", format!("{receipt:#}\n")))
+        let (name, content) = ("receipt.json".to_owned(), format!("{receipt:#}\n"));
+        Some(Block::Attachment(File { name, media_type: "application/json", content }))
     }
 
     /// Why a sale is cancelled, and what becomes of this person's orders and money.

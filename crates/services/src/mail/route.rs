@@ -50,12 +50,12 @@ impl Route {
             searchable(&email.text),
             Body::new(email.html.clone()),
         );
-        if let Some(((name, json), media)) =
-            email.attachment.clone().zip("application/json".parse().ok())
-        {
-            parts = MultiPart::mixed()
-                .multipart(parts)
-                .singlepart(Attachment::new(name.into()).body(json, media));
+        if !email.attachments.is_empty() {
+            let files = email.attachments.iter().filter_map(|file| {
+                let media_type = file.media_type.parse().ok()?;
+                Some(Attachment::new(file.name.clone()).body(file.content.clone(), media_type))
+            });
+            parts = files.fold(MultiPart::mixed().multipart(parts), MultiPart::singlepart);
         }
         let mut message = builder
             .to(Mailbox::new(None, recipient))

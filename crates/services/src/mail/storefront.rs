@@ -116,9 +116,10 @@ impl Storefront {
     }
 
     /// Whether the buyer of an order was shown how to pay by transfer, or may have been.
-    pub(super) const fn has_asked_for_transfer(&self, order: &Order) -> bool {
+    pub(super) fn has_asked_for_transfer(&self, order: &Order) -> bool {
+        let is_offered = self.payment_instructions.is_some() && order.total > 0;
         order.extra.is_transfer_asked
-            || (self.payment_instructions.is_some() && order.total > 0 && !order.is_external())
+            || (is_offered && !order.is_external() && !order.is_uncommitted())
     }
 
     pub(super) fn logo_url(&self) -> Option<String> {

@@ -162,7 +162,7 @@ fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Pa
                 (field(v, &text!(v, "auth-code-from-mail"), "code", "numeric", v.form_value("code"), "one-time-code"))
             }
             (field(v, &text!(v, "auth-name"), "name", "text", v.form_value("name"), "name"))
-            (field(v, &text!(v, "common-phone"), "phone", "tel", v.form_value("phone"), "tel"))
+            (form::phone(v, v.form_value("phone")))
             (field(v, &text!(v, "auth-password"), "password", "password", "", "new-password"))
             (legal_notes(v))
             button.big { (text!(v, "auth-create-my-account")) }
@@ -225,7 +225,7 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
         email: email.to_owned(),
         password: password(v, "password"),
         name: name.to_owned(),
-        phone: v.form_value("phone").to_owned(),
+        phone: v.optional_form_value("phone"),
         verification_token: proof.to_string(),
         address: None,
         terms_version,

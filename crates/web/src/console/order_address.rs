@@ -24,7 +24,7 @@ use crate::visit::Visit;
 const FIELDS: [(Field, bool); 8] = [
     (Field("country", Choice(choices::countries)), false),
     (Field("recipient", Text), true),
-    (Field("phone", Text), true),
+    (Field("phone", Text), false),
     (Field("line1", Text), true),
     (Field("line2", Text), false),
     (Field("postcode", Text), false),

@@ -53,6 +53,17 @@ pub(super) fn field(
     }
 }
 
+/// The field for a phone number, which may stay empty.
+pub(super) fn phone(v: &Visit, value: &str) -> Markup {
+    html! {
+        label {
+            (text!(v, "common-phone")) span.optional { " " (text!(v, "address-optional")) }
+            input type="tel" name="phone" value=(value) autocomplete="tel" aria-invalid=[is_invalid(v, "phone")];
+            (error(v, "phone"))
+        }
+    }
+}
+
 /// The input for a count, and its error.
 pub(super) fn count_input(v: &Visit, name: &str, value: &str) -> Markup {
     html! {

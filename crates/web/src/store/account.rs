@@ -43,7 +43,11 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
             Some(id) => load::product(v, id).await.ok(),
             None => None,
         };
-        rows.push(waitlist_row(v, place, sale.as_deref(), product.as_deref()));
+        let is_not_drawn = match &sale {
+            Some(sale) => room::was_not_drawn(v, place, sale).await,
+            None => false,
+        };
+        rows.push(waitlist_row(v, place, sale.as_deref(), product.as_deref(), is_not_drawn));
     }
     let is_usable = |it: &AddressBody| it.is_default && v.shop.serves(buy::country_of(v, it));
     let lacks_address = !addresses.data.iter().any(is_usable);
@@ -117,6 +121,7 @@ fn waitlist_row(
     place: &WaitlistEntryBody,
     sale: Option<&SaleBody>,
     product: Option<&ProductBody>,
+    is_not_drawn: bool,
 ) -> Markup {
     let name = product.map_or_else(
         || place.name.clone().unwrap_or_else(|| text!(v, "waitlist-unnamed-item")),
@@ -133,6 +138,7 @@ fn waitlist_row(
         a href=[page] { span { (name) " × " (place.quantity) } }
         @match (place.position, &place.order_id) {
             (_, None) if is_called_off => span.hint { (text!(v, "sale-called-off")) },
+            (_, None) if is_not_drawn => span { (text!(v, "room-account-not-drawn")) },
             (Some(0), _) => span { (text!(v, "account-you-are-next")) },
             (Some(ahead), _) => span {
                 @if place.position_exact { (text!(v, "account-waitlist-ahead", count = ahead)) }

@@ -10,7 +10,7 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use crate::error::PageError;
-use crate::form::{Errors, error, field, is_invalid};
+use crate::form::{Errors, error, field, is_invalid, phone};
 use crate::format::countries;
 use crate::visit::Visit;
 
@@ -21,7 +21,7 @@ pub(super) fn entered(v: &Visit, user: Option<&UserBody>) -> DeliveryAddress {
     DeliveryAddress {
         label: None,
         recipient: optional("recipient").or_else(|| user?.name.clone()).unwrap_or_default(),
-        phone: optional("phone").or_else(|| user?.phone.clone()).unwrap_or_default(),
+        phone: v.form().get("phone").cloned().or_else(|| user?.phone.clone()).unwrap_or_default(),
         country: optional("country"),
         postcode: optional("postcode"),
         region: optional("region"),
@@ -50,7 +50,8 @@ pub(super) async fn fill_account(v: &Visit, address: &DeliveryAddress) {
     let Ok(user) = v.send(op::get_me().local()).await else { return };
     let change = ProfileChange {
         name: user.name.is_none().then(|| address.recipient.clone()),
-        phone: user.phone.is_none().then(|| address.phone.clone()),
+        phone: (user.phone.is_none() && !address.phone.is_empty())
+            .then(|| Some(address.phone.clone())),
         language: None,
     };
     let is_new = user.email.is_some() && (change.name.is_some() || change.phone.is_some());
@@ -115,6 +116,6 @@ pub(super) fn fields(v: &Visit, address: &DeliveryAddress) -> Markup {
             (by_country("city", address.city.as_deref(), "address-level2"))
         }
         (by_country("region", address.region.as_deref(), "address-level1"))
-        (field(v, &text!(v, "common-phone"), "phone", "tel", &address.phone, "tel"))
+        (phone(v, &address.phone))
     }
 }

@@ -17,7 +17,7 @@ use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
 
-use super::{access_code, shipping, unfinished};
+use super::{access_code, binding, shipping, unfinished};
 use crate::error::PageError;
 use crate::form::hidden;
 use crate::format::money;
@@ -88,6 +88,7 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
         address_id,
         address: None,
         address_later,
+        reserve: binding::can_reserve(v),
         expected_total,
         access_code: v.access_code(),
     };

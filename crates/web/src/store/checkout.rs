@@ -13,8 +13,9 @@ use firstcome_api_types::words::{OrderStatus, PaymentProvider};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
+use super::binding::{self, has_moved_on, total_changed};
 use super::order::summary;
-use super::{legal, payment_pass};
+use super::{legal, payment_pass, transfer};
 use crate::error::PageError;
 use crate::form::hidden;
 use crate::format::money;
@@ -42,7 +43,7 @@ const STRIPE_POLICY: &str = "default-src 'none'; \
 /// The field with the URL that the provider returned to, including its query.
 pub(super) const RETURNED_TO: &str = "returned_to";
 
-/// A button for each way to pay.
+/// A button for each way to pay. It is the binding one only if that way has no page of its own.
 pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> Markup {
     let refusals = &order.payment.refusals;
     let offers = |name: &str| {
@@ -55,49 +56,50 @@ pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> M
                 (form::key()) (hidden("provider", provider)) (hidden("token", token))
                 (hidden("total", &order.total.amount.to_string()))
                 (hidden("next", &format!("/orders/{}", order.id)))
-                button.big.quiet[token == "declined"] { (label) }
+                button.big.quiet[token == "declined"] data-binding[token == "ok" && binding::is_due(order)] { (label) }
             }
         }
     };
+    if order.reservation && order.total.amount == 0 {
+        return binding::form(v, order);
+    }
     if order.external {
         return html! { div.steps { (button("external", "", &text!(v, "elsewhere-pay"))) } };
     }
+    let sandbox = if binding::is_due(order) {
+        text!(v, "checkout-pay-sandbox")
+    } else {
+        text!(v, "checkout-pay-now-sandbox")
+    };
     let buttons = html! {
         @if offers("toss") { (button("toss", "", &word(v, "toss"))) }
         @if offers("stripe") { (button("stripe", "", &word(v, "stripe"))) }
         @if offers("sandbox") {
-            (button("sandbox", "ok", &text!(v, "checkout-pay-sandbox")))
+            (button("sandbox", "ok", &sandbox))
             (button("sandbox", "declined", &text!(v, "checkout-try-declined-card")))
         }
     };
-    let is_suspended = methods.iter().any(|it| it.suspended);
-    let transfer = v.shop.details.payment_instructions.as_ref().map(|it| transfer(v, order, it));
+    let (has_provider, is_suspended) =
+        (!buttons.0.is_empty(), methods.iter().any(|it| it.suspended));
+    let instructions = v.shop.details.payment_instructions.as_ref();
+    let transfer = instructions.map(|it| transfer::offer(v, order, it, !has_provider));
+    let providers = html! {
+        @if order.payment.missing.is_some() && has_provider { p.hint { (text!(v, "checkout-pays-whole-total")) } }
+        @if has_provider { div.steps { (buttons) } }
+    };
     html! {
         @for refusal in refusals { p.hint { (word(v, &refusal.code)) } }
-        @if order.payment.missing.is_some() && !buttons.0.is_empty() { p.hint { (text!(v, "checkout-pays-whole-total")) } }
         @if is_suspended { p.waiting { (text!(v, "checkout-suspended")) } }
-        @if !buttons.0.is_empty() {
-            div.steps { (buttons) }
-            @if let Some(transfer) = transfer { details open[order.payment.missing.is_some()] { summary { (text!(v, "checkout-transfer")) } (transfer) } }
-        } @else if let Some(transfer) = transfer { h2 { (text!(v, "checkout-transfer")) } (transfer) }
-        @else if !is_suspended {
-            div.waiting { p { (text!(v, "checkout-no-methods", id = order.name())) } (legal::seller(v, &v.shop.details.seller)) }
+        @match transfer {
+            // A buyer who has chosen the transfer needs the bank details first.
+            Some(transfer) if order.committed_at.is_some() => { (transfer) (providers) },
+            Some(transfer) => { (providers) (transfer) },
+            None if has_provider || is_suspended => (providers),
+            None => {
+                div.waiting { p { (text!(v, "checkout-no-methods", id = order.name())) } (legal::seller(v, &v.shop.details.seller)) }
+                @if order.reservation { (binding::form(v, order)) }
+            },
         }
-    }
-}
-
-/// How to pay by transfer, in the shop's own words.
-fn transfer(v: &Visit, order: &OrderBody, instructions: &str) -> Markup {
-    html! {
-        p.instructions { (instructions) }
-        dl.facts {
-            @match &order.payment.missing {
-                Some(missing) => div { dt { (text!(v, "order-missing")) } dd { (money(v, missing)) } },
-                None => div { dt { (text!(v, "order-total")) } dd { (money(v, &order.total)) } },
-            }
-            div { dt { (text!(v, "checkout-reference")) } dd { (order.name()) } }
-        }
-        p.hint { (text!(v, "checkout-transfer-hint")) }
     }
 }
 
@@ -160,14 +162,6 @@ pub(super) async fn choose(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::Redirect(format!("/orders/{id}/checkout")))
 }
 
-/// Whether the button was on a stale page: the order is paid, being paid, over, or lacks an address.
-fn has_moved_on(error: &PageError) -> bool {
-    matches!(
-        error.code(),
-        Some(Code::OrderNotPayable | Code::PaymentInProgress | Code::AddressRequired)
-    )
-}
-
 async fn has_refused(v: &Visit, id: &str) -> Result<bool, PageError> {
     let order = v.send(op::get_order(id)).await?;
     Ok(order.payment.refusals.iter().any(|it| it.provider.as_str() == v.form_value("provider")))
@@ -181,13 +175,17 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let back = format!("/orders/{id}");
     if let Some(link) = payment.checkout.as_ref().and_then(|it| it.url.as_ref()) {
         let shop = payment.external.as_ref().and_then(|it| it.shop.as_deref()).unwrap_or_default();
+        let total =
+            payment.external.as_ref().and_then(|it| it.total.as_ref()).unwrap_or(&order.total);
         let body = html! {
             div.narrow {
-                h1 { (money(v, payment.external.as_ref().and_then(|it| it.total.as_ref()).unwrap_or(&order.total))) }
+                h1 { (money(v, total)) }
                 (progress)
-                p { a.button.big href=(link) rel="noreferrer" { (text!(v, "elsewhere-link", shop = shop)) } }
-                p.hint { (text!(v, "elsewhere-link-hint")) }
                 (summary::table(v, &order))
+                @if order.plus_tax { p { strong { (text!(v, "elsewhere-final-total", total = money(v, total))) } } }
+                (binding::conditions(v, &order))
+                p.pay { a.button.big href=(link) rel="noreferrer" data-binding[binding::is_due(&order)] { (binding::label(v, &order)) } }
+                p.hint { (text!(v, "elsewhere-link-hint", shop = shop)) }
                 p { a href=(back) { (text!(v, "checkout-back-to-order")) } }
             }
         };
@@ -206,6 +204,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             h1 { (money(v, &order.total)) }
             (progress)
             (summary::table(v, &order))
+            (binding::conditions(v, &order))
             div #checkout data-provider=[&payment.provider] data-client-key=(checkout.client_key)
                 data-client-secret=[checkout.client_secret] data-order-id=[checkout.provider_order_id]
                 data-amount=(order.total.amount) data-name=(name) data-email=[checkout.customer_email]
@@ -215,7 +214,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
                 p.refused role="alert" hidden {
                     (text!(v, "checkout-form-not-loaded"))
                 }
-                button.big disabled { (text!(v, "checkout-pay")) }
+                button.big disabled data-binding[binding::is_due(&order)] { (binding::label(v, &order)) }
             }
             noscript { p.refused { (text!(v, "checkout-needs-script")) } }
             p { a href=(back) { (text!(v, "checkout-back-to-order")) } }
@@ -266,7 +265,7 @@ pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
         order => order?,
     };
     if form::hidden_number::<i64>(v, "total")?.is_some_and(|shown| shown != order.total.amount) {
-        return Ok(Page::Redirect(format!("/orders/{id}?changed=total")));
+        return Ok(total_changed(id));
     }
 
     let body = Confirmation {

@@ -46,7 +46,7 @@ pub(crate) fn page(v: &Visit, name: &str) -> Result<Page, PageError> {
 }
 
 /// A link to a page, if it is set.
-fn link(v: &Visit, name: &str) -> Option<Markup> {
+pub(super) fn link(v: &Visit, name: &str) -> Option<Markup> {
     title(v, name).map(|title| html! { a href={ "/legal/" (name) } { (title) } })
 }
 

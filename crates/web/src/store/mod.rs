@@ -3,6 +3,7 @@
 pub(crate) mod access_code;
 mod account;
 pub(crate) mod address_form;
+mod binding;
 mod buy;
 pub(crate) mod cart;
 mod catalogue;
@@ -26,6 +27,7 @@ mod room;
 mod shipping;
 mod terms;
 pub(crate) mod unfinished;
+mod transfer;
 mod waitlist;
 
 pub(crate) use waitlist::waitlist_form;
@@ -67,6 +69,8 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["orders", id]) => order::show(v, id).await,
         (false, ["orders", id, "receipt"]) => order::receipt::show(v, id).await,
         (true, ["orders", id, "payments"]) => checkout::choose(v, id).await,
+        (false, ["orders", id, "transfer"]) => transfer::show(v, id).await,
+        (true, ["orders", id, "commitments"]) => binding::commit(v, id).await,
         (false, ["orders", id, "checkout"]) => checkout::show(v, id).await,
         (false, ["orders", id, "confirmations", key]) => checkout::returned(v, id, key),
         (true, ["orders", id, "confirmations"]) => checkout::confirm(v, id).await,

@@ -9,7 +9,7 @@ use maud::{Markup, html};
 
 use crate::auth::{form_page, redisplay};
 use crate::error::PageError;
-use crate::form::{error, field, hidden, is_invalid};
+use crate::form::{field, hidden, phone};
 use crate::order_lines::units_of;
 use crate::page::Page;
 use crate::problem::Problem;
@@ -26,13 +26,7 @@ pub(super) async fn change(v: &Visit) -> Result<Page, PageError> {
         v.form().get(name).or(stored.as_ref()).cloned().unwrap_or_default()
     };
     let page = |problem: Option<&Problem>| {
-        let phone = html! {
-            label {
-                (text!(v, "common-phone")) span.optional { " " (text!(v, "address-optional")) }
-                input type="tel" name="phone" value=(typed("phone", &user.phone)) autocomplete="tel" aria-invalid=[is_invalid(v, "phone")];
-                (error(v, "phone"))
-            }
-        };
+        let phone = phone(v, &typed("phone", &user.phone));
         let content = html! { (form(v, &typed("name", &user.name), &back, &phone)) p { a href=(back) { (text!(v, "error-back")) } } };
         form_page(v, &text!(v, "account-change-name"), problem, &content)
     };
@@ -41,7 +35,8 @@ pub(super) async fn change(v: &Visit) -> Result<Page, PageError> {
     }
     let change = ProfileChange {
         name: Some(v.form_value("name").to_owned()),
-        phone: v.optional_form_value("phone"),
+        // An emptied field removes the number. The form on an order's page has no such field.
+        phone: v.form().contains_key("phone").then(|| v.optional_form_value("phone")),
         language: None,
     };
     match v.send(op::update_me(&change)).await {

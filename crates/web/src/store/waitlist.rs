@@ -12,6 +12,7 @@ use http::StatusCode;
 use maud::{Markup, html};
 
 use super::access_code;
+use super::binding;
 use super::buy::{ask_for_address, default_address, key, post_with_address, quantity, target};
 use super::buy::{price_changed, shown_subtotal};
 use super::load;
@@ -76,6 +77,7 @@ pub(super) async fn enter(
         address_id,
         address: None,
         address_later,
+        reserve: binding::can_reserve(v),
         access_code: v.access_code(),
     };
     post_with_address(v, key, address.as_ref(), |id, later| join(target, &body(id, later))).await

@@ -111,7 +111,7 @@ async fn changed_terms_are_shown_as_they_hold_now() {
     for page in [&room, "/account"] {
         buyer.open_until(page, "Price: €129.00 each").await;
         for term in
-            ["The terms have changed", "1 per customer", "offered 1 at most", "2 hours to pay"]
+            ["The terms have changed", "1 per customer", "offered 1 at most", "2 hours to order"]
         {
             buyer.shows(term);
         }

@@ -84,6 +84,7 @@ async fn without_a_provider_an_order_says_how_to_transfer_or_whom_to_ask() {
     )
     .await;
     ann.open(&ann.path.clone()).await;
+    ann.submit(&format!("{}/commitments", ann.path), &[]).await;
     ann.shows("&lt;b&gt;Bank&lt;/b&gt;\nIBAN DE00");
     ann.lacks("cannot be paid online");
     let reference = ann.after("Payment reference</dt><dd>");
@@ -106,12 +107,19 @@ async fn the_cart_orders_what_its_page_shows_and_comes_back() {
     browser.shows("Your cart has changed");
     let typed =
         |shoes| [("item", id(&shoe)), ("quantity", shoes), ("item", id(&lamp)), ("quantity", "0")];
-    for (shoes, says) in [("x", "Enter a whole number"), ("4", "Only 3 left"), ("2", "2 × €100.00")]
+    for (shoes, says) in
+        [("x", "Enter a whole number"), ("4", "Only 3 left"), ("2", "Total: €200.00")]
     {
         browser.submit("/wishlist/orders", &typed(shoes)).await;
         browser.shows(says);
         browser.lacks("Sold out");
     }
+    // A typed quantity only updates the cart. The next click is under its total.
+    browser.shows("Please check the new total");
+    let orders = site.get("/v1/orders").token(&site.customer(7)).send().await.is(200);
+    assert_eq!(orders["data"], json!([]));
+    browser.submit("/wishlist/orders", &typed("2")[..2]).await;
+    browser.shows("2 × €100.00");
     browser.lacks("1 × €100.00");
     let cancel = format!("{}/cancellations", browser.path);
     browser.submit(&cancel, &[]).await;

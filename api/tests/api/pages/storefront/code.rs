@@ -98,8 +98,15 @@ async fn a_click_enters_the_draw_and_the_winner_is_told_how_to_transfer() {
     ann.sign_in().await;
     ann.shows("<h1>You are in the draw</h1>");
     advance(&site, 3_600).await;
-    let won = site.mailed(|mail| Some(Mail::parse(mail)).filter(|it| it.0.contains("Please pay")));
-    won.await.says(&["Subject: You won the draw", "1 x Lamp", "with the reference", "IBAN DE00"]);
+    let mail_with = |text: &'static str| {
+        site.mailed(move |mail| Some(Mail::parse(mail)).filter(|it| it.0.contains(text)))
+    };
+    mail_with("Subject: You won the draw").await.says(&["1 x Lamp"]).lacks(&["IBAN", "Please pay"]);
+    ann.open(&ann.path.clone()).await;
+    let order = ann.after("class=\"button big\" href=\"");
+    ann.open(&format!("{order}/transfer")).await;
+    ann.submit(&format!("{order}/commitments"), &[]).await;
+    mail_with("Please pay").await.says(&["1 x Lamp", "with the reference", "IBAN DE00"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

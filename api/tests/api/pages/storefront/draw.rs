@@ -66,14 +66,18 @@ async fn entrants_get_their_places_and_one_who_is_late_the_back_of_the_line() {
     late.shows(&format!("{page}</pre>"));
     for (browser, room) in &mut entrants {
         let place = browser.receipt(room).await["draw"]["place"].as_u64().unwrap();
-        let expected = ["You won!", "data-when=\"close\"><", "data-when=\"short\"><"];
-        browser.open_until(room, expected[usize::try_from(place).unwrap()]).await;
+        let expected = if place == 0 { "You won!" } else { "<h1>You were not drawn</h1>" };
+        browser.open_until(room, expected).await;
+        browser.lacks("JSON");
         if place == 0 {
             browser.shows("It is held for you until");
             browser.open(&browser.after("class=\"button big\" href=\"")).await;
             browser.shows("Waiting for payment");
         } else {
             browser.shows(&format!("<strong>{}</strong> of 3", place + 1));
+            browser.shows("data-when=\"hoping\" hidden");
+            // These customers have no account, and so no address to write to.
+            browser.shows("This page shows if it is your turn.");
             assert_eq!(
                 browser.after("data-follow=\""),
                 format!("/v1{page}/line?consistency=local")
@@ -82,7 +86,7 @@ async fn entrants_get_their_places_and_one_who_is_late_the_back_of_the_line() {
     }
 
     late.open_until(&page, "Join the back of the line").await;
-    late.lacks("Buy now");
+    late.lacks("Reserve now");
     late.submit("/places", &[]).await;
     late.shows("You joined after the opening");
     assert_eq!(late.after("data-ahead=\""), "2");
@@ -150,7 +154,7 @@ async fn entries_open_in_time_and_a_late_beacon_keeps_everybody_waiting() {
     ann.shows("--receipt receipt.json");
     // All units are free, and none can be ordered.
     ann.open_until(&page, "Join the back of the line").await;
-    ann.lacks("Buy now");
+    ann.lacks("Reserve now");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

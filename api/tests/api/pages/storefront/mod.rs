@@ -1,5 +1,6 @@
 //! The storefront of a shop with sizes, shipping fees, tax and a profile.
 
+mod binding;
 mod cart;
 mod click;
 mod code;

@@ -150,7 +150,7 @@ async fn the_time_to_pay_and_the_countries_are_said_before_the_click() {
         (&path(&product, "/products", ""), "10 minutes"),
     ] {
         ann.open(page).await;
-        ann.shows(&format!("{time} to pay"));
+        ann.shows(&format!("{time} to order and pay"));
         ann.shows("Ships only to: Germany, Austria");
     }
     save_address(&site, 1, "JP").await;

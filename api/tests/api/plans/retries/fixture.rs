@@ -171,6 +171,7 @@ impl Fixture {
                 body["address"] = address();
                 body["customer_id"] = signed_up(site, KIM).await["id"].take();
             }
+            "commit_order" => body = json!({}),
             "set_order_address" | "set_any_order_address" => body = json!({ "address": address() }),
             "order_wishlist" | "remove_wishlist_item" => {
                 let item = path(&self.lamp, "/v1/me/wishlist", "");

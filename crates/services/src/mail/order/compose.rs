@@ -27,7 +27,7 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
         Topic::Entered(Status::Expired) => expired(w, order),
         Topic::Entered(Status::Canceled) => canceled(w, order),
         Topic::Entered(Status::Returned) => returned(w, order),
-        Topic::Entered(Status::PaymentPending) => return placed(w, order),
+        Topic::Entered(Status::PaymentPending) => return placed(w, facts),
         Topic::Changed(OrderNotice::AddressChanged) => address_changed(w, facts)?,
         Topic::Changed(OrderNotice::TrackingChanged) => tracking_changed(w, order)?,
         Topic::Changed(OrderNotice::Refund(id)) => {
@@ -45,7 +45,7 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
         }
         Topic::Changed(OrderNotice::ReturnRejected) => return_rejected(w, order)?,
         Topic::Changed(OrderNotice::AddressWanted) if order.lacks_address() => {
-            return placed(w, order);
+            return placed(w, facts);
         }
         // Another mail has taken the place of the first two, and the last needs none.
         Topic::Changed(OrderNotice::AddressWanted)
@@ -77,11 +77,12 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
         }
         Topic::Changed(OrderNotice::Reminder) => {
             match order.payment.deposit() {
+                0 if order.awaits_commitment() => w.say("mail-order-reserved"),
                 0 => w.say("mail-order-reminder"),
                 deposit => w.say_amount("mail-order-received-so-far", deposit),
             }
             ask_for_payment(w, order, "mail-order-reinstated-pay-by")?;
-            return Some("mail-order-reminder-subject");
+            return Some(unless_reserved(order, "mail-order-reminder-subject"));
         }
         Topic::Changed(OrderNotice::LateTransfer(capture)) => {
             let why = if order.status.is_sold() {
@@ -141,16 +142,28 @@ fn is_won(order: &Order) -> bool {
 }
 
 /// Only shops that accept bank transfers send this mail.
-fn placed(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
+fn placed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
+    let order = &facts.order;
+    if order.awaits_commitment() {
+        w.say("mail-order-reserved");
+        ask_for_payment(w, order, "mail-order-held-pay-by")?;
+        return Some("mail-order-reserved-subject");
+    }
     w.say("mail-order-held");
     ask_for_payment(w, order, "mail-order-held-pay-by")?;
+    w.legal_texts(&facts.shop.profile.pages);
     Some("mail-order-free-subject")
 }
 
 fn extended(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     w.say("mail-order-extended");
     ask_for_payment(w, order, "mail-order-extended-pay-by")?;
-    Some("mail-order-extended-subject")
+    Some(unless_reserved(order, "mail-order-extended-subject"))
+}
+
+/// A subject that speaks of paying, or else one for a reservation.
+fn unless_reserved(order: &Order, subject: Subject) -> Subject {
+    if order.awaits_commitment() { "mail-order-reserved-subject" } else { subject }
 }
 
 fn reinstated(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
@@ -163,6 +176,12 @@ fn reinstated(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
 fn ask_for_payment(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<()> {
     let pay_by = order.pay_by.filter(|_| order.status == Status::PaymentPending)?;
     w.prices();
+    if order.awaits_commitment() {
+        // Nobody is asked for money before they have pressed the button that binds them.
+        w.say_time("mail-order-complete-by", pay_by);
+        w.link("mail-order-link-complete");
+        return Some(());
+    }
     if order.total == 0 {
         // The order waits for its address, which may still add a shipping fee.
         w.say_time("mail-order-address-by", pay_by);
@@ -215,6 +234,9 @@ fn confirmation(w: &mut Writer<'_>, facts: &OrderFacts) -> Subject {
         if parcel().any(|line| line.extra.ships_from != order.ships_from()) {
             w.say("order-all-waits");
         }
+        if let Some(time) = &facts.shop.profile.delivery_time {
+            w.say_with("delivery-time", "time", time);
+        }
         w.say("mail-order-until-shipped");
     }
     let is_final = |line: &Line| line.extra.is_final_sale;
@@ -225,6 +247,7 @@ fn confirmation(w: &mut Writer<'_>, facts: &OrderFacts) -> Subject {
     } else {
         w.say_span("mail-order-return-window", facts.return_window_ms);
     }
+    w.legal_texts(&facts.shop.profile.pages);
     subject
 }
 
@@ -286,8 +309,12 @@ fn payment_failed(w: &mut Writer<'_>, order: &Order) -> Subject {
 }
 
 fn expired(w: &mut Writer<'_>, order: &Order) -> Subject {
-    // A free order expires for lack of an address.
-    w.say(if order.total == 0 { "mail-order-expired-free" } else { "mail-order-expired" });
+    w.say(match (order.is_uncommitted(), order.total) {
+        (true, _) => "mail-order-reservation-expired",
+        // A free order expires for lack of an address.
+        (false, 0) => "mail-order-expired-free",
+        (false, _) => "mail-order-expired",
+    });
     w.items("mail-order-items", |line| line.quantity);
     refunds::write_final(w, order);
     "mail-order-expired-subject"

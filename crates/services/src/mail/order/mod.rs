@@ -21,6 +21,7 @@ use firstcome_domain::extension::lazy;
 use firstcome_domain::order::row::BeforeReturn;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::product::Product;
+use firstcome_domain::shop::Shop;
 use firstcome_domain::{OrderId, View};
 use firstcome_i18n::Locale;
 
@@ -56,6 +57,8 @@ pub(super) struct OrderFacts {
     return_window_ms: i64,
     /// The products of its lines, for their pictures.
     products: Vec<Arc<Product>>,
+    /// The profile, for its legal texts and its delivery time.
+    shop: Arc<Shop>,
 }
 
 impl OrderFacts {
@@ -67,6 +70,7 @@ impl OrderFacts {
         Some(Self {
             address: None,
             signature: None,
+            shop: rows.shop(),
             products: order.lines.iter().filter_map(|line| rows.get(line.product)).collect(),
             replaces: order.extra.reinstates.map(name),
             return_window_ms: order

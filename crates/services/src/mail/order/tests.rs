@@ -72,6 +72,7 @@ fn facts(status: Status) -> OrderFacts {
     let address = Some(serde_json::from_value(address).unwrap());
     OrderFacts {
         signature: None,
+        shop: Arc::default(),
         order,
         address,
         replaces: None,

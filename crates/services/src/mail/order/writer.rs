@@ -9,10 +9,11 @@ use firstcome_api_types::variant::full_name;
 use firstcome_domain::Millis;
 use firstcome_domain::order::{Line, Order};
 use firstcome_domain::product::Product;
+use firstcome_domain::shop::Pages;
 use firstcome_i18n::{Args, Locale, text};
 
 use super::name_of;
-use crate::mail::block::{Block, PriceRow};
+use crate::mail::block::{Block, File, PriceRow};
 use crate::mail::storefront::Page;
 use crate::mail::{Email, Storefront};
 use firstcome_api_types::tracking;
@@ -90,7 +91,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Whether its buyer may have sent a transfer.
-    pub(super) const fn may_have_transferred(&self) -> bool {
+    pub(super) fn may_have_transferred(&self) -> bool {
         self.shop.has_asked_for_transfer(self.order)
     }
 
@@ -143,8 +144,27 @@ impl<'a> Writer<'a> {
     pub(super) fn address(&mut self, address: &DeliveryAddress) {
         let country = address.country.as_deref().map(|code| self.locale.country(code));
         let mut lines = address.lines(country.as_deref());
-        lines.push(text!(self.locale, "mail-order-phone", phone = address.phone.as_str()));
+        if !address.phone.is_empty() {
+            lines.push(text!(self.locale, "mail-order-phone", phone = address.phone.as_str()));
+        }
         self.list("mail-order-address", lines);
+    }
+
+    /// Attaches the terms and the returns policy, as far as the shop has them. A link would not do, because
+    /// the shop can change the page behind it.
+    pub(super) fn legal_texts(&mut self, pages: &Pages) {
+        let files = [
+            (text!(self.locale, "mail-file-terms"), &pages.terms),
+            (text!(self.locale, "mail-file-returns"), &pages.returns),
+        ];
+        for (name, content) in files {
+            let media_type = "text/plain; charset=utf-8";
+            self.body.extend(
+                content
+                    .clone()
+                    .map(|content| Block::Attachment(File { name, media_type, content })),
+            );
+        }
     }
 
     /// Adds where a return goes: to the seller's address, if the profile has one.

@@ -47,6 +47,7 @@ const REGION: &[Field] = &[
     Field("currency", Choice(choices::currencies)),
     TAX_RATE,
     Field("payment_instructions", Paragraphs),
+    Field("delivery_time", Text),
 ];
 const SELLER: &[Field] = &[
     Field("seller.legal_name", Text),

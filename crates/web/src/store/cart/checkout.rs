@@ -1,4 +1,4 @@
-//! Orders what the cart's page shows, and brings it back if that order ends unpaid.
+//! Reserves what the cart's page shows, and brings it back if that order ends unpaid.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::money::MoneyBody;
@@ -13,6 +13,7 @@ use super::{load, page, total};
 use crate::error::PageError;
 use crate::page::Page;
 use crate::problem::Problem;
+use crate::store::binding;
 use crate::store::buy::{self, Ordered};
 use crate::url;
 use crate::visit::Visit;
@@ -36,13 +37,7 @@ pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
 }
 
 async fn order(v: &Visit) -> Result<String, PageError> {
-    let (lines, mut shown, mut key) =
-        (lines(v)?, buy::shown_subtotal(v, 1)?, v.form_value("key").to_owned());
-    if let Some(subtotal) = shown.as_mut().filter(|_| lines.iter().any(|it| it.typed != it.shown)) {
-        let prices = lines.iter().map(|it| it.price.saturating_mul(it.typed.into()));
-        subtotal.amount = prices.fold(0, i64::saturating_add);
-        key = format!("{key}-{}", subtotal.amount);
-    }
+    let (lines, shown) = (lines(v)?, buy::shown_subtotal(v, 1)?);
     let items = if lines.is_empty() { Vec::new() } else { load(v).await? };
     // An empty cart may be the work of this very form, whose key then finds the order.
     if !items.is_empty() {
@@ -61,18 +56,28 @@ async fn order(v: &Visit) -> Result<String, PageError> {
             );
             return Err(PageError::Refused(problem.into()));
         }
-        save(v, &lines).await?;
+        if lines.iter().any(|it| it.typed != it.shown) {
+            // The page still showed the total of the old quantities, so the buyer has to see the new one.
+            save(v, &lines).await?;
+            let problem = Problem::conflict(
+                Code::PriceChanged,
+                text!(v, "wishlist-quantity-saved"),
+                text!(v, "wishlist-quantity-saved-hint"),
+            );
+            return Err(PageError::Refused(problem.into()));
+        }
     }
     let body = |address_id, address_later, expected_total| NewWishlistOrder {
         address_id,
         address: None,
         address_later,
+        reserve: binding::can_reserve(v),
         expected_total,
         access_code: v.access_code(),
     };
     let current = async { Ok(total(&load(v).await?)) };
     let request = |id, later, total| op::order_wishlist(&body(id, later, total));
-    match buy::order(v, &key, shown.as_ref(), request, current).await? {
+    match buy::order(v, v.form_value("key"), shown.as_ref(), request, current).await? {
         Ordered::Placed(id) => Ok(id),
         Ordered::PriceChanged(new) => {
             let old: MoneyBody = shown.unwrap_or_default();

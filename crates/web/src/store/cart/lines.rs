@@ -16,25 +16,23 @@ pub(super) const SHOWN: &str = "shown";
 /// An item as the page showed it, and with the quantity that was typed.
 pub(super) struct Line<'v> {
     pub(super) target: &'v str,
-    pub(super) price: i64,
     pub(super) shown: u32,
     pub(super) typed: u32,
 }
 
 pub(super) fn shown(items: &[WishBody]) -> String {
-    let line = |it: &WishBody| format!("{}:{}:{}", it.target_id, it.unit_price.amount, it.quantity);
+    let line = |it: &WishBody| format!("{}:{}", it.target_id, it.quantity);
     items.iter().map(line).collect::<Vec<_>>().join(" ")
 }
 
 pub(super) fn lines(v: &Visit) -> Result<Vec<Line<'_>>, PageError> {
     let shown = v.form_value(SHOWN).split(' ').filter_map(|text| {
-        let (target, (price, quantity)) =
-            text.split_once(':').and_then(|it| Some((it.0, it.1.split_once(':')?)))?;
-        Some((target, price.parse().ok()?, quantity.parse().ok()?))
+        // A page of an earlier release has the unit price between the id and the quantity.
+        Some((text.split_once(':')?.0, text.rsplit_once(':')?.1.parse().ok()?))
     });
     shown
-        .map(|(target, price, shown)| {
-            Ok(Line { target, price, shown, typed: typed(v, &quantity_field_of(target), shown)? })
+        .map(|(target, shown)| {
+            Ok(Line { target, shown, typed: typed(v, &quantity_field_of(target), shown)? })
         })
         .collect()
 }

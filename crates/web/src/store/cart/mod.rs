@@ -125,7 +125,7 @@ async fn obstacle(v: &Visit, wish: &WishBody, refusal: Option<&Problem>) -> Mark
     html! { @if !why.0.is_empty() { small.error { (why) } } }
 }
 
-/// One item. Its quantity belongs to the form that checks out, so that what is typed is what is ordered.
+/// One item. Its quantity belongs to the form that checks out, so that a typed quantity is never ignored.
 fn row(v: &Visit, wish: &WishBody, product: Option<&ProductBody>, note: &Markup) -> Markup {
     let name = wish.title.as_ref().unwrap_or(&wish.name);
     let field = if wish.target_id == v.form_value("target") {

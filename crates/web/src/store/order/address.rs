@@ -12,7 +12,7 @@ use maud::{Markup, html};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::elsewhere;
-use super::{has_parcel, is_confirming, is_unshipped, load, page};
+use super::{has_parcel, is_confirming, is_unshipped, load, page, progress};
 use crate::error::PageError;
 use crate::form::{hidden, problem_alert};
 use crate::format::address_lines;
@@ -121,7 +121,11 @@ fn forms(
                     (text!(v, "order-save-address"))
                 }
             }
-            button.big { (text!(v, "order-send-here")) }
+            button.big {
+                @if !order.address_required { (text!(v, "account-save-address")) }
+                @else if progress::is_free(v, order) { (text!(v, "checkout-continue")) }
+                @else { (text!(v, "order-to-payment")) }
+            }
         }
         @if !others.is_empty() {
             p.hint { (text!(v, "order-saved-addresses")) }
@@ -131,7 +135,7 @@ fn forms(
                         (address_lines(v, address))
                         form method="post" action={ (back) "/address" } {
                             (form::key()) (hidden("next", &back)) (hidden("address_id", id)) (seen)
-                            button.quiet { (text!(v, "order-send-here")) }
+                            button.quiet { (text!(v, "order-use-address")) }
                         }
                     }
                 }

@@ -21,7 +21,7 @@ use firstcome_i18n::text;
 use http::StatusCode;
 use maud::html;
 
-use super::{checkout, name, terms};
+use super::{binding, checkout, name, terms};
 use crate::error::PageError;
 use crate::format::{money, time};
 use crate::order_lines::{has_parcel, units_left};
@@ -149,12 +149,12 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         (elsewhere)
         @if is_back_in_cart { p.waiting { a href="/wishlist" { (text!(v, "wishlist-is-back")) } } }
         (name)
-        // What the buyer has to do, or to read, comes first.
-        @let is_address_first = order.address_required || refusal.is_some();
+        // What the buyer has to do, or to check before ordering, comes first.
+        @let is_address_first = order.address_required || refusal.is_some() || (is_held && order.reservation);
         @if is_address_first { (address) }
         (summary::table(v, order))
         (waits)
-        @if let Some(payment) = payment { div.pay { (payment) } }
+        @if let Some(payment) = payment { (binding::conditions(v, order)) div.pay { (payment) } }
         @if receipt::exists(order) {
             p { a href={ (url::order(&order.id)) "/receipt" } { (text!(v, "receipt-title")) } }
         }

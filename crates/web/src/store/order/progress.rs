@@ -14,22 +14,35 @@ pub(in crate::store) async fn section(v: &Visit, order: &OrderBody) -> Markup {
     let Some(first) = order.lines.first() else { return html! {} };
     // It works without its picture.
     let product = load::product(v, &first.product_id).await.ok();
-    let is_free = order.total.amount == 0 && v.shop.details.shipping.is_empty();
+    let is_free = is_free(v, order);
     let needs_address = order.address_required;
     html! {
         ol.progress {
             li { (text!(v, "progress-reserved")) }
             @if has_parcel(order) { li aria-current=[needs_address.then_some("step")] { (text!(v, "progress-address")) } }
-            @if !is_free { li aria-current=[(!needs_address).then_some("step")] { (text!(v, "progress-payment")) } }
+            @if !is_free || order.reservation {
+                li aria-current=[(!needs_address).then_some("step")] {
+                    @if is_free { (text!(v, "progress-order")) } @else { (text!(v, "progress-payment")) }
+                }
+            }
         }
         div.won.hold {
             (catalogue::tile(v, product.as_deref(), &first.name, "7rem"))
-            div { p { strong { (text!(v, "order-won")) } } p { (time_to_pay(v, order)) } }
+            div {
+                p { strong { @if order.committed_at.is_some() { (text!(v, "order-thanks")) } @else { (text!(v, "order-won")) } } }
+                p { (time_to_pay(v, order)) }
+                @if order.reservation { p.hint { (text!(v, "order-not-binding-yet")) } }
+            }
         }
         @if needs_address {
             p { @if is_free { (text!(v, "order-address-completes")) } @else { (text!(v, "order-address-then-pay")) } }
         }
     }
+}
+
+/// Whether there is nothing to pay, and no address that is still missing can add a shipping fee.
+pub(super) fn is_free(v: &Visit, order: &OrderBody) -> bool {
+    order.total.amount == 0 && (!order.address_required || v.shop.details.shipping.is_empty())
 }
 
 /// How long an unpaid order holds its units.

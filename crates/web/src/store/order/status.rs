@@ -24,8 +24,15 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
         OrderStatus::PaymentPending if order.address_required => {
             text!(v, "order-status-address-required")
         }
-        OrderStatus::PaymentPending => super::elsewhere::title(v, order)
-            .unwrap_or_else(|| text!(v, "order-status-payment-pending")),
+        OrderStatus::PaymentPending => {
+            super::elsewhere::title(v, order).unwrap_or_else(|| {
+                match (order.reservation, order.total.amount) {
+                    (true, 0) => text!(v, "progress-reserved"),
+                    (true, _) => text!(v, "order-status-reserved"),
+                    (false, _) => text!(v, "order-status-payment-pending"),
+                }
+            })
+        }
         OrderStatus::Paid if order.total.amount == 0 => text!(v, "order-status-free"),
         OrderStatus::Paid => text!(v, "order-status-paid"),
         OrderStatus::Shipping if !has_parcel => text!(v, "order-status-in-progress"),
@@ -41,6 +48,9 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
         OrderStatus::ReturnRequested => text!(v, "order-status-return-requested"),
         OrderStatus::Returned => text!(v, "order-status-returned"),
         OrderStatus::Canceled => text!(v, "order-status-canceled"),
+        OrderStatus::Expired if order.total.amount == 0 => {
+            text!(v, "order-status-reservation-expired")
+        }
         OrderStatus::Expired => text!(v, "order-status-expired"),
         _ => text!(v, "order-status-payment-failed"),
     }
@@ -112,8 +122,10 @@ pub(in crate::store) fn why_canceled(v: &Visit, order: &OrderBody) -> Option<Str
 
 /// Whether an order has ended unpaid, while a transfer may be on its way.
 fn may_have_transferred(v: &Visit, order: &OrderBody) -> bool {
-    let is_offered =
-        v.shop.details.payment_instructions.is_some() && order.total.amount > 0 && !order.external;
+    let is_offered = v.shop.details.payment_instructions.is_some()
+        && order.total.amount > 0
+        && !order.external
+        && !order.reservation;
     matches!(
         order.status,
         OrderStatus::Expired | OrderStatus::Canceled | OrderStatus::PaymentFailed

@@ -14,7 +14,7 @@ use super::{has_parcel, is_confirming, is_unshipped, load, returns, withdrawal};
 use crate::error::PageError;
 use crate::form::hidden;
 use crate::format::{money, time};
-use crate::order_lines::units_left;
+use crate::order_lines::{may_withdraw, units_left};
 use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
 use crate::store::legal;
@@ -91,6 +91,7 @@ impl Step {
 
     fn label(self, v: &Visit, order: &OrderBody) -> String {
         match self {
+            Self::Cancel if order.reservation => text!(v, "order-cancel-reservation"),
             Self::Cancel => text!(v, "order-cancel-order"),
             Self::Receive if has_parcel(order) => text!(v, "order-i-have-received-it"),
             Self::Receive => text!(v, "order-complete"),
@@ -140,12 +141,20 @@ pub(super) async fn buttons(v: &Visit, order: &OrderBody) -> Result<Markup, Page
             && (*step != Step::Cancel || bound.is_none())
             && (*step != Step::Receive || !keeps_window || order.status_assumed)
     };
+    // A withdrawal does what canceling or returning does, so the page offers only one of them. Canceling wins
+    // where there is no contract yet, or where a withdrawal would have to wait for staff.
+    let is_final_sale = order.lines.iter().any(|line| !line.returnable && units_left(line) > 0);
+    let prefers_cancel = is_offered(&Step::Cancel) && (order.reservation || is_final_sale);
+    let withdraws = may_withdraw(v, order) && !elsewhere::has_taken_over(order) && !prefers_cancel;
+    let is_shown = |step: &Step| {
+        is_offered(step) && !(withdraws && matches!(step, Step::Cancel | Step::Return))
+    };
     Ok(html! {
         div.steps {
-            @for step in Step::ALL.into_iter().filter(is_offered) {
+            @for step in Step::ALL.into_iter().filter(is_shown) {
                 (step.form(order, &html! { (hidden("ask", "true")) button.quiet { (step.label(v, order)) } }))
             }
-            @if !elsewhere::has_taken_over(order) { (withdrawal::button(v, order)) }
+            @if withdraws { (withdrawal::button(v, order)) }
         }
         @if let Some(why) = &bound { p.hint data-code="not_cancelable" { (why) } }
         @if Step::Receive.is_offered(order) && Step::Return.is_offered(order) && !keeps_window {
@@ -211,8 +220,15 @@ fn question(v: &Visit, order: &OrderBody, step: Step, problem: Option<&Problem>)
             given_up.iter().map(|it| it.unit_price.amount.saturating_mul(units_left(it).into()));
         refund.amount = refund.amount.min(prices.fold(0, i64::saturating_add));
     }
+    let keep = if order.reservation {
+        text!(v, "confirm-keep-reservation")
+    } else {
+        text!(v, "confirm-keep-order")
+    };
     let (title, yes) = if is_return {
         (text!(v, "confirm-return-title", id = order.name()), text!(v, "confirm-return-yes"))
+    } else if order.reservation {
+        (text!(v, "confirm-release-title", id = order.name()), text!(v, "confirm-release-yes"))
     } else {
         (text!(v, "confirm-cancel-title", id = order.name()), text!(v, "confirm-cancel-yes"))
     };
@@ -243,7 +259,7 @@ fn question(v: &Visit, order: &OrderBody, step: Step, problem: Option<&Problem>)
             h1 { (title) }
             (form::problem_alert(v, problem))
             (step.form(order, &content))
-            p { a href=(url::order(&order.id)) { (text!(v, "confirm-keep-order")) } }
+            p { a href=(url::order(&order.id)) { (keep) } }
         }
     };
     let status = problem.map_or(StatusCode::OK, Problem::status_code);

@@ -139,7 +139,7 @@ pub(in crate::store) async fn submit(v: &Visit, id: &str) -> Result<Page, PageEr
 
 /// The link on an order's page.
 pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
-    html! { @if may_withdraw(v, order) { a.button.quiet href=(path(order)) { (text!(v, "withdrawal-link")) } } }
+    html! { a.button.quiet href=(path(order)) { (text!(v, "withdrawal-link")) } }
 }
 
 /// The order's statements, newest first, and what became of each.

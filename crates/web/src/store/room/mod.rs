@@ -11,8 +11,9 @@ mod waiting;
 mod withdrawn;
 
 use firstcome_api_types::code::Code;
+use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
-use firstcome_api_types::words::SaleState;
+use firstcome_api_types::words::{SaleState, WaitlistEntryStatus};
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
@@ -69,6 +70,16 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         refresh_to: Some(url::place(id)),
         ..HtmlPage::new(title, body)
     }))
+}
+
+/// Whether an entry of this sale still waits, after its draw has given all units to others.
+pub(super) async fn was_not_drawn(v: &Visit, entry: &WaitlistEntryBody, sale: &SaleBody) -> bool {
+    if entry.status != WaitlistEntryStatus::Waiting || entry.draw.is_none() {
+        return false;
+    }
+    load::lines(v, sale).await.is_ok_and(|all| {
+        all.lines.iter().any(|line| line.sale_id == sale.id && standing::is_not_drawn(entry, line))
+    })
 }
 
 /// The check and the receipt, if the entry is in a draw.

@@ -4,6 +4,7 @@ use std::cmp::Ordering;
 
 use firstcome_api_types::draw::WaitlistBody;
 use firstcome_api_types::stock::StockBody;
+use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_api_types::words::{SaleState, StockLevel};
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -20,6 +21,12 @@ pub(super) fn before_draw(v: &Visit, line: &WaitlistBody) -> Markup {
             (units(v, &line.stock))
         }
     }
+}
+
+/// Whether the draw has given all units to places before that of a waiting entry.
+pub(super) fn is_not_drawn(entry: &WaitlistEntryBody, line: &WaitlistBody) -> bool {
+    let place = entry.draw.as_ref().and_then(|draw| draw.place);
+    place.is_some_and(|place| place >= line.cursor) && available(&line.stock) == Some(0)
 }
 
 /// How many are ahead, how many units are left, how fast the waitlist moves, and the buyer's chances.

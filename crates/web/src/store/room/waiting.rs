@@ -36,15 +36,27 @@ pub(super) async fn view(
     let lost = text!(v, "room-lost");
     let has_lost = !is_undrawn
         && line.stock.numbers.is_some_and(|it| it.available + it.held == 0 && it.sold > 0);
+    let not_drawn = text!(v, "room-not-drawn");
+    let is_not_drawn = !has_lost && standing::is_not_drawn(&entry.body, line);
+    let heading = match (has_lost, is_not_drawn) {
+        (true, _) => &lost,
+        (false, true) => &not_drawn,
+        (false, false) => &title,
+    };
+    // A turn is mailed to the address of an account, which a customer from another issuer does not have.
+    let gets_mail =
+        !is_undrawn && v.send(op::get_me().local()).await.is_ok_and(|it| it.email.is_some());
     let content = html! {
         div data-follow=(path) data-line=(entry.line) data-opens-at=(entry.sale.opens_at)
             data-receipt=[receipt_of(&entry.body).filter(|_| is_undrawn)]
             data-undrawn[is_undrawn] data-poll=(polling::seconds(v, &entry.sale, lines.waiting()))
             data-version=(polling::version(v, &entry.sale, product)) data-place=[place]
-            data-hoping=(title) data-lost=(lost) {
-            h1 { @if has_lost { (lost) } @else { (title) } }
-            div data-when="lost" hidden[!has_lost] {
-                p { (text!(v, "room-lost-hint")) }
+            data-hoping=(title) data-lost=(lost) data-not-drawn=(not_drawn) {
+            h1 { (heading) }
+            div data-when="lost" hidden[!has_lost] { p { (text!(v, "room-lost-hint")) } }
+            p data-when="not-drawn" hidden[!is_not_drawn] { (text!(v, "room-not-drawn-hint")) }
+            div data-when="none-left" hidden[!has_lost && !is_not_drawn] {
+                p { @if gets_mail { (text!(v, "room-comes-back-mail")) } @else { (text!(v, "room-comes-back")) } }
                 p { a.button.big href="/" { (text!(v, "wishlist-keep-shopping")) } }
             }
             @if entry.body.on_offer {
@@ -67,7 +79,7 @@ pub(super) async fn view(
                     (text!(v, "room-place-of", count = number(v, line.entries)))
                 }
             }
-            div data-when="hoping" hidden[has_lost] {
+            div data-when="hoping" hidden[has_lost || is_not_drawn] {
                 @if is_undrawn { (standing::before_draw(v, line)) }
                 @else { (standing::in_line(v, entry, line, lines.admit_per_second)) }
                 p.won { (text!(v, "room-leave-page")) }
@@ -77,7 +89,7 @@ pub(super) async fn view(
             details data-when="closed-list" hidden[is_collecting] { (leave_for_good(v, &entry.body.id)) }
         }
     };
-    Ok((if has_lost { lost } else { title }, content))
+    Ok((heading.clone(), content))
 }
 
 /// Before the opening, a buyer can change their mind at no cost.

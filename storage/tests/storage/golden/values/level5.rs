@@ -5,6 +5,7 @@ use firstcome_domain::connection::Service;
 use firstcome_domain::effect::row::{AdminNotice, OrderNotice};
 use firstcome_domain::event::OrderEvent;
 use firstcome_domain::id::RefundId;
+use firstcome_domain::order::reservation::ReservingEntry;
 use firstcome_domain::order::statement::WithdrawalPeriod;
 use firstcome_domain::payment::balance::{Balance, Transfer, TransferStatus};
 use firstcome_domain::payment::facts::Review;
@@ -14,6 +15,7 @@ use firstcome_domain::payment::link::{
 use firstcome_domain::reminder::{Booking, MailStatus};
 use firstcome_domain::product::ProductImage;
 use firstcome_domain::settings::row::SettingsExtra;
+use firstcome_domain::shop::{Profile, Shop};
 use firstcome_testing::samples::{
     closed_places, crowd_rows, level_5_actions, level_5_rows, order_desk_rows, reminder_rows,
     shop_names,
@@ -40,6 +42,7 @@ fn add_compared_order(all: &mut Values) {
         last_link_with_old_address: 295,
     }));
     add(all, "orders.compared", &order);
+    add_reservation(all);
     let settings = SettingsExtra { external_transfer_ms: Some(294), ..Default::default() };
     add(all, "settings_extra.transfer", &settings);
 }
@@ -58,6 +61,15 @@ fn add_variant_images(all: &mut Values) {
         extra: VariantCreateExtra { images },
     };
     add_actions(all, "level5.images.", vec![Action::VariantCreate(create)]);
+}
+
+fn add_reservation(all: &mut Values) {
+    let mut order = order();
+    (order.extra.is_reservation, order.extra.committed_at) = (true, Some(Millis::new(350)));
+    add(all, "orders.reservation", &order);
+    add_row(all, &ReservingEntry { entry: ENTRY });
+    let profile = Profile { delivery_time: Some("2 days".into()), ..Profile::default() };
+    add(all, "shop.delivery_time", &Shop { profile, ..Shop::default() });
 }
 
 pub(crate) fn refusals() -> Vec<Refusal> {

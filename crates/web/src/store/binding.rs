@@ -1,0 +1,107 @@
+//! The one button that binds a buyer, and what must stand right above it.
+//!
+//! The first click only reserves. Each way to pay then has a single binding button, on its last page. Every
+//! such button has `data-binding`, and follows the order's total and [`conditions`].
+
+use firstcome_api_types::code::Code;
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::op;
+use firstcome_api_types::order::{NewCommitment, OrderBody};
+use firstcome_domain::Feature;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::legal;
+use crate::error::PageError;
+use crate::form::{self, hidden};
+use crate::order_lines::has_parcel;
+use crate::page::Page;
+use crate::url;
+use crate::visit::Visit;
+
+/// Whether the first click can ask for a reservation. Below that feature level, it places an ordinary order.
+pub(super) fn can_reserve(v: &Visit) -> bool {
+    v.shop.level.has(Feature::Reservations)
+}
+
+/// Whether paying is what binds the buyer. It is not if they have chosen a transfer before, and now pay in
+/// another way.
+pub(super) const fn is_due(order: &OrderBody) -> bool {
+    order.committed_at.is_none()
+}
+
+/// The label of the button that pays.
+pub(super) fn label(v: &Visit, order: &OrderBody) -> String {
+    if !is_due(order) {
+        text!(v, "checkout-pay-now")
+    } else if order.total.amount == 0 {
+        text!(v, "checkout-order-free")
+    } else {
+        text!(v, "checkout-pay")
+    }
+}
+
+/// The delivery time, and links to the terms.
+pub(super) fn conditions(v: &Visit, order: &OrderBody) -> Markup {
+    let links: Vec<_> =
+        ["terms", "returns"].into_iter().filter_map(|it| legal::link(v, it)).collect();
+    html! {
+        p.delivery { (text!(v, "delivery-time", time = delivery_time(v, order))) }
+        @if !links.is_empty() { p.hint.links { @for link in links { (link) " " } } }
+    }
+}
+
+fn delivery_time(v: &Visit, order: &OrderBody) -> String {
+    let lines = order.lines.iter().filter(|it| !it.no_shipping || !has_parcel(order));
+    let first_day = lines.filter_map(|it| it.ships_from.as_deref()).max();
+    // A pre-order's day says nothing once it has passed.
+    let first_day = first_day.filter(|day| *day > order.placed_at.as_str());
+    let date = first_day.map(|day| v.locale.calendar_date(day));
+    match (has_parcel(order), date, v.shop.details.delivery_time.as_deref()) {
+        (false, Some(date), _) => text!(v, "delivery-available-from", date = date),
+        (false, None, _) => text!(v, "delivery-no-parcel"),
+        (true, Some(date), Some(time)) => {
+            text!(v, "delivery-ships-from-then", date = date, time = time)
+        }
+        (true, Some(date), None) => text!(v, "delivery-ships-from", date = date),
+        (true, None, Some(time)) => time.to_owned(),
+        (true, None, None) if order.total.amount == 0 => text!(v, "delivery-once-ordered"),
+        (true, None, None) => text!(v, "delivery-once-paid"),
+    }
+}
+
+/// The binding button of a reservation that no provider is paid for.
+pub(super) fn form(v: &Visit, order: &OrderBody) -> Markup {
+    let page = url::order(&order.id);
+    html! {
+        form method="post" action={ (page) "/commitments" } {
+            (form::key()) (hidden("next", &page))
+            (hidden("total", &order.total.amount.to_string())) (hidden("currency", &order.total.currency))
+            button.big data-binding { (label(v, order)) }
+        }
+    }
+}
+
+/// Commits the buyer to the total that the page showed.
+pub(super) async fn commit(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let amount = form::hidden_number(v, "total")?.unwrap_or_default();
+    let expected_total = Some(MoneyBody { amount, currency: v.form_value("currency").to_owned() });
+    match v.submit(op::commit_order(id, &NewCommitment { expected_total })).await {
+        Err(error) if error.code() == Some(Code::PriceChanged) => Ok(total_changed(id)),
+        Err(error) if !has_moved_on(&error) => Err(error),
+        _ => Ok(Page::Redirect(url::order(id))),
+    }
+}
+
+/// Whether the button was on a stale page: the order is paid, being paid, over, or lacks an address.
+pub(super) fn has_moved_on(error: &PageError) -> bool {
+    matches!(
+        error.code(),
+        Some(Code::OrderNotPayable | Code::PaymentInProgress | Code::AddressRequired)
+    )
+}
+
+/// Sends the buyer back to the order, because its total is not the one above the button.
+pub(super) fn total_changed(id: &str) -> Page {
+    Page::Redirect(format!("/orders/{id}?changed=total"))
+}

@@ -1,0 +1,74 @@
+//! Paying by bank transfer. The bank details are shown only once the order binds its buyer.
+
+use firstcome_api_types::op;
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::words::OrderStatus;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::binding;
+use super::order::{progress, summary};
+use crate::error::PageError;
+use crate::format::money;
+use crate::page::Page;
+use crate::url;
+use crate::visit::Visit;
+
+/// The transfer on an order's page. `is_alone` if the order has no other way to pay.
+pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: bool) -> Markup {
+    let title = text!(v, "checkout-transfer");
+    let is_chosen = order.committed_at.is_some() || order.payment.missing.is_some();
+    html! {
+        @match (order.reservation, is_alone) {
+            (true, true) => (last_step(v, order)),
+            (true, false) => p {
+                a.button.big.quiet href={ (url::order(&order.id)) "/transfer" } { (text!(v, "checkout-to-transfer")) }
+            },
+            (false, true) => { h2 { (title) } (bank_details(v, order, instructions)) },
+            (false, false) => details open[is_chosen] { summary { (title) } (bank_details(v, order, instructions)) },
+        }
+    }
+}
+
+/// The page on which a buyer who has a choice commits to a transfer.
+pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let order = v.send(op::get_order(id)).await?;
+    let is_open = order.reservation
+        && order.status == OrderStatus::PaymentPending
+        && !order.address_required
+        && !order.external;
+    if !is_open || v.shop.details.payment_instructions.is_none() {
+        return Ok(Page::Redirect(url::order(id)));
+    }
+    let (title, progress) = (text!(v, "checkout-transfer"), progress::section(v, &order).await);
+    let body = html! {
+        div.narrow {
+            h1 { (title) }
+            (progress)
+            (summary::table(v, &order))
+            (binding::conditions(v, &order))
+            div.pay { (last_step(v, &order)) }
+            p { a href=(url::order(id)) { (text!(v, "checkout-back-to-order")) } }
+        }
+    };
+    Ok(Page::private(title, body))
+}
+
+fn last_step(v: &Visit, order: &OrderBody) -> Markup {
+    html! { p { (text!(v, "checkout-transfer-follows")) } (binding::form(v, order)) }
+}
+
+/// How to pay, in the shop's own words.
+fn bank_details(v: &Visit, order: &OrderBody, instructions: &str) -> Markup {
+    html! {
+        p.instructions { (instructions) }
+        dl.facts {
+            @match &order.payment.missing {
+                Some(missing) => div { dt { (text!(v, "order-missing")) } dd { (money(v, missing)) } },
+                None => div { dt { (text!(v, "order-total")) } dd { (money(v, &order.total)) } },
+            }
+            div { dt { (text!(v, "checkout-reference")) } dd { (order.name()) } }
+        }
+        p.hint { (text!(v, "checkout-transfer-hint")) }
+    }
+}
