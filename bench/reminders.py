@@ -52,6 +52,9 @@ class Cluster:
     def post(self, path: str, body: dict[str, Any]) -> Any:
         return self.any().post(path, body, self.admin)
 
+    def hand_over(self) -> None:
+        self.post("/v1/cluster/leader-transfers", {})
+
     def kill_leader(self) -> None:
         os.kill(self.nodes.pop(self.get("/v1/cluster")["leader"]).pid, 9)
         wait_until("another node leads", lambda: self.get("/v1/cluster")["leader"] in self.nodes)
@@ -109,7 +112,7 @@ def measure(cluster: Cluster, server: MailServer, people: int) -> None:
 
     skip = opens_at - LEAD - datetime.now(UTC)
     cluster.post("/v1/admin/test-clock/advances", {"seconds": int(skip.total_seconds())})
-    changes = [(people // 3, lambda: cluster.post("/v1/cluster/leader-transfers", {})), (2 * people // 3, cluster.kill_leader)]
+    changes = [(people // 3, cluster.hand_over), (2 * people // 3, cluster.kill_leader)]
     began, codes, repeats_before_kill = time.monotonic(), list[float](), 0
     while len(mailed := set(reminded())) < people:
         assert time.monotonic() - began < LEAD.total_seconds(), f"only {len(mailed)} left before the opening"

@@ -12,15 +12,18 @@ use firstcome_domain::image::Image;
 use firstcome_domain::image::sizes::ImageSizes;
 use firstcome_domain::order::Order;
 use firstcome_domain::payment::Provider;
+use firstcome_domain::session::SessionKind;
+use firstcome_domain::user::User;
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{ImageId, Millis, OrderId, Revision, View as _};
 use firstcome_http::{
     BrowserTokens, Click, DefaultAddress, Host, Priority, ProviderRate, ShopDefaults, ShopState,
 };
 use firstcome_secrets::seal;
-use firstcome_secrets::token::access::Bearer;
+use firstcome_secrets::token::access::{Bearer, SessionClaim, Validity};
 use firstcome_services::outbound::{self, Connection, WebUrl};
 use firstcome_services::payment::PaymentOptions;
+use firstcome_storage::query::Direction;
 use futures_util::future::BoxFuture;
 use http::{Request, StatusCode};
 use http_body_util::{BodyExt as _, Limited};
@@ -138,8 +141,16 @@ impl Host for NodeHost {
     }
 
     fn buyer_token(&self, order: OrderId) -> Option<String> {
-        let order = self.app.node.read(|rows| rows.get::<Order>(order)).ok()??;
-        Some(self.app.keys.mint(order.customer, Role::Customer, BUYER_TOKEN_SECONDS))
+        let now = self.app.node.log_time();
+        let session = self.app.node.read(|rows| {
+            let customer = rows.get::<Order>(order)?.customer;
+            let user = rows.get::<User>(customer);
+            let newest =
+                rows.sessions(customer, Direction::Descending, None, SessionKind::Login.most());
+            newest.items.into_iter().find(|it| it.is_open(user.as_deref(), now))
+        });
+        let claim = SessionClaim::of(&*session.ok()??, Validity::new(now, BUYER_TOKEN_SECONDS));
+        self.app.keys.mint_for(&claim)
     }
 
     fn read_body(&self, body: Body, bytes_max: usize) -> BoxFuture<'_, Result<Bytes, StatusCode>> {

@@ -41,7 +41,6 @@ use crate::label::row::Labels;
 use crate::mailing::row::{Mailing, MailingQuota, MailingsUnderWay, MessagesByTicket, Recipient};
 #[cfg(feature = "next")]
 use crate::next::row::OrderNote;
-use crate::order::reservation::ReservingEntry;
 use crate::order::row::{
     EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool,
     OngoingOrders, Order, OrdersByCharge, OrdersByConcern, OrdersByCustomer, OrdersByPool,
@@ -83,6 +82,7 @@ use crate::user::row::{
 };
 use crate::waitlist::pace::Pace;
 use crate::waitlist::row::EntryRemoval;
+use crate::waitlist::row::ReservingEntry;
 use crate::waitlist::row::UnitsWait;
 use crate::waitlist::row::{
     EntriesByPool, WaitingBySize, WaitingByTicket, WaitingWithoutCountry, WaitlistByCustomer,

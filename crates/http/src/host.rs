@@ -54,7 +54,7 @@ pub trait Host: Send + Sync {
     /// When the access token of a session expires.
     fn token_ends_at(&self, token: &str) -> Option<Millis>;
     /// A token of an order's customer that lasts for one request of a page. Only for a caller that has
-    /// proof of acting for them.
+    /// proof of acting for them. It belongs to one of their sessions, so it is `None` once all have ended.
     fn buyer_token(&self, order: OrderId) -> Option<String>;
     /// Reads a whole body, within the API's time limits.
     fn read_body(&self, body: Body, bytes_max: usize) -> BoxFuture<'_, Result<Bytes, StatusCode>>;

@@ -28,7 +28,7 @@ pub(crate) struct HtmlPage {
     pub(crate) refresh_seconds: Option<u32>,
     /// The URL that the reload goes to, if not the current one.
     pub(crate) refresh_to: Option<String>,
-    pub(crate) preview: Option<Preview>,
+    pub(crate) preview: Option<Box<Preview>>,
     /// The seconds of a `Retry-After` header.
     pub(crate) retry_after: Option<u32>,
     /// Whether the page is the same for everyone, and so may be cached for a second.

@@ -22,13 +22,7 @@ pub(super) fn decided_session(reply: &Reply) -> Result<&Session, Problem> {
 pub(super) fn tokens_of(call: &Call, session: &Session) -> Result<TokensBody, Problem> {
     let access_ms = call.app.node.read(|rows| rows.settings().access_token_ms)?;
     let seconds = u64::try_from(access_ms / 1_000).unwrap_or_default();
-    let claim = SessionClaim {
-        user: session.user,
-        session: session.id,
-        epoch: session.epoch,
-        revision: session.row.created.revision,
-        life: Validity::new(call.now(), seconds),
-    };
+    let claim = SessionClaim::of(session, Validity::new(call.now(), seconds));
     let access_token = call.app.keys.mint_for(&claim);
     // Renewing a session does not change the key that its tokens are made with.
     let refresh = call.ring()?.own.refresh.get(session.refresh_key).cloned();

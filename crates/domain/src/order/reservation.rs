@@ -13,8 +13,7 @@ use super::row::Source;
 use crate::draft::Draft;
 use crate::kernel::actor::Actor;
 use crate::kernel::feature::Feature;
-use crate::kernel::id::{OrderId, WaitlistEntryId};
-use crate::kernel::row::{Row, TableId};
+use crate::kernel::id::OrderId;
 use crate::kernel::value::{Money, Sealed};
 use crate::kernel::version::{Level, Versioned};
 use crate::outcome::{Done, Refusal};
@@ -23,6 +22,7 @@ use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
 use crate::view::View;
 use crate::waitlist::command::WaitlistJoin;
+use crate::waitlist::row::ReservingEntry;
 use crate::wishlist::command::WishlistOrder;
 use crate::wishlist::rules as wishlist;
 
@@ -47,33 +47,10 @@ pub struct OrderCommit {
     pub expected_total: Option<Money>,
 }
 
-/// Marks a waiting entry that becomes a reservation at its turn. It is deleted when the entry ends.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct ReservingEntry {
-    /// The entry.
-    pub entry: WaitlistEntryId,
-}
-
 impl Versioned for OrderReserve {}
 impl Versioned for WishlistReserve {}
 impl Versioned for WaitlistReserve {}
 impl Versioned for OrderCommit {}
-impl Versioned for ReservingEntry {}
-
-impl Row for ReservingEntry {
-    const TABLE: TableId = TableId(144);
-    const NAME: &'static str = "reserving_entries";
-    type Key = WaitlistEntryId;
-
-    fn key(&self) -> WaitlistEntryId {
-        self.entry
-    }
-}
-
-/// Whether a waiting entry becomes a reservation at its turn.
-pub(crate) fn is_reserving<V: View>(draft: &mut Draft<'_, V>, entry: WaitlistEntryId) -> bool {
-    draft.has(Feature::Reservations) && draft.get::<ReservingEntry>(entry).is_some()
-}
 
 impl Rule for OrderReserve {
     const SINCE: Level = Feature::Reservations.level();

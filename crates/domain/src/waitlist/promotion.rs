@@ -25,8 +25,8 @@ use crate::kernel::row::REVISIONS;
 use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
 use crate::order::command::{OrderCreate, RequestedLine, ShipTo};
+use crate::order::create;
 use crate::order::row::{Order, Source, Status};
-use crate::order::{create, reservation};
 use crate::outcome::{Done, Refusal};
 use crate::person::limit::Buyer;
 use crate::product::row::Product;
@@ -276,7 +276,7 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
         pass: Pass { access_code: entry.access_code, claim: None },
     };
     let place = places::of_entry(draft, entry).map(|it| it.place);
-    let is_reservation = reservation::is_reserving(draft, entry.id);
+    let is_reservation = queue::is_reserving(draft, entry.id);
     let create_order = |draft: &mut Draft<'_, V>, command: &OrderCreate| {
         create::create_at(draft, entry.customer, command, Source::Waitlist, place, is_reservation)
     };

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use super::heads::head;
 use super::heads::size_max;
-use super::row::EntryRemoval;
 use super::row::{EntryEnd, EntryStatus, WaitingByTicket, WaitlistByCustomer, WaitlistEntry};
+use super::row::{EntryRemoval, ReservingEntry};
 use super::wait;
 use crate::access_code::uses;
 use crate::address::row::Address;
@@ -23,7 +23,6 @@ use crate::kernel::id::{OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::WAITLIST_ENTRIES_MAX;
 use crate::mailing::people;
-use crate::order::reservation::{ReservingEntry, is_reserving};
 use crate::order::row::{Line, Order};
 use crate::product::row::Product;
 use crate::sale::row::Sale;
@@ -130,6 +129,11 @@ pub(crate) fn end<V: View>(
 /// Ends an entry that became an order.
 pub(crate) fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, order: &Order) {
     finish(draft, entry, EntryStatus::Promoted, Ok(order.id));
+}
+
+/// Whether a waiting entry becomes a reservation at its turn.
+pub(super) fn is_reserving<V: View>(draft: &mut Draft<'_, V>, entry: WaitlistEntryId) -> bool {
+    draft.has(Feature::Reservations) && draft.get::<ReservingEntry>(entry).is_some()
 }
 
 fn finish<V: View>(

@@ -234,3 +234,22 @@ impl Row for UnitsWait {
         self.sale
     }
 }
+
+/// Marks a waiting entry that becomes a reservation at its turn. It is deleted when the entry ends.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ReservingEntry {
+    /// The entry.
+    pub entry: WaitlistEntryId,
+}
+
+impl Versioned for ReservingEntry {}
+
+impl Row for ReservingEntry {
+    const TABLE: TableId = TableId(144);
+    const NAME: &'static str = "reserving_entries";
+    type Key = WaitlistEntryId;
+
+    fn key(&self) -> WaitlistEntryId {
+        self.entry
+    }
+}

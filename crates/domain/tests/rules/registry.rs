@@ -20,7 +20,6 @@ use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{IndexDef, IndexKind, LiveRows, TableId};
 use firstcome_domain::mailing::Audience;
 use firstcome_domain::mailing::row::{MailingQuota, Recipient};
-use firstcome_domain::order::reservation::ReservingEntry;
 use firstcome_domain::order_archive::{ArchiveFile, ArchivedOrder, CarryForward, FileId};
 use firstcome_domain::payment::facts::DisputeStatus;
 use firstcome_domain::person::row::PersonCharge;
@@ -37,6 +36,7 @@ use firstcome_domain::test_clock::TestClock;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::value::{Revision, RowStamp, Sealed, Stamp};
 use firstcome_domain::waitlist::pace::Pace;
+use firstcome_domain::waitlist::row::ReservingEntry;
 use firstcome_domain::waitlist::row::UnitsWait;
 use firstcome_domain::{
     ApiKeyId, EffectId, MessageId, Millis, SaleId, SessionId, UserId, WebhookId,

@@ -12,6 +12,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use firstcome_domain::audit::AuditEntry;
+use firstcome_domain::session::Session;
 use firstcome_domain::{Millis, Revision, Role, SessionId, UserId};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -139,6 +140,14 @@ struct Claims {
     ep: Option<u32>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     rev: Option<u64>,
+}
+
+impl SessionClaim {
+    /// The claim of a token for this session.
+    pub const fn of(session: &Session, life: Validity) -> Self {
+        let Session { id, user, epoch, row, .. } = *session;
+        Self { user, session: id, epoch, revision: row.created.revision, life }
+    }
 }
 
 impl Keys {

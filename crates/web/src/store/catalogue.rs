@@ -79,7 +79,7 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
         .and_then(product_of)
         .and_then(|it| it.image_url.clone());
     let title = v.shop.name.clone();
-    let preview = Some(Preview::new("/".to_owned(), v.shop.details.intro.clone(), image));
+    let preview = Some(Box::new(Preview::new("/".to_owned(), v.shop.details.intro.clone(), image)));
     Ok(Page::Html(HtmlPage { is_public: true, preview, ..HtmlPage::new(title, body) }))
 }
 

@@ -41,7 +41,7 @@ const STRIPE_POLICY: &str = "default-src 'none'; \
     img-src 'self' data: https:; base-uri 'none'; frame-ancestors 'none'";
 
 /// The field with the URL that the provider returned to, including its query.
-pub(super) const RETURNED_TO: &str = "returned_to";
+const RETURNED_TO: &str = "returned_to";
 
 /// A button for each way to pay. It is the binding one only if that way has no page of its own.
 pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> Markup {
@@ -257,7 +257,7 @@ pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Result<Page, PageError
 pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = match v.send(op::get_order(id)).await {
         Err(error) if payment_pass::is_needed(v, id, &error) => {
-            return Box::pin(payment_pass::confirm(v, id)).await;
+            return Box::pin(payment_pass::confirm(v, id, v.form_value(RETURNED_TO))).await;
         }
         Err(PageError::Unauthenticated) if v.form().contains_key(RETURNED_TO) => {
             return Ok(Page::Redirect(url::login(v.form_value(RETURNED_TO))));

@@ -26,8 +26,8 @@ mod reminder;
 mod room;
 mod shipping;
 mod terms;
-pub(crate) mod unfinished;
 mod transfer;
+pub(crate) mod unfinished;
 mod waitlist;
 
 pub(crate) use waitlist::waitlist_form;

@@ -12,12 +12,11 @@ use firstcome_api_types::words::{OrderStatus, PaymentStatus};
 use firstcome_i18n::text;
 use maud::html;
 
-use super::checkout::RETURNED_TO;
 use crate::error::PageError;
 use crate::page::Page;
 use crate::sealed_form::{self, Form};
 use crate::visit::Visit;
-use crate::{auth, form};
+use crate::{auth, form, url};
 
 /// Time to fill in the provider's form, approve in the bank's app, and come back.
 const LIFE_SECONDS: i64 = 60 * 60;
@@ -46,9 +45,11 @@ pub(super) fn is_needed(v: &Visit, order: &str, error: &PageError) -> bool {
         && is_valid(v, order, v.form_value("key"))
 }
 
-/// Confirms the payment in the buyer's name, and says how that went.
-pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let token = id.parse().ok().and_then(|id| v.host.buyer_token(id)).ok_or(PageError::Timeout)?;
+/// Confirms the payment in the buyer's name, and says how that went. A login from there goes to `next`.
+pub(super) async fn confirm(v: &Visit, id: &str, next: &str) -> Result<Page, PageError> {
+    let Some(token) = id.parse().ok().and_then(|id| v.host.buyer_token(id)) else {
+        return Ok(Page::Redirect(url::login(next)));
+    };
     let order = v.send_as(&token, op::get_order(id)).await?;
     let body = Confirmation {
         amount: order.total.amount,
@@ -75,7 +76,7 @@ pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
         p.hint { (text!(v, "order-id", id = order.name())) }
         @if is_confirming { p.waiting { (text!(v, "returned-checking-hint")) } }
         p { (text!(v, "returned-elsewhere")) }
-        (auth::login_forms(v, v.form_value(RETURNED_TO)).1)
+        (auth::login_forms(v, next).1)
     };
     Ok(auth::form_page(v, &title, None, &content))
 }

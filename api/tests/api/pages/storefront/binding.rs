@@ -250,7 +250,7 @@ async fn every_path_has_exactly_one_binding_button() {
             match way {
                 Sandbox => buyer.submit(&step("payments"), &[]).await,
                 TransferAlone | TransferBesideCard | Free | ByArrangement => {
-                    buyer.submit(&step("commitments"), &[]).await
+                    buyer.submit(&step("commitments"), &[]).await;
                 }
                 Stripe => stripe.authorize(&buyer.browser.after("data-client-secret=\"")),
                 Toss => {

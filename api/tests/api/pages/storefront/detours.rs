@@ -173,8 +173,10 @@ async fn a_login_without_cookies_says_why_it_cannot_work() {
 }
 
 /// An order at Toss's form: its path, the URL to return to, and the query that Toss adds to that.
-async fn approved(site: &Site, toss: &Provider<Toss>, user: u128) -> (String, String, String) {
-    let mut buyer = Browser::of_customer(site, user);
+async fn approved(site: &Site, toss: &Provider<Toss>, number: u32) -> (String, String, String) {
+    // The pass acts through the buyer's own session, because production refuses tokens of the master key.
+    let mut buyer = Browser::new(site);
+    buyer.sign_up(&format!("buyer{number}@example.com")).await;
     let order = buyer.press_buy(&path(&site.sale(1, 1).await, "/sales", "")).await;
     buyer.submit(&format!("{order}/payments"), &[]).await;
     let id = buyer.after("data-order-id=\"");
@@ -187,8 +189,8 @@ async fn approved(site: &Site, toss: &Provider<Toss>, user: u128) -> (String, St
 async fn a_payment_that_returns_to_another_browser_is_finished_without_a_login() {
     let toss = Provider::toss().await;
     let site = shop_with(&toss.options()).await;
-    for (user, mut other) in [(1, Browser::new(&site)), (2, Browser::of_customer(&site, 9))] {
-        let (order, done, query) = approved(&site, &toss, user).await;
+    for (number, mut other) in [(1, Browser::new(&site)), (2, Browser::of_customer(&site, 9))] {
+        let (order, done, query) = approved(&site, &toss, number).await;
         assert!(done.len() < 160, "{done}");
         let session = other.cookies.get("__Host-fc_at").cloned();
         for _ in 0..2 {
@@ -199,7 +201,7 @@ async fn a_payment_that_returns_to_another_browser_is_finished_without_a_login()
         }
         other.lacks("T-shirt");
         assert_eq!(other.cookies.get("__Host-fc_at"), session.as_ref());
-        let read = site.get(&format!("/v1{order}")).token(&site.customer(user));
+        let read = site.get(&format!("/v1/admin{order}")).token(&site.admin());
         assert_eq!(read.send().await.is(200)["status"], "paid");
     }
     assert_eq!(toss.seen(Operation::Confirm).len(), 2);
@@ -236,23 +238,23 @@ async fn another_language_keeps_what_the_buyer_brought_to_the_page() {
         "variants": sizes.iter().map(units).collect::<Vec<_>>(), "access": "code",
     });
     let sale = staff(&site, "/sales", sale).await;
-    let (page, size) =
+    let (page, chosen) =
         (path(&sale, "/sales", ""), sale["variants"][1]["sale_id"].as_str().unwrap());
     let code = "7K3M-Q9XD-2HRT-B8WA";
     let is_kept = |ann: &Browser<'_>| {
         ann.shows(&format!("name=\"access_code\" value=\"{code}\""));
-        ann.shows(&format!("value=\"{size}\" required checked"));
+        ann.shows(&format!("value=\"{chosen}\" required checked"));
     };
     let mut ann = Browser::of_customer(&site, 1);
-    ann.open(&format!("{page}?variant={size}&code={code}")).await;
+    ann.open(&format!("{page}?variant={chosen}&code={code}")).await;
     ann.switch_to_german().await;
     is_kept(&ann);
-    ann.submit("/orders", &[("target", size), ("access_code", code)]).await;
+    ann.submit("/orders", &[("target", chosen), ("access_code", code)]).await;
     ann.switch_to_german().await;
     is_kept(&ann);
 
     let mut bob = Browser::new(&site);
-    bob.open(&format!("{page}?variant={size}&utm_source=secret")).await;
+    bob.open(&format!("{page}?variant={chosen}&utm_source=secret")).await;
     for private in [code, "secret"] {
         bob.lacks(private);
     }

@@ -36,12 +36,12 @@ async fn remind_me_logs_the_buyer_in_and_keeps_their_size() {
         "opens_at": site.instant(240 * HOUR_MS),
     });
     let sale = staff(&site, "/sales", sale).await;
-    let (page, size) =
+    let (page, chosen) =
         (path(&sale, "/sales", ""), sale["variants"][1]["sale_id"].as_str().unwrap());
     signed_up(&site, "ann@example.com").await;
     let mut ann = Browser::new(&site);
     ann.open(&page).await;
-    ann.ask_for_reminder("/orders", &[("target", size)]).await;
+    ann.ask_for_reminder("/orders", &[("target", chosen)]).await;
     ann.shows("we set a reminder for:");
     ann.submit("/login", &[("email", "ann@example.com"), ("password", PASSWORD)]).await;
     for text in [

@@ -188,7 +188,7 @@ impl Fixture {
             }
             "resume_sale" => drop(self.post(&beside("pauses"), json!({})).await),
             "cancel_reminder" => {
-                drop(shop.send("PUT", target, &self.token, &json!({})).await.is(200))
+                shop.send("PUT", target, &self.token, &json!({})).await.is(200);
             }
             "revoke_access_codes" => {
                 body["codes"] =

@@ -33,9 +33,9 @@ use crate::visit::Visit;
 /// The fields of the form that are named after those of a new sale.
 pub(super) fn fields() -> Vec<Field> {
     let names = "product_id title units price opens_at closes_at per_customer_limit waitlist";
-    let named = names.split(' ').map(|name| Field(name, Kind::Given));
+    let given = names.split(' ').map(|name| Field(name, Kind::Given));
     let others = [&[PAY_SECONDS, DISCLOSURE], admission::OPENING, admission::TERMS].concat();
-    named.chain(others).collect()
+    given.chain(others).collect()
 }
 
 /// The link to the form, for any product or for this one.

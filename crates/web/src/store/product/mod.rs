@@ -236,5 +236,5 @@ fn page(
         article.product { (gallery::of_offer(v, product, offer)) (panel) }
     };
     let preview = preview::of(v, title, product, offer);
-    HtmlPage { preview: Some(preview), ..HtmlPage::new(title, body) }
+    HtmlPage { preview: Some(Box::new(preview)), ..HtmlPage::new(title, body) }
 }

@@ -5,17 +5,17 @@ use firstcome_domain::connection::Service;
 use firstcome_domain::effect::row::{AdminNotice, OrderNotice};
 use firstcome_domain::event::OrderEvent;
 use firstcome_domain::id::RefundId;
-use firstcome_domain::order::reservation::ReservingEntry;
 use firstcome_domain::order::statement::WithdrawalPeriod;
 use firstcome_domain::payment::balance::{Balance, Transfer, TransferStatus};
 use firstcome_domain::payment::facts::Review;
 use firstcome_domain::payment::link::{
     Comparison, Counterpart, Ending, External, Link, LinkState, Mismatch, Phase,
 };
-use firstcome_domain::reminder::{Booking, MailStatus};
 use firstcome_domain::product::ProductImage;
+use firstcome_domain::reminder::{Booking, MailStatus};
 use firstcome_domain::settings::row::SettingsExtra;
 use firstcome_domain::shop::{Profile, Shop};
+use firstcome_domain::waitlist::row::ReservingEntry;
 use firstcome_testing::samples::{
     closed_places, crowd_rows, level_5_actions, level_5_rows, order_desk_rows, reminder_rows,
     shop_names,
