@@ -6,7 +6,6 @@
 
 const assert = require("node:assert/strict");
 const { once } = require("node:events");
-const { readFileSync, readdirSync, existsSync } = require("node:fs");
 const { createServer } = require("node:http");
 const { COLOURS, pair, render, side } = require("./artwork");
 const { Cluster, PHONE, customers, run, until } = require("./cluster");
@@ -175,11 +174,6 @@ async function anotherSiteShowsTheSale(world) {
   await tab.waitForURL(`**/sales/${sale.id}`);
 }
 
-function mails(cluster) {
-  const folders = cluster.nodes.map((node) => `${process.env.SCRATCH}/${node.name}/mail`).filter(existsSync);
-  return folders.flatMap((folder) => readdirSync(folder).filter((it) => it.endsWith(".eml")).map((file) => readFileSync(`${folder}/${file}`, "utf8")));
-}
-
 run(async () => {
   const cluster = await Cluster.start(SETTINGS, "--test-clock");
   const world = { cluster, ...(await setUp(cluster)) };
@@ -191,9 +185,9 @@ run(async () => {
     await winPayAndWithdraw(world, page, language, see);
     await aCartTellsTheTruth(world, page, see);
     if (language !== "de") continue;
-    await until("the last mail", () => mails(cluster).some((mail) => textOf(mail).includes("wie gewünscht storniert")));
-    assert(mails(cluster).some((mail) => mail.includes('filename="receipt.json"')));
-    for (const mail of mails(cluster)) assert.doesNotMatch(textOf(mail).replace(/http\S+/g, ""), ENGLISH);
+    await until("the last mail", () => cluster.mails().some((mail) => textOf(mail).includes("wie gewünscht storniert")));
+    assert(cluster.mails().some((mail) => mail.includes('filename="receipt.json"')));
+    for (const mail of cluster.mails()) assert.doesNotMatch(textOf(mail).replace(/http\S+/g, ""), ENGLISH);
   }
   await anotherSiteShowsTheSale(world);
   assert.deepEqual([...complaints], []);

@@ -41,13 +41,13 @@ async function doubleClickSecondTabAndBackMakeOneOrder({ cluster, sessions }) {
   await page.addInitScript(() => (Date.now = () => new Date().getTime() + 2 * 86_400_000));
   await page.goto(`/sales/${sale.id}`);
   await sees(page, /23:5\d:\d\d/);
-  assert(await page.isDisabled(".buy button"), "the button waits for the opening");
+  assert(await page.isDisabled("[data-buy]"), "the button waits for the opening");
   await page.evaluate(() => (window.isSamePage = true));
   await cluster.openIn(sale, 1000);
   await sees(page, "Available now");
   const tab = await page.context().newPage();
   await tab.goto(page.url());
-  await page.dblclick(".buy button");
+  await page.dblclick("[data-buy]");
   await sees(page, "You got it");
   assert(await page.evaluate(() => window.isSamePage), "no reload from the countdown to the order");
   await sees(tab, "4 left");
@@ -56,7 +56,7 @@ async function doubleClickSecondTabAndBackMakeOneOrder({ cluster, sessions }) {
   await tab.close();
   await page.reload();
   await page.evaluate(() => history.back());
-  await page.press(".buy button:enabled", "Enter");
+  await page.press("[data-buy]:enabled", "Enter");
   await sees(page, /You got it|You already have an order/);
   const orders = await cluster.orders(sale);
   assert.equal(orders.length, 1);
@@ -87,7 +87,7 @@ async function leaderDiesBetweenClickAndAnswer(world, tries = 3) {
   await page.goto(`/sales/${sale.id}`);
   await until("no mail is on its way", async () => (await cluster.api("GET admin/effects?state=waiting")).data.length === 0);
   await page.route("/orders", (route) => leader.doom().then(() => route.continue()), { times: 1 });
-  await page.click(".buy button");
+  await page.click("[data-buy]");
   await leader.dead();
   await sees(page, "Trying again");
   const [decided] = await cluster.orders(sale);

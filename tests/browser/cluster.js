@@ -141,11 +141,14 @@ class Cluster {
   buy = (sale, token = customers(1)[0]) => this.send("POST orders", { lines: [{ sale_id: sale.id, quantity: 1 }] }, token);
   orders = async (sale) => (await this.api(`GET admin/orders?sale_id=${sale.id}&consistency=linearizable`)).data;
 
-  mailedCode(email) {
+  /** The mails that the nodes have written to files. */
+  mails() {
     const folders = this.nodes.map((node) => `${SCRATCH}/${node.name}/mail`).filter(fs.existsSync);
-    const mails = folders.flatMap((folder) => fs.readdirSync(folder).map((file) => fs.readFileSync(`${folder}/${file}`, "utf8")));
-    return codeIn(mails.find((mail) => mail.includes(email)));
+    const files = folders.flatMap((folder) => fs.readdirSync(folder).map((file) => `${folder}/${file}`));
+    return files.filter((file) => file.endsWith(".eml")).map((file) => fs.readFileSync(file, "utf8"));
   }
+
+  mailedCode = (email) => codeIn(this.mails().find((mail) => mail.includes(email)));
 }
 
 /** The tabs that were opened. */

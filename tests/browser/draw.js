@@ -43,7 +43,7 @@ async function putOff({ cluster, sale, late }) {
 async function enter({ sale, line, code, late }, buyer) {
   const { page, locale } = buyer;
   await page.goto(`/sales/${late.id}`);
-  await page.click("form.buy button");
+  await page.click("form.buy button:not([formaction])");
   await page.waitForSelector("[data-undrawn]");
 
   await page.goto(`/sales/${sale.id}?code=${code}`);
@@ -52,7 +52,7 @@ async function enter({ sale, line, code, late }, buyer) {
   await page.check(`[value=${line}]`);
   assert.equal(await page.inputValue("[name=access_code]"), code, "the tab remembers it");
   await record(page, "draw-sale", locale);
-  await page.click("form.buy button");
+  await page.click("form.buy button:not([formaction])");
   await page.waitForSelector("[data-undrawn]");
   await record(page, "draw-entered", locale);
   buyer.receipt = await page.evaluate(() => fetch(`${location.pathname}/receipt`).then((answer) => answer.text()));

@@ -1,13 +1,14 @@
 // A German clothing brand runs a drop on a phone: three colours in four sizes on one form, a preview,
-// and a buyer who chooses the black one. Any build will do.
+// and a buyer who books a reminder for the black one and buys it ten days later. Any build will do.
 //
 //   whole-drop SCREENSHOTS
 
 const assert = require("node:assert/strict");
 const { render } = require("./artwork");
 const { ADMIN, Cluster, run, until } = require("./cluster");
+const { htmlOf, textOf } = require("./mail");
 const { inspect } = require("./tour");
-const { complaints, follow, logIn, pathOf, sees, visitor } = require("./visitor");
+const { complaints, follow, logIn, pathOf, sees, submit, visitor } = require("./visitor");
 
 // A busy machine should not cause elections of its own.
 const SETTINGS = 'raft.election_min = "1500ms"\nraft.election_max = "2500ms"\n';
@@ -15,6 +16,7 @@ const PHONE = { viewport: { width: 390, height: 844 }, locale: "de-DE", timezone
 const COLOURS = [["Grün", "#3f6b4a"], ["Schwarz", "#1b1b1d"], ["Sand", "#c9b48f"]];
 const SIZES = ["S", "M", "L", "XL"];
 const DAY_MS = 86_400_000;
+const BUYER = "lena@example.com";
 
 const hoodie = (fill) => `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 400 300"><rect width="400" height="300" fill="#ece8e1"/>
   <path d="M160 62Q200 0 240 62L290 82 335 235 303 245 268 140V275H132V140L97 245 65 235 110 82Z" fill="${fill}"/>
@@ -37,6 +39,7 @@ async function openShop(cluster) {
   const profile = {
     name: "Nordfaden", url: cluster.nodes[0].url, languages: ["de"], currency: "EUR", country: "DE", time_zone: "Europe/Berlin", tax_basis_points: 1900,
     shipping: [{ countries: ["DE", "AT"], fee: { amount: 490, currency: "EUR" } }], seller: { legal_name: "Nordfaden GmbH", address: "Musterstraße 1\n10119 Berlin" },
+    delivery_time: "2 bis 4 Werktage", pages: { terms: "Es gilt deutsches Recht.", returns: "Sie können binnen 14 Tagen widerrufen." },
   };
   await cluster.api("PATCH admin/shop", profile, cluster.token, { "if-match": `"${version}"` });
   await until("the node has the profile", async () => (await (await fetch(cluster.nodes[0].url)).text()).includes("Nordfaden"));
@@ -110,10 +113,75 @@ async function buyerWithoutScriptsChoosesBlack({ cluster, path, pictures }) {
   await page.close();
 }
 
+/** Waits for the buyer's mail with this text, and takes a screenshot of it. */
+async function mailWith({ cluster }, text, name) {
+  const mail = await until(name, () => cluster.mails().find((it) => it.includes(BUYER) && textOf(it).includes(text)));
+  const page = await visitor(cluster.nodes[0], PHONE);
+  await page.setContent(htmlOf(mail));
+  await page.screenshot({ path: `${process.argv[2]}/whole-drop-${name}.png`, fullPage: true });
+  await page.close();
+  return mail;
+}
+
+async function advanceTo({ cluster, sale }, msBeforeOpening) {
+  const { now } = await cluster.api("GET time");
+  const seconds = Math.ceil((Date.parse(sale.opens_at) - msBeforeOpening - Date.parse(now)) / 1000);
+  await cluster.api("POST admin/test-clock/advances", { seconds });
+}
+
+async function buyerBooksAReminder({ cluster, buyer: page }) {
+  await page.evaluate(() => scrollTo(0, 0));
+  const button = page.getByRole("button", { name: "Erinnere mich" });
+  const { y: buttonTop, height } = await button.boundingBox();
+  assert(buttonTop + height <= PHONE.viewport.height, "the button is on the first screen");
+  for (const part of [".offer .price", ".opening .countdown"]) {
+    const box = await page.locator(part).first().boundingBox();
+    assert(box.y + box.height <= buttonTop, `${part} is on the first screen`);
+  }
+  assert(!(await page.isVisible("[data-buy]")), "no dead button is shown");
+  await page.screenshot({ path: `${process.argv[2]}/whole-drop-first-screen.png` });
+  await button.click();
+  await see(page, "login");
+  await submit(page, "/login/code", { email: BUYER });
+  await submit(page, "/login/code-session", { code: await until("a code", () => cluster.mailedCode(BUYER)) });
+  await sees(page, "In diesem Browser bleiben Sie bis dahin angemeldet.");
+  await see(page, "reminder");
+  await follow(page, "Zum Verkauf");
+  await page.waitForSelector("[data-buy]:disabled");
+  assert(!(await button.isVisible()), "the page does not ask again");
+  await page.goto("/legal/terms");
+}
+
+async function buyerBuysTenDaysLater(world) {
+  const { cluster, buyer: page, pictures, sale } = world;
+  await advanceTo(world, 3_600_000);
+  const reminder = await mailWith(world, "Bald startet Hoodie Hafen", "reminder-mail");
+  assert(htmlOf(reminder).includes(pictures.Schwarz));
+  await advanceTo(world, 0);
+  const link = textOf(reminder).match(/http\S+variant=\w+/)[0];
+  await until("the page shows the opening", async () => (await (await page.goto(link)).text()).includes('data-state="open"'));
+  assert.equal(await pictureOf(page), pictures.Schwarz);
+  await see(page, "open");
+  await page.getByRole("button", { name: "Jetzt reservieren" }).click();
+  await page.waitForURL("/orders/ord_*");
+  await see(page, "reserved");
+  await submit(page, "/address", { recipient: "Lena Brandt", line1: "Torstraße 1", postcode: "10119", city: "Berlin" });
+  await sees(page, "Lieferzeit: 2 bis 4 Werktage");
+  assert.equal(await page.getByRole("button", { name: "Zahlungspflichtig bestellen" }).count(), 1);
+  await see(page, "binding");
+  await submit(page, "/payments");
+  await see(page, "paid");
+  const [order] = await cluster.orders(sale);
+  assert.deepEqual([order.status, order.lines[0].options], ["paid", { Farbe: "Schwarz", Größe: "M" }]);
+  const confirmation = await mailWith(world, order.number, "confirmation-mail");
+  assert(htmlOf(confirmation).includes(pictures.Schwarz));
+  assert.equal(confirmation.match(/Content-Disposition: attachment/g).length, 2, "the terms and the returns policy");
+}
+
 run(async () => {
   const world = { cluster: await Cluster.start(SETTINGS, "--test-clock") };
   await openShop(world.cluster);
-  for (const step of [staffAnnounceOnOneForm, staffPreviewAndPublish, buyerChoosesBlack, buyerWithoutScriptsChoosesBlack]) {
+  for (const step of [staffAnnounceOnOneForm, staffPreviewAndPublish, buyerChoosesBlack, buyerWithoutScriptsChoosesBlack, buyerBooksAReminder, buyerBuysTenDaysLater]) {
     console.time(step.name);
     await step(world);
     console.timeEnd(step.name);
