@@ -63,7 +63,10 @@ fn one_node_starts_without_relay_or_provider_and_prints_a_link_until_it_has_an_a
     let dump = eventually(here, &format!("debug dump {url}"));
     assert!(dump.contains("node.production = true") && !dump.contains(&second), "{dump}");
     let doctor = stdout(&run(here, &["doctor", "--url", &base]));
-    assert!(doctor.contains("to do: payments, mail, backups, shop, seller,"), "{doctor}");
+    assert!(
+        doctor.contains("to do: payments, mail, backups, shop, tax, shipping, seller,"),
+        "{doctor}"
+    );
     let test = run(here, &["mail", "test", "--to", "ann@example.com", "--url", &base]);
     assert!(code(&test) == 1 && stdout(&test).starts_with("not sent: "), "{test:?}");
 

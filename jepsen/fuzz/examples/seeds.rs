@@ -57,7 +57,7 @@ use firstcome_domain::stock::PoolId;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::Account;
 use firstcome_domain::value::{CountryCode, EmailIndex, Language, Sealed};
-use firstcome_domain::waitlist::row::UnitsWait;
+use firstcome_domain::waitlist::row::{ReservingEntry, UnitsWait};
 use firstcome_domain::{
     AddressId, ApiKeyId, EffectId, ImageId, Millis, OrderId, ProductId, Revision, SaleId,
     SessionId, Stamp, UserId, WaitlistEntryId, WebhookId,
@@ -1016,6 +1016,9 @@ fn resealed(shop: &[u8]) -> std::io::Result<()> {
         records.rows.extend([record(&samples::shop_names()), record(&samples::closed_places())]);
         let (zone, tax_sums, digest) = samples::order_desk_rows();
         records.rows.extend([record(&zone), record(&tax_sums), record(&digest)]);
+        let (reminder, list) = samples::reminder_rows();
+        let reserving = ReservingEntry { entry: WaitlistEntryId::new(1) };
+        records.rows.extend([record(&reminder), record(&list), record(&reserving)]);
     })?;
     write("resealed_without_an_index", &|records| records.leave_out(OrdersByTicket::TABLE.0))?;
     write("resealed_with_an_unknown_index", &|records| {

@@ -37,6 +37,9 @@ use firstcome_domain::product::row::{
 };
 use firstcome_domain::reconciliation::row::ReconciliationsWanted;
 use firstcome_domain::registry::{AnyRow, Declared, INDEXES, KindVisitor, TABLES, visit_kind};
+use firstcome_domain::reminder::row::{
+    RemindersByCustomer, RemindersBySale, UnfinishedReminderLists,
+};
 use firstcome_domain::sale::row::{SalesByClosed, SalesByProduct, SalesByTicket};
 use firstcome_domain::session::row::{IssuedByUser, LoginsByUser, SessionsByEnd};
 use firstcome_domain::stock::PoolId;
@@ -220,6 +223,9 @@ fn index_rows(view: &ReadView) -> Vec<(TableId, Key)> {
         BuyerMailsByEnd,
         UnshippedByPool,
         Restores,
+        RemindersBySale,
+        RemindersByCustomer,
+        UnfinishedReminderLists,
     )
 }
 

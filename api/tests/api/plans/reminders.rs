@@ -60,14 +60,17 @@ async fn a_reminder_comes_an_hour_ahead_with_the_chosen_variant_and_follows_a_po
         path(&sale, "https://shop.example/sales", ""),
         chosen["id"].as_str().unwrap()
     );
-    ann.reminder_mail(&sale).await.says(&["Drop opens on", "Drop (Size: 43), ₩17,000", &link]);
+    ann.reminder_mail(&sale)
+        .await
+        .says(&["Drop opens on", "Drop (Size: 43)", "₩17,000", &link])
+        .lacks(&["has changed"]);
     assert_eq!(bob.reminder("PUT", &sale).await.is(200)["status"], "too_late");
 
     shop.patch(SALES, &sale, json!({ "opens_at": shop.site.instant(DAY_MS) })).await.is(200);
     assert_eq!(ann.reminder("GET", &sale).await.is(200)["status"], "scheduled");
     advance(&shop.site, DAY - 30 * 60).await;
-    ann.reminder_mail(&sale).await;
-    bob.reminder_mail(&sale).await.says(&["Drop, from ₩15,000"]);
+    ann.reminder_mail(&sale).await.says(&["The time has changed"]);
+    bob.reminder_mail(&sale).await.says(&["From ₩15,000"]).lacks(&["has changed"]);
     advance(&shop.site, 30 * 60).await;
     ann.reminder("PUT", &sale).await.is_problem(409, "sale_open");
     has(&shop.sale(&sale).await, &json!({ "reminders": 2, "reminders_missed": 0 }));

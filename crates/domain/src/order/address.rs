@@ -81,14 +81,17 @@ impl Rule for OrderAddressSet {
             mismatch::after_new_address(&mut order);
         }
         if is_own && order.total != total {
-            // The buyer has to commit to the new total.
-            order.extra.committed_at = None;
+            // The buyer has to commit to the new total, and must not act on the mail that named the old one.
+            let had_committed = order.extra.committed_at.take().is_some();
+            if had_committed && order.extra.is_transfer_asked && order.awaits_commitment() {
+                notify_of_change(draft, &order, OrderNotice::TotalChanged);
+            }
         }
         if lacked_address || order.total != total {
             ask_for_transfer(draft, &mut order, lacked_address);
         }
-        // No mail when buyers change their own unpaid order: they see the new total, and the
-        // confirmation will show the address.
+        // Buyers who change their own unpaid order get no mail about the address, because the
+        // confirmation will show it.
         if order.status == Status::Paid || (!is_own && draft.has(Feature::Mailings)) {
             notify_of_change(draft, &order, OrderNotice::AddressChanged);
         }

@@ -1,9 +1,11 @@
 //! Who gets a reminder's mail. Pages show the same result that the leader acts on, so a buyer is never
 //! promised a mail that the rules would not send.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
-use super::row::{LEAD_MS, SaleReminder};
+use super::row::{LEAD_MS, RemindersByCustomer, SaleReminder};
 use crate::kernel::id::{SaleId, SessionId, UserId, WaitlistEntryId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::{Millis, WAITLIST_ENTRIES_MAX};
@@ -16,6 +18,8 @@ use crate::waitlist::row::{WaitlistByCustomer, WaitlistEntry};
 
 /// The most mails that one buyer gets about one sale, however often it is postponed.
 const MAILS_MAX: usize = 3;
+/// The most reminders of one buyer that are read at once. A buyer has at most one for each scheduled sale.
+const PER_BUYER_MAX: usize = 500;
 
 /// Whether a reminder is mailed for the sale's current opening, and why not.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -49,6 +53,15 @@ pub struct Booking {
     pub status: MailStatus,
     /// When the buyer's session ends, unless it is renewed.
     pub session_ends_at: Option<Millis>,
+}
+
+impl SaleReminder {
+    /// All reminders of a buyer, including canceled ones.
+    pub fn of_buyer(view: &impl View, customer: UserId) -> impl Iterator<Item = Arc<Self>> {
+        let (first, last) = ((customer, SaleId::new(0)), (customer, SaleId::new(u128::MAX)));
+        let keys = view.scan::<RemindersByCustomer>(first, last, PER_BUYER_MAX);
+        keys.into_iter().filter_map(|(customer, sale)| view.get((sale, customer)))
+    }
 }
 
 impl Booking {

@@ -1,19 +1,14 @@
 //! One buyer's reminder, and the list of all reminders of a sale.
 
-use std::sync::Arc;
-
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::id::{SaleId, SessionId, UserId};
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Revision, Stamp};
 use crate::kernel::version::Versioned;
-use crate::view::View;
 
 /// How long before the opening reminders are mailed, unless the relay needs longer: one hour.
 pub const LEAD_MS: i64 = 60 * 60 * 1_000;
-/// The most reminders of one buyer that are read at once. A buyer has at most one for each scheduled sale.
-const PER_BUYER_MAX: usize = 500;
 
 /// One buyer's reminder of one sale. It is deleted when the sale opens or closes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -31,15 +26,6 @@ pub struct SaleReminder {
     pub sessions: Vec<SessionId>,
     /// The opening times for which a mail was queued.
     pub mailed_for: Vec<Millis>,
-}
-
-impl SaleReminder {
-    /// All reminders of a buyer, including canceled ones.
-    pub fn of_buyer(view: &impl View, customer: UserId) -> impl Iterator<Item = Arc<Self>> {
-        let (first, last) = ((customer, SaleId::new(0)), (customer, SaleId::new(u128::MAX)));
-        let keys = view.scan::<RemindersByCustomer>(first, last, PER_BUYER_MAX);
-        keys.into_iter().filter_map(|(customer, sale)| view.get((sale, customer)))
-    }
 }
 
 /// The reminders of one sale: how many there are, and how far the leader has got with them.
@@ -78,13 +64,6 @@ impl ReminderList {
             missed: 0,
             is_finished: false,
         }
-    }
-
-    /// The lists of all sales that still have reminders.
-    pub fn unfinished(view: &impl View) -> Vec<Self> {
-        let (first, last) = (SaleId::new(0), SaleId::new(u128::MAX));
-        let sales = view.scan::<UnfinishedReminderLists>(first, last, usize::MAX);
-        sales.into_iter().filter_map(|sale| view.get::<Self>(sale)).map(|list| *list).collect()
     }
 }
 

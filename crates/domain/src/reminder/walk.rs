@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::booking::{Booking, MailStatus};
 use super::command::ReminderStep;
-use super::row::{LEAD_MS, ReminderList, RemindersBySale, SaleReminder};
+use super::row::{LEAD_MS, ReminderList, RemindersBySale, SaleReminder, UnfinishedReminderLists};
 use super::rules::extend_sessions;
 use crate::draft::Draft;
 use crate::effect::cap::{self, Cap};
@@ -41,6 +41,13 @@ pub enum Task {
 }
 
 impl ReminderList {
+    /// The lists of all sales that still have reminders.
+    pub fn unfinished(view: &impl View) -> Vec<Self> {
+        let (first, last) = (SaleId::new(0), SaleId::new(u128::MAX));
+        let sales = view.scan::<UnfinishedReminderLists>(first, last, usize::MAX);
+        sales.into_iter().filter_map(|sale| view.get::<Self>(sale)).map(|list| *list).collect()
+    }
+
     /// What the next step would do; `None` if there is nothing to do now.
     pub fn task(&self, view: &impl View, now: Millis) -> Option<Task> {
         let sale = view.get::<Sale>(self.sale).filter(|_| !self.is_finished)?;

@@ -317,6 +317,7 @@ fn commands_of_a_later_release_are_not_decoded() {
         "WaitlistJoin",
         "AddressExport",
         "ReturnReceive",
+        "VariantCreate",
     ];
     for (tag, name) in Action::ALL {
         let later = if with_two_versions.contains(name) { 3 } else { 2 };

@@ -15,6 +15,7 @@ checkout-order-free = Zahlungspflichtig bestellen
 checkout-pay-now = Jetzt bezahlen
 checkout-pay-now-sandbox = Jetzt bezahlen (Test, es fließt kein Geld)
 checkout-to-transfer = Weiter mit Überweisung
+checkout-commit-again = Mit der Adresse hat sich der Gesamtbetrag geändert. Bitte prüfen Sie ihn und bestellen Sie erneut.
 checkout-transfer-follows = Sie zahlen per Überweisung. Die Bankverbindung erhalten Sie direkt nach der Bestellung.
 elsewhere-final-total = Gesamtbetrag inkl. Steuern: { $total }
 
@@ -36,6 +37,7 @@ room-comes-back-mail = Sie behalten Ihren Platz. Wird wieder etwas frei und Sie 
 room-account-not-drawn = Nicht gezogen, Sie können noch nachrücken
 
 mail-order-reserved-subject = Für Sie reserviert bei { $shop }: { $order }
+mail-order-reservation-expired-subject = Ihre Reservierung { $order } bei { $shop } ist verfallen
 mail-order-reserved = Unter der Nummer { $order } haben wir für Sie reserviert:
 mail-order-complete-by = Die Reservierung ist unverbindlich. Wenn Sie bestellen möchten, schließen Sie die Bestellung bitte bis { $time } ab. Danach verfällt die Reservierung.
 mail-order-link-complete = Weiter zur Bestellung

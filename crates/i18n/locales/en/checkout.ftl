@@ -17,6 +17,7 @@ checkout-order-free = Place the order
 checkout-pay-now = Pay now
 checkout-pay-now-sandbox = Pay now (test, no money moves)
 checkout-to-transfer = Pay by bank transfer
+checkout-commit-again = The total has changed with your address. Please check it, and order again.
 checkout-transfer-follows = You pay by bank transfer, and get the bank details once you have ordered.
 elsewhere-final-total = Total with tax: { $total }
 
@@ -39,6 +40,7 @@ room-comes-back-mail = You keep your place. If one comes back and it is your tur
 room-account-not-drawn = Not drawn, but you keep your place
 
 mail-order-reserved-subject = Reserved for you at { $shop }: { $order }
+mail-order-reservation-expired-subject = Your reservation { $order } at { $shop } has expired
 mail-order-reserved = We are holding this for you as { $order }:
 mail-order-complete-by = This is only a reservation. To order, please complete it by { $time }. After that, it expires.
 mail-order-link-complete = Complete your order

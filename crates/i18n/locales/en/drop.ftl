@@ -1,7 +1,7 @@
 drop-colour-pictures = Pictures per colour
 drop-colour-twice = This colour is already in the grid.
 drop-colour-without-units = Enter units for this colour, or remove it.
-drop-draft-hides-product = Saving a draft hides the whole product from buyers until you publish it.
+drop-draft-hides-product = Saving a draft hides the whole product from buyers until you publish it. Until then, links to it and to its earlier drops do not work.
 drop-draft-impossible = This drop cannot be a draft: that would also hide the product’s other sales and its waitlist.
 drop-existing-product = Use a product that you already have
 drop-grid-hint = Put sizes down the side, colours along the top, and units in the cells. You can leave out either sizes or colours. An empty cell is a combination that does not exist. All units go into the sale.

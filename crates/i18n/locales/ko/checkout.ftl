@@ -15,6 +15,7 @@ checkout-order-free = 주문 확정하기
 checkout-pay-now = 지금 결제하기
 checkout-pay-now-sandbox = 지금 결제하기 (테스트, 실제 결제 없음)
 checkout-to-transfer = 계좌 이체로 결제
+checkout-commit-again = 배송지 변경으로 합계가 바뀌었습니다. 금액을 확인한 후 다시 주문해 주세요.
 checkout-transfer-follows = 계좌 이체로 결제합니다. 입금 계좌는 주문 직후에 안내해 드립니다.
 elsewhere-final-total = 세금 포함 합계: { $total }
 
@@ -36,6 +37,7 @@ room-comes-back-mail = 순서는 유지되며, 재고가 다시 생겨 차례가
 room-account-not-drawn = 미당첨 (순서 유지)
 
 mail-order-reserved-subject = { $shop } 상품이 예약되었습니다 ({ $order })
+mail-order-reservation-expired-subject = { $shop } 예약이 만료되었습니다 ({ $order })
 mail-order-reserved = 예약 번호 { $order }(으)로 아래 상품을 확보해 두었습니다.
 mail-order-complete-by = 아직 주문이 확정되지 않았습니다. 구매하시려면 { $time }까지 주문을 완료해 주세요. 이후에는 예약이 만료됩니다.
 mail-order-link-complete = 주문 완료하기

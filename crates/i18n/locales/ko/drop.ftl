@@ -1,7 +1,7 @@
 drop-colour-pictures = 색상별 사진
 drop-colour-twice = 이미 입력한 색상입니다.
 drop-colour-without-units = 이 색상의 수량을 입력하거나 색상을 지우세요.
-drop-draft-hides-product = 초안으로 저장하면 공개할 때까지 상품 전체가 구매자에게 보이지 않습니다.
+drop-draft-hides-product = 초안으로 저장하면 공개할 때까지 상품 전체가 구매자에게 보이지 않습니다. 그동안에는 상품과 이전 드롭의 링크도 열리지 않습니다.
 drop-draft-impossible = 이 드롭은 초안으로 저장할 수 없습니다. 상품의 다른 판매와 대기 명단도 함께 숨겨지기 때문입니다.
 drop-existing-product = 이미 등록한 상품으로 드롭 만들기
 drop-grid-hint = 왼쪽에 사이즈, 위쪽에 색상, 각 칸에 수량을 입력하세요. 사이즈나 색상 중 하나는 생략할 수 있습니다. 빈 칸의 조합은 만들지 않습니다. 모든 수량이 판매에 배정됩니다.

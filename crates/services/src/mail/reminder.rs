@@ -61,6 +61,7 @@ pub(super) fn write(
     };
     let body = [
         Some(Block::Text(news)),
+        (reminder.mailed_for.len() > 1).then(|| Block::Text(text!(l, "reminder-mail-new-time"))),
         sale.paused.then(|| Block::Text(text!(l, "reminder-mail-paused"))),
         item(rows, &sale, booking.variant, l, shop),
         admission.needs_code.then(|| Block::Text(text!(l, "reminder-mail-code"))),
@@ -88,7 +89,7 @@ fn item(
         price = text!(l, "catalogue-price-from", price = price);
     }
     let item = PriceRow {
-        label: format!("{}, {price}", full_name(&sale.title, &product.extra.options)),
+        label: format!("{} · {price}", full_name(&sale.title, &product.extra.options)),
         notes: Vec::new(),
         amount: String::new(),
         picture: shop.picture_url(&product),

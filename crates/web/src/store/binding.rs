@@ -70,12 +70,11 @@ fn delivery_time(v: &Visit, order: &OrderBody) -> String {
     }
 }
 
-/// The binding button of a reservation that no provider is paid for.
-pub(super) fn form(v: &Visit, order: &OrderBody) -> Markup {
-    let page = url::order(&order.id);
+/// The binding button of a reservation that no provider is paid for. `page` is the path of the page that shows it.
+pub(super) fn form(v: &Visit, order: &OrderBody, page: &str) -> Markup {
     html! {
-        form method="post" action={ (page) "/commitments" } {
-            (form::key()) (hidden("next", &page))
+        form method="post" action={ (url::order(&order.id)) "/commitments" } {
+            (form::key()) (hidden("next", page))
             (hidden("total", &order.total.amount.to_string())) (hidden("currency", &order.total.currency))
             button.big data-binding { (label(v, order)) }
         }
@@ -87,7 +86,9 @@ pub(super) async fn commit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let amount = form::hidden_number(v, "total")?.unwrap_or_default();
     let expected_total = Some(MoneyBody { amount, currency: v.form_value("currency").to_owned() });
     match v.submit(op::commit_order(id, &NewCommitment { expected_total })).await {
-        Err(error) if error.code() == Some(Code::PriceChanged) => Ok(total_changed(id)),
+        Err(error) if error.code() == Some(Code::PriceChanged) => {
+            Ok(total_changed(&v.next_without_code()))
+        }
         Err(error) if !has_moved_on(&error) => Err(error),
         _ => Ok(Page::Redirect(url::order(id))),
     }
@@ -101,7 +102,7 @@ pub(super) fn has_moved_on(error: &PageError) -> bool {
     )
 }
 
-/// Sends the buyer back to the order, because its total is not the one above the button.
-pub(super) fn total_changed(id: &str) -> Page {
-    Page::Redirect(format!("/orders/{id}?changed=total"))
+/// Sends the buyer back to the page with the button, because the order's total is not the one that it showed.
+pub(super) fn total_changed(page: &str) -> Page {
+    Page::Redirect(format!("{page}?changed=total"))
 }

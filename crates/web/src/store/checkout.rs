@@ -61,7 +61,7 @@ pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> M
         }
     };
     if order.reservation && order.total.amount == 0 {
-        return binding::form(v, order);
+        return binding::form(v, order, &url::order(&order.id));
     }
     if order.external {
         return html! { div.steps { (button("external", "", &text!(v, "elsewhere-pay"))) } };
@@ -97,7 +97,7 @@ pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> M
             None if has_provider || is_suspended => (providers),
             None => {
                 div.waiting { p { (text!(v, "checkout-no-methods", id = order.name())) } (legal::seller(v, &v.shop.details.seller)) }
-                @if order.reservation { (binding::form(v, order)) }
+                @if order.reservation { (binding::form(v, order, &url::order(&order.id))) }
             },
         }
     }
@@ -115,7 +115,11 @@ pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
     let sent_back = v.query_param("code").filter(|_| is_payable);
     let declined = order.payment.decline_code.as_ref();
     let declined = declined.filter(|_| is_payable || order.status == OrderStatus::PaymentFailed);
-    let Some(code) = sent_back.as_ref().or(declined) else { return html! {} };
+    let Some(code) = sent_back.as_ref().or(declined) else {
+        // The buyer had committed to a transfer, and then changed the total with a new address.
+        let must_commit_again = is_payable && order.reservation && order.transfer_asked;
+        return html! { @if must_commit_again { p.refused role="alert" { (text!(v, "checkout-commit-again")) } } };
+    };
     // Anybody can craft a link, so its text is shown as a quotation and truncated.
     let clipped = |text: &str, most| text.chars().take(most).collect::<String>();
     let message = v.query_param("message").filter(|_| sent_back.is_some());
@@ -265,7 +269,7 @@ pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
         order => order?,
     };
     if form::hidden_number::<i64>(v, "total")?.is_some_and(|shown| shown != order.total.amount) {
-        return Ok(total_changed(id));
+        return Ok(total_changed(&url::order(id)));
     }
 
     let body = Confirmation {

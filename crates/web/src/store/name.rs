@@ -60,7 +60,9 @@ fn form(v: &Visit, name: &str, next: &str, more: &Markup) -> Markup {
 pub(super) async fn request(v: &Visit, order: &OrderBody) -> Markup {
     let has_ticket =
         order.lines.iter().zip(units_of(order)).any(|(line, units)| line.no_shipping && units > 0);
-    if !has_ticket || order.handed_over || order.address.is_some() || order.address_required {
+    let has_address = order.address.is_some() || order.address_required;
+    // On a reservation's page, a second form would look like the step that completes the order.
+    if !has_ticket || order.handed_over || has_address || order.reservation {
         return html! {};
     }
     let user = v.send(op::get_me().local()).await.ok();

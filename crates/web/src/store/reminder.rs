@@ -100,6 +100,9 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
                 @if *ends_at > sale.opens_at { p { (text!(v, "reminder-stays-logged-in")) } }
                 @else { p { (fill(&text!(v, "reminder-login-ends", time = SLOT), &time(v, ends_at))) } }
             }
+            @if reminder.is_none() {
+                form method="post" action=(path) { (access_code::kept(v)) button.quiet { (text!(v, "reminder-book")) } }
+            }
             @if lacks_address {
                 p { a.button.big href={ "/account?next=" (url::encode(&back)) "#address" } { (text!(v, "ready-save-address")) } }
             }

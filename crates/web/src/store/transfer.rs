@@ -20,9 +20,9 @@ pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: 
     let is_chosen = order.committed_at.is_some() || order.payment.missing.is_some();
     html! {
         @match (order.reservation, is_alone) {
-            (true, true) => (last_step(v, order)),
+            (true, true) => (last_step(v, order, &url::order(&order.id))),
             (true, false) => p {
-                a.button.big.quiet href={ (url::order(&order.id)) "/transfer" } { (text!(v, "checkout-to-transfer")) }
+                a.button.big.quiet href=(path(&order.id)) { (text!(v, "checkout-to-transfer")) }
             },
             (false, true) => { h2 { (title) } (bank_details(v, order, instructions)) },
             (false, false) => details open[is_chosen] { summary { (title) } (bank_details(v, order, instructions)) },
@@ -45,17 +45,22 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         div.narrow {
             h1 { (title) }
             (progress)
+            @if v.query_param("changed").is_some() { p.refused role="alert" { (text!(v, "checkout-total-changed")) } }
             (summary::table(v, &order))
             (binding::conditions(v, &order))
-            div.pay { (last_step(v, &order)) }
+            div.pay { (last_step(v, &order, &path(id))) }
             p { a href=(url::order(id)) { (text!(v, "checkout-back-to-order")) } }
         }
     };
     Ok(Page::private(title, body))
 }
 
-fn last_step(v: &Visit, order: &OrderBody) -> Markup {
-    html! { p { (text!(v, "checkout-transfer-follows")) } (binding::form(v, order)) }
+fn path(order: &str) -> String {
+    format!("{}/transfer", url::order(order))
+}
+
+fn last_step(v: &Visit, order: &OrderBody, page: &str) -> Markup {
+    html! { p { (text!(v, "checkout-transfer-follows")) } (binding::form(v, order, page)) }
 }
 
 /// How to pay, in the shop's own words.

@@ -351,12 +351,13 @@ async fn a_buyer_commits_only_to_the_total_that_they_saw() {
     )
     .await;
     ann.browser.lacks(IBAN);
+    ann.browser.shows("Please check it, and order again.");
+    Mail(ann.mails().await).says(&["This replaces our earlier mail", "This is only a reservation"]);
     old_tab.page = double_click.replace("name=\"key\" value=\"", "name=\"key\" value=\"0");
     old_tab.submit(&commit, &[]).await;
     old_tab.shows("The total has changed");
-    assert!(!ann.mails().await.contains("€109.90"));
-    ann.open(&transfer).await;
-    ann.submit(&commit, &[]).await;
+    assert!(!ann.mails().await.contains("send €109.90"));
+    old_tab.submit(&commit, &[]).await;
     assert!(ann.mails().await.contains("send €109.90"));
 }
 

@@ -59,9 +59,13 @@ async fn remind_me_logs_the_buyer_in_and_keeps_their_size() {
     ann.open(&format!("{page}/reminder")).await;
     ann.submit(&format!("{page}/reminder/removal"), &[]).await;
     ann.shows("You have no reminder");
-    ann.open(&page).await;
-    ann.ask_for_reminder("/orders", &[]).await;
+    ann.submit(&format!("{page}/reminder"), &[]).await;
+    ann.shows("Your reminder is set");
     ann.shows("<strong>Drop &lt;1&gt;</strong>");
+
+    staff(&site, &format!("{page}/cancellations"), json!({ "reason": "Late." })).await;
+    ann.open(&format!("{page}/calendar.ics")).await;
+    ann.shows("STATUS:CANCELLED");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

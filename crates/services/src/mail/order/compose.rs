@@ -317,7 +317,11 @@ fn expired(w: &mut Writer<'_>, order: &Order) -> Subject {
     });
     w.items("mail-order-items", |line| line.quantity);
     refunds::write_final(w, order);
-    "mail-order-expired-subject"
+    if order.is_uncommitted() {
+        "mail-order-reservation-expired-subject"
+    } else {
+        "mail-order-expired-subject"
+    }
 }
 
 fn canceled(w: &mut Writer<'_>, order: &Order) -> Subject {

@@ -117,11 +117,12 @@ impl<'a> Writer<'a> {
         let (order, locale) = (self.order, self.locale);
         let items = order.lines.iter().map(|line| self.price_row(line)).collect();
         let mut sums = Vec::new();
+        let is_fee_open = order.extra.shipping.amount == 0
+            && order.lacks_address()
+            && self.shop.has_shipping_rules;
         if order.needs_shipping() {
             let fee = match order.extra.shipping.amount {
-                0 if order.lacks_address() && self.shop.has_shipping_rules => {
-                    text!(locale, "mail-order-shipping-fee-unknown")
-                }
+                0 if is_fee_open => text!(locale, "mail-order-shipping-fee-unknown"),
                 0 => text!(locale, "mail-order-shipping-fee-none"),
                 fee => self.money(fee),
             };
@@ -129,7 +130,12 @@ impl<'a> Writer<'a> {
             sums.push(PriceRow::new(text!(locale, "mail-order-subtotal"), subtotal));
             sums.push(PriceRow::new(text!(locale, "mail-order-shipping-fee"), fee));
         }
-        let mut total = PriceRow::new(text!(locale, "mail-order-total"), self.money(order.total));
+        let label = if is_fee_open {
+            text!(locale, "order-total-before-shipping")
+        } else {
+            text!(locale, "mail-order-total")
+        };
+        let mut total = PriceRow::new(label, self.money(order.total));
         let shares =
             if order.payment.waived() > 0 { order.paid_tax_shares() } else { order.tax_shares() };
         total.notes.extend(shares.into_iter().map(|share| {

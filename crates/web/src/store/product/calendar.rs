@@ -35,6 +35,7 @@ pub(in crate::store) async fn file(v: &Visit, id: &str) -> Result<Page, PageErro
         ("DTSTAMP", &instant(&sale.updated_at)),
         ("DTSTART", &instant(&sale.opens_at)),
         ("DURATION", "PT15M"),
+        ("STATUS", if sale.called_off_at.is_some() { "CANCELLED" } else { "" }),
         ("SUMMARY", &summary),
         ("DESCRIPTION", &escaped(&description)),
         ("URL", link.as_deref().unwrap_or_default()),
