@@ -66,6 +66,19 @@ async fn a_late_transfer_reinstates_its_order_with_one_mail_that_asks_for_no_mon
 }
 
 #[tokio::test]
+async fn a_reinstated_order_asks_once_for_what_is_still_missing() {
+    let shop = bank_shop().await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let order = ann.order(&[line_of(&lamp, 1)]).await;
+    advance(&shop.site, 5 * DAY).await;
+    has_status(&shop, &order, "expired").await;
+    transfer(&shop, &order, json!({ "amount": 10_000 })).await.is(201);
+    ann.mails().await;
+    shop.act(ORDERS, &order, "/reinstatements", json!({})).await.is(201);
+    ann.mail().await.says(&["we have received ₩10,000", "placed it again", "₩8,000", BANK]);
+}
+
+#[tokio::test]
 async fn a_corrected_transfer_leaves_nothing_in_its_month_and_no_promise_to_the_buyer() {
     let shop = bank_shop().await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);

@@ -127,10 +127,12 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
         },
     });
     let order = pay_if_free(draft, order);
-    // A buyer who pays by bank transfer needs the instructions by mail. The promotion mail already
-    // includes them.
-    let (status, is_direct) = (order.status, source != Source::Waitlist);
-    if is_direct && status == Status::PaymentPending && takes_transfers {
+    // A buyer who pays by bank transfer needs the instructions by mail. The mails about a promotion
+    // and about a reinstatement already include them.
+    let has_own_mail =
+        source == Source::Waitlist || (reinstates.is_some() && draft.has(Feature::Reservations));
+    let status = order.status;
+    if !has_own_mail && status == Status::PaymentPending && takes_transfers {
         // Without an address the total is not final, so the bank details follow later.
         if order.lacks_address() && draft.has(Feature::Transfers) {
             let change = OrderNotice::AddressWanted;

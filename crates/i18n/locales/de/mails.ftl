@@ -272,6 +272,7 @@ mailing-other-countries = alle anderen Länder
 mailing-delayed-subject = Der Start von { $name } verzögert sich
 mailing-delayed = { $name } ist pausiert, daher werden noch keine Artikel vergeben. Wenn Sie an der Reihe sind, erhalten Sie eine E-Mail.
 mail-order-balance-subject = Bestellung { $order } bei { $shop } ist noch nicht vollständig bezahlt
+mail-order-address-subject = Uns fehlt noch Ihre Adresse für Bestellung { $order } bei { $shop }
 mail-order-received-so-far = Für Bestellung { $order } haben wir bisher { $amount } erhalten.
 mail-order-still-missing = Es fehlen noch { $amount }.
 mail-order-rest-by = Bitte zahlen Sie den Rest bis { $time }.

@@ -258,6 +258,7 @@ legal-terms = AGB
 legal-version = Fassung { $version }
 
 order-address-completes = Geben Sie unten Ihre Lieferadresse ein. Es fallen keine Kosten an.
+order-address-after-transfer = Ihre Überweisung ist eingegangen. Geben Sie unten Ihre Lieferadresse ein.
 order-address-other-fee = Die Adresse wurde nicht geändert, weil dorthin andere Versandkosten gelten und die Bestellung schon bezahlt ist. Bitte melden Sie sich bei uns.
 order-address-then-pay = Geben Sie unten Ihre Lieferadresse ein. Danach geht es zur Zahlung.
 order-address-too-late = Die Adresse lässt sich nicht mehr ändern, weil die Bestellung schon versandt oder beendet ist. Bitte melden Sie sich bei uns.

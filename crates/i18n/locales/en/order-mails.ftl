@@ -159,6 +159,7 @@ mail-order-refund-failed-subject = The refund for your order { $order } at { $sh
 mail-order-refund-again = We will try again, or ask you for another way to pay it back.
 order-all-waits = Everything is sent in one parcel, so it all waits for the pre-order.
 mail-order-balance-subject = Order { $order } at { $shop } is not fully paid yet
+mail-order-address-subject = We still need your address for order { $order } at { $shop }
 mail-order-received-so-far = So far, we have received { $amount } for order { $order }.
 mail-order-still-missing = { $amount } is still missing.
 mail-order-rest-by = Please pay the rest by { $time }.

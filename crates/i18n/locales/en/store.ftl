@@ -224,6 +224,7 @@ legal-terms = Terms and conditions
 legal-version = Version { $version }
 
 order-address-completes = Enter your address below. There is nothing to pay.
+order-address-after-transfer = Your transfer has arrived. Enter your address below.
 order-address-other-fee = The address was not changed: shipping there has another fee, and the order is paid. Please contact the shop.
 order-address-then-pay = Enter your address below, then pay.
 order-address-too-late = The address was not changed: this order has been shipped or has ended. Please contact the shop.

@@ -133,6 +133,7 @@ mail-order-refund-failed-subject = { $shop } 환불이 지연되고 있습니다
 mail-order-refund-again = 다시 시도하거나 다른 환불 방법을 여쭤보겠습니다.
 order-all-waits = 모든 상품이 한 번에 배송되므로 예약 상품과 함께 발송됩니다.
 mail-order-balance-subject = { $shop } 입금액이 아직 부족합니다 (주문 { $order })
+mail-order-address-subject = { $shop } 배송지를 입력해 주세요 (주문 { $order })
 mail-order-received-so-far = 주문 { $order }에 대해 지금까지 { $amount } 입금되었습니다.
 mail-order-still-missing = { $amount } 더 입금해 주셔야 합니다.
 mail-order-rest-by = { $time }까지 나머지 금액을 입금해 주세요.

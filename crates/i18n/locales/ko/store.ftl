@@ -221,6 +221,7 @@ legal-terms = 이용약관
 legal-version = 버전 { $version }
 
 order-address-completes = 아래에 배송지를 입력해 주세요. 결제할 금액은 없습니다.
+order-address-after-transfer = 입금이 확인되었습니다. 아래에 배송지를 입력해 주세요.
 order-address-other-fee = 결제가 끝난 주문은 배송비가 다른 국가로 배송지를 변경할 수 없습니다. 판매자에게 문의해 주세요.
 order-address-then-pay = 아래에 배송지를 입력한 후 결제해 주세요.
 order-address-too-late = 이미 발송되었거나 종료된 주문이어서 배송지를 변경하지 못했습니다. 판매자에게 문의해 주세요.

@@ -372,12 +372,30 @@ async fn a_reservation_that_expires_or_is_reinstated_asks_for_no_money() {
     let order = ann.browser.path.clone();
     advance(&site, 901).await;
     ann.browser.open_until(&order, "data-status=\"expired\"").await;
+    ann.browser.shows("Reservation expired");
     ann.browser.lacks("bank transfer");
     staff(&site, &format!("{order}/reinstatements"), json!({})).await;
     assert_eq!(ann.latest_order().await["reservation"], true);
     Mail(ann.mails().await)
         .says(&["was not completed in time", "This is only a reservation"])
         .lacks(&[IBAN, "Please pay"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_buyer_whose_money_came_before_their_address_is_asked_only_for_the_address() {
+    let site = nordkick().await;
+    set_profile(&site, json!({ "payment_instructions": IBAN })).await;
+    let mut ann = Buyer::new(&site, "ann").await;
+    let sale = site.sale_of(&runner(&site, 1, json!({})).await, json!({})).await;
+    ann.open(&path(&sale, "/sales", "")).await;
+    ann.submit("/orders", &[]).await;
+    let order = ann.browser.path.clone();
+    staff(&site, &format!("{order}/transfers"), json!({ "amount": 10_490 })).await;
+    ann.open(&order).await;
+    ann.browser.shows("Your transfer has arrived.");
+    Mail(ann.mails().await)
+        .says(&["we have received €104.90", "Please add it by"])
+        .lacks(&["Please pay", "not fully paid"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -61,7 +61,12 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
                 w.say_amount("mail-order-still-missing", order.amount_missing());
             }
             ask_for_payment(w, order, "mail-order-rest-by")?;
-            return Some("mail-order-balance-subject");
+            let is_short = order.amount_missing() > 0;
+            return Some(if is_short {
+                "mail-order-balance-subject"
+            } else {
+                "mail-order-address-subject"
+            });
         }
         Topic::Changed(OrderNotice::TransferReversed) => {
             w.say("mail-order-transfer-reversed");
@@ -167,6 +172,9 @@ fn unless_reserved(order: &Order, subject: Subject) -> Subject {
 }
 
 fn reinstated(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
+    if facts.order.payment.deposit() > 0 {
+        w.say_amount("mail-order-received-so-far", facts.order.payment.deposit());
+    }
     w.say_with("mail-order-reinstated", "expired", facts.replaces.as_ref()?);
     ask_for_payment(w, &facts.order, "mail-order-reinstated-pay-by")?;
     Some("mail-order-reinstated-subject")
@@ -182,8 +190,8 @@ fn ask_for_payment(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<
         w.link("mail-order-link-complete");
         return Some(());
     }
-    if order.total == 0 {
-        // The order waits for its address, which may still add a shipping fee.
+    if order.amount_missing() == 0 {
+        // The order is free or its money has arrived. It waits for its address, which may add a shipping fee.
         w.say_time("mail-order-address-by", pay_by);
         w.link("mail-order-link");
         return Some(());

@@ -35,7 +35,11 @@ pub(in crate::store) async fn section(v: &Visit, order: &OrderBody) -> Markup {
             }
         }
         @if needs_address {
-            p { @if is_free { (text!(v, "order-address-completes")) } @else { (text!(v, "order-address-then-pay")) } }
+            p {
+                @if is_free { (text!(v, "order-address-completes")) }
+                @else if order.payment.missing.as_ref().is_some_and(|it| it.amount == 0) { (text!(v, "order-address-after-transfer")) }
+                @else { (text!(v, "order-address-then-pay")) }
+            }
         }
     }
 }

@@ -48,7 +48,7 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
         OrderStatus::ReturnRequested => text!(v, "order-status-return-requested"),
         OrderStatus::Returned => text!(v, "order-status-returned"),
         OrderStatus::Canceled => text!(v, "order-status-canceled"),
-        OrderStatus::Expired if order.total.amount == 0 => {
+        OrderStatus::Expired if order.reservation || order.total.amount == 0 => {
             text!(v, "order-status-reservation-expired")
         }
         OrderStatus::Expired => text!(v, "order-status-expired"),
