@@ -57,7 +57,13 @@ class Cluster:
 
     def kill_leader(self) -> None:
         os.kill(self.nodes.pop(self.get("/v1/cluster")["leader"]).pid, 9)
-        wait_until("another node leads", lambda: self.get("/v1/cluster")["leader"] in self.nodes)
+        wait_until("another node leads", self.has_leader)
+
+    def has_leader(self) -> bool:
+        try:
+            return self.get("/v1/cluster")["leader"] in self.nodes
+        except AssertionError:  # Nodes answer 503 during an election.
+            return False
 
 
 @contextlib.contextmanager
