@@ -170,7 +170,7 @@ impl Fields {
         text.map(|text| self.text(pointer, &text, chars_max, multiline))
     }
 
-    /// A phone number, as it is stored: empty if there is none.
+    /// Validates an optional phone number. Returns an empty string if none was given.
     pub(crate) fn phone_if_any(&mut self, pointer: impl Display, text: Option<&str>) -> String {
         let number = text.map_or(Ok(String::new()), phone::read);
         number

@@ -32,7 +32,7 @@ const CHECKOUT: &str = "fc_co";
 const UNFINISHED: &str = "fc_un_";
 /// The most unfinished orders that a browser remembers.
 pub(super) const UNFINISHED_MAX: usize = 5;
-/// Shows the second step of a login that the browser keeps cookies.
+/// A test cookie. If the second step of a login receives it, the browser accepts cookies.
 const PROBE: &str = "fc_ok";
 const PROBE_SECONDS: u64 = 60 * 60;
 const NAMES: [&str; 8] = [ACCESS, REFRESH, DEVICE, INTENT, SEEN, LANGUAGE, COUNT, CHECKOUT];

@@ -14,8 +14,8 @@ fn uploaded_id(url: &str) -> Option<ImageId> {
     url.rsplit('/').next()?.parse().ok().filter(|id| image::path(*id) == url)
 }
 
-/// The option that the variants' own pictures depend on, such as the colour: variants that agree in it
-/// have the same pictures. If several do, it is the one with the fewest values.
+/// Finds the option, such as the colour, for which variants with the same value have the same pictures.
+/// If several options qualify, returns the one with the fewest values.
 pub(super) fn option<'a>(
     variants: impl Iterator<Item = (&'a Options, &'a [ProductImageBody])>,
 ) -> Option<&'a str> {

@@ -80,7 +80,7 @@ pub(super) fn crawler_media(path: &str) -> Option<&'static str> {
     }
 }
 
-/// Whether the shared page at this path is the same whatever the query.
+/// Whether the cached page at this path does not depend on the query string.
 pub(super) fn ignores_query(path: &str) -> bool {
     path.starts_with("/legal/") || crawler_media(path).is_some()
 }

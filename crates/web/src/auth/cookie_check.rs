@@ -16,7 +16,7 @@ pub(super) fn probe(v: &Visit) {
     v.cookies.lock().probe();
 }
 
-/// The page after a login, by way of the check unless the browser is known to keep cookies.
+/// Redirects after a login. The visitor passes through the cookie check, unless their browser has sent a cookie.
 pub(crate) fn after_login(v: &Visit, page: Page) -> Page {
     match page {
         Page::Redirect(to) if !v.cookies.lock().were_sent => {

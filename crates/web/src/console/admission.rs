@@ -32,8 +32,8 @@ pub(super) const TERMS: &[Field] = &[PACE, LIMIT_BY, ACCESS];
 pub(super) const SETTING: Field =
     Field("limit_by", Pick(&["account", "mailbox", "claim", "mailbox-claim"]));
 
-/// The inputs for a new sale, as they were sent: only the choice of a draw, or only the rarer ones. None
-/// below feature level 2.
+/// Renders the admission fields of a new sale with their submitted values. If `is_mode` is true, this is the
+/// choice between first come and a draw; otherwise it is all other fields. Unsupported fields are left out.
 pub(super) fn inputs(v: &Visit, is_mode: bool) -> Markup {
     html! { @for field in OPENING.iter().chain(TERMS).filter(|field| (field.0 == MODE.0) == is_mode && v.shop.offers_field(op::create_sale::OPERATION, field.0)) {
         (field.input(v, v.form_value(field.name()), false))

@@ -19,13 +19,13 @@ use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
 
-/// Whether the first click can ask for a reservation. Below that feature level, it places an ordinary order.
+/// Whether the cluster's feature level supports reservations. If not, the buy button places a binding order.
 pub(super) fn can_reserve(v: &Visit) -> bool {
     v.shop.level.has(Feature::Reservations)
 }
 
-/// Whether paying is what binds the buyer. It is not if they have chosen a transfer before, and now pay in
-/// another way.
+/// Whether the buyer still has to press the binding button. This is false once they have committed to a bank
+/// transfer, even if they then pay in another way.
 pub(super) const fn is_due(order: &OrderBody) -> bool {
     order.committed_at.is_none()
 }

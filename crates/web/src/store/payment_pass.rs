@@ -21,7 +21,7 @@ use crate::{auth, form, url};
 /// Time to fill in the provider's form, approve in the bank's app, and come back.
 const LIFE_SECONDS: i64 = 60 * 60;
 
-/// Not a request path, so that a pass cannot be opened as any other sealed form.
+/// This differs from every request path, so that a pass is never accepted as a sealed form.
 fn purpose(order: &str) -> String {
     format!("payment of {order}")
 }
@@ -45,7 +45,8 @@ pub(super) fn is_needed(v: &Visit, order: &str, error: &PageError) -> bool {
         && is_valid(v, order, v.form_value("key"))
 }
 
-/// Confirms the payment in the buyer's name, and says how that went. A login from there goes to `next`.
+/// Confirms the payment on behalf of the order's buyer, and shows the result. If the visitor then logs in,
+/// they are redirected to `next`.
 pub(super) async fn confirm(v: &Visit, id: &str, next: &str) -> Result<Page, PageError> {
     let Some(token) = id.parse().ok().and_then(|id| v.host.buyer_token(id)) else {
         return Ok(Page::Redirect(url::login(next)));

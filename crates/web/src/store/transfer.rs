@@ -14,7 +14,7 @@ use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
 
-/// The transfer on an order's page. `is_alone` if the order has no other way to pay.
+/// Renders the bank transfer section of an order's page. `is_alone` is true if there is no other way to pay.
 pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: bool) -> Markup {
     let title = text!(v, "checkout-transfer");
     let is_chosen = order.committed_at.is_some() || order.payment.missing.is_some();
@@ -30,7 +30,7 @@ pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: 
     }
 }
 
-/// The page on which a buyer who has a choice commits to a transfer.
+/// The page on which a buyer commits to a bank transfer, if the shop also offers other payment methods.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = v.send(op::get_order(id)).await?;
     let is_open = order.reservation

@@ -143,7 +143,7 @@ impl Visit {
         self.api(false).send(request).await
     }
 
-    /// Sends a request with this token, whoever is logged in.
+    /// Sends a request with the given access token instead of the visitor's own.
     pub(crate) async fn send_as<T: DeserializeOwned>(
         &self,
         token: &str,

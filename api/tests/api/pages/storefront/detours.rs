@@ -22,7 +22,7 @@ async fn count_orders(site: &Site) -> usize {
 }
 
 impl Browser<'_> {
-    /// Presses the buy button of a page, with a key that no cached copy of it has had before.
+    /// Opens a page and presses its buy button with a new idempotency key. Returns the path of the next page.
     async fn press_buy(&mut self, page: &str) -> String {
         self.open(page).await;
         self.submit("/orders", &[("key", &uuid::Uuid::now_v7().to_string())]).await;

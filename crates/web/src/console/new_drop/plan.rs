@@ -36,11 +36,11 @@ pub(super) const PAY_SECONDS: Field = Field("pay_within_seconds", Kind::Number);
 
 /// What goes into the sale.
 pub(super) enum Units {
-    /// Of a product without variants.
+    /// The units of a product without variants.
     Plain(u64),
-    /// Of variants that have to be created.
+    /// The units of variants that have to be created.
     New(Vec<Cell>),
-    /// Of existing variants, by their ids.
+    /// The units of existing variants, by their ids.
     Stocked(Vec<(String, u64)>),
 }
 

@@ -10,7 +10,7 @@ use super::offer::Offer;
 use crate::picture;
 use crate::visit::Visit;
 
-/// The pictures of what somebody waits for. `line` is the id of the sale, or of one of its variants.
+/// The pictures of the item in a waiting room. `line` is the id of the sale, or of one of its variants.
 pub(in crate::store) fn of_line(
     v: &Visit,
     product: &ProductBody,

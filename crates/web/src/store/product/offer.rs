@@ -54,7 +54,7 @@ pub(super) struct Variant<'a> {
     pub(super) options: &'a Options,
     pub(super) price: &'a MoneyBody,
     pub(super) stock: &'a StockBody,
-    /// Its own; without any, it shows those of the product.
+    /// The variant's own pictures. If it has none, the product's pictures are shown.
     pub(super) images: &'a [ProductImageBody],
     pub(super) is_gone: bool,
     /// Of general stock: whether a sale has units of it.
