@@ -100,8 +100,9 @@ routes! {
     /// Refuses a return. The order goes back to its earlier status and deadline.
     reject_return { codes: &[WrongStatus] } => reject;
 
-    /// Places a new, unpaid order with the lines, prices and address of an expired one, if the
-    /// units are free and nobody waits for them.
+    /// Places a new order with the lines, prices and address of an expired one, if the units are free
+    /// and nobody waits for them. Transfers that were not paid back move to it, and pay it if they
+    /// cover its total.
     reinstate_order {
         permission: OrdersCreate,
         body_optional: true,

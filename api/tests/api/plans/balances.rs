@@ -79,6 +79,28 @@ async fn a_reinstated_order_asks_once_for_what_is_still_missing() {
 }
 
 #[tokio::test]
+async fn a_reinstated_order_is_paid_by_the_money_that_its_expired_order_owed() {
+    for (amount, surplus) in [(18_000, 0), (20_000, 2_000)] {
+        let shop = bank_shop().await;
+        let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+        let order = ann.order(&[line_of(&lamp, 1)]).await;
+        advance(&shop.site, 5 * DAY).await;
+        has_status(&shop, &order, "expired").await;
+        let late = transfer(&shop, &order, json!({ "amount": amount })).await.is(201);
+        ann.mails().await;
+        advance(&shop.site, DAY).await;
+
+        let new = shop.act(ORDERS, &order, "/reinstatements", json!({})).await.is(201);
+        let arrived_at = &late["payment"]["transfers"][0]["received_at"];
+        has(&new, &json!({ "status": "paid", "paid_at": arrived_at }));
+        ann.mail().await.lacks(&[BANK, "Please pay"]);
+        let owing = shop.get("/v1/admin/payments").await["data"].take();
+        assert_eq!(owing.as_array().unwrap().len(), usize::from(surplus > 0), "{owing}");
+        assert!(!owing.to_string().contains(order["id"].as_str().unwrap()), "{owing}");
+    }
+}
+
+#[tokio::test]
 async fn a_corrected_transfer_leaves_nothing_in_its_month_and_no_promise_to_the_buyer() {
     let shop = bank_shop().await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);

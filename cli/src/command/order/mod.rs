@@ -211,7 +211,7 @@ enum Verb {
         #[arg(long, value_name = "TIME")]
         pay_by: Option<String>,
     },
-    /// Staff: place an expired order again, as a new and unpaid one, if its units are free.
+    /// Staff: place an expired order again, as a new one, if its units are free.
     Reinstate {
         #[arg(help = ORDER)]
         id: OrderName,

@@ -1,8 +1,10 @@
 //! Reinstating an expired order, for a bank transfer that arrives late.
 //!
-//! The expired order stays as it is (S9). A new, unpaid order gets its lines, prices and address, if
-//! the units are free and nobody waits for them. The sale may be over by then: its units are taken
-//! back from the product's general stock, where they went.
+//! The expired order stays as it is (S9). A new order gets its lines, prices and address, if the units
+//! are free and nobody waits for them. It also gets the transfers that the expired order still owes back,
+//! so the buyer is never asked for money that the shop already has.
+//!
+//! The sale may be over by then: its units are taken back from the product's general stock, where they went.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,6 +25,7 @@ use crate::kernel::feature::Feature;
 use crate::kernel::id::OrderId;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
+use crate::payment::balance::Transfer;
 use crate::payment::facts::Review;
 use crate::payment::paid_elsewhere;
 use crate::payment::{deposit, reversal};
@@ -58,14 +61,17 @@ impl Rule for OrderReinstate {
             require_status(&expired, Status::Expired)?;
         }
         let offers = offers(draft, &expired, self.id)?;
+        if !is_paid && let Some((ended, earlier)) = take_whole_total(&expired) {
+            let order = place_with_money(draft, ended, self.id, &offers, Some(earlier));
+            return Ok(done(deposit::pay_in_full(draft, order)));
+        }
         let order = if is_paid {
             let order = draft.quietly(|draft| place_again(draft, &expired, self.id, &offers));
             paid_elsewhere::take_over(draft, Arc::unwrap_or_clone(order), &mut expired)
         } else {
             let mut order = place_again(draft, &expired, self.id, &offers);
             // A part payment moves to the new order, so that the buyer is only asked for the rest.
-            if expired.payment.owed() < order.total
-                && !order.is_external()
+            if !order.is_external()
                 && let Some(earlier) = reversal::carry_over(&mut expired)
             {
                 let mut credited = Arc::unwrap_or_clone(order);
@@ -78,6 +84,34 @@ impl Rule for OrderReinstate {
         link(draft, expired, self.id);
         Ok(done(order))
     }
+}
+
+/// If the transfers that an ended order owes back are enough to pay for it, returns a copy of the order
+/// without them, and their sum as one transfer. Without an address, the total is not final yet.
+fn take_whole_total(ended: &Order) -> Option<(Order, Transfer)> {
+    let mut ended = ended.clone();
+    let earlier = reversal::carry_over(&mut ended)?;
+    (earlier.amount >= ended.total && !ended.lacks_address()).then_some((ended, earlier))
+}
+
+/// Places an ended order again, without a mail, because the caller is about to pay it with bank transfers.
+/// `earlier` is the money that was taken out of the ended order, and becomes the new one's deposit.
+pub(crate) fn place_with_money<V: View>(
+    draft: &mut Draft<'_, V>,
+    ended: Order,
+    id: OrderId,
+    offers: &[Offer],
+    earlier: Option<Transfer>,
+) -> Order {
+    let order = draft.quietly(|draft| place_again(draft, &ended, id, offers));
+    let mut order = Arc::unwrap_or_clone(order);
+    // The money is here, even if new orders are paid in the other shop by now.
+    order.payment.extra.external = None;
+    if let Some(earlier) = earlier {
+        deposit::credit_from(draft, &ended, &mut order, earlier);
+    }
+    link(draft, ended, id);
+    order
 }
 
 /// The offer behind each line of an order that has ended, if it can be placed again under this id.

@@ -47,8 +47,7 @@ pub(super) fn allocate<V: View>(
         let balance = order.payment.balance_mut();
         balance.deposit = balance.deposit.saturating_add(amount);
         if is_covered(&order) {
-            let paid_at = order.payment.balance_mut().reached_at(order.total);
-            return pay(draft, order, paid_at.unwrap_or(draft.now()));
+            return pay_in_full(draft, order);
         }
         publish_difference(draft, &order);
         notify_of_change(draft, &order, OrderNotice::BalanceChanged);
@@ -80,6 +79,12 @@ pub(super) fn credit(order: &mut Order, transfer: Transfer) {
     let balance = order.payment.balance_mut();
     balance.deposit = balance.deposit.saturating_add(transfer.amount);
     balance.transfers.push(transfer);
+}
+
+/// Pays an order whose deposit covers its total. It counts as paid from the day on which that much had arrived.
+pub(crate) fn pay_in_full<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+    let paid_at = order.payment.balance_mut().reached_at(order.total);
+    pay(draft, order, paid_at.unwrap_or(draft.now()))
 }
 
 /// Pays an unpaid order with its deposit, and waives the rest of the total.

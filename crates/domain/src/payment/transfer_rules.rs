@@ -92,14 +92,7 @@ fn reinstate_and_pay<V: View>(
     if carried.saturating_add(transfer.amount) < ended.total {
         return Err(differs(&ended, ended.total.saturating_sub(carried)));
     }
-    let order = draft.quietly(|draft| reinstate::place_again(draft, &ended, id, &offers));
-    let mut order = Arc::unwrap_or_clone(order);
-    // The money is here, even if new orders are paid in the other shop by now.
-    order.payment.extra.external = None;
-    if let Some(earlier) = earlier {
-        deposit::credit_from(draft, &ended, &mut order, earlier);
-    }
-    reinstate::link(draft, ended, id);
+    let order = reinstate::place_with_money(draft, ended, id, &offers, earlier);
     Ok(deposit::receive(draft, order, transfer))
 }
 

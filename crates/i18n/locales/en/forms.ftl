@@ -94,5 +94,5 @@ field-in-the-future = Enter a time that has passed.
 field-too-long-ago = Enter a time within the last year.
 field-already-recorded = Money with this reference is already recorded for the order.
 field-more-than-announced = That is more than the buyer has announced.
-refusal-amount-differs = That is not the order’s total. To record it all the same, accept the difference.
+refusal-amount-differs = That is not the order’s total. To mark an order paid all the same, accept the difference. Reinstating one with a transfer needs the whole total.
 field-would-end-places = People are waiting for a product whose price is in another currency than the shipping fees. Close its sale first.

@@ -91,5 +91,5 @@ field-in-the-future = 지난 시각을 입력해 주세요.
 field-too-long-ago = 최근 1년 이내의 시각을 입력해 주세요.
 field-already-recorded = 이 참조 번호의 입금은 이미 기록되어 있습니다.
 field-more-than-announced = 구매자가 반품 요청한 수량보다 많습니다.
-refusal-amount-differs = 주문 금액과 다릅니다. 그대로 기록하려면 차액을 허용해 주세요.
+refusal-amount-differs = 주문 금액과 다릅니다. 그대로 결제 처리하려면 차액을 허용해 주세요. 입금으로 주문을 복원하려면 전액이 필요합니다.
 field-would-end-places = 배송비와 통화가 다른 상품을 기다리는 고객이 있습니다. 먼저 해당 판매를 종료해 주세요.
