@@ -326,7 +326,8 @@ async fn every_path_has_exactly_one_binding_button() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_buyer_commits_only_to_the_total_that_they_saw() {
     let site = nordkick().await;
-    set_profile(&site, json!({ "payment_instructions": IBAN })).await;
+    set_profile(&site, json!({ "payment_instructions": IBAN, "delivery_time": "2 to 4 days" }))
+        .await;
     let mut ann = Buyer::new(&site, "ann").await;
     save_address(&site, ann.user, "DE").await;
     ann.open(&path(&runner(&site, 1, json!({})).await, "/products", "")).await;
@@ -342,7 +343,9 @@ async fn a_buyer_commits_only_to_the_total_that_they_saw() {
         old_tab.submit(&commit, &[]).await;
         old_tab.shows(IBAN);
     }
-    assert_eq!(ann.mails().await.matches("send €104.90").count(), 1);
+    let confirmation = ann.mails().await;
+    assert_eq!(confirmation.matches("send €104.90").count(), 1);
+    Mail(confirmation).says(&["Delivery address", "Delivery time: 2 to 4 days"]);
 
     ann.open(&order).await;
     ann.submit(

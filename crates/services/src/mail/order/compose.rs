@@ -156,6 +156,13 @@ fn placed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     }
     w.say("mail-order-held");
     ask_for_payment(w, order, "mail-order-held-pay-by")?;
+    if let Some(address) = &facts.address {
+        w.address(address);
+    }
+    if let Some(time) = facts.shop.profile.delivery_time.as_ref().filter(|_| order.needs_shipping())
+    {
+        w.say_with("delivery-time", "time", time);
+    }
     w.legal_texts(&facts.shop.profile.pages);
     Some("mail-order-free-subject")
 }

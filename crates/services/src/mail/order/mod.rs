@@ -41,7 +41,11 @@ pub(super) enum Topic {
 
 impl Topic {
     pub(super) const fn shows_address(self) -> bool {
-        matches!(self, Self::Entered(Status::Paid) | Self::Changed(OrderNotice::AddressChanged))
+        matches!(
+            self,
+            Self::Entered(Status::Paid | Status::PaymentPending)
+                | Self::Changed(OrderNotice::AddressChanged)
+        )
     }
 }
 
