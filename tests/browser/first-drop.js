@@ -117,7 +117,7 @@ async function buyerGetsReady(world) {
   for (const text of [/10:00 CES?T/, TOTAL, "1 per customer"]) await sees(page, text);
   await page.waitForFunction(() => document.querySelector(".slides img").naturalWidth > 0);
   await page.getByRole("radio", { name: /^42/ }).check();
-  assert(await page.isDisabled("[data-buy]"));
+  await page.getByRole("button", { name: "Remind me" }).waitFor();
   await page.click("[data-step=login] a");
   await page.click("main summary");
   await follow(page, "I have no account yet");

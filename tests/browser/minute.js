@@ -20,11 +20,9 @@ run(async () => {
   await logIn(page, ADMIN, "/console");
   done("an admin is logged in");
 
-  await follow(page, "Products");
-  await submit(page, "/products", { name: "Lamp", price: "15000KRW", stock: "100", no_shipping: "true" });
-  await follow(page, "Lamp");
+  await follow(page, "Sales");
   await follow(page, "New drop");
-  await submit(page, "/sales", { title: "First drop", units: "100" });
+  await submit(page, "/console/drops", { name: "Lamp", price: "15000KRW", units: "100", no_shipping: "true" });
   done("the sale is open");
 
   firstcome(`order create --url ${url} --sale ${pathOf(page).split("/").pop()}`);
