@@ -289,6 +289,17 @@ async fn an_existing_product_gets_the_same_form_and_defaults() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_form_says_when_a_product_has_no_units_left_for_another_drop() {
+    let site = shop().await;
+    let (mut admin, hoodie) = (staff(&site, Role::Operator), site.product("Hoodie", 2).await);
+    let form = format!("/console/sales/new?product_id={}", text(&hoodie, "id"));
+    admin.open(&form).await;
+    admin.lacks("Add stock first");
+    site.sale_of(&hoodie, json!({ "units": 2 })).await;
+    admin.open_until(&form, "Add stock first").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_form_with_only_the_fields_of_a_sale_leaves_its_product_as_it_is() {
     let site = shop().await;
     let lamp = site.product_of("Lamp", 5, &json!({ "draft": true })).await;

@@ -26,9 +26,24 @@ pub(super) fn path(sale: &str) -> String {
 pub(super) fn button(v: &Visit, sale: &SaleBody, is_main: bool) -> Markup {
     html! {
         button.big.quiet[!is_main] formaction=(path(&sale.id)) formnovalidate data-prepare[!sale.opening.is_draw()] {
-            @if sale.opening.is_draw() { (text!(v, "reminder-book-draw")) } @else { (text!(v, "reminder-book")) }
+            (label(v, sale))
         }
     }
+}
+
+/// The label of a button that books a reminder.
+pub(super) fn label(v: &Visit, sale: &SaleBody) -> String {
+    if sale.opening.is_draw() { text!(v, "reminder-book-draw") } else { text!(v, "reminder-book") }
+}
+
+/// The sentence that says when a sale opens, or when the entries of a draw close.
+pub(super) fn opening(v: &Visit, sale: &SaleBody) -> Markup {
+    let sentence = if sale.opening.is_draw() {
+        text!(v, "draw-at", time = SLOT)
+    } else {
+        text!(v, "catalogue-opens-at", time = SLOT)
+    };
+    fill(&sentence, &time(v, &sale.opens_at))
 }
 
 /// The buyer's reminder of this sale, if they have booked one.
@@ -82,11 +97,6 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let chosen = reminder.as_ref().and_then(|it| it.variant_sale_id.as_deref());
     let variant = sale.variants.iter().find(|it| Some(it.sale_id.as_str()) == chosen);
     let name = variant.map_or_else(|| sale.title.clone(), |it| full_name(&sale.title, &it.options));
-    let opening = if sale.opening.is_draw() {
-        text!(v, "draw-at", time = SLOT)
-    } else {
-        text!(v, "catalogue-opens-at", time = SLOT)
-    };
     let (title, outlook) = outlook(v, &sale, reminder.as_ref());
     let back = v.offer_url(&format!("{page}/ready"), chosen);
     let product = load::product(v, &sale.product_id).await?;
@@ -94,7 +104,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let body = html! {
         section.notice data-reminder=(reminder.as_ref().map_or("none", |it| it.status.as_str())) {
             h1 { (title) }
-            div.intent { p { strong { (name) } } p { (fill(&opening, &time(v, &sale.opens_at))) } }
+            div.intent { p { strong { (name) } } p { (opening(v, &sale)) } }
             p { (outlook) }
             @if let Some(ends_at) = reminder.as_ref().and_then(|it| it.session_ends_at.as_ref()) {
                 @if *ends_at > sale.opens_at { p { (text!(v, "reminder-stays-logged-in")) } }

@@ -3,7 +3,7 @@
 use firstcome_services::payment::PaymentOptions;
 use serde_json::json;
 
-use super::{eur, id, nordkick, runner, runner_in_sizes, save_address, set_profile};
+use super::{eur, id, nordkick, runner, runner_in_sizes, save_address, set_profile, staff};
 use crate::accounts::PASSWORD;
 use crate::images::png;
 use crate::pages::{Browser, shop_with};
@@ -43,6 +43,26 @@ async fn the_cart_adds_up_removes_and_orders_for_the_total_that_it_shows() {
     ann.page = cart.replace("name=\"key\" value=\"", "name=\"key\" value=\"0");
     ann.submit("/wishlist/orders", &[]).await;
     ann.shows("Your cart is empty.");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_cart_counts_all_sizes_of_a_sale_against_its_limit() {
+    let site = nordkick().await;
+    let (parent, sizes) = runner_in_sizes(&site, json!({})).await;
+    let variants: Vec<_> =
+        sizes.iter().map(|it| json!({ "product_id": it["id"], "units": 1 })).collect();
+    let sale = json!({
+        "product_id": parent["id"], "title": "Drop", "variants": variants, "per_customer_limit": 1,
+        "opens_at": site.instant(0),
+    });
+    let sale = staff(&site, "/sales", sale).await;
+    let mut ann = Browser::of_customer(&site, 1);
+    for (size, warnings) in [(0, 0), (1, 2)] {
+        let target = sale["variants"][size]["sale_id"].as_str().unwrap();
+        ann.path = "/wishlist".to_owned();
+        ann.request(Some(format!("target={target}&quantity=1&add=true"))).await;
+        assert_eq!(ann.page.matches("At most 1 per customer").count(), warnings);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

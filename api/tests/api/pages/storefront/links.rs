@@ -68,6 +68,25 @@ async fn last_weeks_link_and_card_lead_to_the_next_sale_that_needs_no_code() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn last_weeks_link_to_one_size_chooses_that_size_in_the_next_sale() {
+    let site = nordkick().await;
+    let (parent, sizes) = runner_in_sizes(&site, json!({})).await;
+    let variants: Vec<_> =
+        sizes.iter().map(|it| json!({ "product_id": it["id"], "units": 1 })).collect();
+    let body = json!({
+        "product_id": parent["id"], "title": "Drop", "variants": variants, "opens_at": site.instant(0),
+    });
+    let old = staff(&site, "/sales", body.clone()).await;
+    close(&site, &old).await;
+    let next = staff(&site, "/sales", body).await;
+    let [old_size, next_size] =
+        [&old, &next].map(|it| it["variants"][1]["sale_id"].as_str().unwrap());
+    let mut ann = Browser::new(&site);
+    let chosen = format!("value=\"{next_size}\" required checked");
+    ann.open_until(&format!("/sales/{old_size}"), &chosen).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_sale_that_is_sold_out_or_called_off_says_so_and_links_to_the_next() {
     let site = shop().await;
     let product = site.product("Lamp", 9).await;

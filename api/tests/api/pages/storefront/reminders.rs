@@ -69,6 +69,22 @@ async fn remind_me_logs_the_buyer_in_and_keeps_their_size() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_sale_that_is_paused_before_its_opening_keeps_its_date_and_its_reminder() {
+    let site = nordkick().await;
+    let [announced, open] = [240 * HOUR_MS, 0].map(|ms| sale_in(&site, ms, json!({})));
+    let [announced, open] = [announced.await, open.await].map(|it| path(&it, "/sales", ""));
+    let mut ann = Browser::new(&site);
+    ann.sign_up("ann@example.com").await;
+    for page in [&open, &announced] {
+        staff(&site, &format!("{page}/pauses"), json!({})).await;
+        ann.open_until(page, "data-state=\"paused\"").await;
+        assert_eq!(ann.page.contains("data-announced"), page == &announced);
+    }
+    ann.submit(&format!("{announced}/reminder"), &[]).await;
+    ann.shows("Your reminder is set");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn in_the_last_hour_the_page_offers_a_login_and_promises_no_mail() {
     let site = nordkick().await;
     let page = path(&sale_in(&site, HOUR_MS / 2, json!({})).await, "/sales", "");

@@ -157,12 +157,24 @@ impl Form<'_> {
                 p { (text!(v, "drop-product-without-units")) }
                 (grid::inputs(v, self.value)) (error(v, "units"))
             } @else if product.variants.is_empty() {
+                (self.restock_hint(product))
                 (plain(format!("{} ({})", word(v, "units"), text!(v, "drop-up-to", left = stock::total(product).available))))
             } @else {
+                (self.restock_hint(product))
                 (stocked::inputs(v, product)) (error(v, "units"))
                 @if colours::is_offered(v, product) { (colours::inputs(v, product)) }
             }
         }
+    }
+
+    /// Sends staff to the product's stock if it has no units for a new sale, as after a drop that sold out.
+    fn restock_hint(&self, product: &ProductBody) -> Markup {
+        html! { @if stock::total(product).available == 0 {
+            p.waiting {
+                (text!(self.v, "drop-no-stock")) " "
+                a href={ "/console/products/" (product.id) } { (text!(self.v, "drop-add-stock")) }
+            }
+        } }
     }
 
     fn sale(&self) -> Markup {

@@ -4,9 +4,12 @@ pub(super) mod change;
 pub(super) mod checkout;
 mod lines;
 
+use std::sync::Arc;
+
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::wishlist::WishBody;
 use firstcome_domain::value::LINES_MAX;
@@ -55,15 +58,22 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
     let items = load(v).await?;
     let total = total(&items);
     // Items beyond what one order can hold get no picture or terms, which bounds these requests.
-    let (mut products, mut rows) = (Vec::new(), Vec::new());
+    let (mut products, mut rows, mut sales) = (Vec::new(), Vec::new(), Vec::new());
+    for wish in items.iter().take(LINES_MAX) {
+        sales.push(match &wish.sale_id {
+            Some(id) => load::sale(v, id).await.ok(),
+            None => None,
+        });
+    }
     for (position, wish) in items.iter().enumerate() {
         let (mut product, mut note) = (None, html! {});
-        if position < LINES_MAX {
+        if let Some(sale) = sales.get(position) {
             product = match load::product(v, &wish.product_id).await {
                 Err(error) if error.is_missing() => None,
                 product => Some(product?),
             };
-            note = obstacle(v, wish, refusal).await;
+            let sale = sale.as_deref().map(|sale| (sale, units_in(sale, &items, &sales)));
+            note = obstacle(v, wish, sale, refusal);
         }
         rows.push(row(v, wish, product.as_deref(), &note));
         products.extend(product);
@@ -100,24 +110,34 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
     Ok(Page::Html(HtmlPage { status, ..HtmlPage::new(text!(v, "common-wishlist"), body) }))
 }
 
-/// Why an item cannot be ordered as it is, if it cannot.
-async fn obstacle(v: &Visit, wish: &WishBody, refusal: Option<&Problem>) -> Markup {
-    let sale = match &wish.sale_id {
-        Some(id) => load::sale(v, id).await.ok(),
-        None => None,
+/// How many units the cart has of a sale, in all its variants together. `sales` has the sale of each item.
+fn units_in(sale: &SaleBody, items: &[WishBody], sales: &[Option<Arc<SaleBody>>]) -> u32 {
+    let is_same = |other: &SaleBody| {
+        other.id == sale.id || (sale.parent_id.is_some() && other.parent_id == sale.parent_id)
     };
-    let ids = [Some(&wish.target_id), sale.as_ref().and_then(|it| it.parent_id.as_ref())];
+    let own = items.iter().zip(sales).filter(|(_, other)| other.as_deref().is_some_and(is_same));
+    own.map(|(wish, _)| wish.quantity).sum()
+}
+
+/// Why an item cannot be ordered as it is, if it cannot. `sale` comes with the result of [`units_in`].
+fn obstacle(
+    v: &Visit,
+    wish: &WishBody,
+    sale: Option<(&SaleBody, u32)>,
+    refusal: Option<&Problem>,
+) -> Markup {
+    let ids = [Some(&wish.target_id), sale.and_then(|(it, _)| it.parent_id.as_ref())];
     let refusal = refusal.filter(|it| {
         it.sale_id.as_ref().or(it.product_id.as_ref()).is_some_and(|id| ids.contains(&Some(id)))
     });
     let left = wish.stock.numbers.map(|it| it.available).filter(|it| *it < wish.quantity.into());
-    let why = match (sale.as_deref(), left) {
-        (Some(sale), _) if wish.state.as_str() == "scheduled" => {
+    let why = match (sale, left) {
+        (Some((sale, _)), _) if wish.state.as_str() == "scheduled" => {
             fill(&text!(v, "catalogue-opens-at", time = SLOT), &time(v, &sale.opens_at))
         }
         _ if !["available", "open"].contains(&wish.state.as_str()) => return badge(v, &wish.state),
         (_, Some(left)) => html! { (text!(v, "wishlist-only-left", count = left)) },
-        (Some(sale), _) if sale.per_customer_limit < wish.quantity => {
+        (Some((sale, units)), _) if sale.per_customer_limit < units => {
             html! { (text!(v, "wishlist-over-limit", count = sale.per_customer_limit)) }
         }
         _ => html! { @if let Some(problem) = refusal { (problem.title) } },

@@ -10,6 +10,7 @@ use maud::{Markup, html};
 use super::checklist::Buyer;
 use super::offer::Offer;
 use super::{conditions, forms};
+use crate::store::{access_code, reminder};
 use crate::visit::Visit;
 
 /// Which forms a page has.
@@ -72,11 +73,13 @@ pub(super) fn forms(
         return html! { @if is_on {
             @if !offer.is_collecting() && offer.must_wait() { p { (text!(v, "draw-entries-closed")) } }
             (render(offer))
-        } };
+        } @else { (announcement(v, sale, offer)) } };
     }
     let shown = is_on.then(|| if offer.must_wait() { Forms::Wait } else { Forms::Buy });
     html! {
-        div data-forms=(shown.map_or("none", Forms::name)) { @if is_on { (render(offer)) } }
+        div data-forms=(shown.map_or("none", Forms::name)) {
+            @if is_on { (render(offer)) } @else { (announcement(v, sale, offer)) }
+        }
         @if sale.state != SaleState::Closed {
             @for forms in [Forms::Buy, Forms::Wait] {
                 template data-part=(forms.name()) {
@@ -85,4 +88,15 @@ pub(super) fn forms(
             }
         }
     }
+}
+
+/// The date and the reminder's button of a sale that is paused before its opening. Empty for any other sale.
+fn announcement(v: &Visit, sale: &SaleBody, offer: &Offer<'_>) -> Markup {
+    html! { @if offer.is_paused_early() {
+        form method="post" action=(reminder::path(&sale.id)) data-announced data-until-over {
+            p { (reminder::opening(v, sale)) }
+            (access_code::kept(v))
+            @if offer.can_remind { button.big { (reminder::label(v, sale)) } }
+        }
+    } }
 }

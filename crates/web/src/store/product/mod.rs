@@ -113,8 +113,18 @@ async fn sale_page(
     product: &ProductBody,
     buyer: Option<&Buyer>,
 ) -> Result<Page, PageError> {
-    let offer = Offer::of_sale(sale).choosing(chosen(v).as_deref());
-    let offer = offer.with_admission(v).await?;
+    sale_page_choosing(v, sale, product, buyer, chosen(v).as_deref()).await
+}
+
+/// The page of a sale, with the variant or the colour that `choice` names already selected.
+async fn sale_page_choosing(
+    v: &Visit,
+    sale: &SaleBody,
+    product: &ProductBody,
+    buyer: Option<&Buyer>,
+    choice: Option<&str>,
+) -> Result<Page, PageError> {
+    let offer = Offer::of_sale(sale).choosing(choice).with_admission(v).await?;
     let (is_early, is_draw) = (sale.state == SaleState::Scheduled, sale.opening.is_draw());
     let country = buyer.and_then(|it| it.country.as_deref());
     let country = country.unwrap_or_else(|| v.shop.home_country().code());

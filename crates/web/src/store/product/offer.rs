@@ -31,6 +31,8 @@ pub(in crate::store) struct Offer<'a> {
     pub(super) has_waitlist: bool,
     /// When the draw starts taking entries, if it has not started yet.
     pub(super) entries_open_at: Option<&'a str>,
+    /// The time until a scheduled or paused sale opens. It is 0 or less if there is no opening to wait for.
+    ms_until_opening: i64,
     /// Whether the sale opens in more than an hour, so that a reminder would still be mailed.
     pub(super) can_remind: bool,
     /// The sales whose free units are reserved for their waitlist.
@@ -87,6 +89,7 @@ impl<'a> Offer<'a> {
             lead: None,
             colour: None,
             entries_open_at: None,
+            ms_until_opening: 0,
             can_remind: false,
             queued: Vec::new(),
         }
@@ -128,6 +131,7 @@ impl<'a> Offer<'a> {
             lead: None,
             colour: None,
             entries_open_at: None,
+            ms_until_opening: 0,
             can_remind: false,
             queued: Vec::new(),
         }
@@ -190,9 +194,12 @@ impl<'a> Offer<'a> {
 
     /// Reads how the time, the sale's draw or its admission rate affect a buyer who arrives at this moment.
     pub(super) async fn with_admission(mut self, v: &Visit) -> Result<Self, PageError> {
-        if let Some(sale) = self.sale.filter(|sale| sale.state == SaleState::Scheduled) {
-            self.can_remind = v.shop.offers(op::book_reminder::OPERATION)
-                && load::ms_until(v, &sale.opens_at).await? >= LEAD_MS;
+        let may_be_early =
+            |sale: &&SaleBody| matches!(sale.state, SaleState::Scheduled | SaleState::Paused);
+        if let Some(sale) = self.sale.filter(may_be_early) {
+            self.ms_until_opening = load::ms_until(v, &sale.opens_at).await?;
+            self.can_remind =
+                v.shop.offers(op::book_reminder::OPERATION) && self.ms_until_opening >= LEAD_MS;
         }
         let Some(sale) = self.sale.filter(|sale| waitlist::has_room(sale)) else { return Ok(self) };
         if matches!(sale.state, SaleState::Open | SaleState::SoldOut) {
@@ -216,6 +223,11 @@ impl<'a> Offer<'a> {
     /// Whether buyers wait for the opening, to press a button then.
     pub(super) fn is_early(&self) -> bool {
         self.sale.is_some_and(|sale| sale.state == SaleState::Scheduled && !sale.opening.is_draw())
+    }
+
+    /// Whether the sale is paused, and its opening is still to come.
+    pub(super) fn is_paused_early(&self) -> bool {
+        self.ms_until_opening > 0 && self.sale.is_some_and(|sale| sale.state == SaleState::Paused)
     }
 
     /// Whether buyers enter a draw.

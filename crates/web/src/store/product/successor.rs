@@ -9,7 +9,7 @@ use firstcome_i18n::text;
 use http::Method;
 use maud::html;
 
-use super::{CURRENT, current_sales, is_sale_of, sale_page};
+use super::{CURRENT, chosen, current_sales, is_sale_of, sale_page, sale_page_choosing};
 use crate::error::PageError;
 use crate::page::{HtmlPage, Page};
 use crate::store::load;
@@ -70,12 +70,20 @@ pub(super) async fn page(v: &Visit, sale: &SaleBody) -> Result<Page, PageError> 
     // A refused form is shown again for the sale that it named.
     let next = if v.method() == Method::POST { None } else { of(v, sale, &product).await? };
     let Some(next) = next else { return sale_page(v, sale, &product, None).await };
+    // A variant has another id in every sale, so the choice is passed on as the id of its product.
+    let chosen = chosen(v);
+    let variant = sale.variants.iter().find(|it| Some(&it.sale_id) == chosen.as_ref());
+    let choice = variant.map(|it| it.product_id.as_str()).or(chosen.as_deref());
     let (page, note) = if sale.state == SaleState::SoldOut || sale.called_off_at.is_some() {
-        let link = html! { a href=(url::page_of(&next.id)) { (text!(v, "successor-link")) ": " (next.title) } };
+        let href = url::with_variant(&url::page_of(&next.id), choice);
+        let link = html! { a href=(href) { (text!(v, "successor-link")) ": " (next.title) } };
         (sale_page(v, sale, &product, None).await?, link)
     } else {
         let product = load::product(v, &next.product_id).await?;
-        (sale_page(v, &next, &product, None).await?, html! { (text!(v, "successor-shown")) })
+        (
+            sale_page_choosing(v, &next, &product, None, choice).await?,
+            html! { (text!(v, "successor-shown")) },
+        )
     };
     let Page::Html(page) = page else { return Ok(page) };
     Ok(Page::Html(HtmlPage { body: html! { p.successor { (note) } (page.body) }, ..page }))
