@@ -21,7 +21,8 @@ use crate::{auth, form, url};
 /// Time to fill in the provider's form, approve in the bank's app, and come back.
 const LIFE_SECONDS: i64 = 60 * 60;
 
-/// This differs from every request path, so that a pass is never accepted as a sealed form.
+/// The label that the payment pass of an order is sealed under. Sealed forms use their request path as the
+/// label, and this is never a path, so that a pass cannot be accepted as a form.
 fn purpose(order: &str) -> String {
     format!("payment of {order}")
 }

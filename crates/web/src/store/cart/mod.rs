@@ -119,7 +119,8 @@ fn units_in(sale: &SaleBody, items: &[WishBody], sales: &[Option<Arc<SaleBody>>]
     own.map(|(wish, _)| wish.quantity).sum()
 }
 
-/// Why an item cannot be ordered as it is, if it cannot. `sale` comes with the result of [`units_in`].
+/// The note that says why an item of the cart cannot be ordered, or nothing if it can. `sale` is the item's
+/// sale, with the number of units that the cart has of all its variants.
 fn obstacle(
     v: &Visit,
     wish: &WishBody,
