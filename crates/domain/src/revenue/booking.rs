@@ -87,6 +87,8 @@ impl Booking {
             }
         }
         all.extend(others);
+        let moves = before.and_then(|it| of_new_country(it, order, now));
+        all.extend(moves.into_iter().flatten().map(|it| Self::of(it, None)));
         all
     }
 
@@ -129,6 +131,16 @@ fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Trans
                 .then(|| correction(order, balance.last_received_at().unwrap_or(now), moved)),
         )
         .collect()
+}
+
+/// The two corrections that move a deposit from one country to another, if a new address has changed the
+/// order's tax country. The sale or refund that uses up the deposit is booked in the new country, so without
+/// them the old one would keep the money forever.
+fn of_new_country(before: &Order, order: &Order, now: Millis) -> Option<[Transaction; 2]> {
+    let deposit = before.payment.deposit();
+    (deposit > 0 && before.extra.tax_country != order.extra.tax_country).then(|| {
+        [correction(before, now, deposit.saturating_neg()), correction(order, now, deposit)]
+    })
 }
 
 fn correction(order: &Order, at: Millis, amount: i64) -> Transaction {

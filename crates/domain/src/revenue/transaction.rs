@@ -50,8 +50,8 @@ pub enum TransactionKind {
     Chargeback,
     /// Money that was counted as gone stays with the shop after all.
     Reversal,
-    /// Staff reversed a transfer, moved it to a reinstated order, or changed the day on which the order
-    /// counts as paid, and with it the day of its tax. From level 5 on.
+    /// A transfer was reversed, or moved to a reinstated order or to another tax country, or the order's tax
+    /// moved to the day on which it counts as paid. From level 5 on.
     Correction,
 }
 

@@ -247,6 +247,9 @@ impl Desk {
 
             let own = || transactions().filter(|it| it.order == order.id);
             prop_assert_eq!(own().map(|it| it.amount).sum::<i64>(), stays, "{:#?}", order);
+            // After a move to another country, none of the order's money stays with the old one.
+            let abroad = own().filter(|it| it.tax_country != order.extra.tax_country);
+            prop_assert_eq!(abroad.map(|it| it.amount).sum::<i64>(), 0, "{:#?}", order);
             let tax_back: i64 =
                 payment.extra.refunds.iter().map(|it| order.refund_tax(it.id)).sum();
             prop_assert_eq!(
