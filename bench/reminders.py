@@ -5,7 +5,8 @@
 
 Everybody signs up and books a reminder. The test clock then skips to an hour before the opening. After a
 third of the mails the leader hands over, and after two thirds the next one is killed. Meanwhile a new buyer
-asks for a code every second. Fails if a reminder is missing or late, or if a code waits for more than 5 s.
+asks for a code every second. Fails if a reminder is missing or late, if one is repeated before the kill, or if
+a code waits for more than 5 s. Nodes queue at most 200 reminders a second, so the default takes over ten minutes.
 """
 import argparse
 import contextlib
@@ -106,6 +107,7 @@ def book(cluster: Cluster, people: int, opens_at: datetime) -> str:
 def measure(cluster: Cluster, server: MailServer, people: int) -> None:
     opens_at = datetime.now(UTC) + timedelta(days=10)
     sale = book(cluster, people, opens_at)
+    print(f"{people} reminders are booked", flush=True)
 
     def is_outbox_empty() -> bool:
         return not cluster.get("/v1/admin/effects?state=waiting&limit=1")["data"]
@@ -125,6 +127,7 @@ def measure(cluster: Cluster, server: MailServer, people: int) -> None:
         if changes and len(mailed) >= changes[0][0]:
             so_far = reminded()
             repeats_before_kill = len(so_far) - len(set(so_far))
+            print(f"{len(mailed)} have left after {time.monotonic() - began:.0f} s; changing the leader", flush=True)
             changes.pop(0)[1]()
         codes.append(time_of_code(cluster.any(), server, f"late{len(codes)}"))
         time.sleep(1)
@@ -135,6 +138,7 @@ def measure(cluster: Cluster, server: MailServer, people: int) -> None:
     print(f"sent twice: {repeats_before_kill} after the handover, {repeats - repeats_before_kill} after the kill")
     print(f"{len(codes)} codes meanwhile: median {median(codes):.2f} s, max {max(codes):.2f} s")
     assert not changes, "the mails left before the leadership had changed: take more people"
+    assert repeats_before_kill == 0, "a reminder was sent twice although no node was killed"
     ids = Counter(address for address, _ in set(server.message_ids[seen:]))
     assert max(ids.values()) == 1, "a buyer got two mails with different Message-IDs"
     assert max(codes) <= CODE_SECONDS_MAX
