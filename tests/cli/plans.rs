@@ -155,6 +155,26 @@ fn staff_find_an_order_correct_its_transfers_and_record_its_withdrawal() {
 }
 
 #[test]
+fn a_transfer_for_a_reinstated_order_says_how_to_pay_the_new_one() {
+    let shop = Shop::start();
+    let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4", "id");
+    let old = shop.field(&format!("order create --product {lamp} --address {HOME}"), "number");
+    let transfer = |order: &str| format!("order transfer {order} --amount 10.00");
+    assert!(!shop.exits(0, &transfer(&old)).contains("reverse-transfer"));
+    shop.exits(0, &format!("order reverse-transfer {old} --number 1"));
+    let new = shop.field(&format!("order reinstate {old}"), "id");
+
+    let printed = shop.exits(0, &transfer(&old));
+    let undo = format!("order reverse-transfer {old} --number 2");
+    assert!(
+        printed.contains(&format!("reinstated as {new}")) && printed.contains(&undo),
+        "{printed}"
+    );
+    shop.exits(0, &undo);
+    assert_eq!(shop.field(&transfer(&new), "status"), "paid");
+}
+
+#[test]
 fn a_withdrawn_code_is_refused() {
     let shop = Shop::start();
     let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4 --no-shipping", "id");

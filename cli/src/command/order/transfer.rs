@@ -4,8 +4,9 @@ use firstcome_api_types::op;
 use firstcome_api_types::transfer::{NewTransfer, TransferReversal};
 use firstcome_terminal::client::{Client, show};
 use firstcome_terminal::exit::Exit;
-use firstcome_terminal::output::{Format, object};
+use firstcome_terminal::output::{Format, object, remark};
 use firstcome_terminal::parse;
+use serde_json::Value;
 
 use super::{ORDER, OrderName};
 use crate::command::argument::minor_units;
@@ -47,8 +48,26 @@ impl Args {
             minor_units(&amount, &client.get(op::get_any_order(id.as_str())).await?.total, format)?;
         let received_at = time::resolve(client, "--received-at", received_at, format).await?;
         let body = NewTransfer { amount, received_at, reference, reinstate };
-        show(client, op::record_transfer(id.as_str(), &body).key_if_any(key), format, object).await
+        let request = op::record_transfer(id.as_str(), &body).key_if_any(key);
+        show(client, request, format, |order: &Value| {
+            if let Some(warning) = reinstated_warning(id.as_str(), order) {
+                remark(format, &warning);
+            }
+            object(order)
+        })
+        .await
     }
+}
+
+/// If another order has replaced this one, says how to move the transfer that was just recorded. Buyers often
+/// send their money with the old order's number.
+fn reinstated_warning(name: &str, order: &Value) -> Option<String> {
+    let new = order["reinstated_as"].as_str()?;
+    let number = order["payment"]["transfers"].as_array()?.len();
+    Some(format!(
+        "this order was reinstated as {new}, so the money is owed back. To pay the new order with it, \
+         run `firstcome order reverse-transfer {name} --number {number}`, and record it there."
+    ))
 }
 
 #[derive(clap::Args)]

@@ -385,6 +385,7 @@ console-attention-seen = { $count ->
     [one] Mark as seen
    *[other] Mark these { $count } as seen
 }
+console-order-reinstated = This order was reinstated, so money that you record here is owed back. Record transfers on the new order, even if they name this one:
 console-late-transfer = Record a late transfer
 console-late-transfer-note = The money does not pay for this order. It is listed as owed, and the buyer is told that it comes back.
 console-transfer-time = Buyers are offered a bank transfer, but have only { $time } to pay. A transfer takes a day or more, so their orders would expire first.

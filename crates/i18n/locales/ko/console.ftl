@@ -367,6 +367,7 @@ word-hint-per_customer_limit = 모든 사이즈를 합한 수량입니다.
 word-hint-sale_only = 판매에 배정되지 않았거나 판매 종료 후 남은 수량은 구매할 수 없습니다.
 word-hint-show_customers = 페이지를 열 때마다 감사 기록에 남습니다. 끄면 배송지를 볼 때마다 사유를 입력해야 합니다.
 console-attention-seen = { $count }건 확인 완료
+console-order-reinstated = 복원된 주문이므로 여기에 기록한 입금액은 환불 대상이 됩니다. 이 주문 번호로 입금되었더라도 새 주문에 기록해 주세요:
 console-late-transfer = 늦은 입금 기록
 console-late-transfer-note = 이 주문의 결제로 처리되지 않습니다. 환불할 금액으로 표시되고 구매자에게 환불 안내가 발송됩니다.
 console-transfer-time = 계좌이체를 안내하고 있지만 결제 기한이 { $time }뿐입니다. 입금 확인에는 하루 이상 걸릴 수 있어 주문이 먼저 만료됩니다.

@@ -54,6 +54,9 @@ pub(super) async fn show(
         @if order.test { p.waiting { (text!(v, "console-order-test")) } }
         @if order.status_assumed { p.waiting { (text!(v, "console-order-assumed-note")) } }
         @if order.address_required { p.waiting { (text!(v, "console-order-address-required")) } }
+        @if let Some(id) = order.reinstated_as.as_deref().filter(|_| !order.external) {
+            p.waiting { (text!(v, "console-order-reinstated")) " " (link(v, id)) }
+        }
         @if let Some(it) = &order.payment.external {
             @let (shop, number) = (it.shop.as_deref().unwrap_or_default(), it.number.as_deref().unwrap_or("–"));
             @let state = if it.awaiting_transfer { "awaiting_transfer" } else if is_held_back(it) { "flagged" } else { it.state.as_str() };

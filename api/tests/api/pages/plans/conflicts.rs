@@ -92,6 +92,19 @@ async fn every_form_of_an_order_is_refused_from_a_stale_page() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_order_that_a_colleague_has_reinstated_sends_staff_to_the_new_one() {
+    let site = shop().await;
+    let sale = sale_of(&site, &product(&site, "Lamp", 5, json!({})).await, json!({})).await;
+    let order = order_after(&site, 1, &sale, "expiry").await;
+    let new = step(&site, &order, "reinstatements", json!({})).await;
+    let mut admin = staff(&site, Role::Admin);
+    admin.open(&path(&order, "/console/orders", "")).await;
+    admin.shows("Record transfers on the new order");
+    admin.open(&path(&new, "/console/orders", "")).await;
+    admin.lacks("Record transfers on the new order");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn correcting_a_phone_number_does_not_undo_the_buyers_new_street() {
     let site = shop().await;
     let sale = sale_of(&site, &product(&site, "Lamp", 5, json!({})).await, json!({})).await;
