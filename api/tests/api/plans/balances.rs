@@ -1,9 +1,9 @@
 //! Bank transfers as a balance, `If-Match` on orders, and the summary of a month.
 
-use super::transfers::{BANK, bank_shop};
+use super::transfers::{BANK, bank_shop, tokyo};
 use super::*;
 
-async fn transfer(shop: &Shop, order: &Value, body: Value) -> Reply {
+pub(super) async fn transfer(shop: &Shop, order: &Value, body: Value) -> Reply {
     shop.act(ORDERS, order, "/transfers", body).await
 }
 
@@ -98,6 +98,25 @@ async fn a_reinstated_order_is_paid_by_the_money_that_its_expired_order_owed() {
         assert_eq!(owing.as_array().unwrap().len(), usize::from(surplus > 0), "{owing}");
         assert!(!owing.to_string().contains(order["id"].as_str().unwrap()), "{owing}");
     }
+}
+
+#[tokio::test]
+async fn a_part_payment_follows_its_order_to_another_country() {
+    let shop = bank_shop().await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let order = ann.order(&[line_of(&lamp, 1)]).await;
+    transfer(&shop, &order, json!({ "amount": 10_000 })).await.is(201);
+    ann.mails().await;
+    ann.send("PUT", &path(&order, "/v1/orders", "/address"), tokyo()).await.is(200);
+    has(
+        &shop.table("transactions").await,
+        &json!([
+            { "kind": "payment", "amount": "10000", "tax_country": "KR" },
+            { "kind": "correction", "amount": "-10000", "tax_country": "KR" },
+            { "kind": "correction", "amount": "10000", "tax_country": "JP" },
+        ]),
+    );
+    ann.mail().await.says(&["we have received ₩10,000", "₩14,000", BANK]);
 }
 
 #[tokio::test]

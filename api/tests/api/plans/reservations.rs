@@ -1,10 +1,80 @@
 //! Reservations, as a program makes them and commits to them.
 
+use super::balances::transfer;
+use super::transfers::{BANK, bank_shop};
 use super::*;
 
 async fn reserve(buyer: &Person<'_>, offer: &Value) -> Reply {
     let body = json!({ "lines": [line_of(offer, 1)], "address_later": true, "reserve": true });
     buyer.send("POST", "/v1/orders", body).await
+}
+
+async fn add_address(buyer: &Person<'_>, order: &Value) -> Value {
+    let body = json!({ "address": address() });
+    buyer.send("PUT", &path(order, "/v1/orders", "/address"), body).await.is(200)
+}
+
+/// Lets the order expire, records a late transfer for it, and returns the order that reinstates it.
+async fn reinstate_with(shop: &Shop, order: &Value, amount: i64) -> Value {
+    advance(&shop.site, 5 * DAY).await;
+    has_status(shop, order, "expired").await;
+    transfer(shop, order, json!({ "amount": amount })).await.is(201);
+    shop.forget_mails().await;
+    shop.act(ORDERS, order, "/reinstatements", json!({})).await.is(201)
+}
+
+#[tokio::test]
+async fn a_reservation_binds_nobody_once_its_only_transfer_is_reversed() {
+    for is_reinstated in [true, false] {
+        let shop = bank_shop().await;
+        let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+        let order = add_address(&ann, &reserve(&ann, &lamp).await.is(201)).await;
+        let order = if is_reinstated {
+            reinstate_with(&shop, &order, 10_000).await
+        } else {
+            transfer(&shop, &order, json!({ "amount": 10_000 })).await.is(201)
+        };
+        assert_eq!(order.get("reservation"), None);
+        ann.mails().await;
+        let reversal =
+            shop.act(ORDERS, &order, "/transfer-reversals", json!({ "number": 1 })).await;
+        has(&reversal.is(201), &json!({ "reservation": true }));
+        ann.mail()
+            .await
+            .says(&["by mistake", "only a reservation"])
+            .lacks(&[BANK, "still missing"]);
+    }
+}
+
+#[tokio::test]
+async fn a_buyer_who_commits_with_a_part_payment_gets_a_confirmation_and_a_reminder() {
+    for is_reinstated in [false, true] {
+        let shop = bank_shop().await;
+        shop.set_profile(json!({ "delivery_time": "2 to 4 days" })).await;
+        let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+        let order = add_address(&ann, &reserve(&ann, &lamp).await.is(201)).await;
+        ann.mails().await;
+        if is_reinstated {
+            reinstate_with(&shop, &order, 10_000).await;
+        } else {
+            transfer(&shop, &order, json!({ "amount": 10_000 })).await.is(201);
+        }
+        ann.mail().await.says(&["₩8,000", BANK, "Delivery address", "2 to 4 days"]);
+        advance(&shop.site, 2 * DAY + 60).await;
+        shop.site.mailed(|mail| mail.contains("Reminder").then_some(())).await;
+        ann.mail().await.says(&["we have received ₩10,000", "₩8,000", BANK]);
+    }
+}
+
+#[tokio::test]
+async fn a_reinstated_order_whose_money_has_arrived_is_paid_once_it_has_an_address() {
+    let shop = bank_shop().await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let order = reinstate_with(&shop, &reserve(&ann, &lamp).await.is(201), 18_000).await;
+    has(&order, &json!({ "status": "payment_pending" }));
+    ann.mail().await.says(&["we have received ₩18,000", "Please add it by"]).lacks(&[BANK]);
+    has(&add_address(&ann, &order).await, &json!({ "status": "paid" }));
+    assert_eq!(shop.get("/v1/admin/payments").await["data"], json!([]));
 }
 
 #[tokio::test]
@@ -16,8 +86,7 @@ async fn a_free_order_waits_for_its_buyer_only_if_it_is_a_reservation() {
 
     let order = reserve(&ann, &gift).await.is(201);
     ann.act(&order, "/commitments", json!({})).await.is_problem(409, "address_required");
-    let address = json!({ "address": address() });
-    let addressed = ann.send("PUT", &path(&order, "/v1/orders", "/address"), address).await.is(200);
+    let addressed = add_address(&ann, &order).await;
     has(&addressed, &json!({ "status": "payment_pending", "reservation": true }));
     bo.act(&order, "/commitments", json!({})).await.is_problem(404, "not_found");
     ann.act(&order, "/commitments", json!({ "expected_total": won(1) }))

@@ -16,7 +16,7 @@ pub(super) async fn bank_shop() -> Shop {
     shop
 }
 
-fn tokyo() -> Value {
+pub(super) fn tokyo() -> Value {
     let mut abroad = address();
     (abroad["country"], abroad["city"]) = ("JP".into(), "Tokyo".into());
     json!({ "address": abroad })

@@ -181,7 +181,8 @@ pub(crate) fn place_again<V: View>(
         tax_country: ended.extra.tax_country,
         source: Source::Direct,
         reinstates: Some(ended.id),
-        is_reservation: ended.is_uncommitted(),
+        // Money commits a buyer only while the order has it: staff may yet reverse a transfer that moves here.
+        is_reservation: ended.extra.is_reservation && ended.extra.committed_at.is_none(),
     };
     place(draft, placement)
 }

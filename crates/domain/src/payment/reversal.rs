@@ -57,10 +57,8 @@ impl Rule for TransferReverse {
             // More has arrived than was recorded.
             return Ok(done(deposit::allocate(draft, order, lost.saturating_neg())));
         }
-        if order.status == Status::PaymentPending && lost > 0 {
-            notify_of_change(draft, &order, OrderNotice::BalanceChanged);
-        } else if order.payment.owed() < owed {
-            // An earlier mail has promised this money to the buyer.
+        if (order.status == Status::PaymentPending && lost > 0) || order.payment.owed() < owed {
+            // An earlier mail has told the buyer that this money has arrived, or that it will be paid back.
             notify_of_change(draft, &order, OrderNotice::TransferReversed);
         }
         Ok(done(draft.put(order)))

@@ -14,7 +14,11 @@ pub const TRANSFER_MS: i64 = 24 * 60 * 60 * 1_000;
 /// Gives each order that waits over a day for a transfer a reminder, halfway to its deadline, and
 /// drops the reminders of orders that wait no longer.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
-    let asked = draft.written::<Order>().filter(|(_, order)| order.extra.is_transfer_asked);
+    // A buyer who sends a part of the money for a reservation is asked for the rest without having committed.
+    let asked = draft.written::<Order>().filter(|(_, order)| {
+        order.extra.is_transfer_asked
+            || (order.extra.is_reservation && order.payment.extra.balance.is_some())
+    });
     let deadline = |order: &Order| order.pay_by.filter(|_| order.status == Status::PaymentPending);
     let changed =
         asked.filter(|(before, now)| before.and_then(deadline).or(deadline(now)).is_some());

@@ -51,22 +51,17 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
         Topic::Changed(OrderNotice::AddressWanted)
         | Topic::Entered(Status::ReturnRequested | Status::Confirmed) => return None,
         Topic::Changed(OrderNotice::TotalChanged) => {
+            say_balance(w, order);
             w.say("mail-order-total-changed");
             ask_for_payment(w, order, "mail-order-reinstated-pay-by")?;
             return Some("mail-order-total-changed-subject");
         }
-        Topic::Changed(OrderNotice::BalanceChanged) => {
-            w.say_amount("mail-order-received-so-far", order.payment.deposit());
-            if order.amount_missing() > 0 {
-                w.say_amount("mail-order-still-missing", order.amount_missing());
-            }
-            ask_for_payment(w, order, "mail-order-rest-by")?;
-            let is_short = order.amount_missing() > 0;
-            return Some(if is_short {
-                "mail-order-balance-subject"
-            } else {
-                "mail-order-address-subject"
-            });
+        Topic::Changed(OrderNotice::BalanceChanged) => return part_received(w, facts),
+        Topic::Changed(OrderNotice::TransferReversed) if order.status == Status::PaymentPending => {
+            w.say("mail-order-transfer-reversed");
+            say_balance(w, order);
+            ask_for_payment(w, order, "mail-order-reinstated-pay-by")?;
+            return Some("mail-order-correction-subject");
         }
         Topic::Changed(OrderNotice::TransferReversed) => {
             w.say("mail-order-transfer-reversed");
@@ -154,8 +149,40 @@ fn placed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
         ask_for_payment(w, order, "mail-order-held-pay-by")?;
         return Some("mail-order-reserved-subject");
     }
+    say_balance(w, order);
     w.say("mail-order-held");
     ask_for_payment(w, order, "mail-order-held-pay-by")?;
+    confirm_terms(w, facts);
+    Some("mail-order-free-subject")
+}
+
+/// The mail about a transfer that has not paid the order, because it is too small or the address is missing.
+fn part_received(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
+    // If staff have reversed the transfer meanwhile, the mail about that says what is true.
+    let order = Some(&facts.order).filter(|it| it.payment.deposit() > 0)?;
+    say_balance(w, order);
+    ask_for_payment(w, order, "mail-order-rest-by")?;
+    if order.extra.is_reservation && !order.extra.is_transfer_asked {
+        // The money has committed the buyer, who has had no confirmation of the order.
+        confirm_terms(w, facts);
+    }
+    let is_short = order.amount_missing() > 0;
+    Some(if is_short { "mail-order-balance-subject" } else { "mail-order-address-subject" })
+}
+
+/// If money has arrived for an unpaid order, says how much, and how much is still missing.
+fn say_balance(w: &mut Writer<'_>, order: &Order) {
+    if order.payment.deposit() > 0 {
+        w.say_amount("mail-order-received-so-far", order.payment.deposit());
+        if order.amount_missing() > 0 {
+            w.say_amount("mail-order-still-missing", order.amount_missing());
+        }
+    }
+}
+
+/// Adds the address, the delivery time and the legal texts to the mail that confirms a binding, unpaid order.
+fn confirm_terms(w: &mut Writer<'_>, facts: &OrderFacts) {
+    let order = &facts.order;
     if let Some(address) = &facts.address {
         w.address(address);
     }
@@ -164,10 +191,10 @@ fn placed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
         w.say_with("delivery-time", "time", time);
     }
     w.legal_texts(&facts.shop.profile.pages);
-    Some("mail-order-free-subject")
 }
 
 fn extended(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
+    say_balance(w, order);
     w.say("mail-order-extended");
     ask_for_payment(w, order, "mail-order-extended-pay-by")?;
     Some(unless_reserved(order, "mail-order-extended-subject"))
@@ -179,11 +206,12 @@ fn unless_reserved(order: &Order, subject: Subject) -> Subject {
 }
 
 fn reinstated(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
-    if facts.order.payment.deposit() > 0 {
-        w.say_amount("mail-order-received-so-far", facts.order.payment.deposit());
-    }
+    say_balance(w, &facts.order);
     w.say_with("mail-order-reinstated", "expired", facts.replaces.as_ref()?);
     ask_for_payment(w, &facts.order, "mail-order-reinstated-pay-by")?;
+    if !facts.order.awaits_commitment() {
+        confirm_terms(w, facts);
+    }
     Some("mail-order-reinstated-subject")
 }
 

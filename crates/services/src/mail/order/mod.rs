@@ -44,7 +44,11 @@ impl Topic {
         matches!(
             self,
             Self::Entered(Status::Paid | Status::PaymentPending)
-                | Self::Changed(OrderNotice::AddressChanged)
+                | Self::Changed(
+                    OrderNotice::AddressChanged
+                        | OrderNotice::BalanceChanged
+                        | OrderNotice::Reinstated
+                )
         )
     }
 }
