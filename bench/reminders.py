@@ -6,7 +6,7 @@
 Everybody signs up and books a reminder. The test clock then skips to an hour before the opening. After a
 third of the mails the leader hands over, and after two thirds the next one is killed. Meanwhile a new buyer
 asks for a code every second. Fails if a reminder is missing or late, if one is repeated before the kill, or if
-a code waits for more than 5 s. Nodes queue at most 200 reminders a second, so the default takes over ten minutes.
+a code waits for more than 5 s. Nodes queue at most 250 reminders a second, so the default takes many minutes.
 """
 import argparse
 import contextlib
