@@ -87,7 +87,7 @@ impl Booking {
             }
         }
         all.extend(others);
-        let moves = before.and_then(|it| of_new_country(it, order, now));
+        let moves = before.map(|it| of_new_country(it, order));
         all.extend(moves.into_iter().flatten().map(|it| Self::of(it, None)));
         all
     }
@@ -133,14 +133,19 @@ fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Trans
         .collect()
 }
 
-/// The two corrections that move a deposit from one country to another, if a new address has changed the
-/// order's tax country. The sale or refund that uses up the deposit is booked in the new country, so without
-/// them the old one would keep the money forever.
-fn of_new_country(before: &Order, order: &Order, now: Millis) -> Option<[Transaction; 2]> {
-    let deposit = before.payment.deposit();
-    (deposit > 0 && before.extra.tax_country != order.extra.tax_country).then(|| {
-        [correction(before, now, deposit.saturating_neg()), correction(order, now, deposit)]
-    })
+/// The corrections that move an unpaid order's transfers to another country, if a new address has changed its
+/// tax country. A later sale, refund or reversal is booked in the new country, so the money has to be there.
+/// Each pair has the date of its transfer, as a reversal does, so that they cancel out in every month.
+fn of_new_country(before: &Order, order: &Order) -> Vec<Transaction> {
+    if before.extra.tax_country == order.extra.tax_country {
+        return Vec::new();
+    }
+    let transfers = before.payment.extra.balance.iter().flat_map(|it| it.standing());
+    let pairs = transfers.map(|it| {
+        let (at, amount) = (it.received_at, it.amount);
+        [correction(before, at, amount.saturating_neg()), correction(order, at, amount)]
+    });
+    pairs.flatten().collect()
 }
 
 fn correction(order: &Order, at: Millis, amount: i64) -> Transaction {

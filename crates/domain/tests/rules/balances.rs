@@ -68,8 +68,9 @@ fn moves() -> impl Strategy<Value = Move> {
     ]
 }
 
+/// The encrypted bytes differ by country, because the rules ignore a new address with the same bytes.
 fn address(country: &str) -> ShipTo {
-    ShipTo::sent(Sealed(vec![7; 40]), CountryCode::new(country))
+    ShipTo::sent(Sealed(country.repeat(20).into_bytes()), CountryCode::new(country))
 }
 
 /// A shop, and a bank account that is kept from the accepted commands alone.
@@ -247,9 +248,12 @@ impl Desk {
 
             let own = || transactions().filter(|it| it.order == order.id);
             prop_assert_eq!(own().map(|it| it.amount).sum::<i64>(), stays, "{:#?}", order);
-            // After a move to another country, none of the order's money stays with the old one.
-            let abroad = own().filter(|it| it.tax_country != order.extra.tax_country);
-            prop_assert_eq!(abroad.map(|it| it.amount).sum::<i64>(), 0, "{:#?}", order);
+            // After a move to another country, none of the order's money stays with the old one on any date.
+            let mut abroad = BTreeMap::<Millis, i64>::new();
+            for it in own().filter(|it| it.tax_country != order.extra.tax_country) {
+                *abroad.entry(it.at).or_default() += it.amount;
+            }
+            prop_assert!(abroad.values().all(|sum| *sum == 0), "{abroad:?} {order:#?}");
             let tax_back: i64 =
                 payment.extra.refunds.iter().map(|it| order.refund_tax(it.id)).sum();
             prop_assert_eq!(
@@ -319,7 +323,11 @@ fn money_received_is_revenue_plus_refunds_plus_what_is_owed() {
         for order in desk.shop.memory.orders() {
             let transfers = || order.payment.extra.balance.iter().flat_map(|it| &it.transfers);
             let has = |status| transfers().any(|it| it.status == status);
+            let is_abroad = |it: &Transaction| {
+                it.order == order.id && it.tax_country != order.extra.tax_country
+            };
             for (name, is_met) in [
+                ("moved", desk.shop.memory.all::<Transaction>().any(is_abroad)),
                 ("waived", order.payment.waived() > 0),
                 ("surplus", order.status.is_sold() && order.payment.captures.len() > 1),
                 ("reversed", has(TransferStatus::Reversed) && order.status == Status::Canceled),
@@ -334,7 +342,8 @@ fn money_received_is_revenue_plus_refunds_plus_what_is_owed() {
     };
     let histories = prop::collection::vec((moves(), select(vec![0, 0, 0, 1, 2])), 10..60);
     TestRunner::new(config()).run(&histories, property).unwrap();
-    let wanted = ["waived", "surplus", "reversed", "carried over", "withdrawn", "paid back"];
+    let wanted =
+        ["moved", "waived", "surplus", "reversed", "carried over", "withdrawn", "paid back"];
     enough(&met.into_inner(), &wanted.map(|it| (it, 10)));
 }
 
