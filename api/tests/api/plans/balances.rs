@@ -75,7 +75,13 @@ async fn a_reinstated_order_asks_once_for_what_is_still_missing() {
     transfer(&shop, &order, json!({ "amount": 10_000 })).await.is(201);
     ann.mails().await;
     shop.act(ORDERS, &order, "/reinstatements", json!({})).await.is(201);
-    ann.mail().await.says(&["we have received ₩10,000", "placed it again", "₩8,000", BANK]);
+    ann.mail().await.says(&[
+        "we have received ₩10,000",
+        "Instead of paying it back",
+        "placed it again",
+        "₩8,000",
+        BANK,
+    ]);
 }
 
 #[tokio::test]

@@ -47,6 +47,19 @@ async fn a_reservation_binds_nobody_once_its_only_transfer_is_reversed() {
 }
 
 #[tokio::test]
+async fn a_commitment_after_a_part_payment_outlasts_the_reversal_of_that_payment() {
+    let shop = bank_shop().await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let order = add_address(&ann, &reserve(&ann, &lamp).await.is(201)).await;
+    transfer(&shop, &order, json!({ "amount": 10_000 })).await.is(201);
+    ann.act(&order, "/commitments", json!({})).await.is(201);
+    ann.mails().await;
+    let reversal = shop.act(ORDERS, &order, "/transfer-reversals", json!({ "number": 1 })).await;
+    assert_eq!(reversal.is(201).get("reservation"), None);
+    ann.mail().await.says(&["by mistake", "₩18,000", BANK]);
+}
+
+#[tokio::test]
 async fn a_buyer_who_commits_with_a_part_payment_gets_a_confirmation_and_a_reminder() {
     for is_reinstated in [false, true] {
         let shop = bank_shop().await;

@@ -116,7 +116,7 @@ impl Rule for WaitlistReserve {
     }
 }
 
-/// Committing to an order that already binds its buyer changes nothing.
+/// Committing again, or to an order that was never a reservation, changes nothing.
 impl Rule for OrderCommit {
     const SINCE: Level = Feature::Reservations.level();
 
@@ -140,7 +140,8 @@ impl Rule for OrderCommit {
         if self.expected_total.is_some_and(|seen| seen != total) {
             return Err(Refusal::PriceChanged { total });
         }
-        if !order.awaits_commitment() {
+        // A part payment also binds the buyer, but staff can reverse it, so the commitment is still recorded.
+        if !order.extra.is_reservation || order.extra.committed_at.is_some() {
             return Ok(done(order));
         }
         order.extra.committed_at = Some(draft.now());

@@ -274,6 +274,7 @@ mailing-delayed = { $name } ist pausiert, daher werden noch keine Artikel vergeb
 mail-order-balance-subject = Bestellung { $order } bei { $shop } ist noch nicht vollständig bezahlt
 mail-order-address-subject = Uns fehlt noch Ihre Adresse für Bestellung { $order } bei { $shop }
 mail-order-received-so-far = Für Bestellung { $order } haben wir bisher { $amount } erhalten.
+mail-order-carried-over = Wir haben bisher { $amount } von Ihnen erhalten. Diesen Betrag erstatten wir nicht, sondern rechnen ihn auf Ihre neue Bestellung an.
 mail-order-still-missing = Es fehlen noch { $amount }.
 mail-order-rest-by = Bitte zahlen Sie den Rest bis { $time }.
 mail-order-correction-subject = Korrektur zu Bestellung { $order } bei { $shop }

@@ -161,6 +161,7 @@ order-all-waits = Everything is sent in one parcel, so it all waits for the pre-
 mail-order-balance-subject = Order { $order } at { $shop } is not fully paid yet
 mail-order-address-subject = We still need your address for order { $order } at { $shop }
 mail-order-received-so-far = So far, we have received { $amount } for order { $order }.
+mail-order-carried-over = So far, we have received { $amount } from you. Instead of paying it back, we are counting it towards your new order.
 mail-order-still-missing = { $amount } is still missing.
 mail-order-rest-by = Please pay the rest by { $time }.
 mail-order-correction-subject = A correction to order { $order } at { $shop }

@@ -135,6 +135,7 @@ order-all-waits = 모든 상품이 한 번에 배송되므로 예약 상품과 �
 mail-order-balance-subject = { $shop } 입금액이 아직 부족합니다 (주문 { $order })
 mail-order-address-subject = { $shop } 배송지를 입력해 주세요 (주문 { $order })
 mail-order-received-so-far = 주문 { $order }에 대해 지금까지 { $amount } 입금되었습니다.
+mail-order-carried-over = 지금까지 { $amount } 입금되었습니다. 이 금액은 환불하지 않고 새 주문에 반영합니다.
 mail-order-still-missing = { $amount } 더 입금해 주셔야 합니다.
 mail-order-rest-by = { $time }까지 나머지 금액을 입금해 주세요.
 mail-order-correction-subject = { $shop } 입금 내역 정정 안내 (주문 { $order })

@@ -151,8 +151,7 @@ fn placed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     }
     say_balance(w, order);
     w.say("mail-order-held");
-    ask_for_payment(w, order, "mail-order-held-pay-by")?;
-    confirm_terms(w, facts);
+    confirm_unpaid(w, facts, "mail-order-held-pay-by")?;
     Some("mail-order-free-subject")
 }
 
@@ -161,10 +160,11 @@ fn part_received(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     // If staff have reversed the transfer meanwhile, the mail about that says what is true.
     let order = Some(&facts.order).filter(|it| it.payment.deposit() > 0)?;
     say_balance(w, order);
-    ask_for_payment(w, order, "mail-order-rest-by")?;
     if order.extra.is_reservation && !order.extra.is_transfer_asked {
         // The money has committed the buyer, who has had no confirmation of the order.
-        confirm_terms(w, facts);
+        confirm_unpaid(w, facts, "mail-order-rest-by")?;
+    } else {
+        ask_for_payment(w, order, "mail-order-rest-by")?;
     }
     let is_short = order.amount_missing() > 0;
     Some(if is_short { "mail-order-balance-subject" } else { "mail-order-address-subject" })
@@ -180,19 +180,6 @@ fn say_balance(w: &mut Writer<'_>, order: &Order) {
     }
 }
 
-/// Adds the address, the delivery time and the legal texts to the mail that confirms a binding, unpaid order.
-fn confirm_terms(w: &mut Writer<'_>, facts: &OrderFacts) {
-    let order = &facts.order;
-    if let Some(address) = &facts.address {
-        w.address(address);
-    }
-    if let Some(time) = facts.shop.profile.delivery_time.as_ref().filter(|_| order.needs_shipping())
-    {
-        w.say_with("delivery-time", "time", time);
-    }
-    w.legal_texts(&facts.shop.profile.pages);
-}
-
 fn extended(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     say_balance(w, order);
     w.say("mail-order-extended");
@@ -206,30 +193,57 @@ fn unless_reserved(order: &Order, subject: Subject) -> Subject {
 }
 
 fn reinstated(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
-    say_balance(w, &facts.order);
+    let order = &facts.order;
+    if order.payment.deposit() > 0 {
+        // A mail about the old order has promised to pay this money back.
+        w.say_amount("mail-order-carried-over", order.payment.deposit());
+    }
     w.say_with("mail-order-reinstated", "expired", facts.replaces.as_ref()?);
-    ask_for_payment(w, &facts.order, "mail-order-reinstated-pay-by")?;
-    if !facts.order.awaits_commitment() {
-        confirm_terms(w, facts);
+    if order.awaits_commitment() {
+        ask_for_payment(w, order, "mail-order-reinstated-pay-by")?;
+    } else {
+        confirm_unpaid(w, facts, "mail-order-reinstated-pay-by")?;
     }
     Some("mail-order-reinstated-subject")
 }
 
 /// Writes prices, deadline and link; `None` once the order no longer waits for payment.
 fn ask_for_payment(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<()> {
+    let link = say_next_step(w, order, deadline)?;
+    w.link(link);
+    Some(())
+}
+
+/// Asks for payment, and also confirms the address, the delivery time and the legal texts. This is for the
+/// first mail after an order has become binding. Returns `None` once the order no longer waits for payment.
+fn confirm_unpaid(w: &mut Writer<'_>, facts: &OrderFacts, deadline: &str) -> Option<()> {
+    let (order, profile) = (&facts.order, &facts.shop.profile);
+    let link = say_next_step(w, order, deadline)?;
+    if let Some(address) = &facts.address {
+        w.address(address);
+    }
+    if let Some(time) = profile.delivery_time.as_ref().filter(|_| order.needs_shipping()) {
+        w.say_with("delivery-time", "time", time);
+    }
+    w.legal_texts(&profile.pages);
+    w.link(link);
+    Some(())
+}
+
+/// Writes the prices of an unpaid order, and what its buyer has to do by when. Returns the message id for the
+/// link that ends the mail, or `None` if the order no longer waits for payment.
+fn say_next_step(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<&'static str> {
     let pay_by = order.pay_by.filter(|_| order.status == Status::PaymentPending)?;
     w.prices();
     if order.awaits_commitment() {
         // Nobody is asked for money before they have pressed the button that binds them.
         w.say_time("mail-order-complete-by", pay_by);
-        w.link("mail-order-link-complete");
-        return Some(());
+        return Some("mail-order-link-complete");
     }
     if order.amount_missing() == 0 {
         // The order is free or its money has arrived. It waits for its address, which may add a shipping fee.
         w.say_time("mail-order-address-by", pay_by);
-        w.link("mail-order-link");
-        return Some(());
+        return Some("mail-order-link");
     }
     w.say_time(deadline, pay_by);
     if order.lacks_address() {
@@ -237,8 +251,7 @@ fn ask_for_payment(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<
     } else {
         w.transfer();
     }
-    w.link("mail-order-link-pay");
-    Some(())
+    Some("mail-order-link-pay")
 }
 
 /// It is the customer's receipt, so it is sent whatever has become of the order.
