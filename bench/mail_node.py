@@ -30,8 +30,8 @@ class MailServer(socketserver.ThreadingTCPServer):
         # Recipients from the start of their mail on, and the sign-in codes of accepted mails.
         self.named: set[str] = set()
         self.codes: list[tuple[str, str]] = []
-        # The recipient and the Message-ID of each accepted mail.
-        self.message_ids: list[tuple[str, bytes]] = []
+        # The recipient, the subject and the Message-ID of each accepted mail.
+        self.headers: list[tuple[str, bytes, bytes]] = []
 
 
 class Dialogue(socketserver.StreamRequestHandler):
@@ -50,16 +50,18 @@ class Dialogue(socketserver.StreamRequestHandler):
                     self.server.named.add(recipient)
                 elif line.startswith(b"DATA"):
                     self.wfile.write(b"354 go ahead\r\n")
-                    codes, message_id = [], b""
+                    codes, subject, message_id = [], b"", b""
                     while (text := self.rfile.readline()) != b".\r\n":
                         if not text:
                             return
+                        if text.startswith(b"Subject:"):
+                            subject = text
                         if text.startswith(b"Message-ID:"):
                             message_id = text
                         if len(text) == 10 and text[:8].isdigit():
                             codes.append((recipient, text[:8].decode()))
                     time.sleep(self.server.delay)
-                    self.server.message_ids.append((recipient, message_id))
+                    self.server.headers.append((recipient, subject, message_id))
                     self.server.accepted.append((recipient, time.monotonic()))
                     self.server.codes += codes
                 self.wfile.write(b"250 fine\r\n")
@@ -103,8 +105,8 @@ def wait_until(what: str, holds: Callable[[], bool]) -> None:
         time.sleep(0.05)
 
 
-def in_parallel(work: Callable[[int], None], count: int) -> None:
-    with ThreadPoolExecutor(CLIENTS) as pool:
+def in_parallel(work: Callable[[int], None], count: int, clients: int = CLIENTS) -> None:
+    with ThreadPoolExecutor(clients) as pool:
         list(pool.map(work, range(count)))
 
 

@@ -27,6 +27,7 @@ from mail_node import MailServer, Node, in_parallel, time_of_code, wait_until
 from mailings import ADDRESS
 
 NAMES = ["n1", "n2", "n3"]
+TITLE = b"Drop"
 LEAD = timedelta(hours=1)
 CODE_SECONDS_MAX = 5
 
@@ -91,7 +92,7 @@ def start(binary: str, smtp_port: int) -> Iterator[Cluster]:
 def book(cluster: Cluster, people: int, opens_at: datetime) -> str:
     """Creates a sale, and that many buyers who each book a reminder. Returns the sale's path."""
     product = {"name": "Lamp", "price": {"amount": 15000, "currency": "KRW"}, "stock": 500}
-    sale = {"product_id": cluster.post("/v1/admin/products", product)["id"], "title": "Drop", "units": 500}
+    sale = {"product_id": cluster.post("/v1/admin/products", product)["id"], "title": TITLE.decode(), "units": 500}
     sale["opens_at"] = opens_at.isoformat(timespec="milliseconds")
     path, node = f"/v1/sales/{cluster.post('/v1/admin/sales', sale)['id']}", cluster.any()
 
@@ -99,7 +100,7 @@ def book(cluster: Cluster, people: int, opens_at: datetime) -> str:
         token = node.post("/v1/bench/accounts", {"address": ADDRESS}, cluster.admin)["access_token"]
         assert node.send("PUT", f"{path}/reminder", None, token)["status"] == "scheduled"
 
-    in_parallel(sign_up_and_book, people)
+    in_parallel(sign_up_and_book, people, clients=48)
     assert cluster.get(path)["reminders"] == people
     return path
 
@@ -113,10 +114,10 @@ def measure(cluster: Cluster, server: MailServer, people: int) -> None:
         return not cluster.get("/v1/admin/effects?state=waiting&limit=1")["data"]
 
     wait_until("the codes of the sign-ups have left", is_outbox_empty)
-    seen = len(server.accepted)
 
     def reminded() -> list[str]:
-        return [address for address, _ in server.accepted[seen:] if address.endswith("@bench.example")]
+        # A sign-up code can still reach the relay after it has left the outbox, so the subject decides.
+        return [address for address, subject, _ in server.headers if TITLE in subject]
 
     skip = opens_at - LEAD - datetime.now(UTC)
     cluster.post("/v1/admin/test-clock/advances", {"seconds": int(skip.total_seconds())})
@@ -139,7 +140,7 @@ def measure(cluster: Cluster, server: MailServer, people: int) -> None:
     print(f"{len(codes)} codes meanwhile: median {median(codes):.2f} s, max {max(codes):.2f} s")
     assert not changes, "the mails left before the leadership had changed: take more people"
     assert repeats_before_kill == 0, "a reminder was sent twice although no node was killed"
-    ids = Counter(address for address, _ in set(server.message_ids[seen:]))
+    ids = Counter(address for address, subject, _ in set(server.headers) if TITLE in subject)
     assert max(ids.values()) == 1, "a buyer got two mails with different Message-IDs"
     assert max(codes) <= CODE_SECONDS_MAX
 
