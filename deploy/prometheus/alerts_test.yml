@@ -5,6 +5,7 @@ evaluation_interval: 5s
 tests:
   - name: a cluster without a leader pages within seconds, one node without a leader does not
     interval: 5s
+    external_labels: {shop_url: "https://shop.example"}
     input_series:
       - {series: 'firstcome_raft_has_leader{instance="n1"}', values: "1x11 0x12"}
       - {series: 'firstcome_raft_has_leader{instance="n2"}', values: "0x23"}
@@ -17,10 +18,11 @@ tests:
             exp_annotations:
               summary: Nobody can buy, because the cluster has no leader.
               description: Start the nodes that are down, and restore the links between them. Orders that were confirmed are safe, and unpaid ones get the lost time back.
-              runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/operate/failures.md#troubleshooting
+              runbook_url: https://shop.example/manual/operate/failures#troubleshooting
 
   - name: held mail pages once, however many nodes see it
     interval: 5s
+    external_labels: {shop_url: "https://shop.example"}
     input_series:
       - {series: 'firstcome_alarm{instance="n1",name="mail_held"}', values: "0x11 1x24"}
       - {series: 'firstcome_alarm{instance="n2",name="mail_held"}', values: "0x11 1x24"}
@@ -33,10 +35,11 @@ tests:
             exp_annotations:
               summary: "Sign-up codes do not arrive in time: mail_held."
               description: firstcome doctor names the cause. Codes expire after 10 minutes; notices wait.
-              runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/runbook/mail-held.md
+              runbook_url: https://shop.example/manual/runbook/mail-held
 
   - name: failures count, refusals do not
     interval: 5s
+    external_labels: {shop_url: "https://shop.example"}
     input_series:
       - series: firstcome_http_request_duration_seconds_count{instance="n1",route="/v1/orders",method="POST",status_class="2xx"}
         values: "0+10x60"
@@ -52,11 +55,12 @@ tests:
           - exp_labels: {severity: page}
             exp_annotations:
               summary: 50% of the purchases fail.
-              description: firstcome_http_problems_total says with which codes, and docs/reference/errors.md what each of them means. A refusal, such as sold_out, is no failure and not counted here.
-              runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/reference/errors.md
+              description: firstcome_http_problems_total says with which codes, and the manual says what each of them means. A refusal, such as sold_out, is no failure and not counted here.
+              runbook_url: https://shop.example/manual/reference/errors
 
   - name: a disk that fills up pages before it is low
     interval: 1m
+    external_labels: {shop_url: "https://shop.example"}
     input_series:
       - {series: 'firstcome_disk_low{instance="n1"}', values: "0x60"}
       - {series: 'firstcome_disk_free_bytes{instance="n1"}', values: "20000000000-300000000x60"}
@@ -69,10 +73,11 @@ tests:
             exp_annotations:
               summary: The disk of n1 is almost full, or will be within an hour.
               description: Make room, or use a larger disk. Once a majority of the nodes is low on space, new orders get 503.
-              runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/operate/failures.md#full-disks
+              runbook_url: https://shop.example/manual/operate/failures#full-disks
 
   - name: a failing webhook keeps its alert when the failures disable it
     interval: 1m
+    external_labels: {shop_url: "https://shop.example"}
     input_series:
       - {series: 'firstcome_alarm{instance="n1",name="webhook_failing"}', values: "1x30 0x30"}
       - {series: 'firstcome_webhook_enabled{instance="n1",webhook="whk_1"}', values: "1x10 0x50"}
@@ -84,7 +89,7 @@ tests:
             exp_annotations:
               summary: A webhook has failed for an hour, or was disabled for its failures.
               description: firstcome alarm list names it. Repair its server and enable it, or disable or remove it.
-              runbook_url: https://github.com/firstcome/firstcome/blob/v0.5.0/docs/integrate/events.md#when-your-server-fails
+              runbook_url: https://shop.example/manual/integrate/events#when-your-server-fails
       - eval_time: 40m
         alertname: FirstcomeWebhookFailing
         exp_alerts: []

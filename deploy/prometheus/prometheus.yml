@@ -5,6 +5,9 @@
 global:
   scrape_interval: 5s
   evaluation_interval: 5s
+  external_labels:
+    # The address of the shop, without a final slash. Each alert links to a page of the manual there.
+    shop_url: http://127.0.0.1:8081
 
 rule_files: [alerts.yml]
 

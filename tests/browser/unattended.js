@@ -101,8 +101,8 @@ const labelOf = (mail) => subjectOf(mail).match(/\(([^(]+)\)$/)[1];
 async function mailed(world, label, { cause, remedy, page }) {
   const mail = await until(`a mail about ${label}`, () => alarmMails(world).find((mail) => labelOf(mail) === label));
   assert(mail.includes(`To: ${ADMIN}`), mail);
-  assert.match(textOf(mail), new RegExp(`\\(${label}\\)\\s+.*Cause: .*${cause}.*\\s+.*What to do: ${remedy}.*\\s+.*Manual: docs/runbook/${page}`));
-  assert(fs.existsSync(`${__dirname}/../../docs/runbook/${page}`), page);
+  assert.match(textOf(mail), new RegExp(`\\(${label}\\)\\s+.*Cause: .*${cause}.*\\s+.*What to do: ${remedy}.*\\s+.*Manual: \\S*/manual/runbook/${page}`));
+  assert(fs.existsSync(`${__dirname}/../../docs/runbook/${page}.md`), page);
   world.expected.push(label);
   return mail;
 }
@@ -211,14 +211,14 @@ async function hostIsKilled(world) {
   await buyerOrders(world, leader);
 
   await follower.run("fallocate --length $(($(df --output=avail -k /var/lib/firstcome | tail -1) - 65536))K /var/lib/firstcome/ballast");
-  const mail = await mailed(world, `disk_low, ${follower.name}`, { cause: "\\d+ MiB are free", remedy: "Make room", page: "disk-low.md" });
+  const mail = await mailed(world, `disk_low, ${follower.name}`, { cause: "\\d+ MiB are free", remedy: "Make room", page: "disk-low" });
 
   await world.bucket.stop();
-  await mailed(world, "backup_stale", { cause: `${follower.name} cannot make a backup in .*${OUTSIDE}`, remedy: "Repair the directory or the bucket", page: "backups-fail.md" });
+  await mailed(world, "backup_stale", { cause: `${follower.name} cannot make a backup in .*${OUTSIDE}`, remedy: "Repair the directory or the bucket", page: "backups-fail" });
 
   await world.pebble.stop();
   for (let failures = 0; failures < 3; failures++) await leader.refuses("firstcome certs renew", /cannot call 10.77.0.100/);
-  await mailed(world, "cert_renewal", { cause: `cannot call ${OUTSIDE}`, remedy: "Repair the cause", page: "https.md" });
+  await mailed(world, "cert_renewal", { cause: `cannot call ${OUTSIDE}`, remedy: "Repair the cause", page: "https" });
 
   await world.admin.goto("/console");
   await sees(world.admin, "A node is down");
@@ -228,7 +228,7 @@ async function hostIsKilled(world) {
   world.bucket.start();
 
   await quietUntilDue(world, since);
-  await mailed(world, `member_down, ${killed.name}`, { cause: killed.address, remedy: "Start it", page: "node-down.md" });
+  await mailed(world, `member_down, ${killed.name}`, { cause: killed.address, remedy: "Start it", page: "node-down" });
   noOtherMail(world);
   await killed.run(`systemctl start ${unit}`);
   await serving(world);
@@ -263,8 +263,8 @@ async function leaderIsCutOff(world) {
   await keepIsRefused(world, others);
 
   await quietUntilDue(world, since);
-  await mailed(world, "no_quorum", { cause: "leader", remedy: "Start the missing nodes, or repair the network", page: "no-leader.md" });
-  await mailed(world, `member_down, ${leader.name}`, { cause: leader.address, remedy: "Start it", page: "node-down.md" });
+  await mailed(world, "no_quorum", { cause: "leader", remedy: "Start the missing nodes, or repair the network", page: "no-leader" });
+  await mailed(world, `member_down, ${leader.name}`, { cause: leader.address, remedy: "Start it", page: "node-down" });
   noOtherMail(world);
   await leader.run(`systemctl stop firstcome@${leader.name}; systemctl --no-block start firstcome@${leader.name}`);
   await until("it runs again", async () => (await leader.try("firstcome doctor")).out.includes("alarm no_quorum"));
@@ -298,7 +298,7 @@ async function threeCommandsRestore(world) {
   assert.match(await others[1].run("firstcome join", tokens[1]), /The voters are n4, n5, n6/);
   await pointNameAt(world.hosts);
   await first.refuses("firstcome doctor", /3 of 3 voters available.*alarm restored/s);
-  await mailed(world, "restored", { cause: "may be missing", remedy: "Reconcile", page: "reopen.md" });
+  await mailed(world, "restored", { cause: "may be missing", remedy: "Reconcile", page: "reopen" });
 }
 
 async function ownerReopens({ hosts: [host], sale }) {

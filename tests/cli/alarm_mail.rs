@@ -56,7 +56,7 @@ fn an_alarm_is_mailed_once_across_restarts_and_then_its_all_clear() {
         "Subject: Alarm at",
         "MiB are free",
         "Make room",
-        "docs/runbook/disk-low.md",
+        "/manual/runbook/disk-low",
     ] {
         assert!(mail.contains(text), "{text}: {mail}");
     }
@@ -83,7 +83,11 @@ fn a_node_that_stays_down_is_mailed() {
     let (mut cluster, relay) = shop();
     cluster.kill(&[2]);
     let mail = after_a_while(&cluster, &relay, "3m", "member_down, n3");
-    assert!(mail.contains(&cluster.nodes[2].peer) && mail.contains("node-down.md"), "{mail}");
+    assert!(
+        mail.contains(&cluster.nodes[2].peer)
+            && mail.contains("firstcome manual runbook/node-down"),
+        "{mail}"
+    );
 }
 
 /// Story: `doctor` said "2 of 2 voters available" and "Start the missing nodes".

@@ -36,7 +36,7 @@ fn the_service_forms_a_shop_only_once_however_that_was_started_and_lost() {
             let ready = Request::get("/readyz").send(&format!("127.0.0.1:{port}")).ok()?;
             ready.body["failing"].to_string().contains("it has no data").then_some(())
         });
-        assert!(again.log().contains("disk-lost.md"), "{}", again.log());
+        assert!(again.log().contains("runbook/disk-lost"), "{}", again.log());
         assert!(!here.join("data/n1/node.json").exists());
     }
 }

@@ -130,7 +130,7 @@ async fn verify(client: &Client, format: Format) -> anyhow::Result<Exit> {
     }
     if !lacking.is_empty() {
         let advice = "members fetch what they lack from each other: verify again in a minute, then \
-                      see docs/operate/order-archive.md";
+                      see `firstcome manual operate/order-archive`";
         return Err(ExitError::new(
             Exit::Corrupt,
             format!("the archive is incomplete\n  {advice}"),

@@ -23,7 +23,7 @@ Examples:
   firstcome mail resend eff_...
   firstcome mail test --to ann@example.com
 
-docs/sell/mail.md explains the codes of failed attempts.")]
+`firstcome manual sell/mail` explains the codes of failed attempts.")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,
@@ -80,7 +80,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 fn verdict(test: &MailTestBody) -> String {
     let verdict = match (test.transport.as_str(), &test.code) {
         ("none", _) => {
-            "not sent: mail.transport is \"none\"; docs/sell/mail.md sets up a relay".to_owned()
+            "not sent: mail.transport is \"none\"; `firstcome manual sell/mail` sets up a relay"
+                .to_owned()
         }
         (_, Some(code)) => format!("not accepted: {code}"),
         ("file", None) => format!("not sent, but written to a file on {}", test.node),

@@ -32,7 +32,7 @@ Examples:
   firstcome recover apply n1.json n2.json --config cluster.toml --node n1   on that one
 
 Stop all survivors first. A single survivor needs no files. Confirmed orders can be lost, so do not
-recover while a majority may still return: see docs/runbook/majority-lost.md.")]
+recover while a majority may still return: see `firstcome manual runbook/majority-lost`.")]
 pub(crate) struct Args {
     #[command(subcommand)]
     verb: Verb,

@@ -27,7 +27,7 @@ Examples:
   firstcome webhook rotate-secret whk_... --overlap 1h
   firstcome webhook replay whk_... --after 918273:0  sends again what came after this event
 
-A secret is shown once. docs/integrate/events.md says how a server verifies what it gets.")]
+A secret is shown once. `firstcome manual integrate/events` says how a server verifies what it gets.")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,

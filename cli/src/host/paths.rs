@@ -127,7 +127,7 @@ impl InstallPaths {
         let more = match key.as_str() {
             "backup.dir" | "backup.archive_dir" => {
                 ". Under systemd, a directory outside /var/backups/firstcome must also be \
-                 allowed in the unit: docs/operate/backup.md"
+                 allowed in the unit: `firstcome manual operate/backup`"
             }
             _ => "",
         };

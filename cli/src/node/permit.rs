@@ -56,8 +56,8 @@ pub(super) fn is_granted(data_dir: &Path) -> anyhow::Result<bool> {
     if !is_granted && DataDir::is_vacant(data_dir)? {
         tracing::warn!(
             "this node has no data, and forms no cluster without the file {}. If it has lost its data, \
-             let it join as a new member: docs/runbook/disk-lost.md. If it was the only one, see \
-             docs/runbook/shop-lost.md. For a new shop, create that file, empty, and restart the node",
+             let it join as a new member: `firstcome manual runbook/disk-lost`. If it was the only one, see \
+             `firstcome manual runbook/shop-lost`. For a new shop, create that file, empty, and restart the node",
             permit.display()
         );
     }

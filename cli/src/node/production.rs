@@ -49,7 +49,7 @@ fn development_settings(config: &Config, launch: Launch) -> Vec<String> {
         (
             settings.has_sandbox(),
             "payments.sandbox = true sells without money: set it to false, and try purchases in a \
-             trial shop (docs/operate/going-live.md)",
+             trial shop (`firstcome manual operate/going-live`)",
         ),
         (settings.is_insecure(), "tls.insecure = true: remove it"),
         (launch.bench_routes, "--bench-routes adds routes without rules: remove it"),

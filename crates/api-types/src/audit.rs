@@ -128,6 +128,6 @@ pub struct AuditEntryBody {
     pub reason_sealed: Option<String>,
     /// SHA-256 of the entry before, in hex.
     pub previous: String,
-    /// SHA-256 over `previous` and this entry, in hex; docs/operate/accounts.md says how.
+    /// SHA-256 over `previous` and this entry, in hex; `/manual/operate/accounts` says how.
     pub hash: String,
 }

@@ -116,7 +116,7 @@ pub struct NodeHashBody {
 /// Something that needs an operator.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Alarm {
-    /// Stable; docs/operate/monitoring.md lists all.
+    /// Stable; `/manual/operate/monitoring` lists all.
     #[schema(example = "disk_low")]
     pub name: Cow<'static, str>,
     /// The member that it is about; `null` for the whole cluster.

@@ -102,7 +102,7 @@ pub struct ImportedLine {
 /// A remark on some lines.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct ImportNote {
-    /// See `docs/sell/csv.md`.
+    /// See `/manual/sell/csv`.
     #[schema(example = "stock_ignored")]
     pub code: Cow<'static, str>,
     /// The remark, for people.
@@ -133,7 +133,7 @@ impl ImportNote {
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct RefusedLine {
     pub line: usize,
-    /// See `docs/reference/errors.md`.
+    /// See `/manual/reference/errors`.
     #[schema(example = "wrong_status")]
     pub code: Cow<'static, str>,
 }

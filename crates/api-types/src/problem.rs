@@ -11,7 +11,7 @@ use crate::money::MoneyBody;
 pub struct ProblemBody {
     #[serde(default)]
     pub status: u16,
-    /// docs/reference/errors.md explains each.
+    /// `/manual/reference/errors` explains each.
     pub code: Code,
     /// In the language of the request, like `detail`.
     #[serde(default)]

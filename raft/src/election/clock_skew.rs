@@ -103,7 +103,7 @@ fn note_log_time(core: &Core, max_ms: i64) {
         tracing::error!(
             ahead_seconds = ahead_ms / 1000,
             "log time is ahead of the clocks: sales open and end early until they have caught up; \
-             see \"Wrong clocks\" in docs/operate/failures.md"
+             see \"Wrong clocks\" in `firstcome manual operate/failures`"
         );
     } else if ahead_ms == 0 && was_ahead {
         tracing::info!("the clocks have caught up with log time");

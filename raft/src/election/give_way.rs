@@ -90,7 +90,11 @@ pub(crate) async fn run(core: Arc<Core>) {
         cut_off_looks =
             if leads && !core.leadership.is_connected() { cut_off_looks + 1 } else { 0 };
         if leads && let Some((fault, successor)) = look(&core, cut_off_looks >= CUT_OFF_LOOKS) {
-            tracing::warn!(?fault, successor, "giving up leadership: docs/runbook/network.md");
+            tracing::warn!(
+                ?fault,
+                successor,
+                "giving up leadership: `firstcome manual runbook/network`"
+            );
             core.leadership.set_given_way(true);
             core.update_candidacy();
             hand_over(&core, fault, successor).await;

@@ -412,7 +412,7 @@ pub(crate) async fn stop_if_formed_twice(core: &Arc<Core>, hello: &Hello) {
         "this node has formed a second shop: it has no admin, and member {} of cluster {}, which has \
          the same keys, expects one of its nodes at this address. If this node has lost its data, \
          move {} away, run `firstcome cluster remove {name}` at the old cluster, and start this node \
-         with `firstcome cluster join` (docs/runbook/disk-lost.md). To keep the new shop instead, \
+         with `firstcome cluster join` (`firstcome manual runbook/disk-lost`). To keep the new shop instead, \
          stop the old cluster and delete {FORMED_TWICE} in that directory",
         hello.from,
         hello.cluster_uuid,

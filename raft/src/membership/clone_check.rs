@@ -43,7 +43,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             );
             tracing::error!(
                 "{why}. To add it to the shop, move its data and settings away, and run `firstcome \
-                 join`: docs/runbook/cloned-host.md"
+                 join`: `firstcome manual runbook/cloned-host`"
             );
             return core.health.set_condition(CLONED, Some(why));
         }

@@ -97,7 +97,7 @@ impl Metrics {
         registry.register("http_requests", help, self.requests.clone());
         let help = "Time from the head of a request to that of its response";
         registry.register("http_request_duration_seconds", help, self.durations.clone());
-        let help = "Refusals and failures by code, as docs/reference/errors.md explains them";
+        let help = "Refusals and failures by code, as /manual/reference/errors explains them";
         registry.register("http_problems", help, self.problems.clone());
     }
 }

@@ -32,7 +32,7 @@ and payments, mail and webhooks are held. Next:
   3. Compare with your payment provider, and correct the stock: firstcome payment reconcile
   4. firstcome alarm clear restored
   5. firstcome sale resume, firstcome product offer
-See docs/runbook/reopen.md.";
+See `firstcome manual runbook/reopen`.";
 
 /// What an operator must do where no archive does it.
 pub(crate) const REPEAT_BY_HAND: &str = "erased customers, blocked or demoted staff, removed webhooks \

@@ -62,11 +62,11 @@ It turns on hourly backups. If it is interrupted, run it again. With --dir too, 
 and no service.
 
 With --from, it does the same for a shop that was lost. The backup has the shop's name and settings.
-See docs/runbook/shop-lost.md.
+See `firstcome manual runbook/shop-lost`.
 
 Otherwise it writes files for a shop behind a proxy, overwrites nothing, and prints the commands to
 run next. It asks only on a terminal, and only if it gets no option but --dir.
-See docs/operate/going-live.md.")]
+See `firstcome manual operate/going-live`.")]
 pub(crate) struct Args {
     /// Directory for the files and the data; it is created if needed. The default is this one.
     #[arg(long, value_name = "DIR")]

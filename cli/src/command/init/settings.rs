@@ -37,7 +37,7 @@ const SECTIONS: [Section; 6] = [
         examples: &[],
     },
     Section {
-        comment: "Buyers need mail to sign up. With \"none\" it waits; \"smtp\" sends it (docs/sell/mail.md).",
+        comment: "Buyers need mail to sign up. With \"none\" it waits; \"smtp\" sends it (`firstcome manual sell/mail`).",
         prefixes: &["mail."],
         examples: &[
             ("mail.smtp.host", "smtp.example.com"),
@@ -47,7 +47,7 @@ const SECTIONS: [Section; 6] = [
         ],
     },
     Section {
-        comment: "Stripe, or payments.toss.* (docs/sell/payments.md). Files with secrets need mode 0600.",
+        comment: "Stripe, or payments.toss.* (`firstcome manual sell/payments`). Files with secrets need mode 0600.",
         prefixes: &["payments."],
         examples: &[
             ("payments.stripe.secret_file", "{dir}/stripe.key"),
@@ -56,7 +56,7 @@ const SECTIONS: [Section; 6] = [
         ],
     },
     Section {
-        comment: "Hourly backups, best on another machine's disk or in S3 (docs/operate/backup.md).\n\
+        comment: "Hourly backups, best on another machine's disk or in S3 (`firstcome manual operate/backup`).\n\
                   # The service can write only where its file has a line BindPaths=.",
         prefixes: &["backup."],
         examples: &[("backup.dir", "/mnt/backups")],

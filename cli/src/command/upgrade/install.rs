@@ -326,7 +326,7 @@ fn refused(message: String) -> ExitError {
 fn not_installed() -> ExitError {
     refused(
         "this command upgrades a systemd service that `firstcome init --address` or `firstcome join` has set up, and \
-         this host has none: see docs/operate/upgrade.md"
+         this host has none: see `firstcome manual operate/upgrade`"
             .to_owned(),
     )
 }

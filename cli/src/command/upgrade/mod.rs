@@ -20,7 +20,7 @@ Examples:
   sudo firstcome upgrade status
   sudo firstcome upgrade finalize        once every host has the new release
 
-Until you finalize, the hosts can go back. See docs/operate/upgrade.md.")]
+Until you finalize, the hosts can go back. See `firstcome manual operate/upgrade`.")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,

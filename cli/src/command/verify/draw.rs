@@ -19,7 +19,7 @@ const BEACON_KEY_BYTES: usize = 96;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
-It needs no account, key or settings. docs/sell/fairness.md says what a draw proves.
+It needs no account, key or settings. `firstcome manual sell/fairness` says what a draw proves.
 
 Examples:
   firstcome verify draw https://shop.example/sales/sal_... --receipt entry.json

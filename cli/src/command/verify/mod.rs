@@ -91,7 +91,7 @@ fn compare(nodes: &[NodeHashBody]) -> Result<(), ExitError> {
     if hashes.len() > 1 {
         return Err(ExitError::new(
             Exit::Corrupt,
-            "the hashes differ: docs/runbook/damaged-data.md",
+            "the hashes differ: `firstcome manual runbook/damaged-data`",
         ));
     }
     let Some(silent) = nodes.iter().find(|node| node.hash.is_none()) else { return Ok(()) };

@@ -119,7 +119,7 @@ fn payments(providers: &Providers, profile: &Profile) -> Vec<ChecklistFinding> {
         .any(|it| providers.offers(it));
     if !has_provider && profile.payment_instructions.is_none() {
         let advice = "Buyers cannot pay: run `firstcome connection set stripe` or `toss` \
-                      (docs/sell/payments.md), or say how to pay by transfer with \
+                      (/manual/sell/payments), or say how to pay by transfer with \
                       `firstcome shop set payment_instructions=TEXT`.";
         found.push(finding("provider", advice));
     }
@@ -145,7 +145,7 @@ fn payments(providers: &Providers, profile: &Profile) -> Vec<ChecklistFinding> {
 fn relay(options: &MailOptions, held: Option<String>) -> Vec<ChecklistFinding> {
     if options.transport != MailTransport::Smtp {
         let advice = "No mail is sent, so buyers cannot sign up: run `firstcome connection set smtp`, \
-                      then set up SPF, DKIM and DMARC (docs/sell/mail.md).";
+                      then set up SPF, DKIM and DMARC (/manual/sell/mail).";
         return vec![finding("relay", advice)];
     }
     let sender = (options.from == Sender::default()).then(|| {
@@ -155,7 +155,7 @@ fn relay(options: &MailOptions, held: Option<String>) -> Vec<ChecklistFinding> {
         )
     });
     let advice = "Gmail and Outlook reject mail without SPF, DKIM and DMARC, and the shop cannot see that: \
-                  set them up (docs/sell/mail.md), then run `firstcome connection set smtp \
+                  set them up (/manual/sell/mail), then run `firstcome connection set smtp \
                   --dns-checked`, or set mail.dns_checked = true.";
     let sender = sender.or((!options.dns_checked).then(|| finding("dns", advice)));
     let held = held.map(|why| {
@@ -176,7 +176,7 @@ fn backups(cluster: &ClusterStatus, own: &Backups) -> Vec<ChecklistFinding> {
         return vec![finding("schedule", advice)];
     }
     let advice = "Backups stay on the hosts, and would be lost with them: store them in a bucket with \
-                  `firstcome connection set backup` (docs/operate/backup.md).";
+                  `firstcome connection set backup` (/manual/operate/backup).";
     Vec::from_iter(own.stay_on_host().then(|| finding("bucket", advice)))
 }
 

@@ -34,7 +34,7 @@ const UPGRADE_TIME: Duration = Duration::from_hours(1);
 const TRIAL_TIME: Duration = Duration::from_hours(48);
 
 const NAME_REMEDY: &str = "Correct or remove that DNS record, or open the port";
-const NAME_PAGE: &str = "docs/runbook/name-unreachable.md";
+const NAME_PAGE: &str = "/manual/runbook/name-unreachable";
 
 pub(super) struct Check {
     pub(super) name: &'static str,
@@ -68,7 +68,7 @@ pub(super) const CHECKS: &[Check] = &[
         name: "cloned",
         test: Test::Condition(CLONED),
         remedy: "Stop this copy. To add its machine to the shop, move its data and settings away, and run `firstcome join`",
-        page: "docs/runbook/cloned-host.md",
+        page: "/manual/runbook/cloned-host",
         mail_after: AT_ONCE,
     },
     Check {
@@ -78,7 +78,7 @@ pub(super) const CHECKS: &[Check] = &[
             network::no_quorum(cluster, now).filter(|_| !is_explained)
         }),
         remedy: "Start the missing nodes, or repair the network",
-        page: "docs/runbook/no-leader.md",
+        page: "/manual/runbook/no-leader",
         mail_after: RESTART_TIME,
     },
     Check {
@@ -89,7 +89,7 @@ pub(super) const CHECKS: &[Check] = &[
             Some(format!("{what}, because the voters cannot agree on whose clock is right"))
         }),
         remedy: "Set the clocks right, as the alarm clock_skew says",
-        page: "docs/runbook/no-leader.md",
+        page: "/manual/runbook/no-leader",
         mail_after: RESTART_TIME,
     },
     Check {
@@ -101,7 +101,7 @@ pub(super) const CHECKS: &[Check] = &[
             Some(format!("a voter has another state hash at revision {revision}{effect}"))
         }),
         remedy: "Find the odd node with `firstcome verify hash`",
-        page: "docs/runbook/damaged-data.md",
+        page: "/manual/runbook/damaged-data",
         mail_after: AT_ONCE,
     },
     Check {
@@ -111,35 +111,35 @@ pub(super) const CHECKS: &[Check] = &[
             Some(format!("changes after {to} may be missing; payments, mail and webhooks are held"))
         }),
         remedy: "Reconcile, then open the shop with `firstcome alarm clear restored`",
-        page: "docs/runbook/reopen.md",
+        page: "/manual/runbook/reopen",
         mail_after: AT_ONCE,
     },
     Check {
         name: "https_closed",
         test: Test::Condition(HTTPS_CLOSED),
         remedy: "Ask `firstcome certs status` why there is no certificate, or stop the program that has the port",
-        page: "docs/runbook/https.md",
+        page: "/manual/runbook/https",
         mail_after: AT_ONCE,
     },
     Check {
         name: "member_down",
         test: Test::Member(network::member_down),
         remedy: "Start it, or replace it if its disk is lost",
-        page: "docs/runbook/node-down.md",
+        page: "/manual/runbook/node-down",
         mail_after: RESTART_TIME,
     },
     Check {
         name: "link_blocked",
         test: Test::Member(network::link_blocked),
         remedy: "Open that port in the firewalls between them",
-        page: "docs/runbook/network.md",
+        page: "/manual/runbook/network",
         mail_after: RESTART_TIME,
     },
     Check {
         name: "link_mtu",
         test: Test::Member(network::link_mtu),
         remedy: "Lower the MTU to what the path carries",
-        page: "docs/runbook/network.md",
+        page: "/manual/runbook/network",
         mail_after: RESTART_TIME,
     },
     Check {
@@ -161,70 +161,70 @@ pub(super) const CHECKS: &[Check] = &[
         name: "leader_changes",
         test: Test::Cluster(network::leader_changes),
         remedy: "Check the disks, the CPU and the network",
-        page: "docs/runbook/leader-changes.md",
+        page: "/manual/runbook/leader-changes",
         mail_after: AT_ONCE,
     },
     Check {
         name: "draw_late",
         test: Test::Rows(draws::late),
         remedy: "Let the leader reach one of beacon.relays; its log says what fails",
-        page: "docs/runbook/draw-late.md",
+        page: "/manual/runbook/draw-late",
         mail_after: AT_ONCE,
     },
     Check {
         name: "payment_provider",
         test: Test::Rows(payment::alarms::provider),
         remedy: "Correct the setting that the cause names, at the provider or in the other shop",
-        page: "docs/sell/payments.md",
+        page: "/manual/sell/payments",
         mail_after: AT_ONCE,
     },
     Check {
         name: "mail_held",
         test: Test::Rows(mail::alarms::held),
         remedy: "Repair the account or the server; held mail then leaves",
-        page: "docs/runbook/mail-held.md",
+        page: "/manual/runbook/mail-held",
         mail_after: AT_ONCE,
     },
     Check {
         name: "mail_delayed",
         test: Test::Rows(mail::alarms::delayed),
         remedy: "Raise mail.connections, or the limits of the account",
-        page: "docs/runbook/mail-held.md",
+        page: "/manual/runbook/mail-held",
         mail_after: AT_ONCE,
     },
     Check {
         name: "payment_review",
         test: Test::Rows(payment::alarms::review),
         remedy: "Decide about each of `firstcome payment list --attention review`",
-        page: "docs/sell/payments.md",
+        page: "/manual/sell/payments",
         mail_after: AT_ONCE,
     },
     Check {
         name: "refund_held",
         test: Test::Rows(payment::alarms::refund_held),
         remedy: "Top up the balance at the provider; the refunds then leave",
-        page: "docs/sell/payments.md",
+        page: "/manual/sell/payments",
         mail_after: AT_ONCE,
     },
     Check {
         name: REMINDERS_LATE,
         test: Test::Condition(REMINDERS_LATE),
         remedy: "Raise the limit with `firstcome connection set smtp --notices-per-day`, connect a faster relay, or postpone the sale",
-        page: "docs/sell/reminders.md",
+        page: "/manual/sell/reminders",
         mail_after: AT_ONCE,
     },
     Check {
         name: "webhook_failing",
         test: Test::Rows(webhook::alarm::failing),
         remedy: "See why with `firstcome webhook deliveries`, repair the server, and enable the webhook; or disable or remove it",
-        page: "docs/integrate/events.md",
+        page: "/manual/integrate/events",
         mail_after: AT_ONCE,
     },
     Check {
         name: "member_behind",
         test: Test::Member(network::member_behind),
         remedy: "Wait if the number falls. If not, ask its /readyz, and check its disk and network",
-        page: "docs/runbook/node-behind.md",
+        page: "/manual/runbook/node-behind",
         mail_after: RESTART_TIME,
     },
     Check {
@@ -234,7 +234,7 @@ pub(super) const CHECKS: &[Check] = &[
             (!names.is_empty()).then(|| format!("its snapshot for {names} begins again and again"))
         }),
         remedy: "Check the receiver's log, free disk and network; raise network.timeout.chunk",
-        page: "docs/runbook/node-behind.md",
+        page: "/manual/runbook/node-behind",
         mail_after: AT_ONCE,
     },
     Check {
@@ -246,7 +246,7 @@ pub(super) const CHECKS: &[Check] = &[
             })
         }),
         remedy: "Read its last log line before each start",
-        page: "docs/runbook/restart-loop.md",
+        page: "/manual/runbook/restart-loop",
         mail_after: AT_ONCE,
     },
     Check {
@@ -255,7 +255,7 @@ pub(super) const CHECKS: &[Check] = &[
             report.is_disk_low.then(|| format!("{} MiB are free", report.disk_free_bytes >> 20))
         }),
         remedy: "Make room, or grow the disk",
-        page: "docs/runbook/disk-low.md",
+        page: "/manual/runbook/disk-low",
         mail_after: AT_ONCE,
     },
     Check {
@@ -264,7 +264,7 @@ pub(super) const CHECKS: &[Check] = &[
             report.is_disk_slow.then(|| format!("a sync takes {:.1?}", report.sync_time))
         }),
         remedy: "Measure it with `firstcome bench disk`",
-        page: "docs/runbook/leader-changes.md",
+        page: "/manual/runbook/leader-changes",
         mail_after: AT_ONCE,
     },
     Check {
@@ -277,7 +277,7 @@ pub(super) const CHECKS: &[Check] = &[
             undecided.or_else(|| is_off.then(|| format!("its clock is {offset:+} ms off")))
         }),
         remedy: "Repair time synchronization on that machine",
-        page: "docs/runbook/clock-skew.md",
+        page: "/manual/runbook/clock-skew",
         mail_after: AT_ONCE,
     },
     Check {
@@ -288,7 +288,7 @@ pub(super) const CHECKS: &[Check] = &[
                 .then(|| format!("the test clock of this data was advanced by {seconds} s"))
         }),
         remedy: "Start over, or run `firstcome alarm clear test_clock`",
-        page: "docs/runbook/clock-skew.md",
+        page: "/manual/runbook/clock-skew",
         mail_after: AT_ONCE,
     },
     Check {
@@ -299,7 +299,7 @@ pub(super) const CHECKS: &[Check] = &[
                 .then(|| format!("log time is {} s ahead of the clocks", (ahead + 999) / 1000))
         }),
         remedy: "Pause the sales that must not open early",
-        page: "docs/runbook/clock-skew.md",
+        page: "/manual/runbook/clock-skew",
         mail_after: AT_ONCE,
     },
     Check {
@@ -308,7 +308,7 @@ pub(super) const CHECKS: &[Check] = &[
             Some(format!("{}; {}", stale_backups(cluster, now)?, backup_failure(cluster)?))
         }),
         remedy: "Repair the directory or the bucket; the nodes try again by themselves",
-        page: "docs/runbook/backups-fail.md",
+        page: "/manual/runbook/backups-fail",
         mail_after: AT_ONCE,
     },
     Check {
@@ -318,7 +318,7 @@ pub(super) const CHECKS: &[Check] = &[
             stale_backups(cluster, now).filter(|_| backup_failure(cluster).is_none())
         }),
         remedy: "Check that the nodes run, and look for \"backup\" in their logs",
-        page: "docs/runbook/backups-fail.md",
+        page: "/manual/runbook/backups-fail",
         mail_after: RESTART_TIME,
     },
     Check {
@@ -328,21 +328,21 @@ pub(super) const CHECKS: &[Check] = &[
             (missing > 0).then(|| format!("files missing or damaged: {missing}"))
         }),
         remedy: "Wait if the number falls. If not, run `firstcome archive verify`",
-        page: "docs/operate/order-archive.md",
+        page: "/manual/operate/order-archive",
         mail_after: RESTART_TIME,
     },
     Check {
         name: "archive_stale",
         test: Test::Report(|report, _| report.archive_error.clone()),
         remedy: "Repair backup.archive_dir on that machine, then take a backup",
-        page: "docs/runbook/backups-fail.md",
+        page: "/manual/runbook/backups-fail",
         mail_after: AT_ONCE,
     },
     Check {
         name: "cert_renewal",
         test: Test::Rows(acme::alarm),
         remedy: "Repair the cause, then run `firstcome certs renew`",
-        page: "docs/runbook/https.md",
+        page: "/manual/runbook/https",
         mail_after: AT_ONCE,
     },
     Check {
@@ -358,21 +358,21 @@ pub(super) const CHECKS: &[Check] = &[
                 .then(|| format!("{setting} {ends} at {}", rfc3339::format(end)))
         }),
         remedy: "Renew it; the node needs no restart",
-        page: "docs/runbook/https.md",
+        page: "/manual/runbook/https",
         mail_after: AT_ONCE,
     },
     Check {
         name: "cert_unusable",
         test: Test::Report(|report, _| report.tls.errors.first().cloned()),
         remedy: "Repair the files before the node restarts",
-        page: "docs/runbook/certificates.md",
+        page: "/manual/runbook/certificates",
         mail_after: AT_ONCE,
     },
     Check {
         name: "cert_untrusted",
         test: Test::Cluster(|cluster, _| distrust(cluster)),
         remedy: "Put both authorities into tls.ca on every node",
-        page: "docs/runbook/certificates.md",
+        page: "/manual/runbook/certificates",
         mail_after: AT_ONCE,
     },
     Check {
@@ -383,7 +383,7 @@ pub(super) const CHECKS: &[Check] = &[
             Some(format!("members run {} and {}", first.release, other.release))
         }),
         remedy: "Finish the upgrade; `firstcome upgrade status` shows what is left",
-        page: "docs/operate/upgrade.md",
+        page: "/manual/operate/upgrade",
         mail_after: UPGRADE_TIME,
     },
     Check {
@@ -395,7 +395,7 @@ pub(super) const CHECKS: &[Check] = &[
                 .then(|| format!("the upgrade to {} is not finalized", first.release))
         }),
         remedy: "Finish the upgrade; `firstcome upgrade status` shows what is left",
-        page: "docs/operate/upgrade.md",
+        page: "/manual/operate/upgrade",
         mail_after: TRIAL_TIME,
     },
     Check {
@@ -404,7 +404,7 @@ pub(super) const CHECKS: &[Check] = &[
             report.is_drained.then(|| "load balancers send it no requests".to_owned())
         }),
         remedy: "When the maintenance is over, restart it or run `firstcome node undrain`",
-        page: "docs/runbook/maintenance.md",
+        page: "/manual/runbook/maintenance",
         mail_after: MAINTENANCE_TIME,
     },
 ];

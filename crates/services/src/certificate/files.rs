@@ -208,7 +208,11 @@ impl Entry {
         let (wrong, at, remedy) = if now < self.begins_at {
             ("is not valid before", self.begins_at, "check the clock of this machine")
         } else if now > self.info.expires_at {
-            ("expired at", self.info.expires_at, "renew it: docs/runbook/certificates.md")
+            (
+                "expired at",
+                self.info.expires_at,
+                "renew it: `firstcome manual runbook/certificates`",
+            )
         } else {
             return Ok(());
         };

@@ -39,7 +39,7 @@ use crate::node::{self, permit};
 
 const STEPS_TO_REOPEN: &str = "\
 The shop is closed: nothing is sold, and payments, webhooks and mail to buyers are held. All sessions
-and API keys are revoked, and passwords are those of the backup. To reopen it (docs/runbook/reopen.md):
+and API keys are revoked, and passwords are those of the backup. To reopen it (`firstcome manual runbook/reopen`):
   1. Point the DNS records of the shop's name at the new hosts, and remove those of the old ones.
      If `firstcome certs status` then shows a failed order, run: firstcome certs renew
   2. Log in as an admin: firstcome login
@@ -267,7 +267,7 @@ fn has_data(config: &Config) -> ExitError {
     let (name, dir) = (config.settings.node_name(), config.settings.data_dir());
     let message = format!(
         "this host already has the data of node {name}, and nothing was changed. To replace it, stop \
-         the node, and move {} out of {}: docs/runbook/wrong-data.md",
+         the node, and move {} out of {}: `firstcome manual runbook/wrong-data`",
         dir.display(),
         dir.parent().unwrap_or(&dir).display()
     );

@@ -122,7 +122,7 @@ impl Response {
         }
         if self.is_new_route && self.has_code(Code::NotFound) {
             stop.message.push_str(
-                "\n  the node runs an earlier release, which lacks this command: see docs/operate/upgrade.md",
+                "\n  the node runs an earlier release, which lacks this command: see `firstcome manual operate/upgrade`",
             );
         }
         stop

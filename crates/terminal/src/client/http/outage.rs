@@ -9,7 +9,7 @@ use crate::output;
 
 /// What a refused session is told.
 pub(super) const ADVICE: &str = "\n  if no node has a leader, the master key works for doctor, \
-    backup save and the other tools of docs/runbook/no-leader.md: pass --key-file FILE";
+    backup save and the other tools of `firstcome manual runbook/no-leader`: pass --key-file FILE";
 
 impl Client {
     /// The token to repeat a request with, if `refused` says that the node has no leader.
