@@ -77,13 +77,13 @@ pub struct ApiOptions {
     pub cors: Origins,
     /// The payment providers that this node can call.
     pub payments: Arc<Providers>,
-    /// The cluster's connections to providers and relay.
+    /// The cluster's connections to payment providers and the mail relay.
     pub outside: Option<Arc<connection::Connections>>,
     /// Whether new hosts can use an invitation at this node's peer port.
     pub admits_hosts: bool,
     /// Whether browsers reach this node without a proxy.
     pub serves_browsers: bool,
-    /// The shop's names.
+    /// The DNS names under which the shop is served.
     pub site: Arc<Site>,
     /// Stored as the `url` of the shop's profile when the setup link creates the first admin.
     pub setup_url: Option<String>,
@@ -102,7 +102,7 @@ pub struct ApiOptions {
 }
 
 impl ApiOptions {
-    /// How mail is sent now.
+    /// Returns the running mailer's current options, or the startup options if there is no mailer.
     pub(crate) fn mail_in_use(&self) -> MailOptions {
         self.mailer.as_ref().map_or_else(|| self.mail.clone(), |mailer| mailer.options())
     }

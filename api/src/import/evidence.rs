@@ -1,4 +1,4 @@
-//! What counts as evidence that a line in a file of shipments is not to be shipped.
+//! Heuristics that decide which lines of a shipment import to skip.
 //!
 //! Only a courier's own status column does. Item names, addresses and every column that this shop exported hold
 //! other people's text, in which any word may occur.
@@ -38,7 +38,7 @@ pub(super) fn is_like_our_number(text: &str) -> bool {
         && head.iter().any(u8::is_ascii_alphabetic)
 }
 
-/// The positions of the columns in which a courier says what became of a label.
+/// The positions of the columns that hold the courier's status of a shipping label.
 pub(super) struct StatusColumns {
     /// Columns such as "Status", whose cells say it in words.
     worded: Vec<usize>,
@@ -47,6 +47,7 @@ pub(super) struct StatusColumns {
 }
 
 impl StatusColumns {
+    /// Finds the courier's status columns by their titles.
     pub(super) fn of(table: &Table) -> Self {
         let has = |title: &str, words: &str| {
             words.split_whitespace().any(|it| title.to_lowercase().contains(it))
@@ -75,6 +76,7 @@ impl StatusColumns {
     }
 }
 
+/// Checks whether a short cell or column title says that a label was voided or is for a return.
 fn says_no_parcel(text: &str) -> bool {
     let text = text.to_lowercase();
     let words: Vec<_> =

@@ -106,7 +106,7 @@ pub(super) struct Report {
     skipped: BTreeSet<usize>,
     imported: BTreeMap<usize, ImportedLine>,
     refused: BTreeMap<usize, Code>,
-    /// With the title of the column that each is about.
+    /// Line numbers, grouped by note and by the title of the column that the note is about.
     notes: BTreeMap<(Note, Option<String>), BTreeSet<usize>>,
 }
 
@@ -124,6 +124,7 @@ impl Report {
         self.notes.entry((note, None)).or_default().insert(line);
     }
 
+    /// Adds a note to a line about the column with this title.
     pub(super) fn note_on(&mut self, line: usize, note: Note, title: String) {
         self.notes.entry((note, Some(title))).or_default().insert(line);
     }

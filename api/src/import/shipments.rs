@@ -70,6 +70,7 @@ impl Step for Shipment {
     }
 }
 
+/// Imports an uploaded file of tracking numbers, which ships orders or corrects their shipments.
 pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     let (table, file, fields) = sheet::read(&call, LAYOUTS).await?;
     let checked = step::check(&call, move |rows| {
@@ -169,7 +170,8 @@ impl Check<'_> {
         Some(shipment)
     }
 
-    /// Whether a line names an order of this shop, or tries to.
+    /// Checks whether a line refers to an order of this shop, or has what looks like one of our
+    /// order ids or numbers.
     fn is_ours(&self, line: &Line) -> bool {
         let name = line.cell("order_id");
         name.to_lowercase().starts_with("ord_")
@@ -192,11 +194,13 @@ impl Check<'_> {
     }
 }
 
+/// Checks whether the line has only a placeholder instead of a tracking number.
 fn lacks_number(line: &Line) -> bool {
     PLACEHOLDERS.contains(&blank::fold(line.cell("tracking_no")).to_lowercase().as_str())
 }
 
-/// The step that gives an order this shipment, unless it already has it.
+/// Builds the import step that ships an order or corrects its tracking data. Returns `None` if the
+/// order already has this tracking number and carrier.
 fn shipment(line: usize, order: &Order, ship: OrderShip) -> Option<Shipment> {
     let is_new_number = ship.tracking_no != order.tracking_no;
     let is_new_carrier = ship.carrier.is_some() && ship.carrier != order.extra.carrier;

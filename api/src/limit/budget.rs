@@ -102,7 +102,7 @@ impl Slots {
     }
 }
 
-/// Who a request's slots and memory are counted under.
+/// The client that a request's slots and memory are charged to.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Holder {
     /// `None` for staff, and for clients that are exempt from limits.
@@ -136,7 +136,7 @@ pub(crate) struct Budgets {
     /// Memory for responses that clients have not read yet, in KiB.
     responses: Pool,
     public_responses: Pool,
-    /// The same for the parts of files that are generated while they are sent.
+    /// Memory for the unsent parts of streamed downloads, in KiB.
     downloads: Pool,
     /// Chunks of pictures that are proposed and not decided.
     chunks_proposed: Semaphore,
@@ -289,6 +289,7 @@ impl Budgets {
     }
 }
 
+/// Converts bytes to KiB, rounding up.
 fn kib(bytes: usize) -> u32 {
     u32::try_from(bytes.div_ceil(KIB)).unwrap_or(u32::MAX)
 }
@@ -304,7 +305,7 @@ mod tests {
     const ANONYMOUS: Holder = Holder { network: None, has_token: false };
     const SIGNED_IN: Holder = Holder { network: None, has_token: true };
 
-    /// Story: one connection with 55 unread responses stopped the product list.
+    /// Regression test: one connection with 55 unread responses blocked the product list.
     #[tokio::test(start_paused = true)]
     async fn one_client_cannot_use_up_memory_or_slots() {
         let (budgets, list) = (Budgets::new(1, Arc::default()), Bytes::from(vec![0; KIB * KIB]));

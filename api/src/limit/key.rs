@@ -1,4 +1,4 @@
-//! Who counts as one client.
+//! The keys by which limits identify a client.
 
 use std::net::{IpAddr, Ipv6Addr};
 
@@ -33,15 +33,18 @@ impl Client {
         address.segments().first_chunk().copied().map(Self::Network)
     }
 
-    /// All addresses that one person may control: an IPv4 address, or an IPv6 /48.
+    /// Returns the key for the widest range that one person may control: an IPv4 address or an IPv6
+    /// /48.
     pub(crate) fn widest(address: IpAddr) -> Self {
         Self::network_of(address).unwrap_or_else(|| Self::at(address))
     }
 
+    /// Returns the limit key of a caller: their API key if they use one, otherwise their account.
     pub(super) fn of(caller: Caller) -> Self {
         caller.key.map_or(Self::Account(caller.id), |key| Self::ApiKey(key.id))
     }
 
+    /// Returns the limit key of an e-mail address. Known and unknown devices get different keys.
     pub(super) fn email(email: EmailIndex, device: Device) -> Self {
         Self::Email(email.head(), device == Device::Known)
     }

@@ -32,11 +32,12 @@ pub(super) struct Share {
 }
 
 impl Shares {
+    /// Creates per-client semaphores of `size` units each.
     pub(super) fn new(size: usize) -> Self {
         Self { size, by_client: Arc::default() }
     }
 
-    /// Waits behind the client's earlier requests until it has this many units to spare.
+    /// Acquires `units` from the client's own semaphore, waiting behind its earlier requests.
     pub(super) async fn take(&self, client: Client, units: u32) -> Share {
         let semaphore = {
             let mut all = self.by_client.lock();
@@ -63,7 +64,7 @@ impl Drop for Share {
     }
 }
 
-/// A fixed number of units.
+/// A semaphore that also limits the share of each client.
 pub(super) struct Pool {
     size: usize,
     free: Arc<Semaphore>,
@@ -109,6 +110,8 @@ impl Pool {
         tokio::task::unconstrained(self.acquire(client, units)).now_or_never()?
     }
 
+    /// Waits for `units` of the pool. Once a quarter of the pool is in use, they also count against
+    /// the client's share.
     async fn acquire(&self, client: Option<Client>, units: u32) -> Option<Lease> {
         let share = match client.filter(|_| self.used() >= self.size / 4) {
             Some(client) => Some(self.shares.take(client, units).await),

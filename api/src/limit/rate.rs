@@ -64,6 +64,7 @@ impl Rate {
         Self { requests, per }
     }
 
+    /// Returns a rate with `factor` times as many requests per period.
     const fn times(self, factor: u32) -> Self {
         Self::new(self.requests.get().saturating_mul(factor), self.per)
     }
@@ -285,6 +286,7 @@ impl Checked<'_> {
         !self.is_over && self.left + 1 == self.limit.rate.requests.get()
     }
 
+    /// Returns whether the request exceeded the limit.
     pub(super) const fn is_over(&self) -> bool {
         self.is_over
     }
@@ -553,7 +555,7 @@ mod tests {
         assert_eq!((kept.full_at.len(), kept.order.len()), (10, 10));
     }
 
-    /// Story: one customer of a provider had 65 536 addresses, each with twenty mails an hour.
+    /// Regression test: one ISP customer had 65 536 addresses, each allowed twenty mails an hour.
     #[test]
     fn the_addresses_of_a_network_share_a_wider_limit() {
         let limits = Limits::new(&RateLimits::default());

@@ -13,17 +13,18 @@ use crate::limit::key::Client;
 use crate::limit::pool::Shares;
 use crate::limit::rate::{Limit, Rate};
 
-/// The requests and new connections that a client starts without waiting: several first views.
+/// The rate of requests and new connections that a client may start without queueing. It covers
+/// several uncached page loads.
 const SHARE: Rate = Rate::new(100, Duration::from_secs(1));
 /// The share of an IPv6 /48, as a multiple of that of a /64.
 const NETWORK_FACTOR: u32 = 4;
 /// How much of one client's traffic load shedding sees. That is too little to look like a crowd, so that
 /// no single client can get other visitors refused.
 const AS_LOAD: Rate = Rate::new(4, Duration::from_millis(40));
-/// What a client beyond its share starts in one round of the scheduler.
+/// How many requests a client over its share may start in one scheduler round.
 const PER_ROUND: usize = 4;
 
-/// The turns of one node's clients.
+/// A node's fair queue for clients that exceed their share of requests.
 pub(crate) struct Turns {
     share: Option<Limit>,
     as_load: Option<Limit>,
@@ -62,8 +63,9 @@ impl Turns {
         self.as_load.as_ref().is_none_or(|it| !it.check(client).is_over())
     }
 
-    /// Waits for the turn of an address. An IPv6 client first waits among its own requests, so that it
-    /// cannot stand in front of the other clients of its network.
+    /// Throttles an address that is over its share: waits for one of its few permits, then yields
+    /// to other tasks. An IPv6 client queues in its /64 before its /48, so that it cannot starve
+    /// its neighbours.
     pub(crate) async fn wait_at(&self, address: IpAddr) {
         let _own = self.lanes.take(Client::at(address), 1).await;
         let _network = match Client::network_of(address) {
@@ -74,7 +76,8 @@ impl Turns {
         tokio::task::yield_now().await;
     }
 
-    /// Waits for the turn of an account.
+    /// Throttles an account that is over its share: waits for one of its few permits, then yields
+    /// to other tasks.
     pub(crate) async fn wait_as(&self, user: UserId) {
         let _own = self.lanes.take(Client::Account(user), 1).await;
         tokio::task::yield_now().await;
@@ -91,7 +94,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_flood_from_many_addresses_of_one_network_does_not_stand_in_front_of_a_buyer() {
+    async fn a_flood_from_one_network_does_not_delay_a_buyer() {
         let (turns, served) = (Arc::new(Turns::default()), Arc::new(Mutex::new(Vec::new())));
         let in_network = |number| IpAddr::from(Ipv6Addr::new(0x2001, 0xdb8, 1, number, 0, 0, 0, 1));
         let mut numbers = 0..u16::MAX;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use firstcome_api_types::event_data;
 use serde_json::{Map, Value, json};
 
+/// Returns the name of the schema that `$ref` points to, if there is one.
 fn referenced(schema: &Value) -> Option<&str> {
     schema.get("$ref")?.as_str()?.rsplit('/').next()
 }

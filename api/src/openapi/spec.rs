@@ -200,15 +200,15 @@ impl Spec {
         }
     }
 
-    /// Whether its requests are never dropped to make room: purchases, payments, providers' callbacks,
-    /// and the read with which a browser witnesses a draw.
+    /// Returns whether the route's connections are exempt from eviction. That covers purchases,
+    /// payments, provider callbacks, and reading a draw in order to verify it.
     pub(crate) fn is_protected(&self) -> bool {
         matches!(self.budget, Budget::Purchase | Budget::Payment | Budget::Callback)
             || self.operation.name == op::get_draw::OPERATION.name
     }
 
-    /// Whether it changes the order that its path names, or that order's payment. Each such route accepts the
-    /// order's `ETag` in `If-Match`.
+    /// Returns whether the route changes the order in its path, or that order's payment. Such
+    /// routes accept the order's `ETag` in `If-Match`.
     pub(crate) fn changes_an_order(&self) -> bool {
         let Operation { path, verb, name, .. } = *self.operation;
         let is_about_an_order = path.contains("/orders/{id}/") || path.contains("/payments/{id}/");

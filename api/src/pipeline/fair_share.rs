@@ -12,7 +12,7 @@ use crate::limit::budget::Budget;
 use crate::limit::key::Client;
 use crate::server::startup_gate;
 
-/// Responds to a request from outside, after it has waited for its client's turn.
+/// Serves an external request, first throttling its client if that exceeds its fair share.
 pub(crate) async fn respond(endpoints: &Endpoints, request: Request<Body>) -> Response {
     let counted = endpoints.app.as_deref().and_then(|app| {
         let peer = *request.extensions().get::<PeerAddress>()?;

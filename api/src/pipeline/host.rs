@@ -43,7 +43,8 @@ const METRICS_BYTES_MAX: usize = 4 << 20;
 const IN_TOUCH: Duration = Duration::from_secs(2);
 /// How long a page waits for this node to catch up, before it asks the leader.
 const CATCH_UP_WAIT: Duration = Duration::from_secs(1);
-/// The life of a token that a page uses in a buyer's name: longer than any page waits for the API.
+/// The lifetime of a token that a page uses on a buyer's behalf. It is longer than any page waits
+/// for the API.
 const BUYER_TOKEN_SECONDS: u64 = 60;
 
 static TLS: LazyLock<Option<TlsConnector>> = LazyLock::new(outbound::tls);
@@ -55,6 +56,7 @@ pub(crate) struct NodeHost {
 }
 
 impl NodeHost {
+    /// Authenticates a bearer token. Returns `None` if it is not accepted.
     async fn caller(&self, token: &str) -> Option<Caller> {
         let bearer = bearer::verify(&self.app.keys, &self.app.options.issuers, token).ok()?;
         identity::caller(&self.app, bearer, || None).await.ok()
@@ -188,7 +190,8 @@ impl Host for NodeHost {
     fn defaults(&self) -> ShopDefaults {
         let options = &self.app.options;
         let PaymentOptions { toss, stripe, external, .. } = options.payments.options();
-        // A payment is one request at Toss, and one to each of two endpoints at Stripe, and two in the other shop.
+        // A payment takes one request at Toss, one per endpoint at Stripe, and two at an external
+        // shop.
         let rates = [
             (Provider::Toss, "Toss Payments", "payments.toss.rate", toss.limits.rate, 1),
             (Provider::Stripe, "Stripe", "payments.stripe.rate", stripe.limits.rate, 1),

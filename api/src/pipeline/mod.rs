@@ -218,7 +218,7 @@ fn request_id_of(headers: &HeaderMap) -> Option<HeaderValue> {
     (plain && (1..=REQUEST_ID_BYTES_MAX).contains(&bytes.len())).then(|| sent.clone())
 }
 
-/// Accepts only a well-formed `traceparent`: anything else may be personal data.
+/// Returns the `traceparent` header if it is well formed. Anything else may be personal data.
 fn traceparent_of(headers: &HeaderMap) -> Option<HeaderValue> {
     let sent = headers.get(TRACEPARENT)?;
     let mut parts = sent.as_bytes().split(|byte| *byte == b'-');

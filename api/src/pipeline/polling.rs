@@ -18,8 +18,9 @@ const POLLS_PER_SECOND: usize = 1000;
 /// The seconds added at full load. Behind a proxy, the number of connections says little.
 const LOAD_SECONDS: u32 = 20;
 
-/// The interval for a sale with this opening, and this many people in line. A proxy hides the
-/// connections of those.
+/// Returns how many seconds a waiting client should pause between polls, from the time until the
+/// opening, the crowd's size and the load. The waitlist length `in_line` estimates the crowd when a
+/// proxy hides its connections.
 pub(super) fn interval_seconds(app: &App, opens_at: Option<Millis>, in_line: u32) -> u32 {
     let ahead_ms = opens_at.map_or(0, |at| ms_until(app, at));
     let crowd = app.options.connections.open().max(in_line as usize);
@@ -41,8 +42,8 @@ pub(super) fn without_connection(app: &App, opens_at: Millis, in_line: u32) -> O
     Some(seconds.min(longest_wait(ms_until(app, opens_at), in_line)))
 }
 
-/// People in line must not miss their turn, so from the opening on they poll as often as everybody else.
-/// The factor leaves room for the jitter.
+/// Returns the maximum poll interval in seconds, `ahead_ms` before a sale opens. If anybody is in
+/// line, clients must be back by the opening, with room for jitter. Otherwise there is no maximum.
 fn longest_wait(ahead_ms: i64, in_line: u32) -> u32 {
     let until_opening = u32::try_from(ahead_ms.max(0) / 1250).unwrap_or(u32::MAX);
     if in_line == 0 { u32::MAX } else { until_opening.max(SECONDS_MAX) }
@@ -65,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn people_in_line_are_not_sent_away_beyond_the_opening() {
+    fn people_in_line_poll_again_by_the_opening() {
         assert_eq!([500_000, 10_000, -5000].map(|ms| longest_wait(ms, 7)), [400, 45, 45]);
         assert_eq!(longest_wait(-5000, 0), u32::MAX);
     }

@@ -24,8 +24,8 @@ const AFTER_ENTRY_MS: i64 = 60_000;
 /// How many of a buyer's newest orders are checked to decide their priority.
 const ORDERS_MAX: usize = 3;
 
-/// Queues a purchase or an entry. Holding an order gives no advantage in this race, so a valid
-/// token signature is all that this hot path needs.
+/// Waits in the load shedder's queue for a purchase or waitlist entry, and returns its priority. An
+/// existing order gives no advantage here, so this hot path only needs a valid token signature.
 pub(super) async fn purchase(app: &App, tokens: &BrowserTokens) -> Priority {
     let has_session = verified(app, tokens).is_some() || caller_of(app, tokens).await.is_some();
     if has_session {
@@ -34,7 +34,8 @@ pub(super) async fn purchase(app: &App, tokens: &BrowserTokens) -> Priority {
     queue_form(app, has_session).await
 }
 
-/// Queues any other form.
+/// Waits in the load shedder's queue for a form other than a purchase, and returns its priority.
+/// Top-priority callers do not wait.
 pub(super) async fn form(app: &App, tokens: &BrowserTokens) -> Priority {
     let caller = caller_of(app, tokens).await;
     match rank(app, caller) {
@@ -56,7 +57,8 @@ async fn queue_form(app: &App, has_session: bool) -> Priority {
     }
 }
 
-/// Queues a page that has to be rendered. `None` if it is shed.
+/// Waits in the load shedder's queue before a page is rendered. Returns the request's priority, or
+/// `None` if it is shed.
 pub(super) async fn page(app: &App, tokens: &BrowserTokens) -> Option<Priority> {
     let shedder = &app.options.shedder;
     standing::count_load(app);
@@ -77,7 +79,8 @@ pub(super) async fn page(app: &App, tokens: &BrowserTokens) -> Option<Priority> 
     (!is_shed).then_some(priority)
 }
 
-/// Queues a cached page, which is never refused.
+/// Delays the request for a cached page under load, unless it has top priority. It is never
+/// refused.
 pub(super) async fn cached_page(app: &App, tokens: &BrowserTokens) {
     let shedder = &app.options.shedder;
     standing::count_load(app);

@@ -1,4 +1,4 @@
-//! Counts one request against the rate limits: an API call, or a click that is sold out.
+//! Counts one request against the rate limits: an API call, or a click on Buy for a sold-out sale.
 
 use std::net::IpAddr;
 
@@ -51,7 +51,8 @@ impl<'a> RateLimits<'a> {
         self.keep_to(caller.and_then(|caller| app.limits.check_account(route.budget, caller)))
     }
 
-    /// Takes both counts back if the problem is not the client's fault.
+    /// Refunds the request to its address and account rate limits if the error is not the client's
+    /// fault.
     pub(super) fn refund(
         &mut self,
         app: &App,

@@ -1,5 +1,5 @@
-//! What the limits know of the running request. It belongs to the task, so the API calls of a page find it
-//! too, and no client can send it.
+//! Per-request state for limits and load shedding. It is task-local, so a page's API calls share it
+//! and no client can forge it.
 
 use std::cell::Cell;
 
@@ -14,7 +14,7 @@ tokio::task_local! {
     static CURRENT: Standing;
 }
 
-/// A request has one only if its client is not exempt from limits.
+/// The limit state of a request. Requests of exempt clients have none.
 struct Standing {
     network: Client,
     is_load: bool,
@@ -26,7 +26,8 @@ struct Standing {
 #[derive(Clone, Copy)]
 pub(crate) struct Protected;
 
-/// Runs a request of this network.
+/// Runs `request` with task-local state that holds its client's network and whether it counts for
+/// load shedding. Marks the response as `Protected` if the handler called `protect`.
 pub(super) async fn run(
     network: Client,
     is_load: bool,
@@ -43,12 +44,12 @@ pub(super) async fn run(
     CURRENT.scope(standing, responding).await
 }
 
-/// Makes the response to the running request [`Protected`].
+/// Marks the current request's response as [`Protected`], so that its connection is not evicted.
 pub(super) fn protect() {
     CURRENT.try_with(|it| it.is_protected.set(true)).ok();
 }
 
-/// Who holds the slots and the memory that the running request takes.
+/// Returns the client that the current request's slots and memory are charged to.
 pub(crate) fn holder(caller: Option<Caller>) -> Holder {
     let network = CURRENT.try_with(|it| it.network).ok();
     Holder {

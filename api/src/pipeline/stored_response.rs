@@ -70,6 +70,7 @@ pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
     Ok(response)
 }
 
+/// Computes the scope and fingerprint under which the response for this idempotency key is stored.
 fn receipt_key(call: &Call, key: &str) -> Result<ReceiptKey, Problem> {
     let mut mac = call.fingerprint_key()?;
     let body = serde_json::from_slice(&call.body).unwrap_or_else(|_| {
@@ -88,6 +89,8 @@ fn receipt_key(call: &Call, key: &str) -> Result<ReceiptKey, Problem> {
     })
 }
 
+/// Looks up and decrypts the stored response for `key`. Returns `None` if there is none or it has
+/// expired. Fails if the key was used for a different request.
 fn find(call: &Call, key: ReceiptKey, secret: &[u8; 32]) -> Result<Option<ApiResponse>, Problem> {
     let found = call.app.node.read(|rows| find_receipt(rows, key.scope))?;
     let Some((receipt, _)) = found.filter(|(it, _)| call.now() < it.expires_at) else {
@@ -113,7 +116,8 @@ fn find(call: &Call, key: ReceiptKey, secret: &[u8; 32]) -> Result<Option<ApiRes
     }))
 }
 
-/// Returns `None` if the response is too large, or the cluster did not take it in time.
+/// Encrypts a response and replicates it in a receipt under `key`. Returns `None` if the response
+/// is too large or was not committed in time.
 async fn store(
     app: &App,
     key: ReceiptKey,

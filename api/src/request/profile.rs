@@ -109,6 +109,8 @@ fn merge<S, T>(kept: &mut Option<T>, sent: Option<Option<S>>, read: impl FnOnce(
     }
 }
 
+/// Validates a link to a URL or local path, and returns its label and target. Errors go to
+/// `fields`.
 fn link(pointer: &str, LinkBody { label, url }: LinkBody, fields: &mut Fields) -> (String, String) {
     let label = fields.text(format!("{pointer}/label"), &label, NAME_CHARS_MAX, false);
     let is_path = url.starts_with('/') && !url.starts_with("//") && !url.contains(['\\', ' ']);
@@ -124,7 +126,8 @@ fn link(pointer: &str, LinkBody { label, url }: LinkBody, fields: &mut Fields) -
     (label, url.unwrap_or_default())
 }
 
-/// The tags as the catalogue writes them.
+/// Returns the canonical form of each language tag. Reports unknown or duplicate languages in
+/// `fields`.
 fn languages(tags: &[String], fields: &mut Fields) -> Vec<String> {
     let known: Vec<_> = tags.iter().filter_map(|tag| Locale::from_tag(blank::trim(tag))).collect();
     let count = known.iter().map(|it| it.base()).collect::<HashSet<_>>().len();
@@ -195,6 +198,7 @@ fn time_zone(name: &str, fields: &mut Fields) -> Option<String> {
     name
 }
 
+/// Parses a `#rrggbb` colour. Reports an invalid one in `fields`.
 fn color(pointer: &str, text: &str, fields: &mut Fields) -> Option<[u8; 3]> {
     let rgb =
         blank::trim(text).strip_prefix('#').and_then(|it| hex::decode(it).ok()?.try_into().ok());

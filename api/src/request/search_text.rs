@@ -56,8 +56,9 @@ impl SearchText {
         Self { ids, tokens, compact: words.concat(), words }
     }
 
-    /// What `find` returns for the order numbers in the text. Banks drop spaces and add line breaks, so if no
-    /// whole word is a number, every run of characters is tried. The check letter keeps chance matches rare.
+    /// Calls `find` for each order number in the text, and collects the results. Banks drop spaces
+    /// and add line breaks, so if no whole word matches, substrings are tried too. The check letter
+    /// keeps chance matches rare.
     pub(crate) fn find_by_numbers<T>(&self, find: impl Fn(OrderNumber) -> Option<T>) -> Vec<T> {
         let found = |texts: Vec<&str>| {
             let mut numbers: Vec<OrderNumber> =
@@ -115,7 +116,8 @@ impl SearchText {
     }
 }
 
-/// Banks write `Müller` as `MUELLER`, and people type `Muller`. All three become `muller`.
+/// Splits a text into lowercase words, and folds accents and alternative spellings. For example,
+/// `Müller`, `MUELLER` and `Muller` all become `muller`.
 fn words_of(text: &str) -> Vec<String> {
     let plain =
         text.nfkd().filter(|c| !is_combining_mark(*c)).nfc().collect::<String>().to_lowercase();

@@ -18,7 +18,7 @@ const CHUNKS_MAX: usize = 512;
 /// A picture, and the number of a chunk.
 type Key = (ImageId, u8);
 
-/// The chunks of one node.
+/// A node's cache of picture chunks.
 #[derive(Default)]
 pub(crate) struct PictureCache(Mutex<Chunks>);
 
@@ -52,7 +52,8 @@ impl PictureCache {
         })
     }
 
-    /// Caches a chunk in place of the oldest that nobody is reading. Returns whether there was room.
+    /// Caches a chunk, evicting the oldest unused one if the cache is full. Returns the chunk, and
+    /// whether it is now cached.
     fn keep(&self, key: Key, chunk: Arc<[u8]>) -> (Arc<[u8]>, bool) {
         let Chunks { by_key, order } = &mut *self.0.lock();
         if let Some(known) = by_key.get(&key) {
@@ -75,7 +76,7 @@ impl PictureCache {
 mod tests {
     use super::*;
 
-    /// Story: 700 unread requests from one address stopped all pictures.
+    /// Regression test: 700 unread responses to one address blocked all pictures.
     #[test]
     fn readers_share_a_chunk_and_nobody_waits_when_all_are_being_read() {
         let cache = PictureCache::default();

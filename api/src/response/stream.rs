@@ -184,12 +184,13 @@ pub(crate) fn event(id: &str, name: &str, data: &impl Serialize) -> String {
     event_of_json(id, name, &serde_json::to_string(data).unwrap_or_default())
 }
 
-/// Like `event`, for data that is serialised already.
+/// Formats a server-sent event whose data is already serialised.
 pub(crate) fn event_of_json(id: &str, name: &str, data: &str) -> String {
     ["id: ", id, "\nevent: ", name, "\ndata: ", data, "\n\n"].concat()
 }
 
-/// The heartbeat as an event too, because a page's script cannot see a comment.
+/// Returns the heartbeat comment followed by a `heartbeat` event, because scripts cannot see
+/// comments.
 pub(crate) fn heartbeat_event() -> String {
     format!("{}event: heartbeat\ndata: {{}}\n\n", heartbeat())
 }
@@ -263,9 +264,10 @@ mod tests {
         assert_eq!(open.len(), 3);
     }
 
-    /// Story: streams from twelve /64 networks took all connections of their /48, and its buyers got 503.
+    /// Regression test: streams from twelve /64 networks took all connections of their /48, and its
+    /// buyers got 503.
     #[test]
-    fn the_watchers_of_a_whole_ipv6_site_do_so_too() {
+    fn watchers_of_an_ipv6_site_leave_connections_for_its_buyers() {
         let streams = Streams::new(100, 6);
         let enter = |site, id| streams.enter(None, Some(at(&format!("2001:db8:{site}:{id}::1"))));
         let open: Vec<_> = (0..60).map_while(|id| enter(1, id).ok()).collect();

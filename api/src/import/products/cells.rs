@@ -156,7 +156,8 @@ impl<'a> Reader<'a> {
         Some(units)
     }
 
-    /// A price. `is_plain` means that a program wrote it, so a point is a decimal point.
+    /// Parses the price in `column`. Returns `None` if the cell is empty or invalid, and reports an
+    /// invalid cell. `is_plain` means that a program wrote the file, so a point is a decimal point.
     pub(super) fn price(&mut self, line: &Line, column: &str, is_plain: bool) -> Option<Money> {
         let default = self.currency;
         let named =
@@ -185,7 +186,8 @@ impl<'a> Reader<'a> {
         currency.map(|_| price)
     }
 
-    /// The sale price if it is set, and otherwise the regular one.
+    /// Returns the line's sale price cell if it is filled and not 0, and otherwise its regular
+    /// price cell.
     fn price_cell<'l>(&mut self, line: &'l Line, column: &str) -> Option<&'l str> {
         let (own, regular) = (line.filled(column), self.regular_price.and_then(|it| line.at(it)));
         match (own, regular) {
@@ -199,7 +201,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A time. Without an offset, it is in the shop's zone.
+    /// Parses the time in `column`, in the shop's time zone if it has no offset. Returns `None` if
+    /// the cell is empty or invalid, and reports an invalid cell.
     pub(super) fn time(&mut self, line: &Line, column: &str) -> Option<Millis> {
         let (zone, now) = (self.zone.clone(), self.now);
         self.value(line, column, "invalid", |cell| {
@@ -250,14 +253,15 @@ impl<'a> Reader<'a> {
         self.fields.options(&pointer(line, "options"), pairs.iter().map(|(name, it)| (name, it)))
     }
 
-    /// The URL of a picture, percent-encoded as a browser would.
+    /// Reads and validates the line's `image_url`, percent-encoded as a browser would.
     pub(super) fn image_url(&mut self, line: &Line) -> Option<String> {
         let url = encoded(line.filled("image_url")?);
         self.fields.optional_url(&pointer(line, "image_url"), Some(url), IMAGE_URL_CHARS_MAX)
     }
 }
 
-/// A number in hundredths, with or without a currency, in any locale.
+/// Parses a price-like cell into hundredths, in any locale and ignoring a currency. Returns `None`
+/// if the cell is not a number.
 pub(super) fn amount(cell: &str) -> Option<u64> {
     let number = cell.trim_matches(|c: char| !c.is_ascii_digit());
     let is_number = cell.chars().count() - number.chars().count() <= 4

@@ -1,8 +1,9 @@
-//! Columns that were not read, although they could hide a product, price it or give it options.
+//! Detects unrecognised columns that may affect a product's visibility, price or options. Each such
+//! warning is called a doubt.
 //!
-//! No list of titles is complete, so a column is also judged by its values. A new product that it
-//! casts doubt on becomes a draft. A file with our own titles was written for this shop, so its other
-//! columns only get a note.
+//! No list of column titles is complete, so a column is also judged by its values. A new product
+//! with a doubt is imported as a draft. A file with our own titles was written for this shop, so
+//! its extra columns only get a note.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +28,8 @@ enum Topic {
     Unknown,
 }
 
-/// The first topic with a word of the title counts. A short Latin word must be whole.
+/// The title keywords of each topic. The first match wins. A short ASCII keyword only matches a
+/// whole word.
 const TOPICS: [(Topic, &str); 8] = [
     (
         Topic::Hides,
@@ -76,10 +78,11 @@ const RECORD_DATE: &str = "creat updat modif added publish erstellt geÃ¤ndert ë“
 const SIZES: &str = "xxs xs s m l xl xxl xxxl 2xl 3xl 4xl small medium large";
 /// What shops write for the only variant of a product.
 const ONLY_VARIANT: [&str; 6] = ["regular", "default", "default title", "one size", "none", "-"];
-/// A longer value is a text, not a word to choose from.
+/// A longer value is treated as free text, not as an option value.
 const WORD_CHARS_MAX: usize = 20;
 
-/// Gives each family its doubts, also those about a price that is empty or 0.
+/// Adds warnings to the `doubts` of each product family: for unrecognised columns that may affect
+/// its visibility, price or options, and for a price that is empty or 0.
 pub(super) fn mark(
     table: &Table,
     has_our_titles: bool,
@@ -157,16 +160,17 @@ fn is_like_date(cell: &str) -> bool {
     (parts.len() == 3 && parts.iter().all(is_number)) || date::read(cell).is_ok()
 }
 
-/// What a whole column looks like.
+/// The classification of an unrecognised column.
 struct Column {
     topic: Topic,
     has_only_flags: bool,
     has_only_numbers: bool,
-    /// Lines of one name differ in it.
+    /// Whether lines with the same product name have different values in this column.
     tells_apart: bool,
 }
 
 impl Column {
+    /// Classifies the column at index `place` by its title and values.
     fn of(table: &Table, place: usize, title: &str) -> Self {
         let cells = || table.lines.iter().filter_map(|line| line.at(place));
         let stem = |title: &str| title.split(" #").next().map(str::to_owned);
@@ -184,6 +188,7 @@ impl Column {
         }
     }
 
+    /// Returns a warning if this cell may affect the product's visibility, price or options.
     fn doubt(&self, line: &Line, cell: &str) -> Option<Note> {
         let (word, said) = (cell.to_lowercase(), flag::read(cell).ok());
         let hides = visibility::is_hiding(&word);
@@ -217,6 +222,7 @@ impl Column {
     }
 }
 
+/// Guesses a column's topic from the keywords in its title.
 fn topic_of(title: &str) -> Topic {
     let mut spaced = String::new();
     for (before, c) in " ".chars().chain(title.chars()).zip(title.chars()) {

@@ -8,7 +8,7 @@ use super::matching::Target;
 /// The options of an import that can publish drafts.
 #[derive(Clone, Copy)]
 pub(super) struct Publish {
-    /// Staff have asked to publish the drafts that doubts have made, or would make.
+    /// Staff asked to publish products even if they have import warnings.
     pub(super) is_requested: bool,
     /// Staff have mapped columns or left them out, which may have removed the doubts of an earlier import.
     pub(super) has_mapping: bool,

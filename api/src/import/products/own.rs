@@ -97,7 +97,8 @@ fn lists_options_of(line: &Line, next: &Line) -> bool {
         && next.filled("option1_value").is_some_and(|it| values.contains(&it))
 }
 
-/// The price of a variant that gives only its surcharge on the price in the line with its name.
+/// Returns a variant's price: the base price in the product's line `named`, plus the surcharge in
+/// `line`. Returns `None` if either is missing or invalid.
 fn with_surcharge(line: &Line, named: &Line, reader: &mut Reader<'_>) -> Option<Money> {
     line.filled("surcharge")?;
     let (base, more) =
@@ -128,7 +129,8 @@ fn id_in(cell: &str) -> Option<ProductId> {
     code::id(cell).parse().ok().filter(|id: &ProductId| id.get() != 0)
 }
 
-/// `named` is the line that has its name, and the names of its options if it has none.
+/// Parses a line into a product or variant. `named` is the line that supplies the product's name
+/// and default option names, and may be `line` itself.
 fn entry(table: &Table, line: &Line, named: &Line, reader: &mut Reader<'_>) -> Entry {
     let id = reader.value(line, "product_id", "invalid", |cell| {
         id_in(cell).ok_or("must be an ID such as prd_...; put your own code in the column sku")
@@ -229,6 +231,8 @@ fn tax(line: &Line, reader: &mut Reader<'_>) -> Option<u16> {
     points.or(rate)
 }
 
+/// Reads a variant's options from the `options` column and the numbered option columns. Missing
+/// option names are taken from the product's line, `named`.
 fn options_of(table: &Table, line: &Line, named: &Line, reader: &mut Reader<'_>) -> Options {
     let pairs = reader.value(line, "options", "invalid", |cell| {
         options::read(cell)

@@ -57,7 +57,7 @@ pub(crate) enum Activity {
     Stalled,
 }
 
-/// The open connections of a node's public ports, and the turns of their clients.
+/// The open connections of a node's public ports, and the fair queue of their clients.
 #[derive(Default, Debug)]
 pub struct Connections {
     state: Mutex<State>,
@@ -134,7 +134,7 @@ pub(crate) struct Slots {
 }
 
 impl Slots {
-    /// The slots of the API port.
+    /// Creates the connection slots of the API port, with a total and a per-client limit.
     pub(crate) const fn of_api(
         connections: Arc<Connections>,
         max: usize,
@@ -154,8 +154,9 @@ impl Slots {
         self.per_client.is_some()
     }
 
-    /// The address that a peer is counted under. As with rate limits, trusted proxies are exempt, and
-    /// so are local clients unless `limits.loopback` is set.
+    /// Returns the address that a peer's connections count against, or `None` if the peer is
+    /// exempt. Trusted proxies are exempt, and so are local clients unless `limits.loopback` is
+    /// set.
     fn counted(&self, peer: IpAddr) -> Option<IpAddr> {
         let ((_, limits), peer) = (self.per_client.as_ref()?, peer.to_canonical());
         (!limits.trusts(peer) && (limits.loopback || !peer.is_loopback())).then_some(peer)
@@ -170,7 +171,8 @@ impl Slots {
         own.min(self.max - self.max / 8)
     }
 
-    /// Takes a slot, if the limits allow it.
+    /// Takes a slot for a new connection, evicting an idle or stalled connection if necessary.
+    /// Returns `None` if a limit is reached and nothing can be evicted.
     pub(crate) fn take(&self, peer: IpAddr) -> Option<Slot> {
         let address = self.counted(peer);
         let mut state = self.connections.state.lock();
@@ -206,6 +208,7 @@ impl Slots {
         }
     }
 
+    /// Builds the guard for a slot that the caller has already counted.
     fn slot(&self, scope: Scope, address: Option<IpAddr>) -> Slot {
         let (connections, eviction) = (Arc::clone(&self.connections), Arc::default());
         Slot { connections, scope, address, eviction, activity: Some(Activity::Busy), number: None }
@@ -220,7 +223,7 @@ pub(crate) struct Slot {
     eviction: Arc<Notify>,
     /// `None` once the slot is known to be evicted.
     activity: Option<Activity>,
-    /// Its number among the connections that may be closed, while it is one.
+    /// The connection's key in the list of evictable connections, while it is idle or stalled.
     number: Option<u64>,
 }
 
@@ -230,7 +233,8 @@ impl Slot {
         Arc::clone(&self.eviction)
     }
 
-    /// Records what the connection is doing now.
+    /// Records whether the connection is busy, idle or stalled, which decides whether it can be
+    /// evicted.
     pub(crate) fn set(&mut self, activity: Activity) {
         if self.scope == Scope::OverLimit || self.activity.is_none_or(|it| it == activity) {
             return;

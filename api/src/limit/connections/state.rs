@@ -1,4 +1,4 @@
-//! Who holds a port's connections, and which of them give way to new ones.
+//! Counts a port's connections per client, and chooses which to evict when slots run out.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::IpAddr;
@@ -12,7 +12,8 @@ use crate::limit::key::Client;
 
 /// A client that has just had a response is likely to be sending its next request.
 pub(super) const IDLE_MIN: Duration = Duration::from_millis(250);
-/// A network with this many connections is more than one browser, and gives way before all others.
+/// A network with this many connections is more than one browser, so its connections are evicted
+/// first.
 pub(super) const LARGE: usize = 16;
 /// How many of the largest holders are searched for a connection to close.
 const SEARCHED_MAX: usize = 8;
@@ -44,7 +45,7 @@ pub(super) struct State {
     pub(super) by_client: HashMap<Client, usize>,
     /// The networks with at least [`LARGE`] connections, by that number.
     large: BTreeSet<(usize, Client)>,
-    /// The connections that may be closed, numbered in the order in which they came to rest.
+    /// The evictable connections, numbered in the order in which they became idle or stalled.
     resting: BTreeMap<u64, Resting>,
     pub(super) resting_by_client: BTreeSet<(Client, Rest, u64)>,
     /// The numbers of those that are idle.
@@ -52,7 +53,7 @@ pub(super) struct State {
     last_number: u64,
     /// When a connection last found the node full.
     pub(super) full_at: Option<Instant>,
-    /// The next instant that is free for the poll of a client without a connection.
+    /// The latest reconnection time given to a polling client that had to close its connection.
     pub(super) next_poll_at: Option<Instant>,
     pub(super) evictions: u64,
     pub(super) stalled_closed: u64,
@@ -70,14 +71,18 @@ impl State {
         self.by_client.get(&client).copied().unwrap_or(0)
     }
 
+    /// Counts a new connection, in total and for its client.
     pub(super) fn hold(&mut self, address: Option<IpAddr>) {
         self.count(address, |count| count + 1);
     }
 
+    /// Removes a closed connection from the total and from its client's count.
     pub(super) fn release(&mut self, address: Option<IpAddr>) {
         self.count(address, |count| count.saturating_sub(1));
     }
 
+    /// Applies `change` to the total and per-client connection counts, and updates the index of
+    /// large networks.
     fn count(&mut self, address: Option<IpAddr>, change: fn(usize) -> usize) {
         self.open = change(self.open);
         for client in clients(address) {
@@ -105,7 +110,7 @@ impl State {
         number
     }
 
-    /// `None` if the connection has been evicted.
+    /// Removes a connection from the evictable list. Returns `None` if it was already evicted.
     pub(super) fn remove_resting(&mut self, number: u64) -> Option<Resting> {
         let resting = self.resting.remove(&number)?;
         self.idle.remove(&number);
@@ -122,12 +127,14 @@ impl State {
         self.resting_by_client.range(own).next().map(|(.., number)| *number)
     }
 
-    /// Frees a slot of a client that is at its own limit.
+    /// Evicts a stalled or idle connection of a client that is at its own limit. Returns `None` if
+    /// no connection qualifies.
     pub(super) fn evict_own(&mut self, client: Client) -> Option<()> {
         self.evict(self.first_of(client, Rest::Idle).filter(|it| self.has_rested(*it))?)
     }
 
-    /// Frees a slot of a full node: one of the largest holder's, or else the one that was idle longest.
+    /// Evicts a connection from a full node: one of the largest client's, or else the longest idle
+    /// one. Returns `None` if no connection qualifies.
     pub(super) fn evict_any(&mut self) -> Option<()> {
         let mut largest = self.large.iter().rev().take(SEARCHED_MAX);
         let of_largest = largest.find_map(|(_, client)| self.first_of(*client, Rest::Idle));
@@ -135,11 +142,13 @@ impl State {
         self.evict(of_largest.or_else(longest_idle)?)
     }
 
+    /// Checks whether a connection is stalled, or has been idle long enough to be evicted.
     fn has_rested(&self, number: u64) -> bool {
         let resting = self.resting.get(&number);
         resting.is_some_and(|it| it.why == Rest::Stalled || it.since.elapsed() >= IDLE_MIN)
     }
 
+    /// Frees a connection's slot and signals it to close. Returns `None` if it is not evictable.
     pub(super) fn evict(&mut self, number: u64) -> Option<()> {
         let resting = self.remove_resting(number)?;
         self.release(resting.address);

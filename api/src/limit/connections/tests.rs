@@ -88,7 +88,7 @@ async fn a_client_at_its_limit_replaces_its_own_idle_connection() {
     assert_eq!((state.open, state.by_client.len(), state.resting_by_client.len()), (0, 0, 0));
 }
 
-/// Story: 110 connections from one /56 that read nothing got every buyer a 503.
+/// Regression test: 110 connections from one /56 that read nothing caused a 503 for every buyer.
 #[test]
 fn no_address_and_no_network_takes_all_slots() {
     for (per_address, peer, held) in [(10, "2001:db8:1:N::1", 80), (1000, "192.0.2.1", 140)] {

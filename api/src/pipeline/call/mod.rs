@@ -90,7 +90,8 @@ impl Call {
         })
     }
 
-    /// A secret that can be computed again only from both the cluster's keys and the client's idempotency key.
+    /// Derives a secret for `subject` from a cluster key and the client's idempotency `key`, so
+    /// that a retry gets the same secret without it being stored.
     pub(crate) fn secret_of(&self, key: &str, subject: &[u8]) -> Result<[u8; 32], Problem> {
         let mut mac = self.fingerprint_key()?;
         // A fingerprint begins with the name of a route instead, so none is equal to a secret.
@@ -105,6 +106,7 @@ impl Call {
         self.app.keys.fingerprint().ok_or_else(|| Problem::new(Code::NotReady))
     }
 
+    /// Computes the request's idempotency fingerprint from its route, path ids and body.
     pub(super) fn fingerprint_with(&self, mac: Mac, body: &Json<'_>) -> [u8; 32] {
         if !self.inner_id.is_empty() {
             return idempotency::fingerprint(

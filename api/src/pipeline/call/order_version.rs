@@ -8,13 +8,14 @@ use super::Call;
 use crate::problem::Problem;
 
 impl Call {
-    /// Whether the request names the version of an order. `*` matches every version, so it names none.
+    /// Checks whether the request changes an order and has an `If-Match` other than `*`.
     pub(super) fn names_order_version(&self) -> bool {
         self.headers.get(IF_MATCH).is_some_and(|it| it != "*") && self.route.changes_an_order()
     }
 
-    /// Makes the command depend on the version in `If-Match`. From level 5 on, the rules compare it. Below,
-    /// this node does, which misses only a change between its read and the decision.
+    /// Makes the command conditional on the order version in `If-Match`. From feature level 5 on,
+    /// the rules check the version atomically. At lower levels this node checks it first, which can
+    /// miss a concurrent change.
     pub(super) async fn require_order_version(&self, command: &mut Command) -> Result<(), Problem> {
         let Some(seen) = self.if_match_sent()? else { return Ok(()) };
         if self.app.node.level().has(Feature::OrderVersions) {

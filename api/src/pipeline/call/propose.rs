@@ -85,7 +85,8 @@ impl Call {
         self.decide(self.command(actor, receipt, action)).await
     }
 
-    /// Proposes an action for anybody, which takes effect each time, even if the request has an idempotency key.
+    /// Proposes an action as an anonymous actor and ignores the idempotency key, so a retry takes
+    /// effect again.
     pub(crate) async fn propose_every_time(&self, action: Action) -> Result<Reply, Problem> {
         self.decide(self.command(Actor::Anyone, None, action)).await
     }
@@ -103,12 +104,14 @@ impl Call {
         self.decide(self.command(caller.actor(Role::Admin), Some(receipt), action)).await
     }
 
-    /// Boxed, because a command is large and each future that it passes through would hold a copy.
+    /// Builds a command, with the request's pending new customer if there is one. It is boxed
+    /// because it is large, and each future that it passes through would hold a copy.
     fn command(&self, actor: Actor, receipt: Option<ReceiptKey>, action: Action) -> Box<Command> {
         let newcomer = self.newcomer.lock().take();
         Box::new(Command { actor, receipt, newcomer, if_version: None, action })
     }
 
+    /// Applies the request's preconditions, proposes the command and waits for its outcome.
     async fn decide(&self, mut command: Box<Command>) -> Result<Reply, Problem> {
         if command.actor != Actor::Node && self.names_order_version() {
             Box::pin(self.require_order_version(&mut command)).await?;
@@ -140,8 +143,9 @@ impl Call {
         Err(problem.replay(reply.replayed).seeded(seed.map(u128::from_be_bytes)))
     }
 
-    /// Proposes a keyed change. After a 412, clients read the object again and repeat their request with its
-    /// new `ETag`, often under the same key. That counts as a new request, with a receipt of its own.
+    /// Proposes a command that has an idempotency key. If that only replays an earlier 412,
+    /// proposes it again under a receipt scoped to the `If-Match` version, because clients often
+    /// retry with a new `ETag` and the same key.
     async fn propose_for_version(&self, mut command: Box<Command>) -> Result<Reply, Problem> {
         let reply = self.app.propose(command.clone()).await?;
         let was_stale = reply.replayed

@@ -31,7 +31,7 @@ routes! {
         key: KeyRule::Lenient, status: 202, codes: &[EmailCodeTooSoon, EmailCodeTooMany],
     } => request;
 
-    /// Withdraws from the contract with that code instead of a login.
+    /// Withdraws from the contract with a mailed code instead of a login.
     withdraw_with_code {
         key: KeyRule::Required,
         codes: &[EmailCodeInvalid, NotFound, Archived, WithdrawalOff, NothingToWithdraw, HandledElsewhere],

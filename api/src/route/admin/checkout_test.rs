@@ -1,4 +1,4 @@
-//! Staff: whether a sale can be paid for in the seller's other shop.
+//! Staff: tests whether a sale can be paid for through the seller's external shop.
 
 use std::time::Duration;
 
@@ -17,7 +17,8 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: sales", permission: SalesWrite, budget: Admin }
 
-    /// Asks the other shop for its settings and for the goods of a sale. Without `order`, it changes nothing.
+    /// Tests a sale's checkout in the external shop. Fetches that shop's settings and the sale's
+    /// products from it. Without `order`, nothing is changed.
     test_checkout {
         key: KeyRule::Stored, status: 200, time_max: Duration::from_mins(3), body_optional: true,
         codes: &[PaymentMethodMissing, ProviderUnavailable],

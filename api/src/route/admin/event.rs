@@ -28,7 +28,7 @@ routes! {
     with { tag: "staff: records", permission: EventsRead, budget: Admin }
 
     /// Lists events in log order, without gaps. With `Accept: text/event-stream`, streams them as
-    /// they happen: behind `Last-Event-ID` or `after`, or from now on.
+    /// they happen, starting after `Last-Event-ID` or `after`, or else from now.
     list_events {
         query: &[
             parameter(
@@ -200,7 +200,8 @@ struct Follower {
 }
 
 impl Follower {
-    /// The next text to send. `None` ends the stream, and the client learns why when it reconnects.
+    /// Waits for the next events or heartbeat, and returns them as event-stream text. `None` ends
+    /// the stream, and the client learns why when it reconnects.
     async fn next(&mut self) -> Option<String> {
         if !std::mem::replace(&mut self.has_begun, true) {
             // A client that loses the connection before its first event resumes from here.
@@ -237,7 +238,8 @@ impl Follower {
         Some(stream::heartbeat() + &self.position())
     }
 
-    /// An `id` without an event, which only sets the client's `Last-Event-ID`.
+    /// Formats the current position as an `id` line without an event, which only sets the client's
+    /// `Last-Event-ID`.
     fn position(&self) -> String {
         format!("id: {}\n\n", position_text(self.after))
     }

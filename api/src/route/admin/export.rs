@@ -224,6 +224,7 @@ async fn parcels(call: Call) -> Result<ApiResponse, Problem> {
     .await
 }
 
+/// Streams a sale's paid buyers as a CSV guest list, and records the export in the audit log.
 async fn door_list(call: Call) -> Result<ApiResponse, Problem> {
     let search = OrderSearch::of(&call).await?;
     let sale = search
@@ -243,10 +244,11 @@ async fn door_list(call: Call) -> Result<ApiResponse, Problem> {
 #[derive(Clone, Copy)]
 struct FileKind {
     layout: OrderColumns,
-    /// When the rules recorded it as an export for labels. They take it to have no order that was
-    /// paid later.
+    /// When the export was recorded as a label export. The rules assume that it contains no order
+    /// paid after that time.
     labeled_at: Option<Millis>,
-    /// A program reads it, which would print an apostrophe before a phone number.
+    /// Whether to write phone numbers unescaped, because the program that reads the file would
+    /// print the apostrophe.
     has_numbers: bool,
 }
 
@@ -289,8 +291,8 @@ async fn order_file(
     .await
 }
 
-/// Records in the audit log who exports the addresses of which orders, and why. Returns when, if the
-/// rules remember it as an export for labels.
+/// Checks the caller's permission, and records in the audit log who exports the addresses of which
+/// orders, and why. Returns the time of the record if it is stored as a label export.
 async fn note_addresses(
     call: &Call,
     search: OrderSearch,

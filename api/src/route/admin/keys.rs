@@ -37,12 +37,13 @@ routes! {
 
     with { tag: "staff: keys", permission: KeysRotate, budget: Admin, body_optional: true }
 
-    /// Makes a version of the master key that every member has the one that signs and seals.
+    /// Activates a version of the master key for signing and encryption. Every member must already
+    /// have it.
     activate_key_version {
         names: &[VERSION], codes: &[NotFound, KeyVersionMissing, KeyVersionRetired],
     } => activate;
 
-    /// Ends the use of a version of the master key that no row needs. Its tokens are refused from
+    /// Retires a version of the master key that no stored data needs. Its tokens are refused from
     /// then on. Earlier backups still need it.
     retire_key_version {
         // Retiring a version scans every row.

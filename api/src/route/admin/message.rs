@@ -36,25 +36,26 @@ routes! {
     /// once.
     send_sale_message { codes: &[IdInUse] } => |call| send(call, OF_SALE);
 
-    /// Mails a text to the people of a product, its variants and all its sales.
+    /// Mails a text to the customers of a product, its variants and all its sales.
     send_product_message { codes: &[IdInUse] } => |call| send(call, OF_PRODUCT);
 
     /// Lists the messages of staff with their texts, newest first by default.
     list_messages { sortable: true } => list;
 
-    /// Ends a message that is being sent. Its mails that wait in the outbox are dropped.
+    /// Stops a message that is being sent. Its mails that are still in the outbox are dropped.
     stop_message { body_optional: true, codes: &[MessageSent] } => stop;
 
-    /// Returns how far a message is.
+    /// Returns a message's sending progress.
     get_message => get;
 
     /// Sends a message to the caller's own address at once, and returns what the mail server said.
     test_message { key: KeyRule::Stored, status: 200 } => test;
 
-    /// Counts the people of a sale. Reads all of its orders.
+    /// Counts the possible recipients of a message about a sale. Reads all of its orders.
     get_sale_audience { time_max: Duration::from_mins(1) } => |call| audience(call, OF_SALE);
 
-    /// Counts the people of a product, its variants and all its sales. Reads all of their orders.
+    /// Counts the possible recipients of a message about a product. Includes its variants and
+    /// sales, and reads all of their orders.
     get_product_audience { time_max: Duration::from_mins(1) } => |call| audience(call, OF_PRODUCT);
 }
 

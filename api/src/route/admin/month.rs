@@ -92,6 +92,8 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
     .await
 }
 
+/// Sums sales and refunds by country and tax rate for the month in the query, by default the
+/// current one.
 async fn summary(call: &Call) -> Result<Read<MonthBody>, Problem> {
     let Read { value: zone, revision } = call.read(zone_of).await?;
     let first = match call.query.get("month") {
@@ -121,7 +123,7 @@ async fn summary(call: &Call) -> Result<Read<MonthBody>, Problem> {
     Ok(Read { value: body, revision })
 }
 
-/// The instants of the month that begins on this day.
+/// Returns the time range of the month that begins on `first`, in this time zone.
 fn period(zone: &TimeZone, first: Date) -> Option<Range<Millis>> {
     let start =
         |day: Date| Some(Millis::new(zone.to_timestamp(day.at(0, 0, 0, 0)).ok()?.as_millisecond()));
@@ -162,7 +164,7 @@ async fn add_before_level_5(
     Ok(())
 }
 
-/// One line for each currency, country and rate, with its sales and its refunds.
+/// Groups tax sums into one report line per currency, country and rate, with its sales and refunds.
 fn lines(sums: &[TaxLine]) -> Vec<MonthLine> {
     let mut groups = BTreeMap::<_, [(i64, i64); 2]>::new();
     for TaxLine { group, gross, tax } in sums {

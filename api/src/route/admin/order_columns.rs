@@ -63,7 +63,7 @@ const BOOKKEEPING: [&str; 24] = [
 ];
 const CUSTOMER: [&str; 2] = ["customer_name", "customer_email"];
 
-/// The courier's file, which comes back with `carrier` and `tracking_no` filled in.
+/// The columns of the courier's file, which comes back with `carrier` and `tracking_no` filled in.
 pub(super) const PARCEL: [&str; 14] = [
     "order_number",
     "recipient",
@@ -81,10 +81,11 @@ pub(super) const PARCEL: [&str; 14] = [
     "email",
 ];
 
-/// The list of people at the door of an event.
+/// The columns of an event's guest list.
 pub(super) const DOOR: [&str; 6] = ["name", "email", "order_number", "item", "quantity", "status"];
 
-/// The lines of a paid order in that list, for the units that it has left of a sale.
+/// Returns the guest list rows of a paid order: one for each of its lines from `sale` that still
+/// has units.
 pub(super) fn at_the_door(
     order: &Order,
     sale: PoolId,
@@ -107,6 +108,7 @@ pub(super) fn at_the_door(
     lines.map(cells).collect()
 }
 
+/// Returns a cell with the order's number, or its id if it has no number.
 fn name_of(order: &Order) -> Cell {
     order.number().map_or_else(|| text(&order.id), |number| text(&number))
 }

@@ -117,7 +117,8 @@ impl OrderSearch {
         Ok(Self { filter, number, is_unknown_email: email.is_some() && filter.customer.is_none() })
     }
 
-    /// The orders of an export for labels, as the rules remember them.
+    /// Converts the search to the stored description of which orders a label export covered.
+    /// Returns `None` if the search cannot match any parcel.
     pub(super) fn label_scope(&self) -> Option<LabelScope> {
         let OrderFilter {
             customer, pool, product, ticket_after, placed_after, placed_before, ..
@@ -159,7 +160,7 @@ impl OrderSearch {
     }
 }
 
-/// The day that it is in the shop's time zone.
+/// Returns today's date in the shop's time zone.
 fn today(call: &Call) -> Result<Date, Problem> {
     let (zone, now) = (call.read_applied(zone_of)?.value, call.now());
     let offset =

@@ -94,7 +94,8 @@ async fn search(call: Call) -> Result<ApiResponse, Problem> {
     call.shown(&body, read.revision)
 }
 
-/// Compares the orders before `after` with the text, newest first.
+/// Searches orders for the text, newest first from the cursor `after`, until the scan or result
+/// limit is reached. `with_names` also compares personal data.
 async fn scan(
     call: &Call,
     text: &SearchText,
@@ -127,7 +128,8 @@ async fn scan(
     }
 }
 
-/// What carriers, banks, providers and the other shop call the order.
+/// Returns the order's external references: those of bank transfers and captures, the external
+/// shop's order number, and the tracking number.
 fn references(order: &Order) -> impl Iterator<Item = &str> {
     let payment = &order.payment;
     let transfers = payment

@@ -40,18 +40,19 @@ routes! {
         )],
     } => list;
 
-    /// Returns any payment, with the provider's names for it.
+    /// Returns any payment, with the provider's references.
     get_any_payment { permission: PaymentsRead } => get;
 
-    /// Has the provider asked what became of a payment.
+    /// Requests a lookup of the payment's status at its provider.
     look_up_payment { permission: PaymentsResolve } => look;
 
-    /// Closes by hand what no provider can tell. It cannot undo what is known.
+    /// Resolves a payment manually when its provider cannot report the result. A known result
+    /// cannot be overridden.
     resolve_payment {
         permission: PaymentsResolve, codes: &[NothingToResolve, AddressRequired],
     } => resolve;
 
-    /// Makes a new refund for the money that a failed one did not give back.
+    /// Retries a failed refund. Creates a new refund for the amount that was not returned.
     retry_refund { permission: RefundsCreate, codes: &[NothingToResolve, TooManyRefunds] } => retry;
 
     /// Closes the review of a payment, so that its order can be shipped.
@@ -132,6 +133,7 @@ async fn act(call: &Call, action: Action) -> Result<ApiResponse, Problem> {
     Ok(answer.located(format!("/v1/admin/payments/{}", order.payment_id())))
 }
 
+/// Builds the staff view of an order's payment, with the suggested remedy if it is under review.
 fn details(order: &Order) -> PaymentDetailsBody {
     PaymentDetailsBody { review_remedy: review_remedy(order), ..PaymentDetailsBody::of(order) }
 }

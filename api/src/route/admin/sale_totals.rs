@@ -124,7 +124,7 @@ fn was_paid(order: &Order) -> bool {
     !order.payment.captures.is_empty() || order.paid_at().is_some()
 }
 
-/// What was paid, refunded, owed and charged back for an order's lines from this sale. Returned
+/// Returns `[paid, refunded, owed, charged back]` for an order's lines from this sale. Returned
 /// money is attributed to refunded units first, and then to the rest of each line.
 fn share_of(order: &Order, pool: PoolId) -> [i64; 4] {
     let of_pool = |parts: &[i64]| of_pool(order, pool, parts);
@@ -149,7 +149,7 @@ fn share_of(order: &Order, pool: PoolId) -> [i64; 4] {
     [of_pool(&paid), back(refunds::refunded(order)), back(order.payment.owed()), back(lost)]
 }
 
-/// The tax that was charged and refunded for an order's lines from this sale.
+/// Returns the `[charged, refunded]` tax for an order's lines from this sale.
 fn tax_of(order: &Order, pool: PoolId) -> [i64; 2] {
     let tax = |line: &Line, units| included_tax(line.price_of(units), line.extra.tax_basis_points);
     let mut weights: Vec<_> = order.lines.iter().map(|line| tax(line, line.quantity)).collect();

@@ -62,7 +62,8 @@ pub(super) enum Place {
 
 const FIRST: (Revision, u16) = (Revision::new(0), 0);
 
-/// The instant from which transactions are stored.
+/// Returns the time of the first stored transaction, or now if there is none. Earlier transactions
+/// must be rebuilt from orders.
 pub(super) async fn stored_from(call: &Call) -> Result<Millis, Problem> {
     let first = call.read(|view| view.rows::<Transaction>(FIRST, 1).pop()).await?.value;
     Ok(first.map_or_else(|| call.now(), |it| it.stamp.now))

@@ -72,6 +72,8 @@ async fn pools_of(call: &Call, sale: SaleId) -> Result<Vec<PoolId>, Problem> {
     Ok(sale.ok_or_else(|| missing("sale"))?.sales_with_stock().map(PoolId::Sale).collect())
 }
 
+/// Builds the staff view of waitlist entries, each with its place in the draw and any reason for
+/// its removal.
 fn show(view: &ReadView, entries: &[Arc<WaitlistEntry>]) -> Vec<StaffEntryBody> {
     let mut shuffles = BTreeMap::new();
     let shown = entries.iter().map(|entry| {

@@ -38,8 +38,8 @@ const OVERLAP_SECONDS: i64 = 24 * 60 * 60;
 routes! {
     with { tag: TAG, permission: WebhooksWrite, budget: Admin }
 
-    /// Has events sent to a server from now on, signed by the rules of Standard Webhooks. The
-    /// response is the only one that shows the secret.
+    /// Creates a webhook. Events are sent to it from now on, signed according to Standard Webhooks.
+    /// Only this response shows the secret.
     create_webhook {
         key: KeyRule::Lenient,
         codes: &[IdInUse],
@@ -48,7 +48,7 @@ routes! {
     /// Lists webhooks, newest first by default.
     list_webhooks { sortable: true } => list;
 
-    /// Returns a webhook, and how far its deliveries are.
+    /// Returns a webhook and its delivery progress.
     get_webhook => get;
 
     /// Changes, enables or disables a webhook. Deliveries that failed are tried again at once.
@@ -57,19 +57,19 @@ routes! {
     /// Removes a webhook.
     remove_webhook { if_match: IfMatch::Unused } => remove;
 
-    /// Replaces the secret of a webhook. For a while, both sign. The response is the only one that
-    /// shows the new one.
+    /// Replaces the secret of a webhook. During the overlap, deliveries are signed with both
+    /// secrets. Only this response shows the new one.
     rotate_webhook_secret { key: KeyRule::Lenient, body_optional: true } => rotate;
 
-    /// Sends an event of the type `webhook.test` at once, also to a disabled webhook, and returns
-    /// what became of it.
+    /// Sends a `webhook.test` event and returns the result. This also works for a disabled webhook.
     test_webhook { key: KeyRule::Stored, status: 200 } => test;
 
     /// Lists the last attempts to deliver events, 20 that succeeded and 20 that failed, newest
     /// first. They appear about a second late.
     list_webhook_deliveries => deliveries;
 
-    /// Goes on behind an event: what came later is sent again, with the same ids, or skipped.
+    /// Resumes delivery after a given event. Moving back sends events again with the same ids, and
+    /// moving forward skips events.
     replay_webhook { codes: &[CursorExpired] } => replay;
 }
 
@@ -113,7 +113,7 @@ fn events(mut names: Vec<String>, fields: &mut Fields) -> Vec<String> {
     names
 }
 
-/// The rows in a command's outcome.
+/// Extracts the webhook and its delivery progress from a command's outcome.
 fn rows(reply: &Reply) -> Result<(&Webhook, &WebhookProgress), Problem> {
     let Outcome::Done(Done::Webhook(webhook, progress)) = &reply.outcome else {
         return Err(unexpected(reply));
@@ -127,7 +127,8 @@ fn shown(call: &Call, reply: &Reply) -> Result<ApiResponse, Problem> {
     Ok(answer.tagged(webhook.row.version))
 }
 
-/// The secret comes from the outcome, so that a retry shows the one that the first request has stored.
+/// Builds a response with the webhook and its decrypted secret. The secret comes from the outcome,
+/// so a retry shows the same one as the first request.
 fn with_secret(call: &Call, reply: &Reply) -> Result<ApiResponse, Problem> {
     let (webhook, progress) = rows(reply)?;
     let secret = open_webhook_secret(&call.app.keys, webhook.id, &webhook.secret);

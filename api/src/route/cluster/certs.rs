@@ -23,15 +23,16 @@ use crate::route::table::routes;
 routes! {
     with { ..READ }
 
-    /// Returns the certificates that each member shows and trusts.
+    /// Returns the certificates that each member presents and trusts.
     get_certificates { reads: Reads::None, master_key: MasterKey::Accepted } => status;
 
     with { ..CHANGE }
 
-    /// Has every member read its certificates again. Open connections stay.
+    /// Reloads the certificates on every member. Existing connections stay open.
     reload_certificates { status: 200, master_key: MasterKey::InOutages, codes: &[] } => reload;
 
-    /// Has the leader order a new certificate for each of the shop's names now. `GET /v1/cluster/certs` shows the result.
+    /// Orders a new certificate for each of the shop's names now. `GET /v1/cluster/certs` shows the
+    /// result.
     renew_certificate { status: 202, master_key: MasterKey::Accepted } => renew;
 }
 
@@ -64,7 +65,7 @@ fn show(call: &Call, cluster: ClusterStatus) -> Result<ApiResponse, Problem> {
     )
 }
 
-/// The certificate of the shop's first name.
+/// Returns the ACME certificate status of the shop's primary DNS name, if it has one.
 pub(super) fn acme_status(call: &Call) -> Result<Option<AcmeBody>, Problem> {
     Ok(acme_statuses(call)?.into_iter().next())
 }

@@ -1,4 +1,5 @@
-//! Connections. A change needs the master key: a stolen login must not redirect money or sign-in codes.
+//! Routes for the connections to external services. A change needs the master key: a stolen login
+//! must not redirect money or sign-in codes.
 
 use std::time::Duration;
 
@@ -53,10 +54,12 @@ routes! {
     } => remove;
 }
 
+/// Returns this node's connections to external services, or fails with `not_ready`.
 fn connections(call: &Call) -> Result<&Connections, Problem> {
     call.app.options.outside.as_deref().ok_or_else(|| Problem::new(Code::NotReady))
 }
 
+/// Returns the external service that the request's path names, or fails with 404.
 fn service(call: &Call) -> Result<Service, Problem> {
     let found = Service::ALL.into_iter().find(|it| it.as_str() == call.path_id);
     found.ok_or_else(|| {
@@ -107,13 +110,14 @@ async fn remove(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&(), &decide(&call, Action::ConnectionRemove(command)).await?)
 }
 
-/// The connections, with every change that was decided before the request.
+/// Waits until this node is up to date, then reloads and returns its connections to external
+/// services.
 async fn current(call: &Call) -> Result<&Connections, Problem> {
     call.app.linearize().await?;
     connections(call).inspect(|all| all.follow())
 }
 
-/// Proposes a change, and lets this node use it before the response.
+/// Proposes a connection change, waits until it is applied, and reloads this node's connections.
 async fn decide(call: &Call, action: Action) -> Result<Reply, Problem> {
     let reply = call.propose(action).await?;
     call.await_applied(&reply).await?;
@@ -121,6 +125,7 @@ async fn decide(call: &Call, action: Action) -> Result<Reply, Problem> {
     Ok(reply)
 }
 
+/// Converts a failed connection change to an API error.
 fn refused(error: ChangeError) -> Problem {
     match error {
         ChangeError::Invalid(Invalid { pointer, code, what }) => {

@@ -41,7 +41,7 @@ routes! {
 
     with { master_key: MasterKey::Accepted, ..CHANGE }
 
-    /// Makes an invitation's token useless. A host that has joined with it stays a member.
+    /// Revokes an invitation. A host that has already joined with it stays a member.
     revoke_invitation { names: &[ID], if_match: IfMatch::Unused, status: 204, codes: &[NoQuorum] } => revoke;
 }
 
