@@ -15,7 +15,8 @@ use crate::pipeline;
 use crate::pipeline::direct::{DirectRoute, Endpoints, Pattern};
 use crate::problem::Code;
 
-/// A route's position is the slot of its counters. Other requests get a problem document too.
+/// Builds the router and the table of hot routes from `all`. A route's index is the slot of its
+/// counters. Unmatched requests get a problem document.
 pub(super) fn endpoints(all: &[&'static Route], app: Arc<App>) -> Endpoints {
     let (mut router, mut direct) = (Router::new(), Vec::new());
     for (slot, &&Route { ref spec, handler }) in all.iter().enumerate() {

@@ -9,12 +9,14 @@ use http::header::CACHE_CONTROL;
 /// The longest challenge token that is answered. Real tokens need only 128 bits.
 const TOKEN_CHARS_MAX: usize = 256;
 
-/// The response to a request for this path; `None` if that is not the path of a challenge.
+/// Answers an ACME HTTP-01 challenge. Returns `None` if `path` is not a challenge path.
 pub(super) fn respond(path: &str, site: &Site) -> Option<Response> {
     let token = path.strip_prefix(CHALLENGE_PATH)?;
     Some(answer(Some(token).filter(|_| site.orders_certificates()), site.thumbprint()))
 }
 
+/// Responds with the key authorisation `token.thumbprint`. Returns 404 for a missing or malformed
+/// token, and 503 while the thumbprint is unknown.
 fn answer(token: Option<&str>, thumbprint: Option<String>) -> Response {
     // The token comes back in the response, so it must be base64url and nothing else (RFC 8555, 8.3).
     let is_token = |token: &&str| {

@@ -45,7 +45,8 @@ pub async fn serve(
     accept_boxed(listener, gate, options.slots(), &tls, Box::pin(shutdown)).await
 }
 
-/// Like [`serve`], with the certificate for browsers. Call it only once there is one.
+/// Serves the API and pages over HTTPS until `shutdown`, with the certificate for browsers. Call it
+/// only once that certificate exists.
 pub async fn serve_https(
     listener: TcpListener,
     gate: StartupGate,
@@ -73,7 +74,8 @@ pub async fn serve_health(
     accept_boxed(listener, gate.into(), slots, &|| None, Box::pin(shutdown)).await
 }
 
-/// Not generic, and boxed, so that the HTTP server is compiled here and not in each caller.
+/// Accepts and serves connections until `shutdown`. It is boxed and not generic, so that the HTTP
+/// server is compiled here and not in each caller.
 fn accept_boxed<'a>(
     listener: TcpListener,
     gate: StartupGate,
@@ -142,8 +144,8 @@ async fn accept_all(
     Ok(())
 }
 
-/// Without `TCP_NOTSENT_LOWAT` the kernel buffers up to 4 MiB for a client that reads nothing, and
-/// slows down every connection of the machine once those buffers add up.
+/// Sets `TCP_NODELAY` and `TCP_NOTSENT_LOWAT` on a socket. Without the latter, the kernel buffers
+/// up to 4 MiB for each client that reads nothing, which eventually slows down every connection.
 fn configure(stream: &TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)?;
     SockRef::from(stream).set_tcp_notsent_lowat(UNSENT_BYTES)

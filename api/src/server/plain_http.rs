@@ -11,7 +11,8 @@ use http::{StatusCode, Uri};
 
 use super::challenge;
 
-/// The `Host` of a request is never used, so this cannot redirect anywhere but to the shop.
+/// Builds the router that answers ACME challenges and redirects everything else to the shop. It
+/// ignores the `Host` header, so it cannot redirect anywhere else.
 pub(super) fn router(site: Arc<Site>) -> Router {
     Router::new().fallback(async move |uri: Uri| {
         let response = challenge::respond(uri.path(), &site);

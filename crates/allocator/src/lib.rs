@@ -20,6 +20,7 @@ const PURGE_DELAY_MS: c_long = 10_000;
 #[derive(Debug)]
 pub struct Allocator;
 
+/// Checks whether mimalloc's ordinary allocation of `size` bytes already satisfies `align`.
 const fn is_natural(size: usize, align: usize) -> bool {
     align <= NATURAL_ALIGN && align <= size
 }
@@ -93,7 +94,8 @@ mod tests {
             let layout = |size| Layout::from_size_align(size, align).unwrap();
             // SAFETY: no size is 0, and each block is freed once, with its last layout.
             unsafe {
-                // Of two neighbours, one would be off if their size class were.
+                // Allocate two adjacent blocks: if their size class were misaligned, at least one
+                // would be too.
                 for block in [Allocator.alloc(layout(size)), Allocator.alloc(layout(size))] {
                     let grown = Allocator.realloc(block, layout(size), size * 3);
                     assert_eq!((block.addr() | grown.addr()) % align, 0, "{size} at {align}");

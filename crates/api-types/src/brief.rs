@@ -1,4 +1,4 @@
-//! What an open page needs to keep up with its sale, in as few bytes as a crowd can afford.
+//! A compact summary of a sale, which open pages use to stay up to date.
 
 use firstcome_domain::product::Product;
 use firstcome_domain::sale::Sale;
@@ -15,7 +15,7 @@ use crate::words::{SaleState, StockLevel};
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = SaleBrief)]
 pub struct SaleBrief {
-    /// As the sale's, or `called_off`.
+    /// The sale's `state`, or `called_off`.
     #[schema(example = "sold_out")]
     pub state: String,
     /// Changes with the sale's times, prices and terms, its product, and the shop's profile. Read
@@ -24,10 +24,11 @@ pub struct SaleBrief {
     pub offer_version: String,
     /// What is left of the whole sale.
     pub left: Option<Left>,
-    /// The same for each of its `variants`, in their order.
+    /// What is left of each variant, in the order of the sale's `variants`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub variants: Vec<Option<Left>>,
-    /// The positions of the variants whose free units are kept for their line; 0 for a sale without.
+    /// The indexes of the variants whose free units are reserved for their waitlist. A sale without
+    /// variants uses index 0.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub queued: Vec<usize>,
 }
@@ -42,6 +43,7 @@ pub enum Left {
 }
 
 impl Left {
+    /// Returns the remaining units or the stock level, or `None` if the sale discloses neither.
     fn of(state: &SaleState, stock: &StockBody) -> Option<Self> {
         if matches!(state, SaleState::SoldOut | SaleState::Discontinued) {
             return Some(Self::Units(0));
@@ -52,7 +54,8 @@ impl Left {
 }
 
 impl SaleBrief {
-    /// Reads a sale, also one of a draft.
+    /// Builds the public summary of a sale, even if its product is a draft. Returns `None` if a row
+    /// that it needs is missing.
     pub fn read(view: &impl View, sale: &Sale, now: Millis) -> Option<Self> {
         let product = view.get::<Product>(sale.product)?.row.version;
         let shop = (view.shop().row.version, view.settings().pay_within_ms / 1000);
@@ -74,8 +77,8 @@ impl SaleBrief {
     }
 }
 
-/// A hash of all that a sale offers, without its state and stock. It takes the version of its product,
-/// and the version of the shop's profile with the default seconds to pay.
+/// Hashes a sale's terms, without its state and stock, so that pages can detect changes. `product`
+/// is the product's version. `shop` is the profile's version and the default seconds to pay.
 pub fn offer_version(sale: &SaleBody, product: u64, shop: (u64, i64)) -> String {
     let SaleBody {
         title,

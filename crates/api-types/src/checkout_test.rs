@@ -25,7 +25,8 @@ pub struct CheckoutTestBody {
     pub object: Cow<'static, str>,
     /// `sal_...`
     pub sale_id: String,
-    /// Whether there is no finding. Only with `ordered` does that show that buyers can pay.
+    /// Whether the test found no faults. That proves that buyers can pay only if `ordered` is also
+    /// true.
     pub passed: bool,
     /// Whether a real order was made in the other shop.
     #[serde(default)]
@@ -47,7 +48,8 @@ pub struct CheckoutFinding {
     /// `transfer_not_held` or `test_order_left`.
     #[schema(example = "missing")]
     pub code: Cow<'static, str>,
-    /// Empty for a product that has none, and `null` for the shop.
+    /// The affected SKU. Empty for a product without one, and `null` for a finding about the whole
+    /// shop.
     #[schema(example = "RUN-42")]
     pub sku: Option<String>,
     /// What is wrong and what to do about it, in English.
@@ -58,10 +60,10 @@ pub struct CheckoutFinding {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "unknown_sku")]
     pub value: Option<String>,
-    /// For `total_differs`, the total there, unless it is in another currency.
+    /// For `total_differs`: the other shop's total, unless it is in another currency.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub total: Option<MoneyBody>,
-    /// For `total_differs`, the total here.
+    /// For `total_differs`: this shop's total.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected_total: Option<MoneyBody>,
 }
@@ -72,6 +74,7 @@ impl CheckoutFinding {
         Self { code: code.into(), sku: sku.map(str::to_owned), ..Self::default() }
     }
 
+    /// Sets `value`, without control characters and cut to 64 characters.
     #[must_use]
     pub fn with_value(self, value: &str) -> Self {
         Self { value: Some(value.chars().filter(|it| !it.is_control()).take(64).collect()), ..self }

@@ -59,7 +59,7 @@ patch! {
         pub kind: String,
         /// For a provider: accept keys that do not find the newest payment.
         pub new_account: bool,
-        /// For `smtp`: the relay. Another one clears all other settings but `from`.
+        /// For `smtp`: the relay's host name. Changing it clears all other settings except `from`.
         #[schema(example = "smtp.example.com")]
         pub host: String,
         /// For `smtp`: 587 by default, or 465 for implicit TLS.
@@ -68,7 +68,7 @@ patch! {
         /// For `smtp`: `starttls`, `implicit`, or `none` for a relay on the node's own machine.
         #[schema(example = "starttls")]
         pub tls: String,
-        /// For `smtp`: who logs in.
+        /// For `smtp`: the user name.
         #[schema(example = "shop@shop.example")]
         pub user: String,
         /// For `smtp`: that user's password.
@@ -76,17 +76,18 @@ patch! {
         /// For `smtp`: the sender of the shop's mail.
         #[schema(example = "Shop <shop@shop.example>")]
         pub from: String,
-        /// For `smtp`: the authorities of the relay's certificate in PEM, if not the usual ones.
+        /// For `smtp`: custom CA certificates for verifying the relay, in PEM.
         #[schema(example = "")]
         pub ca: String,
         /// For `smtp`: a mail of the shop has passed SPF, DKIM and DMARC.
         pub dns_checked: bool,
-        /// For `smtp`: the most notices and messages to many people in 24 hours; 0 for `mail.notices_per_day`.
+        /// For `smtp`: the maximum number of bulk mails (notices and messages) in 24 hours. 0 uses
+        /// `mail.notices_per_day`.
         pub notices_per_day: u32,
-        /// For `smtp`: the sender of those, if not `from`.
+        /// For `smtp`: the sender of bulk mails, if it differs from `from`.
         #[schema(example = "Shop <news@shop.example>")]
         pub bulk_from: String,
-        /// For `smtp`: their further headers, each as `Name: value`.
+        /// For `smtp`: extra headers for bulk mails, each as `Name: value`.
         #[schema(max_items = 10, example = json!(["X-PM-Message-Stream: broadcast"]))]
         pub bulk_headers: Vec<String>,
         /// For `backup`: an S3-compatible bucket, as `https://HOST/BUCKET` or `https://HOST/BUCKET/FOLDER`.
@@ -117,7 +118,7 @@ pub struct ConnectionTestBody {
     /// Why not.
     #[schema(example = "smtp_login")]
     pub code: Option<Cow<'static, str>>,
-    /// The same in English, with the remedy.
+    /// Why the test failed and how to fix it, in English.
     #[schema(example = "smtp.example.com:587 refuses the login: check user and password")]
     pub detail: Option<String>,
 }

@@ -20,7 +20,7 @@ pub struct NewInvitation {
     pub public_key: String,
 }
 
-/// What a token needs besides its secret.
+/// A new invitation. The client combines it with its secret to form a join token.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Invitation)]
 pub struct InvitationBody {

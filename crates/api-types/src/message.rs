@@ -77,8 +77,8 @@ pub struct NewMessage {
     pub text: String,
 }
 
-/// Who gets a message. `buyers`: those who hold or have bought a unit. `all`: they and the `line`.
-/// `called_off`: those whose units a call-off took.
+/// Who gets a message. `buyers`: people who hold or have bought a unit. `line`: people in the
+/// waitlist. `all`: both. `called_off`: people who lost units because the sale was called off.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum MessageAudience {
@@ -131,18 +131,19 @@ pub struct AudienceBody {
     /// People who hold or have bought a unit.
     #[schema(example = 500)]
     pub buyers: u64,
-    /// Their orders whose units are neither shipped nor handed over.
+    /// The buyers' orders whose units are neither shipped nor handed over.
     #[schema(example = 480)]
     pub unshipped_orders: u64,
-    /// Those of them that are unpaid and have other items, which a call-off cancels too.
+    /// The unshipped orders that are unpaid and also have other items. Calling off the sale cancels
+    /// those items too.
     #[serde(default)]
     #[schema(required = true, example = 3)]
     pub unpaid_mixed_orders: u64,
-    /// Their orders that staff marked as handed over.
+    /// The buyers' orders that staff marked as handed over.
     #[serde(default)]
     #[schema(required = true, example = 0)]
     pub handed_over_orders: u64,
-    /// People whose units a call-off took.
+    /// People who lost units because the sale was called off.
     #[serde(default)]
     #[schema(required = true, example = 0)]
     pub called_off: u64,

@@ -32,9 +32,9 @@ pub struct NameBody {
     pub url: String,
     /// Whether it is the first name, to which the others redirect pages.
     pub primary: bool,
-    /// What its DNS records lead to, as the responding node has just found.
+    /// The IP addresses that the name resolves to, as the responding node has just probed them.
     pub addresses: Vec<NameAddress>,
-    /// What is wrong with them.
+    /// What is wrong with the name's DNS records, if anything.
     #[schema(example = "203.0.113.2 does not answer on port 443")]
     pub problem: Option<String>,
     pub certificate: AcmeBody,
@@ -48,7 +48,8 @@ pub struct NameAddress {
     /// What answers on port 80: `shop`, `other_server` or `nothing`.
     #[schema(example = "shop")]
     pub http: Cow<'static, str>,
-    /// The same for port 443; `null` while the shop has no certificate.
+    /// What answers on port 443, with the same values as `http`; `null` while the shop has no
+    /// certificate.
     #[schema(example = "shop")]
     pub https: Option<Cow<'static, str>>,
 }

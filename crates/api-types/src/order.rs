@@ -63,7 +63,8 @@ pub struct OrderBody {
     #[serde(default)]
     #[schema(required = true)]
     pub taxes: Vec<TaxBody>,
-    /// Present if staff have waived a part of the total: the same for the money that was paid.
+    /// The tax breakdown of the amount actually paid. Present only if staff have waived part of the
+    /// total.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paid_taxes: Vec<TaxBody>,
     /// The tax of the refunds that are confirmed.
@@ -105,7 +106,7 @@ pub struct OrderBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "DE")]
     pub tax_country: Option<String>,
-    /// Of a pre-order: the first day on which its parcel may leave.
+    /// For a pre-order: the first day on which it may be shipped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
@@ -115,7 +116,7 @@ pub struct OrderBody {
     /// Present if it is paid for in the seller's other shop.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub external: bool,
-    /// Present if that shop may add tax to the total.
+    /// Present if the seller's other shop may add tax to the total.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub plus_tax: bool,
     /// Present if it is only a reservation, or ended as one: its buyer has neither paid nor committed to it.
@@ -261,7 +262,7 @@ pub struct LineBody {
     #[serde(default)]
     #[schema(required = true, example = 0)]
     pub returning_quantity: u32,
-    /// Present while staff have to decide about a withdrawal: its units.
+    /// The number of units in a withdrawal that awaits a decision by staff. Otherwise absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = 1)]
     pub withdrawn_quantity: Option<u32>,
@@ -447,14 +448,16 @@ pub struct PaidOutside {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 200)]
     pub reference: Option<String>,
-    /// What came, in minor units; by default what is still to be paid, or else the order's total.
+    /// The amount received, in minor units. Defaults to the outstanding amount, or else the order's
+    /// total.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, nullable = false)]
     pub amount: Option<i64>,
-    /// When it came, up to 366 days ago; by default now. Revenue counts it on that day.
+    /// When the money arrived, up to 366 days ago; by default now. Revenue counts it on that day.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub received_at: Option<String>,
-    /// Accepts another `amount`. A missing rest is waived, and a surplus is owed back.
+    /// Accepts an `amount` that differs from what is due. A shortfall is waived, and a surplus is
+    /// owed back.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub accept_difference: bool,
     /// If the order has ended or is paid already, records the money all the same, as owed back.
@@ -535,7 +538,7 @@ pub struct ReceivedLine {
 }
 
 impl ReceivedLine {
-    /// These units, in this condition.
+    /// Builds a line of returned units. `restock` says whether they can be sold again.
     pub fn of(NewLine { sale_id, product_id, quantity }: NewLine, restock: bool) -> Self {
         Self { sale_id, product_id, quantity, restock: Some(restock) }
     }
@@ -549,7 +552,8 @@ pub struct NewWithdrawal {
     /// The name of the person who withdraws.
     #[schema(min_length = 1, max_length = 100, example = "Ann Lee")]
     pub name: String,
-    /// Its units; by default all that are left. An unpaid order ends whole.
+    /// The units to withdraw from; by default all that are left. An unpaid order always ends as a
+    /// whole.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 20, nullable = false)]
     pub lines: Option<Vec<NewLine>>,

@@ -10,7 +10,7 @@ use crate::order::OrderBody;
 /// The most characters in a search text.
 pub const TEXT_CHARS_MAX: usize = 200;
 
-/// What a buyer or a bank has quoted.
+/// A free-text search for orders.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "text": "Order K0F3QZ thanks" }))]

@@ -31,8 +31,8 @@ pub struct OutcomeBody {
     /// The product's earlier draws whose `past_entrants` is above 0, up to 1,000.
     #[schema(example = json!([]))]
     pub earlier_draws: Vec<String>,
-    /// The interventions that no other field shows, oldest first. Absent for a list that was frozen
-    /// below feature level 4, until it has one.
+    /// Interventions by staff that the other fields do not already count, oldest first. For a draw
+    /// that was frozen below feature level 4, absent until there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub acts: Option<Vec<DrawActBody>>,
     pub units: UnitsBody,
@@ -92,7 +92,8 @@ impl OutcomeBody {
         }
     }
 
-    /// Each removed place, each unit past entrants, each change, each earlier draw and each act.
+    /// Counts the shop's interventions in the draw: removed places, units that bypassed entrants,
+    /// changes, earlier draws and other staff actions.
     pub fn interventions(&self) -> u64 {
         let listed = (self.changes.len() + self.earlier_draws.len()) as u64;
         let counts =
@@ -100,27 +101,28 @@ impl OutcomeBody {
         counts.into_iter().fold(listed, u64::saturating_add)
     }
 
-    /// The removed places that are known to be the shop's doing, and those that were closed in its other shop.
+    /// Splits `removed_by_shop` into the number of places that the shop itself removed, and the
+    /// number whose orders were closed in the external shop.
     pub fn removed_and_closed(&self) -> (u32, u32) {
         let closed = self.closed_elsewhere.unwrap_or(0).min(self.fates.removed_by_shop);
         (self.fates.removed_by_shop - closed, closed)
     }
 
-    /// The sum of the counts of its acts.
+    /// Returns the total count of the staff interventions listed in `acts`.
     pub fn acts_total(&self) -> u64 {
         self.acts.iter().flatten().map(|it| it.count).fold(0, u64::saturating_add)
     }
 }
 
-/// Acts of staff of one kind.
+/// Staff interventions of one kind in a draw.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawAct)]
 pub struct DrawActBody {
-    /// When the first of them was.
+    /// When the first intervention of this kind happened.
     #[schema(example = "2026-11-22T01:00:00.000Z")]
     pub at: String,
     pub kind: words::DrawActKind,
-    /// Units, for the kinds that are about units; otherwise commands.
+    /// The number of units, for kinds that affect units; otherwise the number of commands.
     pub count: u64,
 }
 

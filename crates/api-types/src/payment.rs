@@ -83,10 +83,10 @@ pub struct PaymentBody {
 #[expect(clippy::struct_excessive_bools, reason = "each is a field of the API")]
 pub struct ExternalBody {
     pub state: words::LinkState,
-    /// What that shop calls it.
+    /// The order's number in the other shop.
     #[schema(example = "1042")]
     pub number: Option<String>,
-    /// `null` if it is in another currency.
+    /// The order's total in the other shop; `null` if it is in another currency.
     pub total: Option<MoneyBody>,
     /// The host of that shop.
     #[schema(example = "shop.example")]

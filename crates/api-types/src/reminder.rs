@@ -30,7 +30,7 @@ pub struct ReminderBody {
 }
 
 impl ReminderBody {
-    /// Shows a reminder.
+    /// Converts a reminder booking to its API object.
     pub fn of(booking: &Booking) -> Self {
         Self {
             object: "reminder".into(),

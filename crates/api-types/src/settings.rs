@@ -158,10 +158,12 @@ const fn buyer_mails_default() -> u32 {
     BUYER_MAILS_DEFAULT
 }
 
+/// Returns the default of `checkout`: orders are paid in this shop.
 const fn here() -> words::CheckoutPlace {
     words::CheckoutPlace::Here
 }
 
+/// Returns the default of `external_total`: the external shop may not add tax.
 const fn exact() -> words::ExternalTotal {
     words::ExternalTotal::Exact
 }
@@ -213,7 +215,8 @@ patch! {
 }
 
 impl SettingsChange {
-    /// The settings of later levels with this change, if it names any of them.
+    /// Applies this change to `old`, the settings that later feature levels added. Returns `None`
+    /// if the change sets none of them.
     pub fn extra(&self, old: &SettingsExtra) -> Option<SettingsExtra> {
         let Self { line_mails, code_login, show_customers, .. } = *self;
         let is_external = self.checkout.as_ref().map(|it| *it == words::CheckoutPlace::External);

@@ -61,14 +61,14 @@ pub struct ShopBody {
     /// How to pay by transfer, in plain text. Buyers see it when no provider takes their payment.
     #[schema(example = "IBAN DE02 1203 0000 0000 2020 51")]
     pub payment_instructions: Option<String>,
-    /// How long a parcel takes. Buyers see it above the button that binds them.
+    /// The expected delivery time, shown above the button that places a binding order.
     #[schema(example = "2 to 4 working days")]
     pub delivery_time: Option<String>,
-    /// Whether buyers have a function to withdraw from the contract, as the EU asks for.
+    /// Whether buyers can withdraw from the contract online, as the EU requires.
     #[serde(default)]
     #[schema(required = true)]
     pub withdrawal: bool,
-    /// The languages of pages and mails, its own first.
+    /// The languages of pages and mails. The first is the default.
     #[serde(default)]
     #[schema(required = true, example = json!(["de", "en"]))]
     pub languages: Vec<String>,
@@ -110,11 +110,11 @@ pub struct ShopBody {
     pub revision: u64,
 }
 
-/// The words of `color_scheme`, the default first.
+/// The values of `color_scheme`, the default first.
 pub const COLOR_SCHEMES: &[&str] = &["auto", "light", "dark"];
-/// Those of `typeface`.
+/// The values of `typeface`.
 pub const TYPEFACES: &[&str] = &["sans", "serif", "rounded", "mono"];
-/// Those of `corners`.
+/// The values of `corners`.
 pub const CORNERS: &[&str] = &["soft", "square", "round"];
 
 /// A link in the header or the footer.
@@ -355,7 +355,7 @@ patch! {
         pub delivery_time: Option<String>,
         /// Whether buyers have a function to withdraw from the contract. Orders that had it keep it.
         pub withdrawal: bool,
-        /// The languages of pages and mails, its own first: `en`, `ko` or `de`.
+        /// The languages of pages and mails: `en`, `ko` or `de`. The first is the default.
         #[schema(max_items = 8, example = json!(["de", "en"]))]
         pub languages: Option<Vec<String>>,
         /// `auto`, `light` or `dark`.

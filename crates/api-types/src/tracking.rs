@@ -1,4 +1,4 @@
-//! Where a parcel can be followed.
+//! Links to carriers' tracking pages.
 
 /// The names of each carrier, and the URL that takes the number. Names are in lower case, without spaces or
 /// punctuation.
@@ -44,8 +44,8 @@ const CARRIERS: [(&[&str], &str); 12] = [
     ),
 ];
 
-/// The carrier's page for a number, if the number is a single one and the carrier's whole name is known. A
-/// similar name may belong to another company, whose parcel the page would not find.
+/// Returns the tracking URL of a parcel, or `None` if the carrier is unknown or the number is not
+/// alphanumeric. The whole carrier name must match, since a similar name may be another company's.
 pub fn url(carrier: Option<&str>, number: &str) -> Option<String> {
     let (carrier, number) = (carrier?.to_lowercase(), number.replace([' ', '-'], ""));
     let name: String = carrier.chars().filter(|c| c.is_alphanumeric()).collect();

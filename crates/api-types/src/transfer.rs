@@ -51,7 +51,8 @@ pub struct NewTransfer {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub received_at: Option<String>,
-    /// What tells this transfer from others, such as the bank's id for it. An order takes each reference once.
+    /// A reference that identifies the transfer, such as the bank's transaction ID. It must be
+    /// unique within the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 200)]
     pub reference: Option<String>,

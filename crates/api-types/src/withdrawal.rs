@@ -30,7 +30,7 @@ pub struct WithdrawalBody {
     pub name: Option<String>,
     pub lines: Vec<WithdrawnLine>,
     pub effect: words::WithdrawalEffect,
-    /// The money that it gave back at once.
+    /// The amount that was refunded immediately.
     pub refund: MoneyBody,
     /// What staff decided, if its effect was `with_staff`.
     pub decision: Option<DecisionBody>,
@@ -52,7 +52,7 @@ pub struct WithdrawnLine {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = WithdrawalVerdict)]
 pub struct DecisionBody {
-    /// Whether the units go back.
+    /// Whether staff accepted the withdrawal.
     pub accepted: bool,
     /// What staff told the buyer.
     #[schema(example = "Tickets for a fixed date cannot be returned.")]
@@ -61,7 +61,7 @@ pub struct DecisionBody {
 }
 
 impl WithdrawalBody {
-    /// Shows a statement without its name.
+    /// Converts a withdrawal to its API object, without the buyer's name.
     pub fn of(order: &Order, statement: &Withdrawal) -> Self {
         let line = |&(pool, quantity): &(PoolId, u32)| {
             let (sale_id, product) = match pool {

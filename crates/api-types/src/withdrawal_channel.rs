@@ -14,7 +14,8 @@ pub struct RecordedWithdrawal {
     /// The name of the person who withdraws.
     #[schema(min_length = 1, max_length = 100, example = "Ann Lee")]
     pub name: String,
-    /// Its units; by default all that are left. An unpaid order ends whole.
+    /// The units to withdraw from; by default all that are left. An unpaid order always ends as a
+    /// whole.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 20, nullable = false)]
     pub lines: Option<Vec<NewLine>>,
@@ -40,7 +41,8 @@ pub struct WithdrawalWithCode {
     /// The name of the person who withdraws.
     #[schema(min_length = 1, max_length = 100, example = "Ann Lee")]
     pub name: String,
-    /// Its units; by default all that are left. An unpaid order ends whole.
+    /// The units to withdraw from; by default all that are left. An unpaid order always ends as a
+    /// whole.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 20, nullable = false)]
     pub lines: Option<Vec<NewLine>>,

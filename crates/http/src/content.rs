@@ -16,7 +16,7 @@ const ZSTD_LEVEL: i32 = 1;
 const ZSTD_LEVEL_STATIC: i32 = 9;
 
 thread_local! {
-    /// Kept, because setting one up allocates and clears its tables.
+    /// A reused compressor, because creating one allocates and clears its tables.
     static ZSTD: RefCell<Option<Compressor<'static>>> = const { RefCell::new(None) };
 }
 
@@ -35,6 +35,8 @@ impl Encoding {
         }
     }
 
+    /// Compresses `body` with this encoding, at a higher level if it is static. Returns `None` on
+    /// failure.
     fn compress(self, body: &[u8], is_static: bool) -> Option<Bytes> {
         let compressed = match self {
             Self::Zstd if is_static => zstd::bulk::compress(body, ZSTD_LEVEL_STATIC),

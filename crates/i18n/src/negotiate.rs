@@ -9,7 +9,8 @@ impl Locale {
         Self::best(accept_language, Some)
     }
 
-    /// The languages of a shop that names these tags. Without any, they are English and Korean.
+    /// Returns the locales for a shop's configured language tags, or English and Korean if none is
+    /// known.
     pub fn offered(tags: &[String]) -> Vec<Self> {
         let named: Vec<_> = tags.iter().filter_map(|tag| Self::from_tag(tag)).collect();
         if named.is_empty() {
@@ -19,8 +20,8 @@ impl Locale {
         }
     }
 
-    /// The offered language that an `Accept-Language` value or a tag prefers, or else the first. The
-    /// reader's region comes before that of the offer.
+    /// Picks the offered language that best matches an `Accept-Language` value, or else the first.
+    /// A regional variant that the reader asks for overrides the offered one.
     pub fn among(offered: &[Self], accept_language: &str) -> Self {
         let within = |wanted: Self| {
             let own = offered.iter().find(|it| it.base() == wanted.base())?;
@@ -31,6 +32,8 @@ impl Locale {
             .unwrap_or(Self::ENGLISH)
     }
 
+    /// Returns the locale with the highest weight in an `Accept-Language` value. `within` maps each
+    /// requested locale to a supported one, or to `None` to skip it.
     fn best(accept_language: &str, within: impl Fn(Self) -> Option<Self>) -> Option<Self> {
         let ranges = accept_language.split(',').filter_map(|range| {
             let mut parts = range.split(';').map(str::trim);

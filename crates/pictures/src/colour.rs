@@ -38,12 +38,14 @@ pub(crate) fn to_srgb(
     transform.transpose().map_err(|_| Error::Colours)
 }
 
+/// Checks whether a JPEG has four colour components, as CMYK files do.
 fn has_four_components(jpeg: &[u8]) -> bool {
     let mut decoder = zune_jpeg::JpegDecoder::new(Cursor::new(jpeg));
     decoder.decode_headers().is_ok() && decoder.info().is_some_and(|it| it.components == 4)
 }
 
-/// Asks the `png` crate itself, because `image` reports no gamma for any file.
+/// Returns the tone curve for a PNG's gamma, or `None` if the gamma is absent or that of sRGB. Uses
+/// the `png` crate directly, because `image` never reports a gamma.
 fn gamma_curve(file: &[u8]) -> Option<ToneReprCurve> {
     let reader = png::Decoder::new(Cursor::new(file)).read_info().ok()?;
     let gamma = reader.info().gamma()?.into_value();

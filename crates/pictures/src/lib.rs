@@ -76,6 +76,7 @@ pub enum Error {
 }
 
 impl Error {
+    /// Wraps an error of an image library.
     fn library(error: impl std::error::Error + Send + Sync + 'static) -> Self {
         Self::Library(Box::new(error))
     }
@@ -106,6 +107,7 @@ pub fn panic_is_caught() -> bool {
     IS_CATCHING.get()
 }
 
+/// Runs `work`, and turns a panic into `Error::Panicked`.
 fn catching_panics<T>(work: impl FnOnce() -> Result<T, Error> + UnwindSafe) -> Result<T, Error> {
     IS_CATCHING.set(true);
     let result = catch_unwind(work);
@@ -113,7 +115,8 @@ fn catching_panics<T>(work: impl FnOnce() -> Result<T, Error> + UnwindSafe) -> R
     result.unwrap_or(Err(Error::Panicked))
 }
 
-/// Lowers the quality first and the pixels second, because a dense screen hides the former better.
+/// Scales and encodes a picture to fit the target's dimensions and, if possible, its byte limit.
+/// Reduces quality before resolution, because that is less visible on a dense screen.
 fn make(source: &Source, target: &Target) -> Result<Made, Error> {
     // No pure-Rust encoder of a lossy format with transparency is mature, so such files need more room.
     let bytes_max = if source.is_transparent() { 2 * target.bytes } else { target.bytes };

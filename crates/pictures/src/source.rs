@@ -32,6 +32,8 @@ pub(crate) struct Source {
 }
 
 impl Source {
+    /// Decodes a file, turns it upright and scales it down to fit `largest`. Fails for animated or
+    /// oversized pictures.
     pub(crate) fn decode(file: &[u8], largest: &Target) -> Result<Self, Error> {
         let format = image::guess_format(file).map_err(Error::library)?;
         let mut limits = Limits::default();
@@ -121,7 +123,8 @@ fn premultiplied(picture: DynamicImage) -> DynamicImage {
     if is_opaque { picture.into_rgb8().into() } else { picture }
 }
 
-/// The sharp filter needs much memory and time for a large picture, so a box filter goes first.
+/// Resizes a picture to exactly these dimensions. A much larger picture is first reduced with a box
+/// filter, to save memory and time.
 fn scale(picture: &DynamicImage, (width, height): (u32, u32)) -> DynamicImage {
     let is_far_larger = picture.width() > 2 * width && picture.height() > 2 * height;
     let reduced = is_far_larger.then(|| picture.thumbnail_exact(2 * width, 2 * height));

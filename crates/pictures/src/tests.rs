@@ -1,4 +1,4 @@
-//! Generated pictures go in, and the sizes are decoded again.
+//! Tests that resize generated pictures and decode the results.
 
 use image::codecs::jpeg::JpegEncoder;
 use image::codecs::png::PngEncoder;

@@ -4,7 +4,8 @@
 //! `export` before `function` or `const`. It leaves out indentation and lines of comment, so no
 //! string may span lines.
 
-/// The modules in one text. Each may import those before it.
+/// Joins JavaScript modules, given as `(file name, source)`, into one script. Each may import those
+/// before it.
 pub(super) fn bundle<'a>(modules: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
     let mut lines = vec!["const modules = {};".to_owned()];
     for (name, text) in modules {
@@ -28,6 +29,7 @@ pub(super) fn bundle<'a>(modules: impl IntoIterator<Item = (&'a str, &'a str)>) 
     lines.join("\n") + "\n"
 }
 
+/// Checks whether a trimmed JavaScript line is neither empty nor a comment.
 fn is_code(line: &str) -> bool {
     let is_comment = ["//", "* "].iter().any(|start| line.starts_with(start))
         || matches!(line, "/**" | "*" | "*/")

@@ -52,7 +52,7 @@ routes! {
     /// Makes a drained member ready again.
     undrain_member { status: 204, master_key: MasterKey::Accepted } => undrain;
 
-    /// Changes where a member is reached. It has to answer there already.
+    /// Changes a member's address. The member must already be reachable at the new one.
     move_member { body_optional: false } => relocate;
 
     with { ..READ }

@@ -1,4 +1,5 @@
-//! The shop's names. A change needs the master key: links that reset passwords lead to the first name.
+//! Routes for the shop's DNS names. A change needs the master key, because password reset links use
+//! the primary name.
 
 use std::sync::Arc;
 
@@ -32,17 +33,19 @@ routes! {
 
     with { master_key: MasterKey::Required, ..CHANGE }
 
-    /// Adds a name if its addresses answer as this shop. The leader then orders its certificate. Needs a
+    /// Adds a DNS name that points to this shop. The leader then orders its certificate. Needs a
     /// token of the master key.
     add_name { body_optional: false } => add;
 
-    /// Makes a name that has its certificate the shop's address. Needs a token of the master key.
+    /// Makes a name the shop's primary address. It must already have a certificate. Needs a token
+    /// of the master key.
     use_name { names: NAME } => promote;
 
     /// Removes any name but the first. Needs a token of the master key.
     remove_name { names: NAME, if_match: IfMatch::Unused, status: 204 } => remove;
 }
 
+/// Builds the API object for a DNS name, with its probe results and certificate status.
 fn name_body(
     call: &Call,
     names: &ShopNames,
@@ -72,6 +75,7 @@ fn name_body(
     })
 }
 
+/// Checks whether `name` is the shop's primary DNS name.
 fn is_first(names: &ShopNames, name: &str) -> bool {
     names.all.first().is_some_and(|it| it.name == name)
 }
@@ -104,6 +108,7 @@ async fn current(call: &Call) -> Result<Arc<ShopNames>, Problem> {
     stored(call)
 }
 
+/// Reads the shop's DNS names from this node's state, which may be stale.
 fn stored(call: &Call) -> Result<Arc<ShopNames>, Problem> {
     Ok(call.read_applied(|rows| call.app.options.site.names(rows))?.value.unwrap_or_default())
 }
@@ -213,6 +218,8 @@ async fn change(
     Ok(reply)
 }
 
+/// Builds the response to a change of the probed DNS name, from its stored entry and the probe
+/// results.
 fn respond(call: &Call, probe: &NameProbe, reply: &Reply) -> Result<ApiResponse, Problem> {
     let names = stored(call)?;
     let entry = names.find(&probe.name).ok_or_else(|| Problem::new(Code::NotFound))?;

@@ -183,7 +183,8 @@ fn product_body(view: &ReadView, product: &Product, staff: bool) -> ProductBody 
     body
 }
 
-/// `None` if the caller may not see the sale.
+/// Builds the API object for a sale, with extra stock and reminder counts for staff. Returns `None`
+/// if the caller may not see the sale.
 fn sale_body(view: &ReadView, sale: &Sale, time: &ReadTime, staff: bool) -> Option<SaleBody> {
     let mut body = show_sale(view, sale, time, staff, SaleBody::of)?;
     variant_images::add_to_sale(view, &mut body);

@@ -56,8 +56,8 @@ routes! {
     /// frozen, it never changes.
     download_draw_leaves => file;
 
-    /// Returns how the lines of a whole sale move, the same for every buyer. The ID of a variant's
-    /// sale gives the whole sale.
+    /// Returns the progress of a sale's waitlists, which is the same for every buyer. The ID of a
+    /// variant's sale gives the whole sale.
     get_line { is_polled: true, is_direct: true, codes: &[] } => line;
 }
 
@@ -110,7 +110,8 @@ fn statement(sale: &Sale, draw: &Draw) -> Option<Statement> {
     })
 }
 
-/// Every waiting room fetches it at the opening, so it is signed once for all of them.
+/// Returns a sale's draw with its signature. Every waiting room fetches it at the opening, so
+/// concurrent requests share one response.
 async fn draw(call: Call) -> Result<ApiResponse, Problem> {
     let (id, staff) = (call.id()?, is_staff(&call));
     call.read_shared(|view, _| {
@@ -130,7 +131,8 @@ fn rows(view: &ReadView, sale: SaleId, indexes: Range<u32>) -> Vec<Arc<DrawLeaf>
     view.rows::<DrawLeaf>((sale, indexes.start), indexes.len())
 }
 
-/// The name of a list that is paged by index, and the indexes that the request asks for.
+/// Parses `limit` and `cursor` for a list that is paged by index. Returns the list's name for
+/// signing cursors, and the requested range of indexes.
 pub(super) fn page_of(call: &Call, list: &str) -> Result<(ListName, Range<u32>), Problem> {
     let limit = call.query.typed("limit", "a number from 1 to 1000")?.unwrap_or(LEAVES_MAX);
     fields::require(field::check().range("/query/limit", limit, 1..=LEAVES_MAX))?;
@@ -140,7 +142,8 @@ pub(super) fn page_of(call: &Call, list: &str) -> Result<(ListName, Range<u32>),
     Ok((list, first..first.saturating_add(limit)))
 }
 
-/// Even a frozen page is cached only briefly, because its cursor expires with the signing key.
+/// Lists a page of a draw's leaves. Even a frozen page is cached only briefly, because its cursor
+/// expires with the signing key.
 async fn leaves(call: Call) -> Result<ApiResponse, Problem> {
     let (list, wanted) = page_of(&call, "draw leaves")?;
     let read = read_sale(&call, |view, sale| {

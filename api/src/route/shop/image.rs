@@ -29,7 +29,7 @@ routes! {
         budget: Image,
     }
 
-    /// Returns a picture. It never changes, so caches may keep it for good.
+    /// Returns a picture. It never changes, so it can be cached indefinitely.
     get_image {
         reads: Reads::Local,
         is_direct: true,

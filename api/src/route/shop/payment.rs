@@ -48,7 +48,7 @@ routes! {
     /// Returns the payment of one of the caller's orders.
     get_payment => get;
 
-    /// Has the provider take the money, and waits up to 8 seconds for the result.
+    /// Confirms a payment, so that the provider captures it. Waits up to 8 seconds for the result.
     confirm_payment {
         budget: Payment,
         key: KeyRule::Required,
@@ -236,7 +236,8 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
     }))
 }
 
-/// The buyer's page of an order in the other shop, once it is paid there or awaits a transfer.
+/// Returns the URL of the buyer's order page in the external shop, or `None` unless the order is
+/// paid there or awaits a transfer.
 fn page_elsewhere(call: &Call, order: &Order) -> Result<Option<String>, Problem> {
     let Some(external) = &order.payment.extra.external else { return Ok(None) };
     let paying = external.links.iter().find(|it| it.phase.pays());

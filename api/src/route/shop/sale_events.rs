@@ -34,7 +34,8 @@ routes! {
     } => events;
 }
 
-/// A client that reconnects and is up to date gets no event until something changes.
+/// Streams a sale's changes as server-sent events. A client that reconnects and is up to date gets
+/// no event until something changes.
 async fn events(call: Call) -> Result<ApiResponse, Problem> {
     let (id, staff): (SaleId, _) = (call.id()?, is_staff(&call));
     let is_brief = call.query.word("view", &[("full", false), ("brief", true)])?.unwrap_or(false);
@@ -54,7 +55,7 @@ struct Watcher {
     is_brief: bool,
     /// The revision that the client had when it connected.
     last_id: Option<u64>,
-    /// The phase and the data that it has now.
+    /// The sale phase and the data that the client has last seen.
     seen: Option<(Phase, Arc<str>)>,
 }
 
@@ -73,6 +74,8 @@ impl Watcher {
         }
     }
 
+    /// Formats the sale's current state as an event, or returns `None` if the client already has
+    /// that state.
     fn news(&mut self) -> Option<String> {
         let state = self.updates.borrow_and_update();
         let (id, data) =

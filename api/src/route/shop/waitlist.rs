@@ -83,6 +83,8 @@ routes! {
     } => list;
 }
 
+/// Adds the caller to a waitlist or draw. `target` parses the id in the path as a sale or a
+/// product.
 async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiResponse, Problem> {
     let target = target(&call.path_id);
     let make = || {
@@ -157,7 +159,8 @@ fn receipt(
     Ok(EntryDrawBody::of(lot, leaf, &signature))
 }
 
-/// An entry's current state, and whether its target is still on offer.
+/// Builds the API object for a waitlist entry, with its position and whether its sale or product is
+/// still on offer.
 pub(crate) fn show(
     call: &Call,
     view: &ReadView,
@@ -226,7 +229,8 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     Ok(call.typed(shown?.with_address(address))?.at(read.revision))
 }
 
-/// Responds with the entry's state after the change: it may have become an order.
+/// Lowers a waitlist entry's quantity, and responds with its new state: it may have become an
+/// order.
 async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let (id, WaitlistEntryChange { quantity }) = (call.id()?, call.json()?);
     fields::require(field::check().quantity("/quantity", quantity))?;

@@ -73,7 +73,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     call.page(&list, &items, next.as_ref(), read.revision)
 }
 
-/// An item with its target's rows, which are never deleted; `None` while the product is a draft.
+/// Joins a wishlist item with its product, sale and stock. Returns `None` while the product is a
+/// draft.
 fn wish(view: &ReadView, item: &WishlistItem) -> Option<Wish> {
     let (product, sale) = match item.target {
         PoolId::Product(id) => (id, None),

@@ -76,25 +76,27 @@ async fn record(call: Call) -> Result<ApiResponse, Problem> {
         .located(format!("/v1/admin/orders/{id}")))
 }
 
-/// The checked fields of a statement, before its name is sealed.
+/// The validated fields of a withdrawal statement, before its name is encrypted.
 pub(crate) struct Statement {
     name: String,
     lines: Vec<RequestedLine>,
 }
 
 impl Statement {
+    /// Validates the name and lines of a withdrawal, and reports errors in `fields`.
     pub(crate) fn read(name: &str, lines: Option<&[NewLine]>, fields: &mut Fields) -> Self {
         let name = fields.text("/name", name, NAME_CHARS_MAX, false);
         Self { name, lines: lines.map(|lines| lines_of_order(lines, fields)).unwrap_or_default() }
     }
 
+    /// Builds the withdrawal command, with the buyer's name encrypted under their data key.
     pub(crate) fn sealed(&self, id: OrderId, owner: &DataKey) -> Result<OrderWithdraw, Problem> {
         let name = owner.seal(AccountField::Signature, self.name.as_bytes())?;
         Ok(OrderWithdraw { id, name, lines: self.lines.clone() })
     }
 }
 
-/// The response with the statement that a command has added to its order.
+/// Builds the response that shows the withdrawal which a command has just added to its order.
 pub(crate) fn recorded(call: &Call, reply: &Reply) -> Result<ApiResponse, Problem> {
     let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Err(unexpected(reply)) };
     let statement = order.extra.withdrawals.last().ok_or_else(|| unexpected(reply))?;

@@ -234,6 +234,7 @@ impl Phase {
         }
     }
 
+    /// Classifies the connection as busy, idle or stalled, for eviction.
     fn activity(&self) -> Activity {
         let is_waiting = |since| self.is_over(since, STALLED_TIME);
         if self.in_flight.load(Ordering::Relaxed) {
@@ -325,7 +326,8 @@ impl Requests {
         Ok(response)
     }
 
-    /// The response to a request that is refused before routing.
+    /// Returns an error response if the request's head is ambiguous, or if this connection may only
+    /// serve health checks. `None` lets the request through.
     fn refuse<B>(&self, request: &Request<B>) -> Option<Response<Body>> {
         let path = request.uri().path();
         if let Some(detail) = ambiguity(request) {
@@ -345,8 +347,8 @@ impl Requests {
     }
 }
 
-/// Finds what a proxy in front of this node might parse differently (RFC 9112, 3.2). hyper checks
-/// the body length.
+/// Returns an error message if the `Host` header is missing or repeated, since a proxy might parse
+/// such a request differently (RFC 9112, 3.2). hyper checks the body length.
 fn ambiguity<B>(request: &Request<B>) -> Option<&'static str> {
     let hosts = request.headers().get_all(HOST).iter().count();
     let is_clear = hosts == 1 || (hosts == 0 && request.version() < Version::HTTP_11);

@@ -20,6 +20,7 @@ pub fn schemas() -> impl Iterator<Item = (&'static str, SchemaOf)> {
     names.map(|name| (name, schema(name)))
 }
 
+/// Returns the schema of `data` for the event type with this name.
 fn schema(name: &str) -> SchemaOf {
     match name.split_once('.').unwrap_or_default() {
         ("order", "created") => schema_of::<OrderCreatedData>(),
@@ -53,8 +54,8 @@ fn schema(name: &str) -> SchemaOf {
     }
 }
 
-/// The data of an event. `row` is its order, which has what events do not store: the currency, and how
-/// the order is paid.
+/// Builds the JSON `data` of an event. `row` is the event's order, which supplies the currency and
+/// the payment method.
 pub fn of(fact: &Event, stamp: Stamp, row: Option<&Order>) -> Value {
     let currency = row.map(|it| it.currency);
     let about = |id: OrderId| EventOrder {

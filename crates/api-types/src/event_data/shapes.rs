@@ -245,7 +245,7 @@ pub struct WebhookTestData {
     pub webhook_id: String,
 }
 
-/// The events no longer lead to the current state, so read that again.
+/// Events were missed. Read the current state again.
 #[derive(Serialize, ToSchema)]
 pub struct EventsMissedData {
     /// The position of the webhook before the gap.

@@ -30,12 +30,13 @@ pub(super) fn address_form(v: &Visit, next: &str) -> Markup {
     }
 }
 
-/// Says that a code is on its way, and how long the queue of all codes is. It says the same for every
-/// address.
+/// Returns the message that a sign-in code was sent, with the expected delay. It does not reveal
+/// whether the address has an account.
 pub(crate) fn on_its_way(v: &Visit, email: &str) -> String {
     with_wait(v, text!(v, "auth-code-sent", email = email))
 }
 
+/// Appends the expected mail delay to `text`, if sign-in codes are queued.
 pub(super) fn with_wait(v: &Visit, text: String) -> String {
     match v.host.code_wait_seconds() {
         Some(seconds) => {
@@ -58,8 +59,8 @@ pub(crate) async fn mail(v: &Visit, email: &str) -> Result<String, PageError> {
     }
 }
 
-/// Shows the second step, even if the mailbox has reached its limit of codes: an earlier one may
-/// still work, and an account gets a new one.
+/// Mails a sign-in code and shows the form for entering it. The form is shown even if the mailbox
+/// has reached its limit: an earlier code may still work, and an existing account gets a new one.
 pub(crate) async fn request(v: &Visit) -> Result<Page, PageError> {
     let email = v.form_value("email");
     match mail(v, email).await {
@@ -74,12 +75,14 @@ pub(crate) async fn request(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// The second step for somebody who comes back to it, and whose address is not known.
+/// Shows the code form with an e-mail field, for a visitor who returns to it. Shows the login page
+/// if sign-in by code is off.
 pub(crate) fn reopened(v: &Visit) -> Page {
     if v.shop.details.code_login { code_page(v, None, None) } else { login_page(v, None) }
 }
 
-/// Without a `note`, which names the address, the form asks for that.
+/// Renders the form for entering a sign-in code. `note` says where the code was sent; without it,
+/// the form also asks for the e-mail address.
 fn code_page(v: &Visit, note: Option<&str>, problem: Option<&Problem>) -> Page {
     cookie_check::probe(v);
     let (next, email) = (v.next(), v.form_value("email"));

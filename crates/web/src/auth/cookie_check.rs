@@ -26,7 +26,8 @@ pub(crate) fn after_login(v: &Visit, page: Page) -> Page {
     }
 }
 
-/// The page `/login/check`.
+/// Serves `/login/check`: redirects onward if the browser sent a cookie, and otherwise explains
+/// that cookies are blocked.
 pub(crate) fn page(v: &Visit) -> Page {
     if v.cookies.lock().were_sent {
         return Page::Redirect(v.next());

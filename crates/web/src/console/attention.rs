@@ -1,5 +1,5 @@
-//! What an order is listed for: withdrawals, labels that are out of date, and units that a call-off
-//! could not take back.
+//! Orders that need staff attention: withdrawals, outdated labels, and units that a call-off could
+//! not take back.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::{Acknowledgement, OrderBody};
@@ -17,12 +17,12 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// The marks of an order in a list.
+/// Renders a badge for each reason why an order needs staff attention.
 pub(super) fn marks(v: &Visit, order: &OrderBody) -> Markup {
     html! { @for it in &order.attention { " " span.state.is-failed { (word(v, format!("attention.{it}"))) } } }
 }
 
-/// What staff have to know or decide, with the buttons for it.
+/// Renders an alert for each reason why an order needs staff attention, with buttons to resolve it.
 pub(super) fn notices(v: &Visit, order: &OrderBody) -> Markup {
     let decide = |verdict: &str| {
         action::button_with(
@@ -61,7 +61,7 @@ pub(super) fn notices(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// The statements of an order.
+/// Renders a table of an order's withdrawals, or nothing if it has none.
 pub(super) fn withdrawals(v: &Visit, order: &OrderBody) -> Markup {
     let rows = order.withdrawals.iter().map(|statement| {
         let lines = statement.lines.iter().filter_map(|it| Some((line_of(order, it)?, it.quantity)));
@@ -77,7 +77,8 @@ pub(super) fn withdrawals(v: &Visit, order: &OrderBody) -> Markup {
     html! { @if !order.withdrawals.is_empty() { h2 { (word(v, "withdrawals")) } (table(v, ["time", "items", "status"], rows)) } }
 }
 
-/// The button that takes these orders off the lists that only inform.
+/// Renders the button that acknowledges the `label_outdated` and `called_off` notices of these
+/// orders, if they have any.
 pub(super) fn seen_button(v: &Visit, orders: &[OrderBody], next: &str) -> Markup {
     let informs =
         |it: &OrderConcern| matches!(it, OrderConcern::LabelOutdated | OrderConcern::CalledOff);
@@ -96,6 +97,7 @@ pub(super) fn seen_button(v: &Visit, orders: &[OrderBody], next: &str) -> Markup
     }
 }
 
+/// Acknowledges the notices of the orders in the submitted form, and redirects.
 pub(super) async fn acknowledge(v: &Visit) -> Result<Page, PageError> {
     let order_ids = v.form_value("order_ids").split(' ').map(str::to_owned).collect();
     v.submit(op::acknowledge_orders(&Acknowledgement { order_ids })).await?;

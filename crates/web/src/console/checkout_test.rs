@@ -13,7 +13,8 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// Nothing unless another shop is set.
+/// Renders the button that tests a sale's checkout in the external shop, if one is connected and
+/// the visitor may run the test.
 pub(super) async fn button(v: &Visit, sale: &str) -> Markup {
     let methods = v.send_public(op::list_payment_methods()).await;
     html! {
@@ -25,6 +26,7 @@ pub(super) async fn button(v: &Visit, sale: &str) -> Markup {
     }
 }
 
+/// Runs a sale's checkout test with a real order in the external shop, and shows the findings.
 pub(super) async fn show(v: &Visit, sale: &str) -> Result<Page, PageError> {
     let test = v.send(op::test_checkout(sale, &NewCheckoutTest { order: true })).await?;
     let body = html! {

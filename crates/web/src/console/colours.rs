@@ -23,12 +23,14 @@ struct Colour<'p> {
 }
 
 impl Colour<'_> {
+    /// Returns the pictures of this colour's first variant that has any.
     fn images(&self) -> &[ProductImageBody] {
         let mut own = self.variants.iter().map(|it| it.images.as_slice());
         own.find(|images| !images.is_empty()).unwrap_or_default()
     }
 
-    /// Its field is named after one of its variants, so it stays valid if they are sorted meanwhile.
+    /// Returns the name of the form field for this colour's pictures. It contains a variant's id,
+    /// so it stays valid if the variants are reordered.
     fn field(&self, v: &Visit) -> String {
         let names = || self.variants.iter().map(|it| format!("images-{}", it.id));
         names()
@@ -52,6 +54,7 @@ pub(super) fn option(product: &ProductBody) -> Option<&str> {
     pictured.or_else(|| names().find(|name| !is_size(name)).map(String::as_str))
 }
 
+/// Groups a product's variants by colour.
 fn colours(product: &ProductBody) -> Vec<Colour<'_>> {
     let Some(option) = option(product) else { return Vec::new() };
     let mut colours: Vec<Colour<'_>> = Vec::new();
@@ -72,7 +75,7 @@ pub(super) fn is_offered(v: &Visit, product: &ProductBody) -> bool {
         && option(product).is_some()
 }
 
-/// A field for each colour, with its current pictures or those that were sent.
+/// Renders a picture field for each colour, with the submitted pictures or else the current ones.
 pub(super) fn inputs(v: &Visit, product: &ProductBody) -> Markup {
     html! { @for colour in colours(product) {
         @let field = colour.field(v);
@@ -81,8 +84,9 @@ pub(super) fn inputs(v: &Visit, product: &ProductBody) -> Markup {
     } }
 }
 
-/// What the form of this request changes. In a colour whose field is unchanged, only variants without
-/// pictures get them, so a variant keeps pictures that were set for it alone.
+/// Reads the submitted form, and returns the picture lists to update. If a colour's field is
+/// unchanged, only its variants without pictures are updated, so individually set pictures are
+/// kept.
 pub(super) fn entered(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Changes {
     let (mut changes, mut cover) = (Changes::new(), None);
     for colour in colours(product) {
@@ -112,6 +116,7 @@ pub(super) fn entered(v: &Visit, product: &ProductBody, errors: &mut Errors) -> 
     changes
 }
 
+/// Stores the new picture list of each changed product or variant.
 pub(super) async fn save(v: &Visit, changes: &Changes) -> Result<(), PageError> {
     for (id, images) in changes {
         paced::pause().await;
@@ -123,7 +128,7 @@ pub(super) async fn save(v: &Visit, changes: &Changes) -> Result<(), PageError> 
     Ok(())
 }
 
-/// The page that changes only the pictures.
+/// Shows the form for a product's pictures per colour, or saves it if `is_form` is set.
 pub(super) async fn page(v: &Visit, id: &str, is_form: bool) -> Result<Page, PageError> {
     require_staff(v).await?;
     let product = v.send(op::get_product(id).linearizable()).await?;
@@ -153,6 +158,7 @@ pub(super) async fn page(v: &Visit, id: &str, is_form: bool) -> Result<Page, Pag
     }
 }
 
+/// Validates and saves the submitted pictures of each colour.
 async fn submit(v: &Visit, product: &ProductBody) -> Result<(), PageError> {
     let mut errors = Errors::default();
     let changes = entered(v, product, &mut errors);

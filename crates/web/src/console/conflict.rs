@@ -42,7 +42,7 @@ pub(super) fn still_seen(v: &Visit) -> Markup {
     }
 }
 
-/// Makes a request depend on the version in this request's form, if it has one.
+/// Adds `If-Match` to an API request, with the order version from the submitted form if it has one.
 pub(super) fn guarded<T>(v: &Visit, request: Request<T>) -> Request<T> {
     v.optional_form_value(VERSION)
         .into_iter()

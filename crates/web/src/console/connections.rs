@@ -21,6 +21,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "connections"), &body))
 }
 
+/// Renders one external service's connection as a list item, with its state and how to change it.
 fn item(v: &Visit, connection: &ConnectionBody) -> Markup {
     let ConnectionBody { name, state, source, summary, problem, stored_at, .. } = connection;
     let title = match &**name {

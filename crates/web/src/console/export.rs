@@ -49,7 +49,8 @@ pub(super) fn parcels_button(v: &Visit) -> Markup {
     html! { @if v.may(op::export_parcels::OPERATION) && v.shop.level.has(Feature::OrderListReveals) { (unfolding(&text!(v, "console-export-parcels"), &addresses_form(v, "parcels"))) } }
 }
 
-/// The form uses POST, because an export of addresses is written to the audit log.
+/// Renders the form that downloads the export named `what`. It uses POST, because an export of
+/// addresses is written to the audit log.
 pub(super) fn export_form(what: &str, fields: &Markup, label: &str) -> Markup {
     html! {
         form method="post" action={ "/console/exports/" (what) } data-download {
@@ -85,7 +86,7 @@ fn transactions_form(v: &Visit) -> Markup {
     export_form("transactions", &fields, &text!(v, "console-export-download"))
 }
 
-/// The door list of a sale, in one click.
+/// Renders the button that downloads a sale's guest list, if that export is available.
 pub(super) fn door_list_button(v: &Visit, sale_id: &str) -> Markup {
     let label = text!(v, "console-export-door-list");
     let given = html! { (form::hidden("sale_id", sale_id)) (form::hidden("reason", &label)) };

@@ -55,6 +55,8 @@ pub(super) async fn page(
     }
 }
 
+/// Returns the recipient groups to choose from, each as its form value, audience and label with a
+/// head count.
 fn audiences(v: &Visit, people: &AudienceBody) -> Vec<(&'static str, MessageAudience, String)> {
     let AudienceBody { buyers, line, called_off, .. } = *people;
     let called_off = (called_off > 0 && v.shop.level.has(Feature::LinesApart)).then(|| {

@@ -28,6 +28,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "names"), &body))
 }
 
+/// Renders one DNS name as a list item, with its records, certificate and problems.
 fn item(
     v: &Visit,
     NameBody { name, primary, addresses, problem, certificate, .. }: &NameBody,

@@ -200,7 +200,7 @@ struct State {
     requests: u64,
     /// Exchanges that have not ended.
     open: usize,
-    /// Those of them whose handlers are still working.
+    /// The number of requests whose handlers are still running.
     unanswered: usize,
     is_own_place_taken: bool,
     begun_at: Option<Instant>,
@@ -222,6 +222,7 @@ impl State {
         self.report(if self.open == 0 { Activity::Idle(self.requests) } else { Activity::Busy });
     }
 
+    /// Updates the activity of the connection's slot, which decides whether it can be evicted.
     fn report(&mut self, activity: Activity) {
         if let Some(slot) = &mut self.slot {
             slot.set(activity);

@@ -29,24 +29,25 @@ pub(super) fn fields(path: &str) -> Option<(&'static Operation, Vec<Field>)> {
     action(Locale::ENGLISH, path).map(|it| (it.operation, [it.required, it.optional].concat()))
 }
 
-/// The button for a path, if the cluster's feature level has its operation. If it has inputs or a
-/// note, it unfolds into a form.
+/// Renders the button of the console action at `path`, or nothing if the action is unavailable. An
+/// action with inputs or a note expands into a form.
 pub(super) fn button(v: &Visit, path: &str) -> Markup {
     button_with(v, path, v.path(), &html! {})
 }
 
-/// Like `button`, with the page to go to next, and inputs that the caller provides.
+/// Renders an action's button with the extra inputs `given`. It redirects to `next` afterwards.
 pub(super) fn button_with(v: &Visit, path: &str, next: &str, given: &Markup) -> Markup {
     render(v, path, next, given, &Value::Null)
 }
 
-/// Like `button`, with the page to go to next, and initial values by field name.
+/// Renders an action's button with its fields prefilled from `values`. It redirects to `next`
+/// afterwards.
 pub(super) fn button_filled(v: &Visit, path: &str, next: &str, values: &Value) -> Markup {
     render(v, path, next, &html! {}, values)
 }
 
-/// A button with both given inputs and initial values. Prices are in the `currency` of `values`, or
-/// else in the shop's.
+/// Renders an action's button with the extra inputs `given` and the initial `values`, or nothing if
+/// it is unavailable. Prices are in the `currency` of `values`, or else in the shop's.
 pub(super) fn render(v: &Visit, path: &str, next: &str, given: &Markup, values: &Value) -> Markup {
     let action = action(v.locale, path).expect("pages offer listed actions");
     if !action.is_offered(v) {
@@ -68,11 +69,13 @@ pub(super) fn unfolded(
 }
 
 impl Action {
+    /// Checks whether the action's operation and all its required fields are available.
     fn is_offered(&self, v: &Visit) -> bool {
         let has = |field: &Field| v.shop.offers_field(self.operation, field.0);
         v.offers(self.operation) && self.required.iter().all(has)
     }
 
+    /// Returns the action's optional fields that the cluster's feature level supports.
     fn optional_offered(&self, v: &Visit) -> impl Iterator<Item = &Field> {
         self.optional.iter().filter(|field| v.shop.offers_field(self.operation, field.0))
     }
@@ -81,7 +84,8 @@ impl Action {
         self.note.is_some() || !self.required.is_empty() || !self.optional.is_empty()
     }
 
-    /// The form of this request again, with these hidden fields about the order that it changes.
+    /// Renders the submitted form again with the entered values. `seen` holds the hidden fields
+    /// with the order's version.
     fn as_typed(&self, v: &Visit, path: &str, seen: &Markup) -> Markup {
         let given = html! {
             (seen)
@@ -152,7 +156,8 @@ pub(super) async fn send<T: DeserializeOwned>(v: &Visit, path: &str) -> Result<T
     v.submit(conflict::guarded(v, request)).await
 }
 
-/// Sends a form and redirects, unless the response has something that no other page shows.
+/// Runs the console action at `path` with the submitted form, and redirects. Results that no other
+/// page shows, such as a new secret, are displayed instead.
 pub(super) async fn submit(v: &Visit, path: &str) -> Result<Page, PageError> {
     let done: Value = match send(v, path).await {
         Ok(done) => done,

@@ -193,6 +193,8 @@ impl Edit {
         ) || (self.path == "settings" && matches!(field.1, Number))
     }
 
+    /// Returns the hidden form value that records what each field showed, for detecting concurrent
+    /// edits.
     fn shown(&self) -> String {
         shown::of(self.offered.iter().copied(), &self.current)
     }

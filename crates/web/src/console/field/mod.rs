@@ -117,7 +117,8 @@ impl Field {
         if matches!(self.1, Kind::Percent) { "tax_percent" } else { self.0 }
     }
 
-    /// A number of seconds is typed and shown with a unit. A bare number is still seconds.
+    /// Checks whether the field is a number of seconds, which is entered and shown with a time
+    /// unit.
     fn is_duration(self) -> bool {
         matches!(self.1, Kind::Number | Kind::NumberOr(_)) && self.0.ends_with("_seconds")
     }
@@ -132,7 +133,8 @@ impl Field {
         self.0.split('.').fold(object, |outer, name| &outer[name])
     }
 
-    /// The initial text of its input: what was sent, or else its value in an object of the API.
+    /// Returns the text to prefill the field with: the submitted value, or else its value in the
+    /// API `object`.
     pub(super) fn typed_or(self, v: &Visit, object: &Value) -> String {
         if self.is_sent(v) {
             v.form_value(self.name()).to_owned()
@@ -262,7 +264,7 @@ impl Field {
     }
 }
 
-/// Why a picture was refused.
+/// Returns the user-facing message for a failed picture upload.
 fn why(v: &Visit, error: &PageError) -> String {
     let PageError::Refused(problem) = error else { return text!(v, "error-retry-later") };
     let details: Vec<_> = problem.errors.iter().map(|error| error.detail.as_str()).collect();

@@ -17,7 +17,7 @@ use crate::visit::Visit;
 use crate::words::word;
 use crate::{assets, url};
 
-/// The form with its defaults, for a new product or for this one.
+/// Renders the "New drop" form with default values, for `product` or else for a new product.
 pub(super) fn empty(v: &Visit, product: Option<&ProductBody>, now: &str) -> Markup {
     let value = |name: &str| match name {
         "now" => now.to_owned(),
@@ -35,7 +35,7 @@ pub(super) fn as_sent(v: &Visit, product: Option<&ProductBody>, key: &str) -> Ma
     Form { v, product, value: &|name| v.form_value(name).to_owned() }.render(key)
 }
 
-/// Leads to the form for one of these products.
+/// Renders a product selector that opens the "New drop" form for the chosen product.
 pub(super) fn chooser(v: &Visit, products: &[ProductBody]) -> Markup {
     html! {
         form.chooser action="/console/sales/new" {
@@ -49,6 +49,7 @@ pub(super) fn chooser(v: &Visit, products: &[ProductBody]) -> Markup {
     }
 }
 
+/// Renders the link to the drop form's style sheet.
 pub(super) fn style() -> Markup {
     html! { link rel="stylesheet" href=(assets::path("drop.css")); }
 }
@@ -62,6 +63,7 @@ struct Form<'a> {
 }
 
 impl Form<'_> {
+    /// Renders the whole "New drop" form, with `key` as its idempotency key.
     fn render(&self, key: &str) -> Markup {
         let (v, shop) = (self.v, &self.v.shop.details);
         let (action, next) = self.product.map_or_else(
@@ -92,6 +94,7 @@ impl Form<'_> {
         field.input_in(self.v, &(self.value)(field.name()), is_required, currency)
     }
 
+    /// Checks whether the yes/no field `name` is set to yes.
     fn is_set(&self, name: &str) -> bool {
         flag::read(&(self.value)(name)) == Ok(true)
     }
@@ -111,6 +114,7 @@ impl Form<'_> {
             && self.product.is_none_or(|it| it.parent_id.is_none())
     }
 
+    /// Renders the fields that describe a new product.
     fn new_product(&self) -> Markup {
         let v = self.v;
         html! {
@@ -130,6 +134,7 @@ impl Form<'_> {
         }
     }
 
+    /// Renders the chosen product's name and price, and the option to sell it only in sales.
     fn existing_product(&self, product: &ProductBody) -> Markup {
         let v = self.v;
         html! {
@@ -142,6 +147,8 @@ impl Form<'_> {
         }
     }
 
+    /// Renders the inputs for the sale's units: a single count, one per variant, or a grid of new
+    /// variants.
     fn units(&self) -> Markup {
         let v = self.v;
         let plain = |label: String| {
@@ -167,7 +174,7 @@ impl Form<'_> {
         }
     }
 
-    /// Sends staff to the product's stock if it has no units for a new sale, as after a drop that sold out.
+    /// Renders a hint with a link for adding stock, if the product has no available units.
     fn restock_hint(&self, product: &ProductBody) -> Markup {
         html! { @if stock::total(product).available == 0 {
             p.waiting {
@@ -177,6 +184,8 @@ impl Form<'_> {
         } }
     }
 
+    /// Renders the sale's opening time and per-customer limit, plus title and price for an existing
+    /// product.
     fn sale(&self) -> Markup {
         html! {
             @if self.product.is_some() { p.hint { (text!(self.v, "console-action-create-sale-note")) } }
@@ -188,6 +197,7 @@ impl Form<'_> {
         }
     }
 
+    /// Renders the fields for how buyers are admitted, and the sale's advanced settings.
     fn admission(&self) -> Markup {
         let v = self.v;
         html! {
@@ -207,7 +217,8 @@ impl Form<'_> {
         }
     }
 
-    /// The draft's button comes first, so that pressing Enter in a field publishes nothing.
+    /// Renders the buttons that save a draft and that publish. The draft button comes first, so
+    /// that pressing Enter in a field publishes nothing.
     fn buttons(&self, action: &str) -> Markup {
         let v = self.v;
         let can_save = self.has_flags() && self.product.is_none_or(can_hide);

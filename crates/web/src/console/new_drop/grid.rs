@@ -22,7 +22,7 @@ use crate::words::word;
 
 /// The style sheet shows an empty row only once the row before it is in use.
 const ROWS: usize = 40;
-/// It does the same for columns, with a rule for each in `drop.css`.
+/// The number of colour columns. `drop.css` has a rule for each, which hides it until it is needed.
 const COLUMNS: usize = 8;
 
 const SIZE_OPTION: Field = Field("option", Kind::Text);
@@ -40,7 +40,8 @@ pub(super) fn is_sent(v: &Visit) -> bool {
     v.form().contains_key("size0") || v.form().contains_key("colour0")
 }
 
-/// The name of an option that staff have not named. Buyers read it, so it is in the shop's language.
+/// Returns the default name of the size or colour option, or `None` for any other field. Buyers
+/// read it, so it is in the shop's language.
 pub(super) fn default_name(v: &Visit, field: &str) -> Option<String> {
     let own = v.shop.languages.first().filter(|_| !v.shop.details.languages.is_empty());
     let locale = own.copied().unwrap_or(v.locale);
@@ -75,7 +76,7 @@ fn is_column_used(v: &Visit, column: usize) -> bool {
         || (0..VARIANTS_MAX).any(|row| is_filled(v, &units_field(row, column)))
 }
 
-/// The grid as it was sent, or empty.
+/// Renders the grid of sizes and colours. `value` gives the text of each field by its name.
 pub(super) fn inputs(v: &Visit, value: &dyn Fn(&str) -> String) -> Markup {
     let rows = (ROWS..VARIANTS_MAX).rfind(|row| is_row_used(v, *row)).map_or(ROWS, |last| last + 1);
     // The style sheet never hides a column that was sent with something in it.
@@ -116,7 +117,8 @@ pub(super) fn inputs(v: &Visit, value: &dyn Fn(&str) -> String) -> Markup {
     }
 }
 
-/// The style sheet shows it once its colour has a name, and the script puts that name in its label.
+/// Renders the picture field of a colour column. The style sheet shows it once the colour has a
+/// name, and a script puts that name in its label.
 fn picture_field(v: &Visit, column: usize) -> Markup {
     let (name, colour) = (format!("images{column}"), format!("colour{column}"));
     let numbered = format!("{} {}", word(v, "colour"), column + 1);
@@ -180,7 +182,8 @@ pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Option<Vec<Cell>> {
     Some(cells)
 }
 
-/// The option of each of these rows or columns. If the drop does not have that option, they are empty.
+/// Reads and validates one axis of the submitted grid, sizes or colours. Returns the option name
+/// and value for each index in `used`, or empty options if `is_option` is false.
 fn axis(
     v: &Visit,
     (option, prefix): (Field, &str),

@@ -38,7 +38,8 @@ pub(super) fn fields() -> Vec<Field> {
     given.chain(others).collect()
 }
 
-/// The link to the form, for any product or for this one.
+/// Renders the "New drop" link, with `product` preselected if given. Renders nothing if the visitor
+/// may not create sales.
 pub(super) fn button(v: &Visit, product: Option<&ProductBody>) -> Markup {
     let path = match product {
         Some(product) => url::with("/console/sales/new", "product_id", &product.id),
@@ -48,7 +49,8 @@ pub(super) fn button(v: &Visit, product: Option<&ProductBody>) -> Markup {
     html! { @if v.may(op::create_sale::OPERATION) { a.button.quiet[product.is_some()] href=(path) { (text!(v, "console-drop-new")) } } }
 }
 
-/// Feature level 1 has no drafts, so the form takes only existing products there.
+/// Checks whether the drop form can create a product. That needs drafts, which feature level 1
+/// lacks.
 fn can_create_products(v: &Visit) -> bool {
     v.shop.offers_field(op::create_product::OPERATION, "draft")
 }
@@ -204,7 +206,7 @@ async fn set_flags(
     paced::retry(|| v.send(request.clone())).await.map(drop)
 }
 
-/// Creates something under the form's key and a suffix.
+/// Sends an API request with retries. Its idempotency key is the form's key plus `suffix`.
 async fn post<T: DeserializeOwned>(
     v: &Visit,
     request: Request<T>,
