@@ -15,7 +15,8 @@ use hmac::Mac as _;
 /// One hour: long enough to start the proxy, short enough to expire before others read the log.
 const LIFE_MS: i64 = 60 * 60 * 1000;
 
-/// Creates a token, unless this node's state already has an admin.
+/// Creates a one-hour token for setting up the first admin. Returns `None` if there is already an
+/// admin.
 pub fn setup_token(node: &Node, keys: &Keys) -> Option<String> {
     if node.read(has_admin).ok()? {
         return None;
@@ -23,7 +24,7 @@ pub fn setup_token(node: &Node, keys: &Keys) -> Option<String> {
     mint(keys, node.cluster_uuid(), node.log_time())
 }
 
-/// Creates a token for a cluster, whatever its state.
+/// Signs a one-hour setup token for a cluster, without checking whether it has an admin.
 pub fn mint(keys: &Keys, cluster: &str, now: Millis) -> Option<String> {
     let expiry = now.plus(LIFE_MS).get().to_be_bytes();
     let tag = signed(keys.signer()?, cluster, expiry).finalize().into_bytes();

@@ -60,7 +60,7 @@ pub(super) struct Cookies {
     pub(super) were_sent: bool,
     /// The revision that the browser sent.
     pub(super) seen: u64,
-    /// The one that this request has reached.
+    /// The revision that this request has reached.
     pub(super) reached: Option<u64>,
     /// Whether this request has logged the browser in.
     pub(super) is_new_login: bool,
@@ -135,23 +135,26 @@ impl Cookies {
         }
     }
 
+    /// Stores the chosen language in a cookie.
     pub(super) fn keep_language(&mut self, tag: &str) {
         self.set(LANGUAGE, tag, REFRESH_SECONDS);
     }
 
+    /// Stores the number of units in the cart in a cookie, if it has changed.
     pub(super) fn keep_count(&mut self, count: u32) {
         if std::mem::replace(&mut self.count, count) != count {
             self.set(COUNT, &count.to_string(), REFRESH_SECONDS);
         }
     }
 
+    /// Stores the id of the order placed from the cart in a cookie. `None` deletes the cookie.
     pub(super) fn keep_checkout(&mut self, order: Option<&str>) {
         self.set(CHECKOUT, order.unwrap_or_default(), order.map_or(0, |_| REFRESH_SECONDS));
         self.checkout = order.map(str::to_owned);
     }
 
-    /// Remembers an order for this long, in place of the oldest if there are too many. Without a
-    /// `click`, it keeps the one that it has.
+    /// Sets a cookie that remembers an unpaid order for `seconds`, dropping the oldest if there are
+    /// too many. `click` is the hash of the order's idempotency key; `None` keeps the stored hash.
     pub(super) fn keep_unfinished(&mut self, order: &str, click: Option<String>, seconds: u64) {
         let known = self.unfinished.remove(order);
         if self.unfinished.len() >= UNFINISHED_MAX
@@ -164,13 +167,15 @@ impl Cookies {
         self.unfinished.insert(order.to_owned(), click);
     }
 
+    /// Deletes the cookie that remembers this unpaid order.
     pub(super) fn forget_unfinished(&mut self, order: &str) {
         if self.unfinished.remove(order).is_some() {
             self.set(&format!("{UNFINISHED}{order}"), "", 0);
         }
     }
 
-    /// Sets a cookie, unless the browser has one already.
+    /// Sets a test cookie to detect blocked cookies, unless the browser has already sent one of
+    /// ours.
     pub(super) fn probe(&mut self) {
         if !self.were_sent {
             self.set(PROBE, "1", PROBE_SECONDS);

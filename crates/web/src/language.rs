@@ -25,7 +25,8 @@ pub(crate) fn buttons(v: &Visit, current: Locale, class: &str) -> Markup {
     } }
 }
 
-/// The URL that shows this page again, with all that the visitor brought to it.
+/// Returns the URL to go back to after a language change: the current page with its query, or a
+/// form's next page.
 fn here(v: &Visit) -> String {
     let path = v.path();
     if v.method() == Method::POST {

@@ -1,4 +1,4 @@
-//! The lines of an order, for the pages and forms that ask where their units are.
+//! Helpers that pages and forms use to inspect an order's lines.
 
 use firstcome_api_types::order::{LineBody, NewLine, OrderBody};
 use firstcome_api_types::withdrawal::WithdrawnLine;
@@ -18,7 +18,8 @@ pub(super) fn units_of(order: &OrderBody) -> Vec<u32> {
     order.lines.iter().map(|line| if has_ended { 0 } else { units_left(line) }).collect()
 }
 
-/// Whether any of its remaining units are shipped. If none remain, whether any were.
+/// Checks whether any of the order's remaining units need shipping. If none remain, checks its
+/// original lines.
 pub(super) fn has_parcel(order: &OrderBody) -> bool {
     let has_none = order.lines.iter().all(|line| units_left(line) == 0);
     order.lines.iter().any(|line| !line.no_shipping && (has_none || units_left(line) > 0))

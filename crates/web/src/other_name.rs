@@ -11,7 +11,8 @@ use http::{Method, Request, StatusCode};
 
 use crate::cookies::browser_tokens;
 
-/// The redirect for this request, if it needs one.
+/// Redirects a request from a secondary DNS name to the shop's primary one. Returns `None` if it
+/// should be served here.
 pub(super) fn redirect<B>(host: &dyn Host, request: &Request<B>) -> Option<Response> {
     let shop = host.redirect_from(request.headers().get(HOST)?.to_str().ok()?)?;
     let rest = request.uri().path_and_query()?.as_str();
@@ -22,6 +23,8 @@ pub(super) fn redirect<B>(host: &dyn Host, request: &Request<B>) -> Option<Respo
         .then(|| (StatusCode::PERMANENT_REDIRECT, headers).into_response())
 }
 
+/// Checks whether a request must be served under the secondary DNS name, because a redirect would
+/// interrupt a form, a script, a payment or a signed-in buyer's order.
 fn stays<B>(request: &Request<B>) -> bool {
     let has = |name: &str, value: &str| request.headers().get(name).is_some_and(|it| it == value);
     let is_of_open_page = has("sec-fetch-site", "same-origin") && has("sec-fetch-dest", "empty");

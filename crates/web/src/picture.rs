@@ -42,11 +42,13 @@ pub(super) fn thumbnail(v: &Visit, url: &str) -> String {
     if has_sizes(v, url) { format!("{url}?size=thumbnail") } else { small(url) }
 }
 
+/// Returns the URL of a picture's large size, or the original URL if it has no sizes.
 fn large(v: &Visit, url: &str) -> String {
     if has_sizes(v, url) { format!("{url}?size=large") } else { url.to_owned() }
 }
 
-/// Below this feature level, the cluster may have nodes that refuse a request for the other sizes.
+/// Checks whether a picture's thumbnail and large size can be requested. It must be uploaded, and
+/// the feature level must guarantee that every node supports those sizes.
 fn has_sizes(v: &Visit, url: &str) -> bool {
     v.shop.level.has(Feature::PictureSizes) && uploaded_id(url).is_some()
 }

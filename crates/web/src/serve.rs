@@ -42,7 +42,8 @@ pub(super) async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body
     }
 }
 
-/// Public pages come from the cache: fresh if possible, or stale instead of a refusal.
+/// Serves a page request. Public pages come from the cache: fresh if possible, or stale instead of
+/// an error.
 async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     let (key, tokens) = (v.cache_key(), v.tokens());
     if let Some(page) = key.as_ref().and_then(|key| pages.cache.get(key)) {
@@ -74,7 +75,7 @@ async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     respond(pages, &v, accept, for_console(&v, page).await)
 }
 
-/// Forms are queued, and never shed.
+/// Serves a form submission. Under load it is queued, but never shed.
 async fn write(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     v.priority = Some(if store::is_purchase(v.path()) {
         v.host.admit_purchase(&v.tokens()).await
@@ -99,7 +100,7 @@ async fn write(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     }
 }
 
-/// Adds what every page of the console has, and leaves other pages as they are.
+/// Adds the current alarms to a console page. Other pages are returned unchanged.
 async fn for_console(v: &Visit, page: Page) -> Page {
     if v.home() == "/console" { Box::pin(console::with_alarms(v, page)).await } else { page }
 }

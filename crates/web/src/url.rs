@@ -23,7 +23,7 @@ pub(super) fn with_code(page: String, code: Option<&str>) -> String {
     code.map(|code| with(&page, "code", code)).unwrap_or(page)
 }
 
-/// The same page with one more parameter.
+/// Appends a query parameter to a URL, encoding its value.
 pub(super) fn with(page: &str, name: &str, value: &str) -> String {
     format!("{page}{}{name}={}", if page.contains('?') { '&' } else { '?' }, encode(value))
 }

@@ -38,7 +38,8 @@ impl Diff {
         Some(new)
     }
 
-    /// Ignores invisible characters at the ends of a text, and treats a no-break space as a space.
+    /// Returns `new` and records the column as changed if it differs from `old`. The comparison
+    /// ignores invisible characters at the ends, and treats a no-break space as a space.
     fn text(
         &mut self,
         column: &'static str,

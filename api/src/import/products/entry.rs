@@ -120,7 +120,7 @@ pub(super) struct Family {
     /// Whether the head has no line of its own, and is only the id or SKU that variants name as
     /// their parent.
     pub(super) is_reference: bool,
-    /// Why it is a draft if it is new: a line, what could be wrong there, and the title of the column.
+    /// Import warnings that make a new product a draft, as `(line, warning, column title)`.
     pub(super) doubts: Vec<(usize, Note, String)>,
     /// It is a draft only because its status could not be read.
     pub(super) has_unclear_status: bool,

@@ -50,8 +50,8 @@ impl Reader<'_> {
         text
     }
 
-    /// Like `fitted`, for an option. A long option loses its middle, and gets a number if it would
-    /// then equal another.
+    /// Cleans and shortens an option from another shop's file. A long option loses its middle, and
+    /// gets a number if it would then equal another.
     pub(super) fn fitted_option(&mut self, line: &Line, text: &str) -> String {
         let text = self.fitted(line, text, usize::MAX, false);
         let chars: Vec<char> = text.chars().collect();
@@ -68,7 +68,8 @@ impl Reader<'_> {
         }
     }
 
-    /// The result of `read`. In another shop's file, its errors become a note.
+    /// Runs `read` and returns its result. In another shop's file, validation errors are downgraded
+    /// to a note, so they do not fail the import.
     pub(super) fn or_left_out<T>(
         &mut self,
         line: &Line,

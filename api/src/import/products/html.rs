@@ -6,7 +6,8 @@ use pulldown_cmark::{Event, Options, Parser};
 /// The length of the longest character reference, with `&` and `;`.
 const REFERENCE_BYTES_MAX: usize = 33;
 
-/// With `keeps_lines`, a line break in the source is also one in the text, as in `WordPress`.
+/// Converts HTML to plain text. With `keeps_lines`, line breaks in the source are kept, as in
+/// `WordPress`.
 pub(super) fn text(html: &str, keeps_lines: bool) -> String {
     // A lower-case copy with the same offsets, for finding the end of a script.
     let lower = html.to_ascii_lowercase();

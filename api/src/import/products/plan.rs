@@ -36,6 +36,7 @@ pub(super) fn rounds(
     })
 }
 
+/// Plans the commands that create or update one product and its variants.
 fn plan(planner: &mut Planner<'_>, mut family: Family, target: Target, publish: Publish) {
     for entry in family.entries() {
         planner.report.read(entry.line);

@@ -27,8 +27,8 @@ impl Sum {
         }
     }
 
-    /// How many of an entry's price and stock equal this sum; 0 if it has fewer than `lines_min`
-    /// lines.
+    /// Counts how many of the entry's price and stock (0 to 2) equal this running total. Returns 0
+    /// if the total covers fewer than `lines_min` lines.
     fn matches(self, entry: &Entry, lines_min: usize) -> usize {
         let own = Self::default().plus(entry);
         let same =

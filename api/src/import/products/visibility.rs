@@ -26,7 +26,8 @@ const HIDDEN: &str = "draft hidden private unpublished unlisted inactive disable
 const ALSO_SHOWN: &str = "available instock sichtbar aktiv öffentlich veröffentlicht publié actif publicado activo pubblicato attivo zichtbaar actief 판매중 公開 表示 上架";
 const ALSO_HIDDEN: &str = "unavailable invisible deleted versteckt unsichtbar inaktiv entwurf privat ausgeblendet masqué caché brouillon inactif privé oculto borrador inactivo privado nascosto bozza rascunho verborgen concept dold utkast skjult ukryty szkic piilotettu gizli скрыт черновик 판매중지 非公開 非表示 下書き 隐藏 下架 草稿";
 
-/// Whether a word in lower case hides a product or shows it; `None` if it is unknown.
+/// Returns `true` if a lowercase status word means hidden, `false` if it means visible, and `None`
+/// if it is unknown.
 pub(super) fn is_hiding(word: &str) -> Option<bool> {
     let lists = [(SHOWN, false), (ALSO_SHOWN, false), (HIDDEN, true), (ALSO_HIDDEN, true)];
     lists.into_iter().find(|(words, _)| words.split(' ').any(|it| it == word)).map(|it| it.1)

@@ -138,7 +138,8 @@ pub(super) fn read(table: &Table, today: Date, reader: &mut Reader<'_>) -> Vec<F
     kept
 }
 
-/// A line may have several types, such as `simple, downloadable, virtual`.
+/// Checks whether the line's `type` cell contains `kind`. It may list several, such as `simple,
+/// downloadable, virtual`.
 fn is_of_type(line: &Line, kind: &str) -> bool {
     line.cell("type").to_lowercase().contains(kind)
 }
@@ -199,7 +200,8 @@ fn offer(line: &Line, today: Date, reader: &mut Reader<'_>) -> Entry {
     }
 }
 
-/// Commas separate the URLs, and a comma inside a URL is escaped with a backslash.
+/// Sets the product's picture from the line's comma-separated `images` cell. A comma inside a URL
+/// is escaped with a backslash.
 fn pictures(line: &Line, product: &mut Entry, reader: &mut Reader<'_>) {
     for url in line.cell("images").replace("\\,", "%2C").split(',') {
         reader.foreign_picture(line, url, product);

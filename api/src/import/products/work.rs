@@ -87,8 +87,8 @@ async fn change(
     Ok(outdated)
 }
 
-/// Refusals are stored under their key too. The key includes the revision, so that the next import
-/// gets a new outcome.
+/// Proposes an import action under an idempotency key derived from the action and `revision`.
+/// Including the revision keeps a later import from replaying a stored refusal.
 async fn decide(call: &Call, action: &Action, revision: Revision) -> Result<Effect, Problem> {
     let key = key_of(&[revision.to_string(), format!("{action:?}")]);
     step::decide(call, key, action).await

@@ -108,7 +108,8 @@ pub(super) async fn reveal(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// Whether we have put a payment on hold in the other shop, which then reports it as open.
+/// Checks whether a payment in the external shop is on hold because it was late or had a different
+/// total. That shop then reports the order as open.
 fn is_held_back(it: &ExternalBody) -> bool {
     it.state == LinkState::Open && (it.paid_late || it.total_differs)
 }

@@ -84,8 +84,9 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// Shows the form again with the fields that staff changed, and the order's current values in the others. So
-/// correcting a phone number does not undo the buyer's new street.
+/// Shows the address form again after a version conflict. It keeps the fields that staff changed
+/// and refreshes the others, so that correcting a phone number does not undo the buyer's new
+/// street.
 async fn after_conflict(v: &Visit, id: &str) -> Result<Page, PageError> {
     let shown = |name: &str| v.form().get(&format!("{SHOWN}{name}"));
     let mut current = None;

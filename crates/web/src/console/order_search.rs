@@ -11,7 +11,8 @@ use crate::url;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 
-/// Searches for a text, if the cluster can. Only orders in the chosen status are returned.
+/// Searches orders by free text, and keeps those in the chosen status. Returns `None` if the text
+/// is empty or invalid, or if search is unavailable.
 pub(super) async fn run(v: &Visit, text: &str) -> Result<Option<OrderSearchBody>, PageError> {
     if text.is_empty() || !v.offers(op::search_orders::OPERATION) {
         return Ok(None);

@@ -91,7 +91,8 @@ fn is_to_ship(v: &Visit) -> bool {
     v.query_string(&["status", "parcel", "pre_order"]) == "&status=paid&parcel=true"
 }
 
-/// The value of `pre_order` for what is due to ship, if the feature level has that filter.
+/// Returns the `pre_order` filter that excludes pre-orders which are not due yet: `Some(false)`, or
+/// `None` if the feature level lacks that filter.
 pub(super) fn due_only(v: &Visit) -> Option<bool> {
     v.shop.offers_field(op::list_all_orders::OPERATION, "pre_order").then_some(false)
 }

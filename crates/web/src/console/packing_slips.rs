@@ -21,11 +21,13 @@ use crate::words::word;
 /// The most orders whose addresses one request can reveal.
 const SLIPS_MAX: u32 = 100;
 
-/// The button. It sends a form, because showing addresses is written to the audit log.
+/// Renders the button that opens the packing slips. It posts a form, because revealing addresses is
+/// written to the audit log.
 pub(super) fn button(v: &Visit) -> Markup {
     html! { @if v.offers(op::reveal_orders::OPERATION) { (request(&text!(v, "console-slips"), "")) } }
 }
 
+/// Renders a button that requests the page of packing slips starting at `cursor`.
 fn request(label: &str, cursor: &str) -> Markup {
     html! {
         form method="post" action="/console/packing-slips" { (form::hidden("cursor", cursor)) button.quiet { (label) } }
@@ -80,6 +82,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::private(title, body))
 }
 
+/// Renders the packing slip of one order.
 fn slip(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Markup {
     let lines = order.lines.iter().filter(|it| !it.no_shipping && units_left(it) > 0);
     let rows =

@@ -196,7 +196,8 @@ fn entered_amount(v: &Visit, order: &OrderBody) -> Result<Option<i64>, PageError
     Ok(Some(price.amount))
 }
 
-/// The units of each line. An invalid field must not count as empty, which would refund everything.
+/// Reads from the form how many units of each order line to refund. An invalid field is an error,
+/// because treating it as empty would refund everything.
 fn entered_units(v: &Visit, order: &OrderBody) -> Result<Vec<u32>, PageError> {
     let typed: Vec<_> = (0..order.lines.len()).map(|at| v.form_value(&units_field(at))).collect();
     let read = |(line, text): (usize, &&str)| match *text {

@@ -1,4 +1,4 @@
-//! Receiving a return whose parcel has less, or worse, than was announced.
+//! Receiving a return that has missing or damaged units.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::{OrderBody, ReceivedLine, ReturnReceipt};
@@ -14,7 +14,7 @@ use crate::order_lines::named;
 use crate::page::Page;
 use crate::visit::Visit;
 
-/// The button, if more than one unit is on its way back.
+/// Renders the button for receiving part of a return, if more than one unit is being returned.
 pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     let announced: u32 = order.lines.iter().map(|line| line.returning_quantity).sum();
     html! {
@@ -24,6 +24,7 @@ pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
+/// Renders the form that asks how many returned units of each line are good and how many damaged.
 fn receipt_form(v: &Visit, order: &OrderBody, seen: &Markup) -> Markup {
     let input = |name: String, label: String, default: u32| {
         let value = v.form().get(&name).cloned().unwrap_or_else(|| default.to_string());
@@ -45,7 +46,7 @@ fn receipt_form(v: &Visit, order: &OrderBody, seen: &Markup) -> Markup {
     }
 }
 
-/// Asks for confirmation, and then records the parcel.
+/// Handles the form for receiving part of a return: asks for confirmation, then records the units.
 pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = load(v, id).await?;
     let title = text!(v, "console-receive-part");
@@ -62,6 +63,8 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
+/// Validates the submitted counts of good and damaged units, and records the return once staff have
+/// confirmed.
 async fn receive(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
     let (mut good, mut damaged, mut errors) = (Vec::new(), Vec::new(), Errors::default());
     for (at, line) in order.lines.iter().enumerate() {

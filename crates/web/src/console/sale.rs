@@ -126,8 +126,8 @@ pub(super) fn state(v: &Visit, sale: &SaleBody) -> Markup {
     badge(v, if sale.called_off_at.is_some() { "called_off" } else { sale.state.as_str() })
 }
 
-/// The buttons, of which a running sale folds those that are seldom needed. The script replaces them
-/// only when the set changes, so that no form closes while in use.
+/// Renders a sale's action buttons. Rarely used ones are collapsed while the sale runs. The script
+/// replaces them only when the set changes, so that no form closes while in use.
 async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Markup {
     let is_over = matches!(sale.state, SaleState::Closed | SaleState::Discontinued);
     let can_call_off = call_off::is_offered(v, sale).await;
@@ -174,7 +174,8 @@ async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Mar
     }
 }
 
-/// The tag that shows the sale on another site.
+/// Renders the `iframe` snippet for embedding the sale on another site, or a hint if the shop has
+/// no URL.
 fn embedding(v: &Visit, sale: &SaleBody) -> Markup {
     let tag = v.shop.absolute(&url::page_of(&sale.id)).map(|page| {
         html! { iframe src={ (page) "/embed" } title=(sale.title) width="360" height="540" style="border:0;max-width:100%" {} }

@@ -14,7 +14,8 @@ use crate::format::{money, time};
 use crate::visit::Visit;
 use crate::words::word;
 
-/// The last parts of the paths of the forms with which money for this order can be recorded.
+/// Returns the console actions with which staff can record money for this order, as suffixes of the
+/// order's path.
 pub(super) fn steps(v: &Visit, order: &OrderBody) -> &'static [&'static str] {
     let is_expected = order.transfer_asked
         || v.shop.details.payment_instructions.is_some()

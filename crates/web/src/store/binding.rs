@@ -1,4 +1,5 @@
-//! The one button that binds a buyer, and what must stand right above it.
+//! The button that makes an order legally binding, and the information that must appear right above
+//! it.
 //!
 //! The first click only reserves. Each way to pay then has a single binding button, on its last page. Every
 //! such button has `data-binding`, and follows the order's total and [`conditions`].
@@ -51,6 +52,7 @@ pub(super) fn conditions(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
+/// Returns the text that tells the buyer when the order will be delivered or available.
 fn delivery_time(v: &Visit, order: &OrderBody) -> String {
     let lines = order.lines.iter().filter(|it| !it.no_shipping || !has_parcel(order));
     let first_day = lines.filter_map(|it| it.ships_from.as_deref()).max();
@@ -70,7 +72,8 @@ fn delivery_time(v: &Visit, order: &OrderBody) -> String {
     }
 }
 
-/// The binding button of a reservation that no provider is paid for. `page` is the path of the page that shows it.
+/// Renders the button that turns a reservation into a binding order without a payment provider: for
+/// a free order or a bank transfer. `page` is the path of the current page.
 pub(super) fn form(v: &Visit, order: &OrderBody, page: &str) -> Markup {
     html! {
         form method="post" action={ (url::order(&order.id)) "/commitments" } {

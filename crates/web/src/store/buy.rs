@@ -166,7 +166,7 @@ pub(super) async fn order(
     Ok(placed(&order))
 }
 
-/// The refusal of a click whose page showed another price.
+/// Builds the error that tells the buyer that the price changed from `old` to `new`.
 pub(super) fn price_changed(v: &Visit, old: &MoneyBody, new: &MoneyBody) -> PageError {
     let detail = text!(v, "buy-new-price", old = money(v, old), new = money(v, new));
     PageError::Refused(

@@ -83,6 +83,7 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::Html(HtmlPage { is_public: true, preview, ..HtmlPage::new(title, body) }))
 }
 
+/// Renders the home page's cover picture and introduction, if the shop has any.
 fn introduction(v: &Visit) -> Markup {
     let (intro, cover) = (&v.shop.details.intro, v.shop.details.cover.as_ref());
     let cover = cover.and_then(|id| id.parse().ok()).map(image::path);
@@ -94,7 +95,8 @@ fn introduction(v: &Visit) -> Markup {
     } }
 }
 
-/// A sale's card for a frame on another site. Once the sale has ended, it is that of its successor.
+/// Renders a sale's card for an `iframe` on another site. Once the sale has ended, shows the
+/// product's next sale if there is one.
 pub(super) async fn embedded_sale(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = load::whole_sale(v, id).await?;
     let product = load::product(v, &sale.product_id).await?;
@@ -110,7 +112,8 @@ pub(super) async fn embedded_product(v: &Visit, id: &str) -> Result<Page, PageEr
     embedded(v, &product, sale.as_ref()).await
 }
 
-/// The page in the frame. It follows its own cached copy, and its link opens a new tab.
+/// Renders the `iframe` page with the card of `sale`, or else of `product`. It refreshes itself by
+/// polling, and its link opens a new tab.
 async fn embedded(
     v: &Visit,
     product: &ProductBody,
@@ -135,7 +138,8 @@ async fn embedded(
     }))
 }
 
-/// Errors are ignored, because a card works without its picture.
+/// Loads up to `LOOKUPS_MAX` products of these sales that are not in `listed`. Errors are ignored,
+/// because a card works without its picture.
 async fn unlisted_products(
     v: &Visit,
     sales: &[SaleBody],

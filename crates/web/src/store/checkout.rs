@@ -43,7 +43,8 @@ const STRIPE_POLICY: &str = "default-src 'none'; \
 /// The field with the URL that the provider returned to, including its query.
 const RETURNED_TO: &str = "returned_to";
 
-/// A button for each way to pay. It is the binding one only if that way has no page of its own.
+/// Renders a button for each payment method. A button makes the order binding only if its method
+/// has no page of its own.
 pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> Markup {
     let refusals = &order.payment.refusals;
     let offers = |name: &str| {
@@ -229,8 +230,9 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::Html(HtmlPage { policy: Some(policy), ..HtmlPage::new(word(v, "payment"), body) }))
 }
 
-/// The page that the provider returns the buyer to. The key is in the URL, so a reload is the same
-/// attempt. The script sends the form only if the key is a pass, which no stranger's link can have.
+/// Renders the page that a payment provider redirects back to, with a form that confirms the
+/// payment. `key` is the idempotency key, so a reload is the same attempt. The form submits itself
+/// only if `key` is a valid payment pass, which a stranger cannot forge.
 pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Result<Page, PageError> {
     if v.query_param("redirect_status").is_some_and(|status| status == "failed") {
         // Stripe returns failed payments here too. Confirming one would only use up an attempt.

@@ -44,8 +44,8 @@ pub(super) fn robots(v: &Visit) -> Page {
     Page::Text(format!("{RULES}{}", sitemap.unwrap_or_default()))
 }
 
-/// The start page, the sales and the products. A sitemap needs full URLs, so a shop without a `url`
-/// has none. It is read without a token, so it cannot contain a draft.
+/// Renders the XML sitemap with the home page, sales and products. Returns 404 if the shop has no
+/// `url`. It reads without a token, so it cannot contain a draft.
 pub(super) async fn sitemap(v: &Visit) -> Result<Page, PageError> {
     let home = v.shop.absolute("/").ok_or(PageError::NotFound)?;
     let mut sales = current_sales(v).await?;
@@ -64,6 +64,7 @@ pub(super) async fn sitemap(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::Text(xml.into_string()))
 }
 
+/// Loads the newest public products, up to `PRODUCT_PAGES_MAX` pages.
 async fn products(v: &Visit) -> Result<Vec<ProductBody>, PageError> {
     let (mut products, mut cursor) = (Vec::new(), None::<String>);
     for _ in 0..PRODUCT_PAGES_MAX {

@@ -34,7 +34,7 @@ const PACE: Duration = Duration::from_millis(25);
 const FATES: [&str; 8] =
     ["holding", "paid", "unpaid", "left", "over_limit", "waiting", "removed_by_shop", "unreached"];
 
-/// The public check of one draw. A sale with variants lists their draws.
+/// Renders the public page for verifying a draw. For a sale with variants, it lists their draws.
 pub(super) async fn public(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = visible_sale(v, id).await?;
     if sale.as_ref().is_some_and(|sale| !sale.opening.is_draw()) {
@@ -51,7 +51,7 @@ pub(super) async fn public(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::public(text!(v, "room-check"), frame(v, sale.as_deref(), &line, &content)))
 }
 
-/// The check of a draw, including the buyer's own entry.
+/// Renders the page for verifying a draw, including the buyer's own entry `id`.
 pub(super) async fn own(v: &Visit, id: &str) -> Result<Page, PageError> {
     let entry = v.send(op::get_waitlist_entry(id)).await?;
     let line = entry.sale_id.as_deref().ok_or(PageError::NotFound)?;
@@ -257,7 +257,8 @@ fn step(v: &Visit, name: &str, claim: &str, how: &impl maud::Render) -> Markup {
     }
 }
 
-/// What the browser cannot check, and the command that checks more.
+/// Renders the section that explains what the browser cannot verify about a draw, and the command
+/// that verifies more.
 fn limits(v: &Visit, draw: &DrawBody, has_receipt: bool) -> Markup {
     let origin = v.shop.absolute("").unwrap_or_else(|| "https://SHOP".to_owned());
     html! {

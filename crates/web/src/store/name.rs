@@ -18,7 +18,7 @@ use crate::visit::Visit;
 
 const PATH: &str = "/account/name";
 
-/// Shows the form, or saves it.
+/// Shows the form for the buyer's name and phone number, or saves it on POST.
 pub(super) async fn change(v: &Visit) -> Result<Page, PageError> {
     let user = v.send(op::get_me()).await?;
     let back = Some(v.next()).filter(|it| it != "/").unwrap_or_else(|| "/account".to_owned());
@@ -45,6 +45,7 @@ pub(super) async fn change(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
+/// Renders the form for the buyer's name, with the extra fields in `more`.
 fn form(v: &Visit, name: &str, next: &str, more: &Markup) -> Markup {
     html! {
         form method="post" action=(PATH) {

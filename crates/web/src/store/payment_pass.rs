@@ -27,14 +27,16 @@ fn purpose(order: &str) -> String {
     format!("payment of {order}")
 }
 
-/// The last segment of the URL that a provider returns to. It is also the idempotency key of the
-/// confirmation, since each pass differs from all others.
+/// Creates a payment pass: an expiring token that lets any browser confirm this order's payment. It
+/// ends the provider's return URL. Each pass is unique, so it is also the confirmation's
+/// idempotency key.
 pub(super) fn issue(v: &Visit, order: &str) -> String {
     let end = sealed_form::now() + LIFE_SECONDS;
     sealed_form::seal_until(&*v.host, &purpose(order), &Form::new(), end)
         .unwrap_or_else(form::new_key)
 }
 
+/// Checks whether `pass` is an unexpired payment pass for this order.
 pub(super) fn is_valid(v: &Visit, order: &str, pass: &str) -> bool {
     sealed_form::open(&*v.host, &purpose(order), pass, sealed_form::now()).is_some()
 }

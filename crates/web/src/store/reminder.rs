@@ -22,7 +22,8 @@ pub(super) fn path(sale: &str) -> String {
     format!("{}/reminder", url::page_of(sale))
 }
 
-/// The button for a sale's form, which then sends the chosen variant and the access code along.
+/// Renders the button that books a reminder. It goes inside the sale's form, so that the chosen
+/// variant and access code are submitted too.
 pub(super) fn button(v: &Visit, sale: &SaleBody, is_main: bool) -> Markup {
     html! {
         button.big.quiet[!is_main] formaction=(path(&sale.id)) formnovalidate data-prepare[!sale.opening.is_draw()] {

@@ -55,15 +55,18 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::private(title, body))
 }
 
+/// Returns the path of an order's bank transfer page.
 fn path(order: &str) -> String {
     format!("{}/transfer", url::order(order))
 }
 
+/// Renders the button that commits the buyer to a bank transfer, with a note that the bank details
+/// follow.
 fn last_step(v: &Visit, order: &OrderBody, page: &str) -> Markup {
     html! { p { (text!(v, "checkout-transfer-follows")) } (binding::form(v, order, page)) }
 }
 
-/// How to pay, in the shop's own words.
+/// Renders the shop's bank transfer instructions, the amount due and the payment reference.
 fn bank_details(v: &Visit, order: &OrderBody, instructions: &str) -> Markup {
     html! {
         p.instructions { (instructions) }

@@ -24,16 +24,19 @@ const ANOTHER: &str = "another";
 /// How long the browser remembers an order that has no deadline.
 const OPEN_ENDED_SECONDS: u64 = 24 * 60 * 60;
 
-/// Makes the browser remember or forget an order, whichever its status calls for.
+/// Sets the order's reminder cookie if the order is unpaid, and deletes it otherwise.
 pub(super) fn note(v: &Visit, order: &OrderBody) {
     remember(v, order, None);
 }
 
-/// Like `note`, for the order that the click with this idempotency key has placed.
+/// Records a newly placed unpaid order in a cookie, with a hash of its idempotency key for
+/// recognising retries.
 pub(super) fn note_placed(v: &Visit, order: &OrderBody, key: &str) {
     remember(v, order, Some(fingerprint(key)));
 }
 
+/// Sets a cookie for an unpaid order until its payment deadline, or deletes the cookie for any
+/// other status. `click` is the hash of the order's idempotency key.
 fn remember(v: &Visit, order: &OrderBody, click: Option<String>) {
     let mut cookies = v.cookies.lock();
     if order.status != OrderStatus::PaymentPending {
@@ -50,7 +53,8 @@ fn fingerprint(key: &str) -> String {
     format!("{:x}", xxh3_64(key.as_bytes()))
 }
 
-/// Tells a browser that has just logged in about its buyer's unpaid orders, and about no others.
+/// Replaces the browser's unpaid-order cookies with the unpaid orders of the buyer who has just
+/// logged in.
 pub(crate) async fn recall(v: &Visit) {
     let unpaid = op::list_orders().query("status", OrderStatus::PaymentPending.as_str());
     let Ok(orders) = v.send(unpaid.query("limit", UNFINISHED_MAX).local()).await else { return };
@@ -67,7 +71,8 @@ pub(super) fn known(v: &Visit) -> Vec<String> {
     v.cookies.lock().unfinished.keys().cloned().collect()
 }
 
-/// The link in the header. It leaves out an order that the page is about, or links to already.
+/// Renders the header's link to the newest unpaid order that the page does not already show or link
+/// to. It is hidden if there is none, and on public pages.
 pub(crate) fn banner(v: &Visit, shown: &HtmlPage) -> Markup {
     let orders = if shown.is_public { Vec::new() } else { known(v) };
     let link = orders.iter().rev().map(|id| url::order(id)).find(|link| {
@@ -80,8 +85,9 @@ pub(crate) fn banner(v: &Visit, shown: &HtmlPage) -> Markup {
     }
 }
 
-/// The page that asks before a click orders a product of which the buyer has an unpaid order. A sale
-/// needs none, because the API refuses that. `None` if the click may go ahead.
+/// Returns a confirmation page if the buyer already has an unpaid order for this product, or `None`
+/// if the purchase may proceed. Sales do not need this, because the API refuses a second unpaid
+/// order there.
 pub(super) async fn ask_before_repeating(
     v: &Visit,
     product: &str,
@@ -110,11 +116,13 @@ pub(super) async fn ask_before_repeating(
     Ok(None)
 }
 
-/// Carries the buyer's wish for a second order into the form that follows this request's.
+/// Renders a hidden field that passes the buyer's confirmation of a second order on to the next
+/// form, if they gave it.
 pub(super) fn answer(v: &Visit) -> Markup {
     html! { @if v.form().contains_key(ANOTHER) { (hidden(ANOTHER, "true")) } }
 }
 
+/// Renders the page that asks whether to continue with this unpaid order or to place another.
 fn question(v: &Visit, order: &OrderBody) -> Page {
     let title = text!(v, "unfinished-repeated");
     let body = html! {

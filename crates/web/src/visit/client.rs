@@ -103,8 +103,8 @@ impl Visit {
         self.api(true).send_typed(request).await
     }
 
-    /// Lets [`Self::read_own`] read from this node, if it has all that the browser has seen: in its
-    /// cookie, or at this revision.
+    /// Waits briefly until this node has applied both `seen` and the revision in the browser's
+    /// cookie. If it succeeds, [`Self::read_own`] may read locally.
     pub(crate) async fn catch_up(&self, seen: u64) {
         let seen = Revision::new(self.cookies.lock().seen.max(seen));
         self.is_caught_up.store(self.host.catch_up(seen).await, Ordering::Relaxed);

@@ -49,7 +49,7 @@ pub(super) struct Visit {
     /// Whether this node is known to have all that the browser has seen.
     is_caught_up: AtomicBool,
     pub(super) shop: Arc<Profile>,
-    /// In the console, if it is known.
+    /// The visitor's role. It is only looked up for console pages.
     role: Option<Role>,
     peer: Option<PeerAddress>,
     method: Method,
@@ -134,7 +134,8 @@ impl Visit {
         self.shop.offers(operation) && self.may(operation)
     }
 
-    /// Whether the visitor's role may use an operation, as far as it is known.
+    /// Checks whether the visitor's role may use an operation. Returns `true` if the role is
+    /// unknown.
     pub(super) fn may(&self, operation: &Operation) -> bool {
         self.role.is_none_or(|role| self.host.allows(role, operation.name))
     }
@@ -308,7 +309,8 @@ impl From<&Visit> for Locale {
     }
 }
 
-/// A `quantity` after an `item` is that of this item, as [`quantity_field_of`] names it.
+/// Parses a URL-encoded form. A `quantity` field that follows an `item` field is stored under that
+/// item's name from [`quantity_field_of`].
 fn read_form(sent: &[u8]) -> Form {
     let mut item = None;
     let pairs = form_urlencoded::parse(sent).into_owned().map(|(name, value)| {

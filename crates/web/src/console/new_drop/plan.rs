@@ -75,7 +75,8 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    /// Reads the form of this request, for a new product or for this one. `now` is log time.
+    /// Parses and validates the submitted drop form, for `product` or else for a new product. `now`
+    /// is log time.
     pub(super) fn entered(
         v: &Visit,
         product: Option<&ProductBody>,
@@ -133,7 +134,7 @@ impl Plan {
         })
     }
 
-    /// The request for the sale. `variants` are ids with their units.
+    /// Builds the JSON body that creates the sale. `variants` are product ids with their units.
     pub(super) fn sale(&self, product_id: &str, variants: Vec<(String, u64)>) -> Value {
         let units = if let Units::Plain(units) = self.units { Some(units) } else { None };
         let variants =
@@ -170,6 +171,8 @@ pub(super) fn can_hide(product: &ProductBody) -> bool {
     product.draft || (!has_sales && stock::total(product).waiting == 0)
 }
 
+/// Reads the new product and the sale's units from the submitted form. Invalid fields go to
+/// `errors`.
 fn new_product(v: &Visit, sale_only: bool, errors: &mut Errors) -> (NewProduct, Units) {
     let name = errors.check("name", clean(v, v.form_value("name"), NAME_CHARS_MAX, false));
     let description = v.optional_form_value("description").and_then(|text| {
@@ -206,8 +209,11 @@ fn new_product(v: &Visit, sale_only: bool, errors: &mut Errors) -> (NewProduct, 
     (product, cells.map_or(Units::Plain(stock), Units::New))
 }
 
-/// The API checks that there are enough units, since a form that is sent again finds them gone. Only if
-/// the form `hides` the product are they checked here: that happens first, and a refusal would not undo it.
+/// Reads the sale's units for an existing product from the submitted form.
+///
+/// Available stock is normally left to the API to check, because a resubmitted form would find its
+/// units gone. If the form also `hides` the product, stock is checked here: hiding happens first,
+/// and a refusal would not undo it.
 fn existing_units(v: &Visit, product: &ProductBody, hides: bool, errors: &mut Errors) -> Units {
     if grid::is_sent(v) {
         let cells = grid::entered(v, errors);
@@ -225,7 +231,8 @@ fn existing_units(v: &Visit, product: &ProductBody, hides: bool, errors: &mut Er
     }
 }
 
-/// The price of the sale, unless it is the one that the product and all its variants have anyway.
+/// Reads the sale's price from the form. Returns `None` if it is empty or invalid, or if the
+/// product and all its variants already have that price.
 fn own_price(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Option<MoneyBody> {
     let typed = v.optional_form_value("price")?;
     let price = errors.check("price", decimal::price(v, &typed, Some(&product.price.currency)))?;
@@ -233,6 +240,8 @@ fn own_price(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Option<Mo
     (!is_implied).then_some(price)
 }
 
+/// Reads and validates the sale's opening and optional closing time from the form. The opening may
+/// be at most `ago_max_ms` in the past.
 fn window(
     v: &Visit,
     now: Millis,

@@ -148,8 +148,9 @@ fn changes(v: &Visit, shop: &ShopBody) -> Result<(Vec<&'static str>, Value), Pag
     errors.finish(v).map(|()| (changed, body))
 }
 
-/// The form. The fields in `kept` show what was typed, and the others the profile; without `kept`, the form is
-/// shown again exactly as it was sent. `line` is the number of people on all waitlists.
+/// Renders the shop's profile form. The fields in `kept` show what was typed, and the others the
+/// stored values; without `kept`, all show what was typed. `line` is the number of people on all
+/// waitlists.
 fn shop_form(
     v: &Visit,
     shop: &ShopBody,

@@ -29,6 +29,7 @@ pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
+/// Applies a submitted cart form: adds an item, sets quantities, or removes an item.
 async fn change(v: &Visit) -> Result<(), PageError> {
     if v.form().contains_key(SHOWN) {
         return save(v, &lines(v)?).await;
@@ -41,7 +42,7 @@ async fn change(v: &Visit) -> Result<(), PageError> {
     let items = if url::is_sale(target) { Vec::new() } else { load(v).await? };
     let before = items.iter().find(|it| it.target_id == target);
     let price = match before {
-        // The login was sent twice, and its click has counted.
+        // The login form was submitted twice, and the first submission already added the item.
         Some(item) if intent::was_before(v, &item.updated_at) => item.unit_price.clone(),
         _ => {
             let quantity = LINE_QUANTITY_MAX.min(quantity + before.map_or(0, |it| it.quantity));

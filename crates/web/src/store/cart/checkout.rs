@@ -1,4 +1,4 @@
-//! Reserves what the cart's page shows, and brings it back if that order ends unpaid.
+//! Places an order from the cart, and refills the cart if that order ends unpaid.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::money::MoneyBody;
@@ -36,10 +36,13 @@ pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
+/// Orders the cart's contents. Fails if the items, quantities or prices differ from what the page
+/// showed.
 async fn order(v: &Visit) -> Result<String, PageError> {
     let (lines, shown) = (lines(v)?, buy::shown_subtotal(v, 1)?);
     let items = if lines.is_empty() { Vec::new() } else { load(v).await? };
-    // An empty cart may be the work of this very form, whose key then finds the order.
+    // An earlier submission of this form may have emptied the cart. Its idempotency key then
+    // replays that order.
     if !items.is_empty() {
         let is_shown = |item: &WishBody| {
             lines.iter().any(|it| {

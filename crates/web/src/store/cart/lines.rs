@@ -20,11 +20,14 @@ pub(super) struct Line<'v> {
     pub(super) typed: u32,
 }
 
+/// Encodes the cart as space-separated `id:quantity` pairs, for the hidden field that records what
+/// the page showed.
 pub(super) fn shown(items: &[WishBody]) -> String {
     let line = |it: &WishBody| format!("{}:{}", it.target_id, it.quantity);
     items.iter().map(line).collect::<Vec<_>>().join(" ")
 }
 
+/// Reads the items of the submitted cart form, each with its displayed and its entered quantity.
 pub(super) fn lines(v: &Visit) -> Result<Vec<Line<'_>>, PageError> {
     let shown = v.form_value(SHOWN).split(' ').filter_map(|text| {
         // A page of an earlier release has the unit price between the id and the quantity.
@@ -45,7 +48,8 @@ pub(super) async fn save(v: &Visit, lines: &[Line<'_>]) -> Result<(), PageError>
     Ok(())
 }
 
-/// The quantity in a field, if the form has that. One that was emptied means nothing.
+/// Parses the quantity in a form field, or returns `otherwise` if the form has no such field. An
+/// empty or invalid value is an error.
 pub(super) fn typed(v: &Visit, field: &str, otherwise: u32) -> Result<u32, PageError> {
     let Some(text) = v.form().get(field) else { return Ok(otherwise) };
     form::count(v, text, 0..=LINE_QUANTITY_MAX).map_err(|why| {
@@ -55,6 +59,7 @@ pub(super) fn typed(v: &Visit, field: &str, otherwise: u32) -> Result<u32, PageE
     })
 }
 
+/// Sets the quantity of a cart item. 0 removes it.
 pub(super) async fn set(v: &Visit, target: &str, quantity: u32) -> Result<(), PageError> {
     if quantity == 0 {
         v.send(op::remove_wishlist_item(target)).await

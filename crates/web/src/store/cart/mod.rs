@@ -39,21 +39,21 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     page(v, None).await
 }
 
-/// Reads the cart, and tells the browser how full it is.
+/// Loads the cart's items, and updates the cookie with the cart's count.
 async fn load(v: &Visit) -> Result<Vec<WishBody>, PageError> {
     let items = v.send(op::list_wishlist().query("limit", 100)).await?.data;
     v.cookies.lock().keep_count(items.iter().map(|it| it.quantity).sum());
     Ok(items)
 }
 
-/// Tells a browser that has just logged in how full its cart is. That is not worth a wait for the leader.
+/// Sets the cookie with the cart's count after a login. Uses a local read, and ignores errors.
 pub(crate) async fn count(v: &Visit) {
     if let Ok(items) = v.send(op::list_wishlist().query("limit", 100).local()).await {
         v.cookies.lock().keep_count(items.data.iter().map(|it| it.quantity).sum());
     }
 }
 
-/// `refusal` is why the form of this request did not go through.
+/// Renders the cart page. `refusal` is the error to show if the submitted form was refused.
 async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
     let items = load(v).await?;
     let total = total(&items);
@@ -146,7 +146,8 @@ fn obstacle(
     html! { @if !why.0.is_empty() { small.error { (why) } } }
 }
 
-/// One item. Its quantity belongs to the form that checks out, so that a typed quantity is never ignored.
+/// Renders one item of the cart. Its quantity input belongs to the checkout form, so that a typed
+/// quantity is never ignored.
 fn row(v: &Visit, wish: &WishBody, product: Option<&ProductBody>, note: &Markup) -> Markup {
     let name = wish.title.as_ref().unwrap_or(&wish.name);
     let field = if wish.target_id == v.form_value("target") {

@@ -27,6 +27,7 @@ const SEEN_VERSION: &str = "seen_version";
 /// The hidden field with a hash of the address that they saw, to tell them whether it is what has changed.
 const SEEN_ADDRESS: &str = "seen_address";
 
+/// Hashes the order's address, so that a form can detect that it has changed.
 fn fingerprint(order: &OrderBody) -> String {
     format!("{:x}", xxh3_64(serde_json::json!(order.address).to_string().as_bytes()))
 }

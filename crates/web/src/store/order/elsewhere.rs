@@ -10,22 +10,25 @@ use crate::format::time;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 
-/// Whether its link is being closed, after which it ends unless it turns out to be paid.
+/// Checks whether the order is being closed in the external shop. It then ends here too, unless it
+/// turns out to be paid.
 pub(super) fn is_closing(order: &OrderBody) -> bool {
     order.payment.external.as_ref().is_some_and(|it| it.closing)
 }
 
-/// Whether the other shop has taken the money, and does all else.
+/// Checks whether the order was paid in the external shop, which handles it from then on.
 pub(super) const fn has_taken_over(order: &OrderBody) -> bool {
     order.external && order.paid_at.is_some()
 }
 
-/// Whether its buyer has finished the other shop's pay page, although the order is not paid yet.
+/// Checks whether the buyer has completed the external shop's checkout, but the order still awaits
+/// a bank transfer or a review of its total.
 pub(super) fn is_under_way(order: &OrderBody) -> bool {
     order.payment.external.as_ref().is_some_and(|it| it.awaiting_transfer || it.total_differs)
 }
 
-/// The title of an unpaid order, unless its buyer still has to pay.
+/// Returns the page title for an external order that is closing, under review or awaiting a
+/// transfer. Otherwise returns `None`.
 pub(super) fn title(v: &Visit, order: &OrderBody) -> Option<String> {
     let it = order.payment.external.as_ref()?;
     if it.closing {
@@ -37,6 +40,7 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> Option<String> {
     }
 }
 
+/// Renders the status of an order in the external shop, with a link to it. Empty for other orders.
 pub(super) async fn section(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let Some(it) = &order.payment.external else { return Ok(html! {}) };
     let (shop, number) =

@@ -38,7 +38,8 @@ pub(super) fn inputs(v: &Visit, order: &OrderBody, all: &[u32]) -> Markup {
     }
 }
 
-/// The chosen units; `None` for `all` of them, as with a form without the selectors.
+/// Reads from the form which units to return. `all` is the maximum for each line. Returns `None` if
+/// all units are chosen, or if the form has no selectors.
 pub(super) fn entered(
     v: &Visit,
     order: &OrderBody,

@@ -163,7 +163,8 @@ pub(super) async fn buttons(v: &Visit, order: &OrderBody) -> Result<Markup, Page
     })
 }
 
-/// Takes a step, or asks first. The order is read again, because it may have been paid in another tab.
+/// Performs a buyer's action on an order, such as canceling it, or first asks for confirmation. The
+/// order is read again, because it may have been paid in another tab.
 pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Page, PageError> {
     if v.form_value("confirmed").is_empty() {
         let order = load(v, id).await?;
@@ -233,7 +234,7 @@ fn question(v: &Visit, order: &OrderBody, step: Step, problem: Option<&Problem>)
         (text!(v, "confirm-cancel-title", id = order.name()), text!(v, "confirm-cancel-yes"))
     };
     let content = html! {
-        // A yes about an unpaid order does not hold once that is paid.
+        // A confirmation given for an unpaid order must not apply once the order is paid.
         @if order.status != OrderStatus::PaymentPending { (hidden("confirmed", "true")) }
         @if has_choice { (returns::inputs(v, order, &returns::returnable(order))) }
         @else { ul { @for line in given_up { li { (line.full_name()) " × " (units_left(line)) } } } }

@@ -20,11 +20,13 @@ use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 use crate::{form, url};
 
-/// Whether the order has the function: the shop offers it, or did when the order was placed.
+/// Checks whether online withdrawal applies to the order: the shop offers it, or did when the order
+/// was placed.
 pub(super) fn applies(v: &Visit, order: &OrderBody) -> bool {
     v.shop.details.withdrawal || order.withdrawal_offered
 }
 
+/// Returns the path of the order's withdrawal form.
 fn path(order: &OrderBody) -> String {
     format!("{}/withdrawals", url::order(&order.id))
 }
@@ -71,12 +73,13 @@ pub(in crate::store) async fn list(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::private(title, html! { div.column { (body) } }))
 }
 
+/// Renders the order's remaining items with their quantities.
 fn items(order: &OrderBody) -> Markup {
     let lines = order.lines.iter().zip(units_of(order)).filter(|(_, units)| *units > 0);
     html! { @for (line, units) in lines { (line.full_name()) " × " (units) br; } }
 }
 
-/// The statement, for the buyer to confirm.
+/// Shows the form on which the buyer confirms their withdrawal from an order.
 pub(in crate::store) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = load(v, id).await?;
     if !may_withdraw(v, &order) {
@@ -85,6 +88,8 @@ pub(in crate::store) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError
     statement(v, &order).await.map(|page| page(None))
 }
 
+/// Loads the buyer's details, and returns a closure that renders the withdrawal form with an
+/// optional error.
 async fn statement<'v>(
     v: &'v Visit,
     order: &'v OrderBody,
@@ -137,12 +142,12 @@ pub(in crate::store) async fn submit(v: &Visit, id: &str) -> Result<Page, PageEr
     }
 }
 
-/// The link on an order's page.
+/// Renders the link from an order's page to its withdrawal form.
 pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     html! { a.button.quiet href=(path(order)) { (text!(v, "withdrawal-link")) } }
 }
 
-/// The order's statements, newest first, and what became of each.
+/// Renders the order's withdrawals with their results, newest first.
 pub(super) fn section(v: &Visit, order: &OrderBody) -> Markup {
     html! {
         @if !order.withdrawals.is_empty() {
@@ -151,6 +156,7 @@ pub(super) fn section(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
+/// Renders one withdrawal: when it was received, its items and its result.
 fn row(v: &Visit, order: &OrderBody, statement: &WithdrawalBody) -> Markup {
     let is_open = order.attention.contains(&OrderConcern::Withdrawal);
     html! {

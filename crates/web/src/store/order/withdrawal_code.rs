@@ -25,6 +25,7 @@ pub(in crate::store) fn ask(v: &Visit) -> Result<Page, PageError> {
         .ok_or(PageError::NotFound)
 }
 
+/// Renders the form that asks for the e-mail address to send a withdrawal code to.
 fn address_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let form = html! {
         form method="post" action="/withdrawal/code" {
@@ -36,7 +37,8 @@ fn address_page(v: &Visit, problem: Option<&Problem>) -> Page {
     form_page(v, &text!(v, "withdrawal-title"), problem, &form)
 }
 
-/// Requests a code, and shows the second step. A code that was sent a moment ago still works.
+/// Mails a withdrawal code, and shows the form that takes it. A code that was sent a moment ago
+/// still works.
 pub(in crate::store) async fn request(v: &Visit) -> Result<Page, PageError> {
     let body = EmailRequest { email: v.form_value("email").to_owned() };
     match v.send_public(op::request_withdrawal_code(&body)).await {
@@ -47,6 +49,8 @@ pub(in crate::store) async fn request(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
+/// Renders the withdrawal form that asks for the mailed code, the order number and the buyer's
+/// name.
 fn statement_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let email = v.form_value("email");
     let form = html! {

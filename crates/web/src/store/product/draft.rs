@@ -46,11 +46,12 @@ pub(in crate::store) async fn product(v: &Visit, id: &str) -> Result<Page, PageE
     Ok(as_preview(v, &product, id, product_page(v, &product, sales)))
 }
 
+/// Returns the path of the preview page of a sale or product.
 fn preview_of(id: &str) -> String {
     format!("{}/preview", url::page_of(id))
 }
 
-/// Staff read exact stock, whatever the sale discloses to buyers.
+/// Reduces the exact stock figures that staff receive to what the sale discloses to buyers.
 fn disclose(sale: &mut SaleBody) {
     let stocks = sale.variants.iter_mut().map(|it| &mut it.stock).chain([&mut sale.stock]);
     stocks.for_each(|stock| stock.disclose(&sale.disclosure));

@@ -46,7 +46,8 @@ pub(super) fn of_offer(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> M
     }
 }
 
-/// `own` are the pictures of the variants with these `ids`. Without any, the product's are shown.
+/// Renders a picture gallery from `own`, the pictures of the variants `ids`. Falls back to the
+/// product's pictures if `own` is empty.
 fn gallery(
     v: &Visit,
     product: &ProductBody,

@@ -43,7 +43,8 @@ pub(super) fn state(v: &Visit, state: &SaleState) -> Markup {
     html! { span.state.{ "is-" (state) } { (state_text(v, state)) } }
 }
 
-/// The badge of a sale. Before the opening it is hidden, and ready for that.
+/// Renders a sale's state badge, with the labels of other states for the script to switch to.
+/// Before the opening it is hidden and already reads "on sale".
 pub(super) fn badge(v: &Visit, sale: &SaleBody) -> Markup {
     let shown = if sale.state == SaleState::Scheduled { &SaleState::Open } else { &sale.state };
     let is_live = !sale.opening.is_draw();
@@ -58,7 +59,8 @@ pub(super) fn badge(v: &Visit, sale: &SaleBody) -> Markup {
     }
 }
 
-/// The forms and the conditions. `country` is where a parcel would go.
+/// Renders a sale's buy and waitlist forms, and its conditions. `country` is the shipping
+/// destination.
 pub(super) fn forms(
     v: &Visit,
     (sale, product): (&SaleBody, &ProductBody),

@@ -228,10 +228,12 @@ fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
     Page::Html(HtmlPage { is_public, ..page(v, &product.name, &offer, product, &panel) })
 }
 
+/// Renders the product's Markdown description, if it has one.
 fn about(product: &ProductBody) -> Markup {
     html! { @if let Some(text) = &product.description { div.about { (markdown::render(text)) } } }
 }
 
+/// Assembles a product or sale page from its gallery, the purchase `panel` and its link preview.
 fn page(
     v: &Visit,
     title: &str,

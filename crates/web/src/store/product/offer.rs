@@ -50,7 +50,7 @@ pub(in crate::store) struct Offer<'a> {
 pub(super) struct Variant<'a> {
     /// The id that an order names.
     pub(super) id: &'a str,
-    /// Among all variants, those that are no longer offered included.
+    /// The index among all variants, including those that are no longer offered.
     pub(super) position: usize,
     product_id: &'a str,
     pub(super) options: &'a Options,
@@ -148,7 +148,8 @@ impl<'a> Offer<'a> {
         self
     }
 
-    /// What to pass to [`Self::choosing`] for the same choice.
+    /// Returns the selected variant's id, or else the selected colour's name, as [`Self::choosing`]
+    /// accepts it.
     pub(super) fn choice(&self) -> Option<&'a str> {
         self.chosen().map(|it| it.id).or_else(|| self.colour_of(self.variants.get(self.colour?)?))
     }
@@ -172,7 +173,8 @@ impl<'a> Offer<'a> {
         led.or_else(|| variant.options.values().next()).map(String::as_str)
     }
 
-    /// The variant whose colour the page shows. Among colours, the first is chosen from the start.
+    /// Returns the variant whose colour the page shows: the selected one, else the first of the
+    /// selected colour, else the first of all if the offer has colours.
     pub(super) fn shown(&self) -> Option<&Variant<'a>> {
         self.variants.get(self.chosen.or(self.colour).or_else(|| self.has_colours().then_some(0))?)
     }
@@ -192,7 +194,8 @@ impl<'a> Offer<'a> {
         self.variants.get(self.chosen?)
     }
 
-    /// Reads how the time, the sale's draw or its admission rate affect a buyer who arrives at this moment.
+    /// Loads the offer's current admission state: the time until the opening, whether reminders and
+    /// draw entries are possible, and which units are reserved for a waitlist.
     pub(super) async fn with_admission(mut self, v: &Visit) -> Result<Self, PageError> {
         let may_be_early =
             |sale: &&SaleBody| matches!(sale.state, SaleState::Scheduled | SaleState::Paused);
@@ -256,7 +259,8 @@ impl<'a> Offer<'a> {
         Self { is_sold_out, queued: Vec::new(), ..self.clone() }
     }
 
-    /// Changes when the forms or the `terms` do. The script replaces the offer only then.
+    /// Returns a hash of the offer's state, variants and `terms`. The page's script replaces the
+    /// offer only when this hash changes.
     pub(super) fn version(&self, terms: &impl fmt::Debug) -> String {
         let sale = self.sale.map(|sale| (&sale.state, &sale.called_off_at));
         let sizes = self.variants.iter().map(|it| (it.id, it.options, it.is_gone, it.price));

@@ -11,7 +11,8 @@ use crate::format::money;
 use crate::store::buy::AMONG;
 use crate::visit::{Visit, price_field_of};
 
-/// The stylesheet shows only the sizes that follow the chosen colour.
+/// Renders the inputs for choosing a variant, grouped by colour. The style sheet shows only the
+/// chosen colour's sizes.
 pub(super) fn picker<'a>(
     v: &Visit,
     product: &ProductBody,
@@ -56,6 +57,7 @@ pub(super) fn picker<'a>(
     }
 }
 
+/// Joins words with " / ".
 fn joined<'a>(words: impl Iterator<Item = &'a str>) -> String {
     words.collect::<Vec<_>>().join(" / ")
 }

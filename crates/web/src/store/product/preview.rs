@@ -15,6 +15,8 @@ use crate::page::Preview;
 use crate::visit::Visit;
 use crate::{markdown, url};
 
+/// Builds an offer's link preview and structured data. A draft, or a sale that needs an access
+/// code, gets no price or date and is marked as unlisted.
 pub(super) fn of(v: &Visit, title: &str, product: &ProductBody, offer: &Offer<'_>) -> Preview {
     let summary = product.description.as_deref().map(markdown::summary);
     let plain = Preview::new(url::page_of(offer.id), summary.clone(), product.image_url.clone());
@@ -30,7 +32,8 @@ pub(super) fn of(v: &Visit, title: &str, product: &ProductBody, offer: &Offer<'_
     Preview { title, description, data: Some(data), ..plain }
 }
 
-/// Apps keep a preview for days, so it names times and never the stock.
+/// Returns the link preview's text about when a sale opens or is drawn, or that it is over. It
+/// never mentions stock, because apps cache previews for days.
 fn timing(v: &Visit, sale: &SaleBody) -> String {
     let time = |at: &str| {
         rfc3339::parse(at).map(|it| v.locale.date_time(it.get(), &v.shop.zone)).unwrap_or_default()
@@ -75,7 +78,8 @@ fn structured_data(
     }))
 }
 
-/// `PreOrder` means that orders are taken already, so a sale that has not opened is out of stock.
+/// Returns the offer's schema.org availability. A sale that has not opened is `OutOfStock`, because
+/// `PreOrder` would mean that it already takes orders.
 fn availability(product: &ProductBody, offer: &Offer<'_>) -> &'static str {
     let is_on = offer.sale.map_or(!product.sale_only, |it| it.state == SaleState::Open);
     if product.status == Availability::Discontinued {

@@ -21,8 +21,8 @@ pub(in crate::store) fn is_public(sale: &SaleBody) -> bool {
     sale.access != SaleAccess::Code
 }
 
-/// The public sale to send buyers of a product to: one that is on, else the next to open, else the
-/// last that sold out. With `after`, only a sale that can take that one's place.
+/// Finds the best public sale of a product: a running one, else the next to open, else the last
+/// that sold out. With `after`, considers only sales that can succeed that sale.
 pub(in crate::store) async fn best_sale(
     v: &Visit,
     product: &ProductBody,
@@ -62,9 +62,9 @@ pub(in crate::store) async fn of(
     if CURRENT.contains(&sale.state) { Ok(None) } else { best_sale(v, product, Some(sale)).await }
 }
 
-/// The page at a sale's own URL. Once the sale has closed, that is the page of its successor, which a
-/// crowd can share where it could not share a redirect. A sale that is sold out may get units back,
-/// and one that was called off has to say so: these keep their page, and link to the successor.
+/// Renders the page at a sale's URL. A closed sale shows the product's next sale instead, which
+/// unlike a redirect can be cached. A sold-out or called-off sale keeps its own page and links to
+/// the next sale.
 pub(super) async fn page(v: &Visit, sale: &SaleBody) -> Result<Page, PageError> {
     let product = load::product(v, &sale.product_id).await?;
     // A refused form is shown again for the sale that it named.
