@@ -69,7 +69,8 @@ pub(super) fn account_of(app: &App, bearer: &Bearer) -> Option<UserId> {
     }
 }
 
-/// A user of an external issuer. Blocking the user revokes the tokens issued before the block.
+/// Builds the caller for an external issuer's token. Fails if the user was blocked after the token
+/// was issued.
 fn of_issuer(app: &App, External { id, issued_at, claim }: External) -> Result<Caller, Problem> {
     let user = user(app, id)?;
     let since = user.as_ref().and_then(|user| user.epoch_at);

@@ -14,7 +14,8 @@ use crate::problem::{Code, Problem};
 /// If a leader appears within this time, it was an election or this node's startup, not an outage.
 const ELECTION_MAX: Duration = Duration::from_secs(2);
 
-/// In production, accepts such a token only where a route says so, and for the tools needed in an outage.
+/// Checks that a production node may accept a master key token for this route: either the route
+/// allows it, or the route is needed during an outage and there is no leader.
 pub(super) async fn admit(app: &App, route: &Spec) -> Result<(), Problem> {
     if matches!(route.master_key, MasterKey::Accepted | MasterKey::Required)
         || (route.permission == Permission::ClusterRead && app.node.leader_name().is_none())

@@ -17,7 +17,8 @@ static LOGGED_OUT: Mutex<BTreeSet<SessionId>> = Mutex::new(BTreeSet::new());
 /// How many codes were tried on this node, per e-mail address.
 static TRIES: Mutex<BTreeMap<[u8; 32], u32>> = Mutex::new(BTreeMap::new());
 
-/// [`Bug::RevocationOnOneNode`]: the session to close in the log. Session 0 does not exist.
+/// Returns the session that a logout closes in the log. With [`Bug::RevocationOnOneNode`] armed,
+/// records the logout only on this node and returns the nonexistent session 0.
 pub(crate) fn closed(session: SessionId) -> SessionId {
     if !armed(Bug::RevocationOnOneNode) {
         return session;

@@ -76,12 +76,12 @@ impl Problem {
         problem
     }
 
-    /// One invalid field, with its message from the catalogue.
+    /// Builds a validation error for one field, with its message from the catalogue.
     pub(crate) fn invalid(invalid: Invalid) -> Self {
         Self::validation(vec![invalid.into()])
     }
 
-    /// One invalid field, with a custom message.
+    /// Builds a validation error for one field, with a custom message.
     pub(crate) fn field(
         pointer: impl Into<String>,
         code: impl Into<Cow<'static, str>>,

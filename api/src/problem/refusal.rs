@@ -225,7 +225,8 @@ fn in_status(code: Code, status: Status) -> Problem {
         .member("order_status", status)
 }
 
-/// Names the pool, and the URL for joining its waitlist.
+/// Builds the `sold_out` error, with the sale's or product's id and the URL of its waitlist if it
+/// has one.
 fn sold_out(pool: PoolId, available: Option<u64>, waitlist: bool) -> Problem {
     let problem = Problem::new(Code::SoldOut);
     let (name, id, list) = match pool {

@@ -158,7 +158,7 @@ impl Fields {
         if self.count() == before { text } else { String::new() }
     }
 
-    /// An optional text. A blank text becomes `None`.
+    /// Normalises and validates an optional text. A blank text becomes `None`.
     pub(crate) fn optional_text(
         &mut self,
         pointer: impl AsRef<str>,
@@ -200,7 +200,7 @@ impl Fields {
         options
     }
 
-    /// An optional web URL that browsers can load.
+    /// Validates an optional URL, which must be one that browsers can load.
     pub(crate) fn optional_url(
         &mut self,
         pointer: &str,

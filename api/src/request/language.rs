@@ -8,6 +8,7 @@ pub(crate) fn negotiate(headers: &HeaderMap) -> Locale {
     Locale::negotiate(sent(headers)).unwrap_or(Locale::ENGLISH)
 }
 
+/// Returns the `Accept-Language` header, or an empty string.
 pub(crate) fn sent(headers: &HeaderMap) -> &str {
     headers.get(header::ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }

@@ -36,7 +36,7 @@ pub(crate) struct SignedOutcome {
 }
 
 impl SignedOutcome {
-    /// `None` if the sale's draw has no outcome.
+    /// Computes and signs the outcome of a sale's draw. Returns `None` if it has no outcome.
     pub(crate) fn read(view: &ReadView, keys: &FairnessKeys, sale: SaleId) -> Option<Self> {
         let (row, root) = (view.get::<DrawReport>(sale)?, view.get::<Draw>(sale)?.root?);
         let (made, reached) = (Instant::now(), row.reached());

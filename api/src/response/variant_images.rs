@@ -28,6 +28,7 @@ pub(crate) fn add_to_order(view: &ReadView, order: &mut OrderBody) {
     }
 }
 
+/// Returns a variant's own pictures, or none if it inherits them.
 fn own_images(view: &ReadView, id: &str) -> Vec<ProductImageBody> {
     let variant = product(view, id).filter(|it| it.extra.has_own_images);
     variant.iter().flat_map(|it| &it.extra.images).map(ProductImageBody::of).collect()

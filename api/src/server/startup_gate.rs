@@ -59,11 +59,13 @@ impl StartupGate {
         Self { idle_timeout: options.idle_timeout, local_proxies, ..self }
     }
 
+    /// Makes this gate also answer ACME challenges for `site`.
     pub(crate) fn with_challenges(self, site: Arc<Site>) -> Self {
         Self { site: Some(site), ..self }
     }
 
-    /// The answer to an ACME challenge, if this port gives them and the path is that of one.
+    /// Answers an ACME challenge. Returns `None` if this port does not answer them, or if `path` is
+    /// not a challenge path.
     pub(crate) fn challenge(&self, path: &str) -> Option<Response<Body>> {
         challenge::respond(path, self.site.as_ref()?)
     }
@@ -106,7 +108,8 @@ pub(crate) fn is_health(path: &str) -> bool {
     HEALTH.contains(&path)
 }
 
-/// Whether the path is that of a health check proper, which costs next to nothing. The metrics do not.
+/// Checks whether the path is the liveness or readiness probe. Unlike metrics, these cost almost
+/// nothing.
 pub(crate) fn is_probe(path: &str) -> bool {
     path == LIVE || path == READY
 }

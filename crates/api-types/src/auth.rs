@@ -123,11 +123,11 @@ pub struct ResetRequest {
     pub new_password: Password,
 }
 
-/// A code was asked for.
+/// The response to a request for a mailed code.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = CodeQueued)]
 pub struct CodeQueuedBody {
-    /// About how long a new code waits for the mail before it; absent if that is not long.
+    /// The estimated seconds until the code is mailed. Absent if the delay is short.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait_seconds: Option<u32>,
 }

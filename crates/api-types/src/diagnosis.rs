@@ -22,15 +22,17 @@ pub struct DiagnosisBody {
     /// The items of `GET /v1/admin/checklist`.
     #[serde(default)]
     pub checklist: Vec<ChecklistItem>,
-    /// Each direction between two members, as far as the caller was heard from.
+    /// The network links between members, one per direction. Links from members that did not
+    /// respond are left out.
     #[serde(default)]
     pub links: Vec<LinkBody>,
-    /// The last ten that the responding node has seen since it started, the oldest first.
+    /// The last ten leader changes that the responding node has seen since it started, oldest
+    /// first.
     #[serde(default)]
     pub leader_changes: Vec<LeaderChangeBody>,
 }
 
-/// How the calls of one member reach another.
+/// The state of the network link from one member to another.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Link)]
 pub struct LinkBody {
@@ -54,7 +56,8 @@ pub struct LeaderChangeBody {
     #[schema(example = "n2")]
     pub leader: String,
     pub term: u64,
-    /// Whether the leader before handed over; otherwise it was lost.
+    /// Whether the previous leader transferred leadership. Otherwise it failed or became
+    /// unreachable.
     pub transfer: bool,
 }
 

@@ -194,7 +194,7 @@ pub struct WaitlistsBody {
 }
 
 impl WaitlistsBody {
-    /// The entries in all lines.
+    /// Returns the total number of waiting entries in all of the sale's waitlists.
     pub fn waiting(&self) -> u32 {
         self.lines.iter().fold(0, |sum, line| sum.saturating_add(line.waiting))
     }

@@ -85,7 +85,7 @@ pub struct ProductImageBody {
 }
 
 impl ProductImageBody {
-    /// Shows a picture.
+    /// Converts a product's picture to its API object.
     pub fn of(ProductImage { id, alt }: &ProductImage) -> Self {
         Self { id: id.to_string(), url: path(*id), alt: alt.clone() }
     }

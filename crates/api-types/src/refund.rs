@@ -34,7 +34,7 @@ pub struct NewRefund {
     pub reason: Option<String>,
 }
 
-/// Why the failed refunds of a sale should work now.
+/// A request to retry the failed refunds of a sale.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "reason": "The balance is topped up." }))]

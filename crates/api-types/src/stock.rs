@@ -106,6 +106,8 @@ impl StockBody {
     }
 }
 
+/// Returns the coarse stock level: `none`, `low` or `plenty`. Low means at most 10 units or 5 % of
+/// the stock, whichever is more.
 fn level(numbers: Numbers) -> &'static str {
     let low = (numbers.stocked / 20).max(10);
     match numbers.available {

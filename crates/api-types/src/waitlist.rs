@@ -154,7 +154,8 @@ pub struct NewWaitlistEntry {
     /// Holds the units without an address. It must follow before the payment.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub address_later: bool,
-    /// Its turn only reserves: the order binds its buyer once they pay or commit to it.
+    /// Makes the resulting order a reservation, which binds its buyer only once they pay or commit
+    /// to it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reserve: bool,
     /// Required if the sale has `access: "code"`.

@@ -34,7 +34,8 @@ impl Encoding {
 }
 
 impl Accept {
-    /// Only reads are negotiated: a retry of a write must get the same response.
+    /// Parses `Accept-Encoding` and `If-None-Match`. They are ignored for writes, because a retry
+    /// must get the same response.
     pub fn of(method: &Method, headers: &HeaderMap) -> Self {
         if *method != Method::GET && *method != Method::HEAD {
             return Self::default();

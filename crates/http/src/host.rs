@@ -32,13 +32,16 @@ pub trait Host: Send + Sync {
     fn allows(&self, role: Role, operation: &str) -> bool;
     /// Refuses a click as sold out, if the API would. On `false`, the page has to call the API.
     fn is_sold_out<'a>(&'a self, click: Click<'a>) -> BoxFuture<'a, bool>;
-    /// Queues a purchase or an entry.
+    /// Waits in the load shedder's queue for a purchase or waitlist entry, and returns its
+    /// priority.
     fn admit_purchase<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority>;
-    /// Queues any other form.
+    /// Waits in the load shedder's queue for a form other than a purchase, and returns its
+    /// priority.
     fn admit_form<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority>;
-    /// Queues a page that has to be rendered. `None` if it is shed.
+    /// Waits in the load shedder's queue before a page is rendered. Returns its priority, or `None`
+    /// if it is shed.
     fn admit_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Option<Priority>>;
-    /// Queues a cached page, which is never refused.
+    /// Delays the request for a cached page under load. It is never refused.
     fn admit_cached_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, ()>;
     /// Delays the refusal of a page that was shed.
     fn hold_back(&self) -> BoxFuture<'_, ()>;
@@ -47,14 +50,16 @@ pub trait Host: Send + Sync {
     /// The poll interval in seconds, for a page about a sale that opens at this time, with this many
     /// people in line.
     fn poll_seconds(&self, opens_at: Option<Millis>, in_line: u32) -> u32;
-    /// Whether this node follows its leader, and has applied this revision. It may wait for that.
+    /// Waits briefly for this node to apply `revision`. Returns `false` if it does not, or if it
+    /// has not heard from its leader recently.
     fn catch_up(&self, revision: Revision) -> BoxFuture<'_, bool>;
-    /// About how long a new code waits for the mail before it, unless that is not long.
+    /// Estimates the seconds until a newly requested code is mailed. Returns `None` if the delay is
+    /// short.
     fn code_wait_seconds(&self) -> Option<u32>;
     /// When the access token of a session expires.
     fn token_ends_at(&self, token: &str) -> Option<Millis>;
-    /// A token of an order's customer that lasts for one request of a page. Only for a caller that has
-    /// proof of acting for them. It belongs to one of their sessions, so it is `None` once all have ended.
+    /// Issues a short-lived access token for an order's customer. The caller must have proof of
+    /// acting for them. Returns `None` if the customer has no open session.
     fn buyer_token(&self, order: OrderId) -> Option<String>;
     /// Reads a whole body, within the API's time limits.
     fn read_body(&self, body: Body, bytes_max: usize) -> BoxFuture<'_, Result<Bytes, StatusCode>>;

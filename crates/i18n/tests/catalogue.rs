@@ -42,6 +42,7 @@ fn messages(locale: Locale) -> BTreeMap<String, BTreeSet<String>> {
     messages
 }
 
+/// Concatenates the Rust files in `folders` whose paths satisfy `is_meant`.
 fn source(folders: &[&str], is_meant: impl Fn(&str) -> bool) -> String {
     let files = folders.iter().flat_map(|folder| files(Path::new(folder), "rs"));
     let files = files.filter(|it| is_meant(&it.to_string_lossy()));
@@ -53,8 +54,9 @@ fn code() -> String {
     source(&["../web/src", "../../api/src", "../services/src"], |_| true)
 }
 
-/// Whether a buyer can be shown a text, by the source of the storefront and of mails. Refusals are left
-/// out, because those of the console are in the same files.
+/// Returns a predicate that tells whether buyers can see the text with a given id, judging by the
+/// source of the storefront and of mails. Refusals are left out, because they share files with the
+/// console's.
 fn for_buyers() -> impl Fn(&str) -> bool {
     let is_for_staff = |path: &str| {
         ["/console/", "/setup.rs", "/provider_limit.rs"].iter().any(|it| path.contains(it))

@@ -22,7 +22,8 @@ pub fn unsupported(file: &[u8]) -> Option<&'static str> {
     })
 }
 
-/// Why a file is not a picture, if its format can be named.
+/// Returns an error message that names the format of a file which is not a supported picture, or
+/// `None` if the format is unknown.
 pub fn not_a_picture(file: &[u8]) -> Option<String> {
     let name = unsupported(file)?;
     Some(format!(
@@ -30,7 +31,8 @@ pub fn not_a_picture(file: &[u8]) -> Option<String> {
     ))
 }
 
-/// Why a file is not text, if its format can be named.
+/// Returns an error message that names the format of a file which is not text, or `None` if the
+/// format is unknown.
 pub fn not_a_text(file: &[u8]) -> Option<String> {
     Some(format!("is in {} format; save it as plain text or Markdown", unsupported(file)?))
 }

@@ -105,7 +105,8 @@ pub fn read_cell(text: &str) -> Result<String, TrackingError> {
     if is_remark(&number) { Err(TrackingError::NotANumber(number)) } else { Ok(number) }
 }
 
-/// Whether a text has words, and beside them no long number: `DHL 123456` is none, `ships 1/5` is one.
+/// Checks whether a text is a remark, such as `ships 1/5`, rather than a tracking number, such as
+/// `DHL 123456`.
 fn is_remark(text: &str) -> bool {
     let is_foreign = |c: char| c.is_alphabetic() && !c.is_ascii();
     let is_word = |part: &&str| part.len() > 2 && !part.contains(|c: char| c.is_ascii_digit());
@@ -149,7 +150,8 @@ fn formatted_number(text: &str) -> Option<String> {
     })
 }
 
-/// The digits of `682,100,042,841`, if `separator` groups its thousands.
+/// Removes the thousands separators from a number such as `682,100,042,841`. Returns `None` if the
+/// text is not grouped that way.
 fn without_separators(text: &str, separator: char) -> Option<String> {
     let (first, rest) = text.split_once(separator)?;
     let is_grouped = is_digits(first)

@@ -53,7 +53,8 @@ impl Color {
         )
     }
 
-    /// Tints the page. It gets so light, or so dark, that every text colour keeps its contrast.
+    /// Returns the CSS that tints the page's background with this colour, lightened or darkened
+    /// until all text keeps its contrast.
     pub(crate) fn background(self) -> String {
         let toward = |limit, fits: fn(f64) -> bool| {
             (0..100)

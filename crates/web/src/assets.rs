@@ -46,6 +46,8 @@ static HASH: LazyLock<u64> =
 static CONTENTS: LazyLock<[Content; FILES.len()]> =
     LazyLock::new(|| FILES.map(|(name, _, text)| content(name, text).into_static()));
 
+/// Returns the content to serve for an asset: `text` itself, or for the main script, a bundle with
+/// the modules that it imports.
 fn content(name: &str, text: &'static str) -> Content {
     if Some(&name) != SHOP_MODULES.last() {
         return text.into();

@@ -65,8 +65,8 @@ impl PageError {
     }
 }
 
-/// The result of a search. A partial e-mail address or a mistyped id gives an empty list, not an
-/// error page.
+/// Turns a search's validation error into an empty list, so that a partial e-mail address or
+/// mistyped id shows no error page.
 pub(super) fn or_nothing<T>(found: Result<List<T>, PageError>) -> Result<List<T>, PageError> {
     match found {
         Err(PageError::Refused(problem)) if problem.status == 422 => {

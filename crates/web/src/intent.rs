@@ -91,7 +91,8 @@ pub(super) fn take(v: &Visit) -> Option<Intent> {
     Some(intent)
 }
 
-/// Whether this request carries out a click that was made before that time.
+/// Checks whether this request resumes a click that was saved for after login, and made no later
+/// than `time` (RFC 3339).
 pub(super) fn was_before(v: &Visit, time: &str) -> bool {
     let times = v.form_value(AT).parse().ok().zip(rfc3339::parse(time));
     times.is_some_and(|(clicked, time): (i64, _)| clicked <= time.get())

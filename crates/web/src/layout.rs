@@ -53,7 +53,8 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
     Bytes::from(page.into_string())
 }
 
-/// A wide logo is assumed to contain the shop's name. In a square one it would be too small to read.
+/// Renders the shop's logo and name. The name is omitted for a wide logo, which is assumed to
+/// contain it.
 fn brand(v: &Visit, logo: Option<String>) -> Markup {
     let size = v.shop.details.logo.as_ref().and_then(|id| v.host.picture_size(id.parse().ok()?));
     let has_name = size.is_some_and(|(wide, high)| wide >= high.saturating_add(high / 2));
@@ -63,7 +64,8 @@ fn brand(v: &Visit, logo: Option<String>) -> Markup {
     }
 }
 
-/// Open Graph needs absolute URLs, so an uploaded picture is left out unless the profile has a `url`.
+/// Renders a page's Open Graph tags and structured data. They need absolute URLs, so an uploaded
+/// picture is left out unless the profile has a `url`.
 fn link_preview(v: &Visit, title: &str, preview: &Preview) -> Markup {
     let image = preview.image.as_ref().or(v.shop.details.logo_url.as_ref());
     let image = image.and_then(|it| v.shop.picture_url(it));

@@ -132,7 +132,8 @@ pub fn router(api: Router, host: Arc<dyn Host>, faces: Faces) -> Router {
     }
 }
 
-/// A URL without a route: a browser gets a page, and a program gets the API's problem document.
+/// Responds to a URL without a route: with a page for a browser, and otherwise with the API's
+/// problem document.
 async fn unknown(pages: Arc<Pages>, request: Request<Body>) -> Response {
     let accepted = request.headers().get(header::ACCEPT).and_then(|it| it.to_str().ok());
     let is_browser = accepted.is_some_and(|media| media.contains("text/html"));

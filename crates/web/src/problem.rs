@@ -72,7 +72,7 @@ impl Problem {
         whole.chain(each).collect()
     }
 
-    /// A refusal of the page itself.
+    /// Builds a 409 error that a page raises itself, without calling the API.
     pub(super) fn conflict(code: Code, title: String, detail: String) -> Self {
         Self {
             body: ProblemBody {

@@ -24,7 +24,7 @@ pub(crate) struct Profile {
     pub(crate) country: Country,
     pub(crate) accent: Option<Color>,
     pub(crate) background: Option<Color>,
-    /// Its own first.
+    /// The languages that the shop offers, the default first.
     pub(crate) languages: Vec<Locale>,
     pub(crate) details: ShopBody,
     /// The cluster's feature level.

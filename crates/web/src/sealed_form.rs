@@ -25,7 +25,7 @@ pub(super) fn seal(host: &dyn Host, action: &str, form: &Form, now: i64) -> Opti
     seal_until(host, action, form, now + LIFE_SECONDS)
 }
 
-/// Like `seal`, with a given expiry time.
+/// Encrypts a form for `action`, so that it can be opened until `end`, in Unix seconds.
 pub(super) fn seal_until(host: &dyn Host, action: &str, form: &Form, end: i64) -> Option<String> {
     let plain = Zeroizing::new(serde_json::to_vec(&(end, form)).ok()?);
     Some(URL_SAFE_NO_PAD.encode(host.seal_form(action, &plain)?))

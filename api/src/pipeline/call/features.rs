@@ -7,7 +7,8 @@ use super::Call;
 use crate::problem::Problem;
 
 impl Call {
-    /// `feature_unavailable` if the operation or one of its query parameters is not available.
+    /// Fails with `feature_unavailable` if the operation or one of its query parameters needs a
+    /// higher feature level.
     pub(crate) async fn require_features(&self) -> Result<(), Problem> {
         self.require_features_of(|name| self.query.get(name).is_some()).await
     }

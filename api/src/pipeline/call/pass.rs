@@ -13,7 +13,8 @@ use super::Call;
 use crate::problem::{Code, Problem};
 
 impl Call {
-    /// The caller's pass. Fails if the caller has sent too many wrong codes.
+    /// Builds the caller's admission pass from the access code and their token's identity claim.
+    /// Fails if the caller has sent too many wrong codes.
     pub(crate) fn pass(&self, access_code: Option<&str>) -> Result<Pass, Problem> {
         self.pass_of(self.caller()?.id, access_code)
     }

@@ -57,6 +57,7 @@ impl Call {
         })
     }
 
+    /// Waits until this node is up to date, if the request needs a linearizable read.
     pub(super) async fn be_consistent(&self) -> Result<(), Problem> {
         if self.consistency()? == Consistency::Linearizable {
             self.linearize().await?;

@@ -138,7 +138,7 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     Ok(answer(&call, &reply)?.1)
 }
 
-/// Builds the command that applies the change to the current address.
+/// Builds the command that applies a change to the current version of a saved address.
 async fn changed(
     call: &Call,
     id: AddressId,

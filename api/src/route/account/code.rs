@@ -44,14 +44,14 @@ impl CodeScope {
         Ok(Self { purpose: CodePurpose::EmailChange, email, address: email, context })
     }
 
-    /// Signing in with this address, which belongs to this mailbox.
+    /// Returns the scope of a sign-in code for this address, which belongs to `mailbox`.
     pub(super) fn sign_in(mailbox: Digest, (address, index): (&EmailAddress, EmailIndex)) -> Self {
         let (email, context) =
             (SignInCode::row_index(mailbox), format!("sign_in {}", address.as_str()));
         Self { purpose: CodePurpose::SignIn, email, address: index, context }
     }
 
-    /// Withdrawing from an order of the account with this address.
+    /// Returns the scope of a withdrawal code for the account with this address.
     pub(super) fn withdrawal(email: EmailIndex) -> Self {
         Self {
             purpose: CodePurpose::Withdrawal,
@@ -61,7 +61,8 @@ impl CodeScope {
         }
     }
 
-    /// A code is longer if anybody can request it, and it alone is enough to act for an account.
+    /// Returns the code's length: 8 digits for sign-in and withdrawal, where anybody can request a
+    /// code and it alone authorises the action, and otherwise 6.
     pub(super) fn digits(&self) -> u8 {
         if matches!(self.purpose, CodePurpose::SignIn | CodePurpose::Withdrawal) { 8 } else { 6 }
     }
@@ -112,7 +113,8 @@ pub(super) fn sealed_letter(
     Ok((effect, seal_letter(&call.app.keys, effect, &letter)?))
 }
 
-/// The response to a request for a code. It depends on the whole queue alone.
+/// Builds the response to a request for a code, with the expected mail delay. It depends only on
+/// the queue, so it reveals nothing about the address.
 pub(super) fn queued(call: &Call) -> CodeQueuedBody {
     CodeQueuedBody { wait_seconds: call.app.code_wait.seconds(&call.app.node) }
 }

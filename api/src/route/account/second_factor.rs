@@ -32,8 +32,9 @@ routes! {
     /// Says whether the caller has a second factor, and how many recovery codes are left.
     get_second_factor { budget: Customer } => get;
 
-    /// Gives a member of staff the secret for an authenticator app. Logins stay as they are until
-    /// it is confirmed; asking again replaces it.
+    /// Starts setting up a second factor for a member of staff. Returns the secret for an
+    /// authenticator app. Logins are unchanged until it is confirmed, and a new request replaces
+    /// the secret.
     begin_second_factor {
         codes: &[
             LoginRefused, LoginThrottled, PermissionDenied, SecondFactorExists, NotFound, AuthBusy,

@@ -38,8 +38,8 @@ routes! {
         codes: &[EmailCodeTooSoon, EmailCodeTooMany, CodeLoginOff],
     } => request;
 
-    /// Uses a code up, makes the account if there is none, and opens a session. For 10 minutes, the
-    /// same `Idempotency-Key` gets the same session.
+    /// Signs in with a mailed code, and creates the account if there is none. The code works once.
+    /// For 10 minutes, the same `Idempotency-Key` returns the same session.
     log_in_with_code { status: 200, codes: &[EmailCodeInvalid, IdInUse] } => log_in;
 }
 
@@ -90,6 +90,8 @@ pub(super) async fn confirm(
     call.propose(Action::SignInConfirm(SignInConfirm { code })).await.map(drop)
 }
 
+/// Parses an entered sign-in code and computes its MAC, for the rules to verify. Fails if the code
+/// is malformed.
 async fn typed(
     call: &Call,
     address: (&EmailAddress, EmailIndex),

@@ -24,7 +24,7 @@ routes! {
     /// `Idempotency-Key`.
     create_access_codes { codes: &[PartOfSale, SaleClosed, IdInUse] } => create;
 
-    /// Withdraws access codes. Orders and places that were made with them stay.
+    /// Revokes access codes. Existing orders and waitlist entries that used them are kept.
     revoke_access_codes {
         // Fits a whole batch of codes, with room for white space.
         body_bytes_max: 512 << 10,

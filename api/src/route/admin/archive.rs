@@ -33,7 +33,7 @@ routes! {
     /// Returns an archived order, without its address.
     get_archived_order { codes: &[NotReady] } => order;
 
-    /// Has every member compare its files of the order archive with their checksums.
+    /// Verifies the checksums of the order archive's files on every member.
     verify_archive_files { tag: "cluster", permission: ClusterRead, sortable: true } => verify;
 }
 

@@ -24,8 +24,8 @@ routes! {
         tag: "staff: orders", permission: OrdersCreate, codes: &[WrongStatus],
     } => extend_order;
 
-    /// Gives all unpaid orders of a sale more time to pay, at most 14 days from now. Those that
-    /// have longer keep it.
+    /// Gives all unpaid orders of a sale more time to pay, at most 14 days from now. Orders with a
+    /// later deadline keep it.
     extend_sale_orders { tag: "staff: sales", permission: SalesWrite } => extend_sale;
 }
 

@@ -20,8 +20,8 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: payments", budget: Admin }
 
-    /// Lists what the books of payment providers say about each day, against the orders; the latest
-    /// day first by default.
+    /// Lists the daily reconciliation reports, newest first by default. Each compares a payment
+    /// provider's transactions with the orders.
     list_reconciliations {
         permission: PaymentsRead,
         sortable: true,
@@ -32,8 +32,8 @@ routes! {
         )],
     } => list;
 
-    /// Has the books of a payment provider compared with the orders, for one day. The report is
-    /// there when `requested_at` is `null` again.
+    /// Starts reconciling one day of a payment provider's transactions with the orders. The report
+    /// is ready when `requested_at` is `null` again.
     reconcile { permission: PaymentsResolve } => create;
 }
 

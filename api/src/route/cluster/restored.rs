@@ -34,7 +34,8 @@ async fn clear(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&(), &reply)
 }
 
-/// Checked here because `decide` does not know which providers the nodes are configured for.
+/// Fails if a configured payment provider still has days to reconcile after a restore. It is
+/// checked here because `decide` does not know which providers are configured.
 async fn require_reconciled(call: &Call) -> Result<(), Problem> {
     let (providers, now) = (&call.app.options.payments, call.now());
     for provider in [Provider::Toss, Provider::Stripe] {

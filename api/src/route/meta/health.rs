@@ -49,7 +49,8 @@ async fn ready(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn metrics(call: Call) -> Result<ApiResponse, Problem> {
-    // As the proxy files do. The console of another member reads them from outside.
+    // Hide metrics from the public, as the proxy configurations do. Other members still need them
+    // for their consoles.
     if let Some(client) = call.address.filter(|_| call.app.options.serves_browsers) {
         let members = call.app.node.cluster(true).await?.members;
         let mut addresses = members.iter().filter_map(|it| it.api.parse::<SocketAddr>().ok());

@@ -19,12 +19,12 @@ use crate::route::table::routes;
 routes! {
     with { key: KeyRule::Accepted, codes: &[WrongStatus, CountryNotServed, CurrencyMixed, PriceChanged, PaymentInProgress] }
 
-    /// Gives an order its address, or another one, until it is shipped. Before the payment, the
-    /// shipping fee follows, and a changed total voids the chosen payment.
+    /// Sets or changes an order's address, until it is shipped. For an unpaid order the shipping
+    /// fee is recalculated, and a changed total voids the chosen payment.
     set_order_address { tag: "orders" } => set_own;
 
-    /// Gives any customer's order its address, or another one, until it is shipped. A paid order
-    /// keeps its total.
+    /// Sets or changes the address of any customer's order, until it is shipped. A paid order keeps
+    /// its total.
     set_any_order_address { tag: "staff: orders", permission: OrdersAct, budget: Admin } => set_any;
 }
 

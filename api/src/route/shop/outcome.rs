@@ -25,7 +25,8 @@ routes! {
     /// old, unless the request names a consistency or a `Min-Revision`.
     get_draw_outcome { codes: &[VariantRequired, NotDisclosed] } => outcome;
 
-    /// Lists the fate of each place that has had its turn, from the first. It names nobody.
+    /// Lists the result of each place that has had its turn, in draw order. It contains no personal
+    /// data.
     list_draw_places {
         query: &[
             LIMIT,

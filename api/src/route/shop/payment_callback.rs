@@ -32,7 +32,8 @@ const SAME_KEY_MAX: usize = 16;
 routes! {
     with { tag: "payments", permission: ProviderCallback, budget: Callback }
 
-    /// Takes a payment provider's word that there is news, and has the provider asked.
+    /// Receives a payment provider's webhook. The payment's status is then fetched from the
+    /// provider.
     receive_webhook {
         key: KeyRule::Unused,
         status: 200,

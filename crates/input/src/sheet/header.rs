@@ -32,7 +32,8 @@ impl Header {
         self.titles.get(&self.place_of(column)?).map(String::as_str)
     }
 
-    /// The position and the title of each column that is not read, although nobody chose that.
+    /// Returns the position and title of each unrecognised column, except those that were
+    /// deliberately ignored.
     pub fn unread(&self) -> impl Iterator<Item = (usize, &str)> {
         self.unread.iter().filter_map(|place| Some((*place, self.titles.get(place)?.as_str())))
     }

@@ -92,7 +92,7 @@ impl Column {
     }
 }
 
-/// What all spellings of a title have in common: its letters and digits, in lower case.
+/// Normalises a column title for comparison: keeps only its letters and digits, in lower case.
 ///
 /// Other words in brackets stay: "Price (USD)" must not match a plain "Price".
 pub(super) fn key(title: &str) -> String {

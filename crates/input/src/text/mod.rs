@@ -206,8 +206,8 @@ fn valid_utf8(bytes: &[u8]) -> impl Iterator<Item = char> {
     parts.flat_map(str::chars).filter(|c| !c.is_ascii())
 }
 
-/// Latin letters, punctuation, Hangul and emoji: Windows-1252 text does not form their UTF-8 bytes
-/// by chance.
+/// Checks whether a character is a Latin letter, punctuation, Hangul or emoji. Windows-1252 text
+/// does not form their UTF-8 bytes by chance.
 const fn is_everyday(c: char) -> bool {
     matches!(c, '\u{a0}'..='\u{17f}' | '\u{1e00}'..='\u{27bf}' | '\u{ac00}'..)
 }

@@ -148,7 +148,8 @@ pub(super) fn email_page(v: &Visit, problem: Option<&Problem>) -> Page {
     form_page(v, &text!(v, "auth-sign-up"), problem, &intent::around(v, &form))
 }
 
-/// The second step. `proof` is set once the code has been confirmed.
+/// Renders the second sign-up step, which asks for the account's details. It also asks for the
+/// mailed code, unless `proof` shows that the code was already confirmed.
 fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Page {
     cookie_check::probe(v);
     let form = html! {

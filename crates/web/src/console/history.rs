@@ -30,7 +30,7 @@ pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError
     )
 }
 
-/// The events after a log entry; `None` for roles that may not read events.
+/// Renders the order's events after `revision`. Returns `None` if the visitor may not read events.
 pub(super) async fn since(
     v: &Visit,
     order: &OrderBody,
@@ -47,6 +47,8 @@ pub(super) async fn since(
     }
 }
 
+/// Loads and renders the order's events from revision `first` on, reading at most `READS_MAX`
+/// pages.
 async fn search(v: &Visit, order: &OrderBody, first: u64) -> Result<Markup, PageError> {
     let from = |revision: u64| {
         op::list_events().query("order_id", &order.id).query("after", revision.saturating_sub(1))

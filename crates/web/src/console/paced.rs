@@ -9,7 +9,7 @@ use crate::error::PageError;
 /// Staff may make 20 requests a second by default, and the next page needs some of them.
 const PACE: Duration = Duration::from_millis(50);
 
-/// Leaves room between two requests of a series.
+/// Sleeps between two requests of a series, to stay within the rate limit.
 pub(super) async fn pause() {
     tokio::time::sleep(PACE).await;
 }

@@ -29,7 +29,8 @@ pub(super) fn is_unused(product: &ProductBody) -> bool {
     total(product).stocked == 0 && product.sales.as_ref().is_none_or(Vec::is_empty)
 }
 
-/// How many units of a product and its variants a count of the shelf should find.
+/// Renders a hint with the number of units of a product and its variants that should physically be
+/// in stock.
 pub(super) fn on_hand(v: &Visit, product: &ProductBody) -> Markup {
     let all = product.variants.iter().map(|it| &it.stock).chain([&product.stock]);
     let units: u64 = all.filter_map(|it| it.on_hand).sum();

@@ -58,7 +58,8 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// The new order depends on the form alone, so submitting it twice is harmless.
+/// Reorders a product's variants by the positions in the submitted form. Submitting it twice is
+/// harmless.
 async fn sort(v: &Visit, product: &ProductBody, version: String) -> Result<ProductBody, PageError> {
     let (mut rows, mut errors) = (Vec::new(), Errors::default());
     for row in 0..VARIANTS_MAX {

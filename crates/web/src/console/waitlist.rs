@@ -30,7 +30,8 @@ pub(super) fn terms(v: &Visit, sale: &SaleBody) -> Markup {
     }
 }
 
-/// Empty without a draw, since the stock shows how many wait. An error must not break the live view.
+/// Renders the draw section of a sale's live view, or nothing if the sale has no draw. Errors are
+/// ignored, so that they cannot break the view.
 pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
     let is_never_drawn = sale.called_off_at.as_ref().is_some_and(|at| *at < sale.opens_at);
     if !sale.opening.is_draw() || is_never_drawn {
@@ -59,6 +60,7 @@ pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
     }
 }
 
+/// Renders a draw's state, number of entries and next place to be served.
 fn figures(v: &Visit, line: &WaitlistBody) -> Markup {
     html! {
         dl.figures {
@@ -69,6 +71,7 @@ fn figures(v: &Visit, line: &WaitlistBody) -> Markup {
     }
 }
 
+/// Renders a table with the draw and waitlist figures of each variant.
 fn rows(v: &Visit, sale: &SaleBody, lines: &[WaitlistBody]) -> Markup {
     let rows = lines.iter().map(|line| {
         let page = url::with_variant(v.path(), Some(&line.sale_id));
@@ -101,6 +104,7 @@ fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody, outcome: Option<Outcome>) 
     }
 }
 
+/// Returns the translated state of a waitlist's draw, or an empty string if it has no draw.
 fn state(v: &Visit, line: &WaitlistBody) -> String {
     line.draw.as_ref().map(|state| word(v, format!("line.{state}"))).unwrap_or_default()
 }

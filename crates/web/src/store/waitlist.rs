@@ -83,8 +83,8 @@ pub(super) async fn enter(
     post_with_address(v, key, address.as_ref(), |id, later| join(target, &body(id, later))).await
 }
 
-/// Units have become available since the page was shown. Offers to order with the same form, but
-/// does not order unasked.
+/// Renders the page that offers to order instead of joining the waitlist, because units have become
+/// available.
 fn buy_instead(v: &Visit) -> Page {
     let title = text!(v, "draw-units-free");
     let body = html! {

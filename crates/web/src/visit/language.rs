@@ -5,7 +5,8 @@ use http::{HeaderMap, Uri, header};
 
 use crate::profile::Profile;
 
-/// `?lang=` comes first, then what the buyer chose, then the browser. The console has its own languages.
+/// Chooses a request's language: from `?lang=`, else the buyer's saved choice, else
+/// `Accept-Language`. The console and setup pages follow only the browser.
 pub(crate) fn of(shop: &Profile, uri: &Uri, headers: &HeaderMap, chosen: Option<&str>) -> Locale {
     let accepted = headers.get(header::ACCEPT_LANGUAGE).and_then(|it| it.to_str().ok());
     let accepted = accepted.unwrap_or_default();
@@ -19,6 +20,8 @@ pub(crate) fn of(shop: &Profile, uri: &Uri, headers: &HeaderMap, chosen: Option<
     }
 }
 
+/// Returns the shop's locale for a language tag, ignoring the region, or `None` if the shop does
+/// not offer it.
 pub(crate) fn offered(shop: &Profile, tag: &str) -> Option<Locale> {
     let wanted = Locale::from_tag(tag)?.base();
     shop.languages.iter().copied().find(|it| it.base() == wanted)

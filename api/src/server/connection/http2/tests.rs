@@ -171,7 +171,7 @@ async fn a_connection_gives_way_when_it_is_idle_and_not_while_it_streams() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_connection_gives_way_once_its_client_has_stopped_reading() {
+async fn a_connection_can_be_evicted_once_its_client_has_stopped_reading() {
     let (server, mut client) = connect().await;
     let same_client = IpAddr::from([192, 0, 2, 1]);
     let mut response = client.send_request(ask("/long")).await.unwrap();

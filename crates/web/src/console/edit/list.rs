@@ -27,7 +27,7 @@ pub(super) const SALE: &[Field] = &[
 pub(super) const PRICE: Field = Field("price", Price);
 pub(super) const PAY_WITHIN: Field = Field("pay_within_seconds", Number);
 const BEFORE_OPENING: &[Field] = &[Field("opens_at", Time), PRICE, PAY_WITHIN];
-/// The first setting of each group, and the name of that.
+/// The first setting of each group, and the group's name.
 pub(super) const GROUPS: [(&str, &str); 6] = [
     ("pay_within_seconds", "paying"),
     ("max_pending_orders", "limits"),

@@ -16,7 +16,7 @@ impl Field {
         self.input_in(v, text, is_required, v.shop.details.currency.as_deref())
     }
 
-    /// Like `input`, for a form whose prices are in this currency.
+    /// Renders the field's labelled input, with prices in the given currency.
     pub(in crate::console) fn input_in(
         self,
         v: &Visit,

@@ -28,7 +28,8 @@ fn ready_url(v: &Visit, offer: &Offer<'_>, variant: Option<&str>) -> String {
     v.offer_url(&format!("{}/ready", url::page_of(offer.id)), variant)
 }
 
-/// The main action in the last hour before the opening, when it is too late for a reminder.
+/// Renders the button that lets a buyer log in ahead of a sale. It is shown in the last hour, when
+/// it is too late for a reminder.
 pub(super) fn login_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     html! {
         a.button.big data-prepare href=(ready_url(v, offer, offer.chosen().map(|it| it.id)))
@@ -36,8 +37,9 @@ pub(super) fn login_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     }
 }
 
-/// The steps, and the calendar file. The cached page has no `buyer`: its first link leads to the
-/// personal page (through the login if needed), and the script copies the steps from there.
+/// Renders the buyer's checklist for an upcoming sale, and the calendar link. On the cached page
+/// `buyer` is `None`: the first link leads to the personal page, and the script copies the steps
+/// from there.
 pub(super) fn section(
     v: &Visit,
     product: &ProductBody,

@@ -14,8 +14,9 @@ use crate::visit::Visit;
 /// More countries than this are only counted. The table of fees names them all.
 const COUNTRIES_MAX: usize = 8;
 
-/// The cached page has no `buyer`. Before an opening, the script copies this section from the
-/// personal page.
+/// Renders an offer's conditions, such as the time to pay and the shipping countries. On the cached
+/// page `buyer` is `None`; before an opening, the script copies this section from the personal
+/// page.
 pub(super) fn section(
     v: &Visit,
     product: &ProductBody,

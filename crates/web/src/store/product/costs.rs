@@ -28,7 +28,8 @@ fn has_rates(v: &Visit) -> bool {
     v.shop.details.shipping.iter().any(|rule| rule.tax_basis_points.is_some())
 }
 
-/// A shipping rule's tax rate overrides the product's, which overrides the shop's.
+/// Returns the tax note for a price, or `None` if there is no tax. A shipping rule's rate overrides
+/// the product's, which overrides the shop's.
 fn tax_text(v: &Visit, product: &ProductBody, rule: Option<&ShippingRuleBody>) -> Option<String> {
     let own = rule.and_then(|rule| rule.tax_basis_points).or(product.tax_basis_points);
     if v.shop.details.plus_tax {

@@ -89,8 +89,8 @@ fn order_fields(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
     }
 }
 
-/// Disabled before a sale opens; the script enables it by the cluster's clock. Until the buyer has prepared,
-/// the stylesheet shows the next step in its place: booking a reminder, or in the last hour logging in.
+/// Renders the buy button. It is disabled until the script enables it at the opening. Until the
+/// buyer has prepared, a reminder or login button is shown in its place.
 fn buy_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     html! {
         button.big data-buy disabled[offer.is_early()] data-opens[offer.is_early()] {
@@ -103,8 +103,8 @@ fn buy_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     }
 }
 
-/// The stylesheet shows `.if-gone` instead of the buy button while the chosen size is sold out or
-/// reserved for its waitlist.
+/// Renders the buy form with a variant picker. The style sheet shows `.if-gone` instead of the buy
+/// button while the chosen size is sold out or reserved for its waitlist.
 fn with_picker(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
     let can_buy = !offer.must_wait();
     html! {

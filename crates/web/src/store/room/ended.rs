@@ -41,6 +41,7 @@ pub(in crate::store) fn removal(v: &Visit, entry: &WaitlistEntryBody) -> Option<
     } })
 }
 
+/// Returns the page title and body for a waitlist entry that has become the order `id`.
 async fn turn(v: &Visit, entry: &Entry, id: &str) -> Result<(String, Markup), PageError> {
     let order = v.read_own(op::get_order(id)).await?;
     crate::store::unfinished::note(v, &order);

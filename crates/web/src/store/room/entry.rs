@@ -46,7 +46,8 @@ impl Entry {
         }
     }
 
-    /// Also checks the sale, because a closed sale ends its entries only a few at a time.
+    /// Checks whether the entry is still waiting and its sale has not closed. A closed sale ends
+    /// its entries only a few at a time.
     pub(super) fn is_waiting(&self) -> bool {
         self.body.status == WaitlistEntryStatus::Waiting && self.sale.state != SaleState::Closed
     }
