@@ -34,7 +34,7 @@ pub(crate) struct KeyGrant {
 }
 
 impl Caller {
-    /// A user with a role, authenticated by a token that has no session.
+    /// Builds a user with a role, authenticated by a token that has no session.
     pub(crate) const fn new(id: UserId, role: Role) -> Self {
         Self {
             id,
@@ -47,13 +47,13 @@ impl Caller {
         }
     }
 
-    /// Whether the caller has a permission.
+    /// Returns whether the caller has a permission.
     pub(crate) fn may(self, permission: Permission) -> bool {
         let in_scope = |key: KeyGrant| permission.is_public() || key.scopes.has(permission);
         permission.allows(self.role) && self.key.is_none_or(in_scope)
     }
 
-    /// The actor for a command, with its role capped at `most`.
+    /// Returns the actor for a command, with its role capped at `most`.
     pub(crate) fn actor(self, most: Role) -> Actor {
         let role = self.role.min(most);
         match (self.key, self.session) {
@@ -65,8 +65,8 @@ impl Caller {
         }
     }
 
-    /// Whether the caller sees drafts and exact stock. A key that only issues tokens does not,
-    /// because it is kept on a public server.
+    /// Returns whether the caller sees drafts and exact stock. A key that only issues tokens does
+    /// not, because it is kept on a public server.
     pub(crate) fn sees_hidden(self) -> bool {
         let only_tokens = Scopes::default().with(Permission::TokensIssue);
         self.is_staff() && self.key.is_none_or(|key| key.scopes != only_tokens)

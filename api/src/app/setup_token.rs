@@ -31,7 +31,7 @@ pub fn mint(keys: &Keys, cluster: &str, now: Millis) -> Option<String> {
     Some(URL_SAFE_NO_PAD.encode([expiry.as_slice(), tag.as_slice()].concat()))
 }
 
-/// Whether a token belongs to this cluster and has not expired.
+/// Returns whether a token belongs to this cluster and has not expired.
 pub(crate) fn is_valid(keys: &Keys, cluster: &str, token: &str, now: Millis) -> bool {
     let bytes = URL_SAFE_NO_PAD.decode(token).unwrap_or_default();
     let Some((expiry, tag)) = bytes.split_first_chunk() else { return false };

@@ -16,19 +16,20 @@ const STATUS: &str =
 const OTHER_SUBJECT: &str = "item product artikel produkt goods content address adresse recipient payment financial \
     상품 품목 주소 결제";
 
-/// Whether the file is our export of orders, which has the order's own `status`.
+/// Returns whether the file is our export of orders, which has the order's own `status`.
 fn is_order_export(table: &Table) -> bool {
     table.header.unread().any(|it| ["order_total", "placed_at", "entered_at"].contains(&it.1))
 }
 
-/// Whether the file began as one of our exports, so that every line in it is about an order of this shop.
+/// Returns whether the file began as one of our exports, so that every line in it is about an order
+/// of this shop.
 pub(super) fn is_our_export(table: &Table) -> bool {
     let has = |title| table.header.unread().any(|it| it.1 == title);
     is_order_export(table) || (has("items") && has("recipient") && has("line1"))
 }
 
-/// Whether a text has the shape of our order numbers, give or take a character. If it names no order, it is
-/// more likely a typing error than another shop's number.
+/// Returns whether a text has the shape of our order numbers, give or take a character. If it names
+/// no order, it is more likely a typing error than another shop's number.
 pub(super) fn is_like_our_number(text: &str) -> bool {
     let text = code::id(text);
     let head = text.trim_start_matches('#').split('-').next().unwrap_or_default().as_bytes();
@@ -65,7 +66,7 @@ impl StatusColumns {
         }
     }
 
-    /// Whether the label of this line was voided, or is for a return.
+    /// Returns whether the label of this line was voided, or is for a return.
     pub(super) fn say_no_parcel(&self, line: &Line) -> bool {
         self.worded.iter().filter_map(|it| line.at(*it)).any(says_no_parcel)
             || self

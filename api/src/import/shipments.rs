@@ -101,7 +101,7 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     step::carry_out(&call, &[sequences], report).await
 }
 
-/// The order and the tracking number that a line names.
+/// Returns the order and the tracking number that a line names.
 fn label_of(line: &Line) -> (&str, &str) {
     (line.cell("order_id"), line.cell("tracking_no"))
 }

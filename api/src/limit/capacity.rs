@@ -37,8 +37,9 @@ pub fn connections_max(wanted: Option<usize>) -> usize {
     connections
 }
 
-/// How many connections fit into half of the memory. That is the machine's memory, or the lowest
-/// limit of this process's control group and its ancestors. `root` contains `proc` and `sys`.
+/// Returns how many connections fit into half of the memory. That is the machine's memory, or the
+/// lowest limit of this process's control group and its ancestors. `root` contains `proc` and
+/// `sys`.
 fn fitting_memory(root: &Path) -> usize {
     let read = |file: &Path| read_to_string(root.join(file)).unwrap_or_default();
     let machine = read(Path::new("proc/meminfo")).lines().find_map(|line| {

@@ -18,8 +18,8 @@ pub(crate) struct ClientAddress {
 }
 
 impl RateLimits {
-    /// The address to rate-limit a request by; `None` for a program on this machine. A request that
-    /// a local proxy forwards does not count as local.
+    /// Returns the address to rate-limit a request by; `None` for a program on this machine. A
+    /// request that a local proxy forwards does not count as local.
     pub(crate) fn counted(
         &self,
         peer: PeerAddress,
@@ -50,12 +50,13 @@ impl RateLimits {
             .then(|| self.behind_proxies(ip, headers))
     }
 
-    /// Whether this address is a proxy whose `X-Forwarded-For` is trusted.
+    /// Returns whether this address is a proxy whose `X-Forwarded-For` is trusted.
     pub(crate) fn trusts(&self, address: IpAddr) -> bool {
         self.trusted_proxies.iter().any(|net| net.contains(&address))
     }
 
-    /// The last address in `X-Forwarded-For` that is not a trusted proxy. Earlier ones can be forged.
+    /// Returns the last address in `X-Forwarded-For` that is not a trusted proxy. Earlier ones can
+    /// be forged.
     fn behind_proxies(&self, peer: IpAddr, headers: &HeaderMap) -> IpAddr {
         let mut client = peer;
         let lines = headers.get_all(X_FORWARDED_FOR).iter().rev();

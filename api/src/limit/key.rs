@@ -23,11 +23,12 @@ pub(crate) enum Client {
 }
 
 impl Client {
+    /// Returns the limit key of an address: an IPv4 address itself, or the /64 of an IPv6 address.
     pub(super) fn at(address: IpAddr) -> Self {
         Self::Address(network(address))
     }
 
-    /// The /48 of an IPv6 address; `None` for IPv4.
+    /// Returns the /48 of an IPv6 address; `None` for IPv4.
     pub(crate) fn network_of(address: IpAddr) -> Option<Self> {
         let IpAddr::V6(address) = address.to_canonical() else { return None };
         address.segments().first_chunk().copied().map(Self::Network)
@@ -50,7 +51,7 @@ impl Client {
     }
 }
 
-/// The network that counts as one client: an IPv4 address, or the /64 of an IPv6 address.
+/// Returns the network that counts as one client: an IPv4 address, or the /64 of an IPv6 address.
 pub(crate) fn network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => {

@@ -126,7 +126,7 @@ impl LocalProxies {
         self.bare_local.iter().chain(&self.bare_named).any(|seen| seen.is_recent(now))
     }
 
-    /// The advice that `doctor` gives about local proxies.
+    /// Returns the advice that `doctor` gives about local proxies.
     pub(crate) fn advice(&self, trusted: &[IpNet]) -> Option<String> {
         let now = self.born.elapsed().as_secs();
         let this_machine = [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()];
@@ -161,7 +161,7 @@ fn style<B>(request: &Request<B>) -> usize {
     }
 }
 
-/// Whether a browser's headers show that it is visiting a site other than this machine.
+/// Returns whether a browser's headers show that it is visiting a site other than this machine.
 fn is_browser_on_other_site(headers: &HeaderMap) -> bool {
     let Some(site) = headers.get("sec-fetch-site") else { return false };
     // A page of any site may link to this machine, but then the request is `cross-site`.
@@ -170,7 +170,7 @@ fn is_browser_on_other_site(headers: &HeaderMap) -> bool {
         || (is_from_that_site && [ORIGIN, REFERER].iter().any(|it| names_other_host(headers, it)))
 }
 
-/// Whether a header names a host, alone or in a URL, other than this machine's loopback.
+/// Returns whether a header names a host, alone or in a URL, other than this machine's loopback.
 fn names_other_host(headers: &HeaderMap, name: &HeaderName) -> bool {
     let value = headers.get(name).filter(|value| *value != "null");
     let url = value.and_then(|value| Uri::try_from(value.as_bytes()).ok());

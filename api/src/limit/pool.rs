@@ -104,7 +104,7 @@ impl Pool {
         tokio::time::timeout(wait, self.acquire(client, units)).await.ok()?
     }
 
-    /// Like [`Self::take`], without any wait.
+    /// Takes units for a client without waiting. Returns `None` if they are not available.
     pub(super) fn try_take(&self, client: Option<Client>, units: u32) -> Option<Lease> {
         // Unconstrained, because tokio would otherwise refuse a task that has run for long.
         tokio::task::unconstrained(self.acquire(client, units)).now_or_never()?
@@ -121,7 +121,7 @@ impl Pool {
         Some(Lease { _units: units, _share: share })
     }
 
-    /// The client that holds the most, if more than two thirds of the pool are in use.
+    /// Returns the client that holds the most, if more than two thirds of the pool are in use.
     pub(super) fn largest_holder_if_short(&self) -> Option<Client> {
         if 3 * self.used() <= 2 * self.size {
             return None;

@@ -134,8 +134,8 @@ impl Default for RateLimits {
     }
 }
 
-/// Whether a request that failed with this code is refunded to its rate limits. The login limits
-/// are so tight that a few retries at a busy node would use them up.
+/// Returns whether a request that failed with this code is refunded to its rate limits. The login
+/// limits are so tight that a few retries at a busy node would use them up.
 pub(crate) fn is_refunded(budget: Budget, code: Code) -> bool {
     let is_unavailable = matches!(code, Code::Overloaded | Code::NoQuorum | Code::NotReady);
     code == Code::AuthBusy || (matches!(budget, Budget::Auth | Budget::SignIn) && is_unavailable)
@@ -214,7 +214,7 @@ impl Limit {
         Some(Self { limiter, buckets, rate, name, policy, of_network: None })
     }
 
-    /// A limit on each address, with one that is `factor` times as high on each IPv6 /48.
+    /// Creates a rate limit per address, plus one that is `factor` times as high per IPv6 /48.
     pub(super) fn by_address(name: &'static str, rate: Rate, factor: u32) -> Option<Self> {
         let of_network = Self::new(name, rate.times(factor), CLIENTS_MAX).map(Box::new);
         Some(Self { of_network, ..Self::new(name, rate, CLIENTS_MAX)? })
@@ -291,7 +291,7 @@ impl Checked<'_> {
         self.is_over
     }
 
-    /// The refusal, if the request is over the limit.
+    /// Returns the `rate_limited` error if the request is over the limit.
     pub(crate) fn refusal(&self) -> Option<Problem> {
         let problem = || Problem::new(Code::RateLimited).retry_after(self.seconds().max(1));
         self.is_over.then(problem)

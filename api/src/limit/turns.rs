@@ -58,7 +58,7 @@ impl Turns {
         self.share.as_ref().is_some_and(|it| it.check(Client::Account(user)).is_over())
     }
 
-    /// Whether load shedding should count this request of a client.
+    /// Returns whether load shedding should count this request of a client.
     pub(crate) fn is_load(&self, client: Client) -> bool {
         self.as_load.as_ref().is_none_or(|it| !it.check(client).is_over())
     }

@@ -10,7 +10,7 @@ fn referenced(schema: &Value) -> Option<&str> {
     schema.get("$ref")?.as_str()?.rsplit('/').next()
 }
 
-/// The members of an `anyOf` that allows the known values of an enum, or any other text.
+/// Returns the members of an `anyOf` that allows the known values of an enum, or any other text.
 pub(super) fn or_other(known: Value) -> Vec<Value> {
     vec![
         known,

@@ -273,7 +273,7 @@ fn json_content(name: &str, schemas: &Schemas) -> (&'static str, Value) {
     ("application/json", json!({ "schema": schema, "example": example }))
 }
 
-/// An example of the problem document for a code.
+/// Returns an example of the problem document for a code.
 fn problem(code: Code) -> Value {
     let problem = match code {
         Code::ValidationFailed => {

@@ -148,12 +148,12 @@ impl Schemas {
         Self(schemas)
     }
 
-    /// An example request body, with only the required fields.
+    /// Returns an example request body, with only the required fields.
     pub(super) fn request(&self, of: SchemaOf) -> Value {
         self.example(&reference(&(of.name)()), false)
     }
 
-    /// An example response, with all fields.
+    /// Returns an example response, with all fields.
     pub(super) fn response(&self, schema: &Value) -> Value {
         self.example(schema, true)
     }
@@ -311,7 +311,7 @@ pub(super) fn describe(name: &str, schema: &mut Value) {
     }
 }
 
-/// The pattern and an example for the kind of id that `word` names.
+/// Returns the pattern and an example for the kind of id that `word` names.
 pub(super) fn id_of(word: &str) -> Option<(String, String)> {
     let (prefix, _) = IDS.iter().find(|(_, words)| words.contains(&word))?;
     let one = prefix.trim_start_matches('(').get(..3)?;

@@ -188,7 +188,8 @@ impl Spec {
     pub(crate) const POST: Self =
         Self { key: KeyRule::Accepted, reads: Reads::None, status: 201, ..Self::GET };
 
-    /// The defaults of an operation's method. PATCH and DELETE are conditional.
+    /// Builds the default route spec for an operation's HTTP method. PATCH and DELETE are
+    /// conditional.
     pub(crate) const fn of(operation: &'static Operation) -> Self {
         let write = Self { operation, key: KeyRule::Lenient, reads: Reads::None, ..Self::GET };
         match operation.verb {
@@ -215,12 +216,12 @@ impl Spec {
         is_about_an_order && verb != Verb::Get && name != op::reveal_order::OPERATION.name
     }
 
-    /// How the route treats an `Idempotency-Key`. GET routes always ignore it.
+    /// Returns how the route treats an `Idempotency-Key`. GET routes always ignore it.
     pub(crate) fn key_rule(&self) -> KeyRule {
         if self.operation.verb == Verb::Get { KeyRule::Unused } else { self.key }
     }
 
-    /// How the route treats `If-Match`. Every route that changes an order accepts it.
+    /// Returns how the route treats `If-Match`. Every route that changes an order accepts it.
     pub(crate) fn if_match_rule(&self) -> IfMatch {
         if self.changes_an_order() { IfMatch::Accepted } else { self.if_match }
     }

@@ -50,7 +50,8 @@ pub(crate) fn scope(principal: &[u8], route: &Spec, key: &[u8]) -> ReceiptScope 
     ReceiptScope(scope.finalize().into())
 }
 
-/// The fingerprint of a request, under the cluster's fingerprint key. `Null` stands for no body.
+/// Returns the fingerprint of a request, under the cluster's fingerprint key. `Null` stands for no
+/// body.
 pub(crate) fn fingerprint(mut mac: Mac, route: &Spec, path_id: &str, body: &Json<'_>) -> [u8; 32] {
     for part in [route.operation.name, path_id] {
         feed(&mut mac, part.as_bytes());

@@ -57,7 +57,7 @@ pub(crate) async fn caller(
     }
 }
 
-/// The account behind a verified token, without the checks of whether it is still in force.
+/// Returns the account behind a verified token, without the checks of whether it is still in force.
 pub(super) fn account_of(app: &App, bearer: &Bearer) -> Option<UserId> {
     match bearer {
         Bearer::Tool { id, .. } | Bearer::External(External { id, .. }) => Some(*id),

@@ -350,7 +350,7 @@ async fn authenticate(
     identity::permitted(route, identity::caller(app, bearer, from).await?).map(Some)
 }
 
-/// The verified token of a request, if it has one.
+/// Returns the verified token of a request, if it has one.
 pub(crate) fn bearer(app: &App, headers: &HeaderMap) -> Result<Option<Bearer>, Problem> {
     let Some(text) = bearer::sent(headers)? else { return Ok(None) };
     Ok(Some(bearer::verify(&app.keys, &app.options.issuers, text)?))
@@ -489,7 +489,8 @@ fn log(
     }
 }
 
-/// The client's request id, or the one that all retries of a keyed request share, or a random one.
+/// Returns the client's request id, or the one that all retries of a keyed request share, or a
+/// random one.
 fn request_id(sent: &RequestHead, seed: Option<u128>) -> HeaderValue {
     if let Some(id) = &sent.request_id {
         return id.clone();

@@ -27,7 +27,8 @@ pub(super) fn interval_seconds(app: &App, opens_at: Option<Millis>, in_line: u32
     interval(ahead_ms, crowd, app.options.shedder.load())
 }
 
-/// Whether a request came straight from its client. A proxy's connection serves many, and stays open.
+/// Returns whether a request came straight from its client. A proxy's connection serves many, and
+/// stays open.
 pub(super) fn is_direct(app: &App, peer: Option<PeerAddress>, headers: &HeaderMap) -> bool {
     let is_client = |peer: PeerAddress| {
         peer.bare_proxy == BareProxy::No && !app.options.limits.trusts(peer.ip.to_canonical())
@@ -35,7 +36,8 @@ pub(super) fn is_direct(app: &App, peer: Option<PeerAddress>, headers: &HeaderMa
     peer.is_some_and(is_client) && !headers.contains_key(X_FORWARDED_FOR)
 }
 
-/// The interval for a client that has to give up its connection after this poll; `None` if it may keep it.
+/// Returns the seconds until the next poll if connections are scarce and the client must close its
+/// own, or `None` if it may keep it.
 pub(super) fn without_connection(app: &App, opens_at: Millis, in_line: u32) -> Option<u32> {
     let wait = app.options.connections.book_reconnection(app.options.max_connections)?;
     let seconds = u32::try_from(wait.as_secs()).unwrap_or(u32::MAX);

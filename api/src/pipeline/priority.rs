@@ -100,7 +100,7 @@ pub(super) async fn priority_of(app: &App, tokens: &BrowserTokens) -> Priority {
     rank(app, caller_of(app, tokens).await)
 }
 
-/// The account that a request's token or cookies name, judged by their signature alone.
+/// Returns the account that a request's token or cookies name, judged by their signature alone.
 pub(super) fn account_of(app: &App, headers: &HeaderMap) -> Option<UserId> {
     app.keyring.follow().ok()?;
     if let Ok(Some(bearer)) = bearer(app, headers) {
@@ -128,7 +128,7 @@ async fn caller_of(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
     refreshed(app, tokens)
 }
 
-/// The caller whom a browser's refresh token names.
+/// Returns the caller whom a browser's refresh token names.
 fn refreshed(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
     let token = RefreshToken::parse(tokens.refresh.as_ref()?)?;
     app.keyring.follow().ok()?;
@@ -141,7 +141,7 @@ fn refreshed(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
     Some(identity::in_session(app, session.user, id).ok().filter(|_| is_current)?.0)
 }
 
-/// The caller's priority. Notifies the shedder if it is top priority.
+/// Returns the caller's priority. Notifies the shedder if it is top priority.
 fn rank(app: &App, caller: Option<Caller>) -> Priority {
     let Some(caller) = caller else { return Priority::Watcher };
     let (id, now) = (caller.id, app.node.log_time());

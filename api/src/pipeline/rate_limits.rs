@@ -76,9 +76,9 @@ impl<'a> RateLimits<'a> {
     }
 }
 
-/// The address whose limit a request counts against. All clients of a bare proxy share one address,
-/// so there only passwords and mails are limited. Logged-in users and payment callbacks are not,
-/// because a stranger could crowd them out.
+/// Returns the address whose limit a request counts against. All clients of a bare proxy share one
+/// address, so there only passwords and mails are limited. Logged-in users and payment callbacks
+/// are not, because a stranger could crowd them out.
 fn limited_address(route: &Spec, address: ClientAddress) -> Option<IpAddr> {
     let is_open_to_abuse = matches!(route.budget, Budget::Auth | Budget::SignIn)
         && !matches!(route.operation.name, "refresh_session" | "log_out");

@@ -132,7 +132,7 @@ impl Problem {
         self
     }
 
-    /// Like `retry_after`, but until the log time `at`. `now` is the log time of the decision.
+    /// Sets `Retry-After` to the seconds from `now` until `at`, rounded up. Both are log times.
     #[must_use]
     pub(crate) fn retry_from(self, at: Millis, now: Millis) -> Self {
         let wait_ms = at.get().saturating_sub(now.get()).max(0).unsigned_abs();

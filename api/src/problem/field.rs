@@ -15,7 +15,7 @@ pub(crate) struct FieldError {
 }
 
 impl FieldError {
-    /// A copy of this error with its message filled in.
+    /// Builds a copy of this error with its message filled in.
     pub(super) fn worded(&self, locale: Locale) -> Self {
         let detail = self.detail.clone().unwrap_or_else(|| detail(&self.invalid, locale));
         Self { invalid: self.invalid.clone(), detail: Some(detail) }
@@ -28,7 +28,7 @@ impl From<Invalid> for FieldError {
     }
 }
 
-/// The message for this code and field, or else the general one for the code.
+/// Returns the message for this code and field, or else the general one for the code.
 fn detail(invalid: &Invalid, locale: Locale) -> String {
     if let Some(code) = invalid.code_point {
         let (line, character) = (invalid.line.unwrap_or(0), format!("U+{code:04X}"));

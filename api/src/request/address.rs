@@ -24,7 +24,7 @@ pub(crate) fn clean_address(
     clean_except_phone(DeliveryAddress { phone, ..sent }, at, default, fields)
 }
 
-/// Like `clean_address`, but leaves the phone number as it is, because it is already stored.
+/// Normalises and validates an address, except for its phone number, which is already stored.
 pub(crate) fn clean_except_phone(
     sent: DeliveryAddress,
     at: &str,

@@ -26,7 +26,7 @@ const UPLOAD_TIME: Duration = Duration::from_mins(1);
 const PROMPT_TIME: Duration = Duration::from_millis(20);
 const DISCARDED_BYTES_MAX: usize = 2 * 1024 * 1024;
 
-/// An upper bound on the body's size: the declared length, or else the route's maximum.
+/// Returns an upper bound on the body's size: the declared length, or else the route's maximum.
 pub(crate) fn size(body: &Body, bytes_max: usize) -> Result<usize, Problem> {
     let said = body.size_hint();
     if said.lower() > u64::try_from(bytes_max).unwrap_or(u64::MAX) {
@@ -213,7 +213,7 @@ fn pointer(path: &serde_path_to_error::Path, message: &str) -> String {
     pointer
 }
 
-/// A code and a message for a serde error. Neither echoes the client's input.
+/// Returns a code and a message for a serde error. Neither echoes the client's input.
 fn explain(pointer: &str, message: &str) -> FieldError {
     // Split from the right: the client's input comes first and could contain the same words.
     let expected = message.rsplit_once(", expected ").map_or("another value", |(_, rest)| rest);

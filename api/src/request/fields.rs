@@ -132,7 +132,7 @@ impl Fields {
         tidy
     }
 
-    /// Like `tidy`, for an optional text. A blank text becomes `None`.
+    /// Normalises an optional text to its stored form. A blank text becomes `None`.
     pub(crate) fn tidy_if_any(
         &mut self,
         pointer: &str,

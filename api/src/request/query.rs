@@ -31,7 +31,7 @@ pub(crate) struct Query {
 }
 
 impl Query {
-    /// The parameters as a query string.
+    /// Returns the parameters as a query string.
     pub(crate) fn encoded(&self) -> String {
         form_urlencoded::Serializer::new(String::new()).extend_pairs(&self.pairs).finish()
     }

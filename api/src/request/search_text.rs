@@ -81,7 +81,7 @@ impl SearchText {
         found(runs.filter(|run| !is_inside_digits(run)).collect())
     }
 
-    /// Whether the text is this reference, contains it, or is a long enough part of it.
+    /// Returns whether the text is this reference, contains it, or is a long enough part of it.
     pub(crate) fn matches_reference(&self, reference: &str) -> bool {
         let (text, reference) = (&self.compact, words_of(reference).concat());
         let is_in = |part: &str, whole: &str| {
@@ -92,7 +92,8 @@ impl SearchText {
             || is_in(&reference, text)
     }
 
-    /// Whether each word of the text occurs in this name, or the text contains two words of the name.
+    /// Returns whether each word of the text occurs in this name, or the text contains two words of
+    /// the name.
     pub(crate) fn matches_name(&self, name: &str) -> bool {
         let words = words_of(name);
         let compact = words.concat();
@@ -101,13 +102,13 @@ impl SearchText {
         is_part || words.iter().filter(|it| self.words.contains(it)).count() > 1
     }
 
-    /// Whether the text contains this whole e-mail address.
+    /// Returns whether the text contains this whole e-mail address.
     pub(crate) fn matches_email(&self, email: &str) -> bool {
         let words = words_of(email);
         self.words.windows(words.len().max(1)).any(|it| it == words)
     }
 
-    /// Whether the text is this phone number or its end, with or without a country code.
+    /// Returns whether the text is this phone number or its end, with or without a country code.
     pub(crate) fn matches_phone(&self, phone: &str) -> bool {
         let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();
         let (typed, stored) = (digits(&self.compact), digits(phone));

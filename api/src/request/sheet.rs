@@ -100,7 +100,7 @@ fn mapping(query: &Query, layouts: &[Layout]) -> Result<Mapping, Problem> {
     Ok(Mapping { sheet: query.get("sheet").map(str::to_owned), columns })
 }
 
-/// The JSON pointer for the errors of a line.
+/// Returns the JSON pointer for the errors of a line.
 pub(crate) fn pointer(line: usize) -> String {
     format!("/lines/{line}")
 }
@@ -121,12 +121,12 @@ pub(crate) fn report(faults: Vec<Fault>, fields: &mut Fields) {
     }
 }
 
-/// A value as a cell.
+/// Returns a value as a cell.
 pub(crate) fn text(value: &impl ToString) -> Cow<'static, str> {
     Cow::Owned(value.to_string())
 }
 
-/// An optional value as a cell, which is empty for `None`.
+/// Returns an optional value as a cell, which is empty for `None`.
 pub(crate) fn optional(value: Option<impl ToString>) -> Cow<'static, str> {
     value.map_or(Cow::Borrowed(""), |value| text(&value))
 }

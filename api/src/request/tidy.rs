@@ -9,7 +9,7 @@ use firstcome_input::{blank, code};
 
 use super::json::Json;
 
-/// A code or an id in its canonical form. Other values are borrowed as they are.
+/// Returns a code or an id in its canonical form. Other values are borrowed as they are.
 pub(crate) fn value<'t>(name: &str, text: &'t str) -> Cow<'t, str> {
     match name {
         "id" | "address_id" | "customer_id" | "order_id" | "owner_id" | "parent_id"

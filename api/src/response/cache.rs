@@ -31,8 +31,8 @@ impl ReadTime {
         Self { now, until: Cell::new(Millis::new(i64::MAX)) }
     }
 
-    /// The time, for computing this sale's phase. The result expires when the sale next opens or
-    /// closes.
+    /// Returns the time, for computing this sale's phase. The result expires when the sale next
+    /// opens or closes.
     pub(crate) fn for_sale(&self, sale: &Sale) -> Millis {
         self.until_any([Some(sale.opens_at), sale.closes_at])
     }

@@ -72,7 +72,7 @@ impl Origins {
         }
     }
 
-    /// The response to a CORS preflight request from a listed site.
+    /// Returns the response to a CORS preflight request from a listed site.
     pub(crate) fn preflight(&self, method: &Method, headers: &HeaderMap) -> Option<Response> {
         let origin = headers.get(header::ORIGIN)?;
         let asks = headers.contains_key(header::ACCESS_CONTROL_REQUEST_METHOD);

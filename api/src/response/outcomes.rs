@@ -75,8 +75,9 @@ struct Slot {
 }
 
 impl Outcomes {
-    /// A cached outcome whose revision `is_wanted`, or else a newly computed one. With `may_lag`,
-    /// one up to a second old is accepted too while another reader waits to compute the next.
+    /// Returns a cached outcome whose revision `is_wanted`, or else a newly computed one. With
+    /// `may_lag`, one up to a second old is accepted too while another reader waits to compute the
+    /// next.
     pub(crate) async fn get(
         &self,
         sale: SaleId,

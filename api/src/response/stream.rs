@@ -200,8 +200,8 @@ pub(crate) fn heartbeat() -> String {
     ": still here\n\n".to_owned()
 }
 
-/// A body that streams the parts that `next` yields until it returns `None`. It holds the slot
-/// until then.
+/// Returns a body that streams the parts that `next` yields until it returns `None`. It holds the
+/// slot until then.
 pub(crate) fn body<S, F>(
     place: StreamSlot,
     state: S,

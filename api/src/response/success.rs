@@ -125,8 +125,8 @@ impl ApiResponse {
         }
     }
 
-    /// The `ETag`. Stock changes without a new version, so a response that shows stock has a weak
-    /// tag: the version, then a hash of the body.
+    /// Returns the `ETag`. Stock changes without a new version, so a response that shows stock has
+    /// a weak tag: the version, then a hash of the body.
     pub(crate) fn tag(&self) -> Option<HeaderValue> {
         let tag = match (&self.immutable_tag, self.version, self.is_cacheable) {
             _ if self.known_tag.is_some() => return self.known_tag.clone(),
@@ -141,7 +141,7 @@ impl ApiResponse {
         HeaderValue::try_from(tag).ok()
     }
 
-    /// A streamed response: server-sent events, or a file.
+    /// Builds a streamed response: server-sent events, or a file.
     pub(crate) fn stream(route: &Spec, media: &'static str, stream: Body) -> Self {
         Self { stream: Some(stream), ..Self::media(route, media, Bytes::new()) }
     }

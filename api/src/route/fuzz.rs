@@ -43,7 +43,7 @@ pub fn receipt_key(caller: u128, key: &str, body: &[u8]) -> ReceiptKey {
     }
 }
 
-/// A refresh token under a fixed test key.
+/// Returns a refresh token under a fixed test key.
 pub fn refresh_token(session: &str, generation: u32) -> String {
     refresh::refresh_token(keys::mac(&[7; 32]), session, generation)
 }

@@ -25,14 +25,14 @@ use crate::openapi::spec::Spec;
 use crate::pipeline::direct::Endpoints;
 use crate::pipeline::host::NodeHost;
 
-/// Every route, in the order of the counters. Those for `bench` come last.
+/// Returns every route, in the order of the counters. Those for `bench` come last.
 fn routes(with_bench: bool) -> Vec<&'static Route> {
     let folders = [shop::TABLES, account::TABLES, admin::TABLES, cluster::TABLES, meta::TABLES];
     let bench = [meta::bench::ROUTES, account::bench::ROUTES].into_iter().filter(|_| with_bench);
     folders.concat().into_iter().chain(bench).flatten().collect()
 }
 
-/// The specs of all routes.
+/// Returns the specs of all routes.
 pub(crate) fn specs() -> Vec<&'static Spec> {
     routes(true).into_iter().map(|route| &route.spec).collect()
 }
@@ -42,7 +42,7 @@ pub fn router(node: Node, keys: &Keys, options: ApiOptions) -> Router {
     endpoints(node, keys, options).0.router
 }
 
-/// Like [`router`], for a server. Also returns the `Host` that its pages use.
+/// Builds the API's endpoints for a server, and the `Host` through which pages call them.
 pub fn endpoints(node: Node, keys: &Keys, options: ApiOptions) -> (Endpoints, Arc<dyn Host>) {
     let routes = routes(options.bench_routes);
     let app = Arc::new(App::new(node, keys, options, specs()));

@@ -51,7 +51,7 @@ pub(super) fn endpoints(all: &[&'static Route], app: Arc<App>) -> Endpoints {
 struct Path(Option<RawPathParams>);
 
 impl Path {
-    /// The first two ids in the path, tidied; empty if absent.
+    /// Returns the first two ids in the path, tidied; empty if absent.
     fn ids(self) -> (String, String) {
         let mut ids = self.0.iter().flatten().map(|(_, id)| code::id(id).into_owned());
         (ids.next().unwrap_or_default(), ids.next().unwrap_or_default())

@@ -52,7 +52,7 @@ impl StartupGate {
         }
     }
 
-    /// This gate, configured for the API port.
+    /// Configures this gate with the API port's idle timeout and proxy detection.
     pub(crate) fn of_api(self, options: &ApiOptions) -> Self {
         let local_proxies =
             options.limits.detect_proxies.then(|| Arc::clone(&options.local_proxies));
@@ -114,8 +114,8 @@ pub(crate) fn is_probe(path: &str) -> bool {
     path == LIVE || path == READY
 }
 
-/// The refusal of a node that is full or starting. A browser gets a self-contained page, which
-/// reloads itself unless it answers a form.
+/// Builds the refusal of a node that is full or starting. A browser gets a self-contained page,
+/// which reloads itself unless it answers a form.
 pub(crate) fn busy<B>(problem: &Problem, request: &Request<B>) -> Response<Body> {
     let (path, accepted) = (request.uri().path(), request.headers().get(header::ACCEPT));
     let mut response = refusal(problem, path);
@@ -141,7 +141,7 @@ pub(crate) fn busy<B>(problem: &Problem, request: &Request<B>) -> Response<Body>
     response
 }
 
-/// A problem response for a request that reached no route.
+/// Builds a problem response for a request that reached no route.
 pub(crate) fn refusal(problem: &Problem, path: &str) -> Response<Body> {
     let id = format!("{:032x}", rand::random::<u128>());
     let mut response = Response::new(Body::from(problem.to_json(path, &id, Locale::ENGLISH)));

@@ -69,7 +69,7 @@ pub struct CheckoutFinding {
 }
 
 impl CheckoutFinding {
-    /// A finding whose `detail` is not filled in yet.
+    /// Builds a finding whose `detail` is not filled in yet.
     pub fn of(code: &'static str, sku: Option<&str>) -> Self {
         Self { code: code.into(), sku: sku.map(str::to_owned), ..Self::default() }
     }

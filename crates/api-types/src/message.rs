@@ -25,10 +25,10 @@ pub struct MessageBody {
     /// `null` for a notice that the shop writes itself.
     #[schema(example = "Your lamp ships in June")]
     pub subject: Option<String>,
-    /// `null` likewise.
+    /// The message's text. `null` for an automatic notice.
     #[schema(example = "The factory is late. We are sorry.")]
     pub text: Option<String>,
-    /// `null` likewise.
+    /// The recipients. `null` for an automatic notice.
     pub to: Option<MessageAudience>,
     /// The sale or the product that it is about.
     #[serde(default)]

@@ -141,7 +141,8 @@ pub struct Call {
 }
 
 impl Operation {
-    /// A feature that `level` lacks, and that the operation or one of the fields in use needs.
+    /// Returns a feature that `level` lacks, and that the operation or one of the fields in use
+    /// needs.
     pub fn missing_feature(&self, level: Level, is_used: impl Fn(&str) -> bool) -> Option<Feature> {
         let is_needed = |fields: &[&str]| fields.is_empty() || fields.iter().any(|it| is_used(it));
         self.features.iter().find(|it| !level.has(it.0) && is_needed(it.1)).map(|it| it.0)

@@ -114,7 +114,7 @@ pub fn status_of(product: &Product, pool: &Pool, variants: &[Variant]) -> words:
     status_word(product.discontinued, stocked.map_or(pool, |variant| &variant.pool))
 }
 
-/// The URL of a product's main picture.
+/// Returns the URL of a product's main picture.
 pub fn image_url(product: &Product) -> Option<String> {
     let uploaded = product.extra.images.first().map(|first| image::path(first.id));
     uploaded.or_else(|| product.image_url.clone())

@@ -25,7 +25,7 @@ pub struct TransferBody {
 }
 
 impl TransferBody {
-    /// The transfers of an order, with their references if they are shown to staff.
+    /// Returns the transfers of an order, with their references if they are shown to staff.
     pub fn all_of(order: &Order, is_for_staff: bool) -> Vec<Self> {
         let transfers = order.payment.extra.balance.iter().flat_map(|it| &it.transfers);
         let shown = (1..).zip(transfers).map(|(number, it)| Self {

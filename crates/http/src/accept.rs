@@ -19,7 +19,7 @@ pub struct Accept {
 }
 
 impl Encoding {
-    /// Whether the client accepts this encoding.
+    /// Returns whether the client accepts this encoding.
     fn is_taken(self, headers: &HeaderMap) -> bool {
         let sent = headers.get_all(header::ACCEPT_ENCODING).iter();
         let mut words =
@@ -45,7 +45,7 @@ impl Accept {
         Self { takes_zstd, takes_gzip: Encoding::Gzip.is_taken(headers), known }
     }
 
-    /// The best encoding that the client accepts.
+    /// Returns the best encoding that the client accepts.
     fn encoding(&self) -> Option<Encoding> {
         let gzip = self.takes_gzip.then_some(Encoding::Gzip);
         self.takes_zstd.then_some(Encoding::Zstd).or(gzip)

@@ -28,6 +28,7 @@ pub(crate) enum Encoding {
 }
 
 impl Encoding {
+    /// Returns the encoding's name in HTTP headers.
     pub(crate) const fn word(self) -> &'static str {
         match self {
             Self::Zstd => "zstd",
@@ -76,13 +77,14 @@ impl Content {
         Self { compressed: Some(Arc::default()), ..self }
     }
 
-    /// Like [`Self::shared`], for content that is kept as long as the program runs. It is compressed harder.
+    /// Marks content as kept for the program's lifetime. It is compressed once, at a higher level,
+    /// and all clones share the result.
     #[must_use]
     pub fn into_static(self) -> Self {
         Self { is_static: true, ..self.shared() }
     }
 
-    /// Static content from a gzip file that is built into the program.
+    /// Creates static content from a gzip file that is built into the program.
     pub fn from_gzip(gzip: &'static [u8]) -> Self {
         let mut plain = Vec::new();
         GzDecoder::new(gzip).read_to_end(&mut plain).expect("a built-in file is intact");
@@ -90,7 +92,8 @@ impl Content {
         Self { plain: plain.into(), compressed: Some(Arc::new(forms)), is_static: true }
     }
 
-    /// Whether it is kept as long as the program runs, so that sending it takes no further memory.
+    /// Returns whether the content is kept for the program's lifetime, so that sending it takes no
+    /// extra memory.
     pub const fn is_static(&self) -> bool {
         self.is_static
     }
@@ -100,7 +103,7 @@ impl Content {
         &self.plain
     }
 
-    /// Its uncompressed bytes, owned.
+    /// Returns the uncompressed bytes.
     pub fn into_plain(self) -> Bytes {
         self.plain
     }

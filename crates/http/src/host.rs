@@ -23,12 +23,12 @@ use firstcome_domain::Role;
 pub trait Host: Send + Sync {
     /// Responds to a call of the API.
     fn call(&self, request: Request<Body>) -> BoxFuture<'_, Response>;
-    /// The default address of the buyer with this access token, from this node's rows. `None` if
-    /// the page has to ask the API, for the address or for the error.
+    /// Returns the default address of the buyer with this access token, from this node's rows.
+    /// `None` if the page has to ask the API, for the address or for the error.
     fn default_address<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<DefaultAddress>>;
-    /// The current role of a token's user, if the token is valid.
+    /// Returns the current role of a token's user, if the token is valid.
     fn role<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<Role>>;
-    /// Whether a role has the permission for the operation of this name.
+    /// Returns whether a role has the permission for the operation of this name.
     fn allows(&self, role: Role, operation: &str) -> bool;
     /// Refuses a click as sold out, if the API would. On `false`, the page has to call the API.
     fn is_sold_out<'a>(&'a self, click: Click<'a>) -> BoxFuture<'a, bool>;
@@ -45,10 +45,10 @@ pub trait Host: Send + Sync {
     fn admit_cached_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, ()>;
     /// Delays the refusal of a page that was shed.
     fn hold_back(&self) -> BoxFuture<'_, ()>;
-    /// Whether the node's threads are overloaded.
+    /// Returns whether the node's threads are overloaded.
     fn is_busy(&self) -> bool;
-    /// The poll interval in seconds, for a page about a sale that opens at this time, with this many
-    /// people in line.
+    /// Returns the poll interval in seconds, for a page about a sale that opens at this time, with
+    /// this many people in line.
     fn poll_seconds(&self, opens_at: Option<Millis>, in_line: u32) -> u32;
     /// Waits briefly for this node to apply `revision`. Returns `false` if it does not, or if it
     /// has not heard from its leader recently.
@@ -56,7 +56,7 @@ pub trait Host: Send + Sync {
     /// Estimates the seconds until a newly requested code is mailed. Returns `None` if the delay is
     /// short.
     fn code_wait_seconds(&self) -> Option<u32>;
-    /// When the access token of a session expires.
+    /// Returns when the access token of a session expires.
     fn token_ends_at(&self, token: &str) -> Option<Millis>;
     /// Issues a short-lived access token for an order's customer. The caller must have proof of
     /// acting for them. Returns `None` if the customer has no open session.
@@ -73,7 +73,8 @@ pub trait Host: Send + Sync {
     fn picture_size(&self, id: ImageId) -> Option<(u32, u32)>;
     /// What the node's configuration says of the shop.
     fn defaults(&self) -> ShopDefaults;
-    /// The URL of the shop's address, if this `Host` header has one of the shop's other names.
+    /// Returns the URL of the shop's address, if this `Host` header has one of the shop's other
+    /// names.
     fn redirect_from(&self, host: &str) -> Option<String>;
     /// Fetches the metrics of another node.
     fn peer_metrics<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Bytes>>;

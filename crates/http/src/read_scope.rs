@@ -30,7 +30,7 @@ impl ReadScope {
         CURRENT.scope(Cell::new(Self { since: Instant::now(), written: Revision::default() }), page)
     }
 
-    /// The scope of the page that is running; `None` in a request of any other client.
+    /// Returns the read scope of the page being rendered, or `None` outside a page.
     pub fn current() -> Option<Self> {
         CURRENT.try_with(Cell::get).ok()
     }

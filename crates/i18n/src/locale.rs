@@ -62,7 +62,7 @@ impl Locale {
         prefixes.find_map(|tag| Self::all().find(|locale| locale.tag().eq_ignore_ascii_case(tag)))
     }
 
-    /// The language without its region.
+    /// Returns the language without its region.
     #[must_use]
     pub fn base(self) -> Self {
         BASES[self.0]

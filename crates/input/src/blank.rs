@@ -5,7 +5,8 @@ pub fn trim(text: &str) -> &str {
     text.trim_matches(is_blank)
 }
 
-/// The trimmed text, or `None` if nothing is left: an empty optional field counts as absent.
+/// Returns the trimmed text, or `None` if nothing is left: an empty optional field counts as
+/// absent.
 pub fn filled(text: &str) -> Option<&str> {
     Some(trim(text)).filter(|text| !text.is_empty())
 }

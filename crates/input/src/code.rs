@@ -25,7 +25,8 @@ pub fn capitals(text: &str) -> Cow<'_, str> {
     if has_lower_case(&code) { Cow::Owned(code.to_ascii_uppercase()) } else { code }
 }
 
-/// A code that people write in groups, such as `123 456` or `abcd-efgh`, without its separators.
+/// Returns a code that people write in groups, such as `123 456` or `abcd-efgh`, without its
+/// separators.
 pub fn ungrouped(text: &str) -> String {
     tidy(text).replace('-', "")
 }

@@ -44,7 +44,7 @@ pub fn read(text: &str) -> Result<bool, FlagError> {
     }
 }
 
-/// Whether a text is a circle, which means yes where `X` means no.
+/// Returns whether a text is a circle, which means yes where `X` means no.
 pub fn is_circle(text: &str) -> bool {
     is_among(&word_of(text), CIRCLES)
 }

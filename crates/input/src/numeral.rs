@@ -88,8 +88,8 @@ fn refuse_other_numbers(before: &str, body: &str, after: &str) -> Result<(), Num
 }
 
 impl Numeral {
-    /// The separator, if it could either group thousands or start the decimals. It is read as a
-    /// decimal separator unless [`Self::grouped`] is called.
+    /// Returns the separator, if it could either group thousands or start the decimals. It is read
+    /// as a decimal separator unless [`Self::grouped`] is called.
     pub(crate) fn doubt(&self) -> Option<char> {
         self.lone_mark.filter(|_| self.decimals.len() == 3)
     }
@@ -104,7 +104,7 @@ impl Numeral {
         Self::whole(format!("{}{}", self.whole, self.decimals))
     }
 
-    /// Both readings of an ambiguous number, such as `1299` and `1.299`.
+    /// Returns both readings of an ambiguous number, such as `1299` and `1.299`.
     pub(crate) fn readings(&self) -> (String, String) {
         let decimal = format!("{}.{}", self.whole, self.decimals);
         (self.grouped().whole, decimal.trim_end_matches('0').trim_end_matches('.').to_owned())
@@ -172,7 +172,8 @@ impl Numeral {
     }
 }
 
-/// Whether the digits are in groups of three, or in India's groups of two before the last three.
+/// Returns whether the digits are in groups of three, or in India's groups of two before the last
+/// three.
 fn is_grouped(whole: &str, separator: char) -> bool {
     let Some((head, last)) = whole.rsplit_once(separator) else { return false };
     let in_groups_of = |size: usize| {

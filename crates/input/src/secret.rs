@@ -74,8 +74,8 @@ pub fn read_pem(path: &Path) -> io::Result<Zeroizing<String>> {
     Ok(pem(&text))
 }
 
-/// PEM as parsers want it: no empty lines, and no blanks or byte order marks around a line. A
-/// parser would skip a certificate that has a blank or such a mark before its first line.
+/// Removes empty lines from PEM text, and blanks and byte order marks around each line. A parser
+/// would skip a certificate that has one before its first line.
 pub fn pem(text: &str) -> Zeroizing<String> {
     let mut tidy = Zeroizing::new(String::with_capacity(text.len() + 1));
     for line in lines(text).filter(|line| !line.is_empty()) {

@@ -14,7 +14,8 @@ use crate::Error;
 /// The values of a PNG's `gAMA` chunk that stand for sRGB.
 const SRGB_GAMMA: std::ops::Range<f32> = 0.44..0.47;
 
-/// The transform for a file with this embedded profile; `None` if its samples are sRGB already.
+/// Returns the transform for a file with this embedded profile; `None` if its samples are sRGB
+/// already.
 pub(crate) fn to_srgb(
     (file, format): (&[u8], ImageFormat),
     embedded: Option<&[u8]>,
@@ -52,6 +53,7 @@ fn gamma_curve(file: &[u8]) -> Option<ToneReprCurve> {
     (gamma > 0.0 && !SRGB_GAMMA.contains(&gamma)).then(|| curve_from_gamma(gamma.recip()))
 }
 
+/// Returns an sRGB profile whose three channels use this tone curve.
 fn srgb_with_curve(curve: ToneReprCurve) -> ColorProfile {
     let mut profile = ColorProfile::new_srgb();
     profile.cicp = None;

@@ -102,7 +102,8 @@ pub fn make_sizes(file: &[u8]) -> Result<Vec<Made>, Error> {
     })
 }
 
-/// Whether [`make_sizes`] will catch a panic of this thread, so that it need not end the process.
+/// Returns whether [`make_sizes`] will catch a panic of this thread, so that it need not end the
+/// process.
 pub fn panic_is_caught() -> bool {
     IS_CATCHING.get()
 }
@@ -137,7 +138,8 @@ fn make(source: &Source, target: &Target) -> Result<Made, Error> {
 }
 
 impl Target {
-    /// The largest width and height within this target that keep the proportions. Nothing is enlarged.
+    /// Returns the largest width and height within this target that keep the proportions. Nothing
+    /// is enlarged.
     fn fit(&self, (width, height): (u32, u32)) -> (u32, u32) {
         let limits =
             [(self.longer_side, width.max(height)), (self.shorter_side, width.min(height))];

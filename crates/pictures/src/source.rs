@@ -73,7 +73,7 @@ impl Source {
         self.pixels.has_alpha()
     }
 
-    /// The picture at this size, in sRGB, and with ordinary alpha if it is transparent.
+    /// Returns the picture at this size, in sRGB, and with ordinary alpha if it is transparent.
     pub(crate) fn scaled(&self, width: u32, height: u32) -> Result<DynamicImage, Error> {
         let mut scaled = scale(&self.pixels, (width, height));
         if let DynamicImage::ImageRgba8(rgba) = &mut scaled {

@@ -13,7 +13,8 @@ const BLUE: [u8; 4] = [40, 60, 200, 255];
 /// Exif with one entry: orientation 6, which is a quarter turn clockwise.
 const QUARTER_TURN: &[u8] = b"MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0\x06\0\0\0\0\0\0";
 
-/// A picture with one colour on the left and one on the right, and grain that makes its file large.
+/// Returns a picture with one colour on the left and one on the right, and grain that makes its
+/// file large.
 fn halves(width: u32, height: u32, left: [u8; 4], right: [u8; 4]) -> DynamicImage {
     let mut seed = 1_u32;
     let pixel = |x, _| {
@@ -35,7 +36,8 @@ fn jpeg(picture: &DynamicImage, prepare: impl FnOnce(&mut JpegEncoder<&mut Vec<u
     file
 }
 
-/// The mean of 8 by 8 pixels at this position, which is given in percent of the width and height.
+/// Returns the mean of 8 by 8 pixels at this position, which is given in percent of the width and
+/// height.
 fn colour_at(made: &Made, x: u32, y: u32) -> [u32; 4] {
     let pixels = image::load_from_memory(&made.file).unwrap().into_rgba8();
     assert_eq!(pixels.dimensions(), (made.width, made.height));

@@ -56,17 +56,18 @@ fn content(name: &str, text: &'static str) -> Content {
     bundle(SHOP_MODULES.into_iter().filter_map(module)).into()
 }
 
-/// The URL of a file.
+/// Returns the URL of a file.
 pub(super) fn path(name: &str) -> String {
     format!("/assets/{:016x}/{name}", *HASH)
 }
 
-/// The URL of the stylesheet for an accent colour. The stylesheet is generated from its file name.
+/// Returns the URL of the stylesheet for an accent colour. The stylesheet is generated from its
+/// file name.
 pub(super) fn accent_path(accent: Color) -> String {
     path(&format!("{accent}.css"))
 }
 
-/// The URL of the icon for a shop without a logo.
+/// Returns the URL of the icon for a shop without a logo.
 pub(super) fn icon_path(accent: Option<Color>) -> String {
     path(&format!("{}.ico", accent.unwrap_or(Color::DEFAULT)))
 }
@@ -84,7 +85,7 @@ fn file(address: &str) -> Option<(&'static str, Content)> {
     }
 }
 
-/// The response with the file at a URL.
+/// Builds the response with the file at a URL.
 pub(super) fn response(address: &str, accept: &Accept) -> Response {
     let Some((media, content)) = file(address) else {
         return (StatusCode::NOT_FOUND, [(header::CACHE_CONTROL, "no-store")]).into_response();

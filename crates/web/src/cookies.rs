@@ -74,7 +74,8 @@ pub fn browser_tokens(headers: &HeaderMap) -> BrowserTokens {
 }
 
 impl Cookies {
-    /// The cookies that the browser sent. `may_hide_tls`: a proxy may have removed every sign of TLS.
+    /// Parses the cookies that the browser sent. `may_hide_tls`: a proxy may have removed every
+    /// sign of TLS.
     pub(super) fn sent(headers: &HeaderMap, may_hide_tls: bool) -> Self {
         let is_secure = !headers.get(header::HOST).is_some_and(is_local_host)
             || uses_tls(headers)
@@ -216,8 +217,8 @@ fn pairs(headers: &HeaderMap) -> impl Iterator<Item = (&str, &str)> {
     lines.flat_map(|line| line.split(';')).filter_map(|cookie| cookie.split_once('='))
 }
 
-/// Whether the browser uses TLS, even if a proxy has rewritten `Host`. A login is a form, which has
-/// an `Origin`; after that, the names of the cookies show it.
+/// Returns whether the browser uses TLS, even if a proxy has rewritten `Host`. A login is a form,
+/// which has an `Origin`; after that, the names of the cookies show it.
 fn uses_tls(headers: &HeaderMap) -> bool {
     let is_own = |name: &str| NAMES.contains(&name);
     let is_from_here = starts_with(headers, "sec-fetch-site", "same-origin");

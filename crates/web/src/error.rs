@@ -56,7 +56,7 @@ impl PageError {
         }
     }
 
-    /// An order's current total, if it was refused because the page showed a different one.
+    /// Returns an order's current total, if it was refused because the page showed a different one.
     pub(super) fn new_total(&self) -> Option<&MoneyBody> {
         match self {
             Self::Refused(problem) if problem.code == Code::PriceChanged => problem.total.as_ref(),

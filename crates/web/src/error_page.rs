@@ -66,7 +66,8 @@ impl PageError {
     }
 }
 
-/// A placeholder that reloads the page, with jitter so that a crowd does not come back at once.
+/// Renders a placeholder that reloads the page, with jitter so that a crowd does not come back at
+/// once.
 fn busy(v: &Visit, code: Code, (status, retry_after): (StatusCode, u32)) -> Page {
     let is_crowd = matches!(code, Code::Overloaded | Code::RateLimited);
     let title = if is_crowd { text!(v, "retry-title") } else { text!(v, "refusal-busy-title") };
@@ -81,9 +82,9 @@ fn busy(v: &Visit, code: Code, (status, retry_after): (StatusCode, u32)) -> Page
     Page::Html(HtmlPage { status, refresh_seconds, retry_after, ..HtmlPage::new(title, body) })
 }
 
-/// The same form with the same idempotency key, which the script resubmits: whatever the first
-/// attempt did, it takes effect once. Forms without a key are not repeated, and the webhook routes
-/// take no keys. A password must never be in a page, so [`retry_form`] repeats those forms.
+/// Renders the submitted form again, for the script to resubmit. It keeps its idempotency key, so
+/// it takes effect only once. Forms without a key are not repeated, and the webhook routes take no
+/// keys. A password must never be in a page, so [`retry_form`] repeats those forms.
 fn repeat_form(v: &Visit) -> Markup {
     let counts_once = v.form().contains_key("key") && !v.path().starts_with("/console/webhooks");
     html! {

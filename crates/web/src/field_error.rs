@@ -59,7 +59,8 @@ impl Place {
     }
 }
 
-/// What is wrong and how to fix it. `page` is the path that the form was sent to.
+/// Returns the translated message for an invalid field, which says how to fix it. `page` is the
+/// path that the form was sent to.
 pub(super) fn sentence(locale: Locale, page: &str, error: &FieldErrorBody) -> String {
     let (Place { field, .. }, code) = (Place::of(&error.pointer), error.code.as_str());
     let name = field.rsplit('.').next().unwrap_or_default();
@@ -107,7 +108,7 @@ fn range(locale: Locale, name: &str, error: &FieldErrorBody) -> String {
     }
 }
 
-/// The message for a value in the wrong format, which shows the right format.
+/// Returns the message for a value in the wrong format, which shows the right format.
 fn invalid(locale: Locale, page: &str, field: &str, cause: Option<&str>) -> String {
     match field {
         "to" if page.ends_with("/exchanges") => text!(locale, "field-other-variant"),

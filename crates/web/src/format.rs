@@ -29,7 +29,8 @@ pub(super) fn exact_time(v: &Visit, at: &str) -> Markup {
     instant(at, |ms| v.locale.exact_date_time(ms, &v.shop.zone))
 }
 
-/// The last minute of a period that ends at this instant. Midnight would look like the next day.
+/// Renders the last minute of a period that ends at this instant. Midnight would look like the next
+/// day.
 pub(super) fn last_moment(v: &Visit, end: &str) -> Markup {
     instant(end, |ms| v.locale.date_time(ms - 1, &v.shop.zone))
 }
@@ -60,7 +61,7 @@ pub(super) fn address_lines(v: &Visit, address: &DeliveryAddress) -> Markup {
     }
 }
 
-/// Every country with its name, sorted by name.
+/// Returns every country with its name, sorted by name.
 pub(super) fn countries(v: &Visit) -> Vec<(Country, String)> {
     let mut all: Vec<_> = Country::all().map(|it| (it, v.locale.country(it.code()))).collect();
     // By code point, the Åland Islands would come after Zimbabwe.

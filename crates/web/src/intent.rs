@@ -72,8 +72,8 @@ pub(super) fn record(v: &Visit, name: String, quantity: u32) -> Page {
     Page::Redirect(url::login(&page))
 }
 
-/// The saved click that belongs to this request's login. A login with another destination, such as
-/// one from another tab or for the console, ignores it.
+/// Returns the buyer's saved action, such as a purchase, that should run after this login. A login
+/// with another destination, such as one from another tab or for the console, ignores it.
 fn waiting(v: &Visit) -> Option<Intent> {
     let sealed = v.cookies.lock().intent.clone()?;
     let form = sealed_form::open(&*v.host, PURPOSE, &sealed, sealed_form::now())?;
@@ -135,14 +135,15 @@ pub(super) fn around(v: &Visit, content: &Markup) -> Markup {
     }
 }
 
-/// The hidden field for each form that can end in a login, so that [`expired`] knows what was
-/// promised.
+/// Renders a hidden field for login forms that identifies the action saved for after the login, so
+/// that [`expired`] can tell if it is gone.
 pub(super) fn marker(v: &Visit) -> Markup {
     let key = waiting(v).map(|it| it.field("key").to_owned());
     html! { @if let Some(key) = key.or_else(|| v.optional_form_value(MARKER)) { (hidden(MARKER, &key)) } }
 }
 
-/// The page after a login whose form promised a click that has since expired or been replaced.
+/// Renders the page which says that the action saved for after the login has expired or was
+/// replaced. Returns `None` if the login form named no such action.
 pub(super) fn expired(v: &Visit) -> Option<Page> {
     v.form().contains_key(MARKER).then(|| {
         let title = text!(v, "intent-expired");

@@ -81,7 +81,8 @@ const STORE: &[&str] = &[
 ];
 const CONSOLE: &[&str] = &["console"];
 
-/// The first segment of every path that pages are served under, such as `sales` or `console`.
+/// Returns the first segment of every path that pages are served under, such as `sales` or
+/// `console`.
 pub fn folders() -> impl Iterator<Item = &'static str> {
     [SHARED, STORE, CONSOLE].into_iter().flatten().copied()
 }

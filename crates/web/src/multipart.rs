@@ -82,7 +82,7 @@ fn parse(part: &[u8], bytes_max: usize) -> Option<Part> {
     })
 }
 
-/// The delimiter between two parts.
+/// Returns the delimiter between two parts.
 fn delimiter(content_type: &str) -> Option<String> {
     let mut parameters = content_type.split(';').map(str::trim);
     parameters.next().filter(|media| media.eq_ignore_ascii_case(MEDIA))?;

@@ -11,7 +11,7 @@ pub(super) const fn units_left(line: &LineBody) -> u32 {
     line.quantity.saturating_sub(line.refunded_quantity)
 }
 
-/// The units of each line that the customer holds or has bought.
+/// Returns the units of each line that the customer holds or has bought.
 pub(super) fn units_of(order: &OrderBody) -> Vec<u32> {
     use OrderStatus::{Canceled, Expired, PaymentFailed, Returned};
     let has_ended = matches!(order.status, Canceled | Expired | PaymentFailed | Returned);
@@ -25,7 +25,8 @@ pub(super) fn has_parcel(order: &OrderBody) -> bool {
     order.lines.iter().any(|line| !line.no_shipping && (has_none || units_left(line) > 0))
 }
 
-/// Whether the API would accept a withdrawal. An order that was paid in the other shop is handled there.
+/// Returns whether the API would accept a withdrawal. An order that was paid in the other shop is
+/// handled there.
 pub(super) fn may_withdraw(v: &Visit, order: &OrderBody) -> bool {
     let is_elsewhere = order.external && order.status != OrderStatus::PaymentPending;
     (v.shop.details.withdrawal || order.withdrawal_offered)
@@ -33,7 +34,7 @@ pub(super) fn may_withdraw(v: &Visit, order: &OrderBody) -> bool {
         && units_of(order).iter().any(|it| *it > 0)
 }
 
-/// The line that a statement of withdrawal names.
+/// Returns the line that a statement of withdrawal names.
 pub(super) fn line_of<'o>(order: &'o OrderBody, named: &WithdrawnLine) -> Option<&'o LineBody> {
     let mut lines = order.lines.iter().chain(&order.paid_lines);
     lines.find(|it| {

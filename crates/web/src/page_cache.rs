@@ -39,7 +39,7 @@ struct Entry {
 }
 
 impl PageCache {
-    /// The page, or `None` if the caller has to render it.
+    /// Returns the cached page, or `None` if the caller has to render it.
     pub(super) fn get(&self, key: &Key) -> Option<Content> {
         let mut pages = self.pages.lock();
         let kept = pages.get_mut(key).filter(|kept| kept.made_at.elapsed() < AGE_MAX)?;
@@ -50,7 +50,8 @@ impl PageCache {
         Some(kept.page.clone())
     }
 
-    /// The stale page, for a caller that failed to render it. The next visitor may try again.
+    /// Returns the stale page, for a caller that failed to render it. The next visitor may try
+    /// again.
     pub(super) fn get_stale(&self, key: &Key) -> Option<Content> {
         let mut pages = self.pages.lock();
         let kept = pages.get_mut(key).filter(|kept| kept.made_at.elapsed() < STALE_MAX)?;
@@ -58,7 +59,7 @@ impl PageCache {
         Some(kept.page.clone())
     }
 
-    /// Whether a visitor who would be shed may render a page, which then serves everyone.
+    /// Returns whether a visitor who would be shed may render a page, which then serves everyone.
     pub(super) fn may_fill_under_load(&self) -> bool {
         let mut fills = self.fills.lock();
         let current = fills.filter(|(since, _)| since.elapsed() < TTL);

@@ -32,12 +32,12 @@ pub(super) fn option<'a>(
     pictured.first()?.0.keys().filter_map(values).min().map(|(_, name)| name)
 }
 
-/// The URL of an uploaded picture's small size. External pictures have only one size.
+/// Returns the URL of an uploaded picture's small size. External pictures have only one size.
 pub(super) fn small(url: &str) -> String {
     if uploaded_id(url).is_some() { format!("{url}?size=small") } else { url.to_owned() }
 }
 
-/// The URL of a picture's thumbnail, for a square of up to 80 CSS pixels.
+/// Returns the URL of a picture's thumbnail, for a square of up to 80 CSS pixels.
 pub(super) fn thumbnail(v: &Visit, url: &str) -> String {
     if has_sizes(v, url) { format!("{url}?size=thumbnail") } else { small(url) }
 }
@@ -53,9 +53,9 @@ fn has_sizes(v: &Visit, url: &str) -> bool {
     v.shop.level.has(Feature::PictureSizes) && uploaded_id(url).is_some()
 }
 
-/// A photo that is `width` wide on a large screen. For phones, `sizes` is a quarter of the small
-/// size's width, so they pick that size at any pixel ratio. The real dimensions prevent layout
-/// shift while it loads.
+/// Renders a photo that is `width` wide on a large screen. For phones, `sizes` is a quarter of the
+/// small size's width, so they pick that size at any pixel ratio. The real dimensions prevent
+/// layout shift while it loads.
 pub(super) fn photo(v: &Visit, url: &str, alt: &str, width: &str, is_lazy: bool) -> Markup {
     let id = uploaded_id(url);
     let (wide, high) = id.and_then(|id| v.host.picture_size(id)).unwrap_or((800, 800));

@@ -52,7 +52,7 @@ impl Problem {
         is_password || (matches!(self.status, 409 | 413 | 422) && !self.retryable)
     }
 
-    /// The inputs to correct, each with its name and a message.
+    /// Returns the inputs to correct, each with its name and a message.
     pub(super) fn inputs(&self) -> Vec<(String, String)> {
         let about: &[&str] = match self.code {
             Code::EmailCodeInvalid | Code::SecondFactorInvalid => &["code", "sign_in_code"],

@@ -36,12 +36,13 @@ pub(crate) struct Profile {
 }
 
 impl Profile {
-    /// Whether the cluster's feature level has an operation.
+    /// Returns whether the cluster's feature level has an operation.
     pub(crate) fn offers(&self, operation: &Operation) -> bool {
         operation.missing_feature(self.level, |_| false).is_none()
     }
 
-    /// Whether the feature level has the operation with this field. A dot names a nested field.
+    /// Returns whether the feature level has the operation with this field. A dot names a nested
+    /// field.
     pub(crate) fn offers_field(&self, operation: &Operation, name: &str) -> bool {
         let outermost = name.split('.').next();
         operation.missing_feature(self.level, |field| Some(field) == outermost).is_none()
@@ -68,7 +69,7 @@ impl Profile {
         Some(format!("{}{path}", self.details.url.as_ref()?.trim_end_matches('/')))
     }
 
-    /// The full URL of a picture. An uploaded one has none unless the shop has a `url`.
+    /// Returns the full URL of a picture. An uploaded one has none unless the shop has a `url`.
     pub(crate) fn picture_url(&self, url: &str) -> Option<String> {
         if url.starts_with('/') { self.absolute(url) } else { Some(url.to_owned()) }
     }
@@ -88,7 +89,7 @@ impl ProfileSource {
         Self { host, defaults, latest: RwLock::new(empty) }
     }
 
-    /// This node's current profile; the last known one if its rows cannot be read.
+    /// Returns the shop's current profile on this node, or the last known one if it cannot be read.
     pub(crate) fn current(&self) -> Arc<Profile> {
         let latest = Arc::clone(&self.latest.read());
         let Some(ShopState { shop, level, pay_within_seconds, settings }) = self.host.shop() else {

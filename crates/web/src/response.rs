@@ -10,7 +10,7 @@ use http::{HeaderMap, HeaderValue, StatusCode, header};
 use crate::url;
 use crate::visit::Visit;
 
-/// The response with a page, or with a file for crawlers.
+/// Builds the response with a page, or with a file for crawlers.
 pub(super) fn html(
     v: &Visit,
     accept: &Accept,
@@ -52,7 +52,7 @@ pub(super) fn redirect(v: &Visit, to: &str) -> Response {
     response
 }
 
-/// A response that the browser saves as a file.
+/// Builds a response that the browser saves as a file.
 pub(super) fn download(v: &Visit, name: &str, body: Body) -> Response {
     let mut response = Response::new(body);
     let headers = response.headers_mut();

@@ -12,8 +12,8 @@ use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 use crate::{form, sealed_form, url};
 
-/// The page that resubmits this visit's form to `action`, with `changes`. `None` if the form has no
-/// password, or waiting would not help.
+/// Renders the page that resubmits this visit's form to `action`, with `changes`. `None` if the
+/// form has no password, or waiting would not help.
 pub(super) fn page(
     v: &Visit,
     error: &PageError,
@@ -44,7 +44,7 @@ pub(super) fn has_password(v: &Visit) -> bool {
     v.form().keys().any(|name| name.ends_with("password"))
 }
 
-/// The page for a form that [`sealed_form::open`] rejects. Its password was not tried.
+/// Renders the page for a form that [`sealed_form::open`] rejects. Its password was not tried.
 pub(super) fn expired(v: &Visit) -> Page {
     let title = text!(v, "retry-this-form-has-expired");
     let is_in_console = v.home() != "/";

@@ -28,18 +28,18 @@ pub(super) fn with(page: &str, name: &str, value: &str) -> String {
     format!("{page}{}{name}={}", if page.contains('?') { '&' } else { '?' }, encode(value))
 }
 
-/// Whether other sites may show the page at this path in a frame.
+/// Returns whether other sites may show the page at this path in a frame.
 pub(super) fn is_embedded(path: &str) -> bool {
     let rest = path.strip_prefix("/sales/").or_else(|| path.strip_prefix("/products/"));
     rest.and_then(|it| it.split_once('/')).is_some_and(|it| it.1 == "embed")
 }
 
-/// Whether the page at this path shows staff a draft.
+/// Returns whether the page at this path shows staff a draft.
 pub(super) fn is_preview(path: &str) -> bool {
     path.trim_end_matches('/').ends_with("/preview")
 }
 
-/// The login page, which then redirects to `next`.
+/// Returns the URL of the login page, which then redirects to `next`.
 pub(super) fn login(next: &str) -> String {
     format!("/login?next={}", encode(next))
 }
@@ -71,7 +71,7 @@ pub(super) fn is_shared(path: &str) -> bool {
     )
 }
 
-/// The media type of the file for crawlers at this path, if there is one.
+/// Returns the media type of the file for crawlers at this path, if there is one.
 pub(super) fn crawler_media(path: &str) -> Option<&'static str> {
     match path.trim_matches('/') {
         "robots.txt" => Some("text/plain; charset=utf-8"),
@@ -80,7 +80,7 @@ pub(super) fn crawler_media(path: &str) -> Option<&'static str> {
     }
 }
 
-/// Whether the cached page at this path does not depend on the query string.
+/// Returns whether the cached page at this path does not depend on the query string.
 pub(super) fn ignores_query(path: &str) -> bool {
     path.starts_with("/legal/") || crawler_media(path).is_some()
 }

@@ -81,8 +81,8 @@ pub(super) fn of(entry: &Entry, product: &Product) -> Changes {
     Changes { update, columns: diff.columns, differs_from_parent: diff.differs_from_parent }
 }
 
-/// The entry's SKU, unless it is only the product's SKU without the leading zeros that spreadsheets
-/// drop.
+/// Returns the entry's SKU, unless it is only the product's SKU without the leading zeros that
+/// spreadsheets drop.
 fn new_sku<'a>(entry: &'a Entry, product: &Product) -> Option<&'a str> {
     let old = product.extra.sku.as_deref().map(|old| old.trim_start_matches('0'));
     entry.sku.as_deref().filter(|new| old != Some(new))
@@ -102,7 +102,7 @@ pub(super) fn leaves_a_value_out(entry: &Entry, product: &Product) -> bool {
     })
 }
 
-/// The product with the entry applied, apart from its status.
+/// Returns the product with the entry applied, apart from its status.
 pub(super) fn applied(entry: &Entry, product: &Product) -> Product {
     let sku = new_sku(entry, product).map(str::to_owned);
     let mut flags = ProductUpdate::none(product);

@@ -151,7 +151,7 @@ pub(super) fn mark_dated_prices(table: &Table, families: &mut [Family]) {
     }
 }
 
-/// Whether a cell begins with a date, in any order of day, month and year.
+/// Returns whether a cell begins with a date, in any order of day, month and year.
 fn is_like_date(cell: &str) -> bool {
     let day = cell.split(['T', ' ']).next().unwrap_or(cell);
     let parts: Vec<_> = day.split(['-', '.', '/']).collect();
@@ -239,7 +239,7 @@ fn topic_of(title: &str) -> Topic {
         .map_or(Topic::Unknown, |it| it.0)
 }
 
-/// Whether a number is written like money, or is near the price.
+/// Returns whether a number is written like money, or is near the price.
 fn is_like_price(cell: &str, amount: u64, price: u64) -> bool {
     let has_cents = cell.rsplit_once(['.', ',']).is_some_and(|(_, cents)| cents.len() == 2);
     has_cents
@@ -247,7 +247,7 @@ fn is_like_price(cell: &str, amount: u64, price: u64) -> bool {
         || (price / 2..=price.saturating_mul(2)).contains(&amount)
 }
 
-/// Whether a value is a size, or a list of short words.
+/// Returns whether a value is a size, or a list of short words.
 fn has_options(word: &str) -> bool {
     let parts: Vec<_> = word.split([',', ';', '|', '/']).map(str::trim).collect();
     let is_size = |part: &&str| SIZES.split(' ').any(|size| size == *part);

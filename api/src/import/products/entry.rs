@@ -42,7 +42,7 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    /// The JSON pointer for an error in one of its cells.
+    /// Returns the JSON pointer for an error in one of its cells.
     pub(super) fn pointer(&self, column: &str) -> String {
         format!("{}/{column}", sheet::pointer(self.line))
     }
@@ -69,8 +69,9 @@ impl Entry {
         }
     }
 
-    /// The entry's content, for hashing. Release 0.1.0 hashed the first nine texts, so later ones
-    /// are included only when set: a file that it imported still names the same products.
+    /// Returns the entry's content, for hashing. Release 0.1.0 hashed the first nine texts, so
+    /// later ones are included only when set: a file that it imported still names the same
+    /// products.
     fn content(&self) -> Vec<String> {
         let is_on = |name: &str| self.flags.get(name) == Some(&true);
         let mut parts = vec![
@@ -135,13 +136,13 @@ impl Family {
         std::iter::once(&self.head).chain(&self.variants)
     }
 
-    /// The lowest price among the variants, used for a parent without a price.
+    /// Returns the lowest price among the variants, used for a parent without a price.
     pub(super) fn lowest_price(&self) -> Option<Money> {
         self.variants.iter().filter_map(|variant| variant.price).min_by_key(|price| price.amount)
     }
 
-    /// The id that it gets as a new product. Unless the file has one, it is derived from the lines'
-    /// content, so the same lines create one product even if two people send them.
+    /// Returns the id that the family gets as a new product. Unless the file has one, it is derived
+    /// from the lines' content, so the same lines create one product even if two people send them.
     pub(super) fn new_id(&self) -> ProductId {
         self.head.id.unwrap_or_else(|| {
             let handle = self.handle.iter().map(|handle| format!("handle {handle}"));

@@ -124,7 +124,7 @@ fn by_key(rows: &ReadView, family: &Family, same_name: SameName) -> Target {
     }
 }
 
-/// A name normalised for comparison: case and spacing are ignored.
+/// Returns a name normalised for comparison: case and spacing are ignored.
 fn fold(name: &str) -> String {
     blank::fold(name).to_lowercase().split_whitespace().collect::<Vec<_>>().join(" ")
 }
@@ -168,7 +168,7 @@ fn is_identical(family: &Family, product: &Product, rows: &ReadView) -> bool {
     }
 }
 
-/// The units of a product's general stock that can be ordered.
+/// Returns the units of a product's general stock that can be ordered.
 pub(super) fn available(rows: &ReadView, id: ProductId) -> u64 {
     rows.get::<Pool>(PoolId::Product(id)).map_or(0, |pool| pool.balances.available)
 }

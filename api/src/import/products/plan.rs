@@ -12,8 +12,8 @@ use super::variants;
 use super::work::Work;
 use crate::request::fields::Fields;
 
-/// The commands of a file. Variants that the file lists without their parent go in a second round,
-/// after all parents.
+/// Plans the commands of an import, in two rounds. Variants that the file lists without their
+/// parent go in a second round, after all parents.
 pub(super) fn rounds(
     rows: &ReadView,
     families: Vec<Family>,

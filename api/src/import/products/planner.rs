@@ -186,7 +186,8 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// A product with the file's planned changes to it, or to its parent if it is a variant.
+    /// Returns a product with the file's planned changes to it, or to its parent if it is a
+    /// variant.
     pub(super) fn as_planned(&self, product: &Arc<Product>) -> Arc<Product> {
         let parent = product.extra.parent.and_then(|id| self.planned.get(&id));
         match parent {
@@ -214,7 +215,7 @@ impl<'a> Planner<'a> {
         Some(())
     }
 
-    /// The report line for an update that results in this product.
+    /// Returns the report line for an update that results in this product.
     fn summary(&self, entry: &Entry, product: &Product, changed: &[&'static str]) -> ImportedLine {
         let visibility = match &product.extra {
             _ if product.discontinued || entry.discontinued == Some(true) => "discontinued",

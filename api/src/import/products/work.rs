@@ -111,8 +111,8 @@ pub(super) fn create(product: Product, stock: u64) -> Action {
     })
 }
 
-/// The command that creates an entry's variant. If its price equals its parent's, it inherits the
-/// price.
+/// Builds the command that creates an entry's variant. If its price equals its parent's, it
+/// inherits the price.
 pub(super) fn create_variant(id: ProductId, entry: &Entry, parent: &Product) -> Action {
     Action::VariantCreate(VariantCreate {
         id,

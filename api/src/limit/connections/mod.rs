@@ -65,6 +65,7 @@ pub struct Connections {
 }
 
 impl Connections {
+    /// Returns the number of open connections.
     pub(crate) fn open(&self) -> usize {
         self.state.lock().open
     }
@@ -143,7 +144,7 @@ impl Slots {
         Self { connections, max, scope: Scope::Everything, per_client: Some(per_client) }
     }
 
-    /// The slots of a port that serves only health checks and metrics.
+    /// Builds the slots of a port that serves only health checks and metrics.
     pub(crate) fn of_health_port() -> Self {
         let (connections, scope) = (Arc::default(), Scope::HealthPort);
         Self { connections, max: SPARE_SLOTS, scope, per_client: None }
@@ -162,8 +163,8 @@ impl Slots {
         (!limits.trusts(peer) && (limits.loopback || !peer.is_loopback())).then_some(peer)
     }
 
-    /// How many slots a client may hold. A /48 gets half of all, or as many as one address if that is
-    /// more. Whatever the settings say, an eighth is left for other clients.
+    /// Returns how many slots a client may hold. A /48 gets half of all, or as many as one address
+    /// if that is more. Whatever the settings say, an eighth is left for other clients.
     fn max_of(&self, client: Client) -> usize {
         let of_address = self.per_client.as_ref().map_or(self.max, |(max, _)| *max);
         let is_network = matches!(client, Client::Network(_));

@@ -61,12 +61,13 @@ pub(super) struct State {
     pub(super) over_address_limit: u64,
 }
 
-/// The keys that the connections of an address count under.
+/// Returns the keys that the connections of an address count under.
 pub(super) fn clients(address: Option<IpAddr>) -> impl Iterator<Item = Client> {
     address.map(Client::at).into_iter().chain(address.and_then(Client::network_of))
 }
 
 impl State {
+    /// Returns the number of connections that a client has open.
     pub(super) fn held_by(&self, client: Client) -> usize {
         self.by_client.get(&client).copied().unwrap_or(0)
     }
@@ -120,8 +121,9 @@ impl State {
         Some(resting)
     }
 
-    /// The number of the client's connection to close first: the one that has been stalled longest, or else
-    /// the one that has been idle longest. With `up_to` set to [`Rest::Stalled`], idle ones are left out.
+    /// Returns the number of the client's connection to close first: the one that has been stalled
+    /// longest, or else the one that has been idle longest. With `up_to` set to [`Rest::Stalled`],
+    /// idle ones are left out.
     pub(super) fn first_of(&self, client: Client, up_to: Rest) -> Option<u64> {
         let own = (client, Rest::Stalled, 0)..=(client, up_to, u64::MAX);
         self.resting_by_client.range(own).next().map(|(.., number)| *number)

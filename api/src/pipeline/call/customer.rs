@@ -31,8 +31,8 @@ impl Customer {
         Ok(Self { id: caller.id, name: caller.is_new.then(name).flatten() })
     }
 
-    /// The customer that staff or a shop's server specify: by the id in `field`, or by their name
-    /// at the shop's issuer.
+    /// Builds the customer that staff or a shop's server specify: by the id in `field`, or by their
+    /// name at the shop's issuer.
     pub(crate) fn named(
         call: &Call,
         (field, id): (&str, Option<&str>),
@@ -61,28 +61,30 @@ impl Customer {
 }
 
 impl Call {
-    /// The country for an address that names none: from the shop's profile, or else from the settings.
+    /// Returns the country for an address that names none: from the shop's profile, or else from
+    /// the settings.
     pub(crate) fn default_country(&self) -> Country {
         let of_shop = self.app.node.read(|rows| rows.shop().profile.country).ok().flatten();
         of_shop.and_then(|code| code.as_str().parse().ok()).unwrap_or(self.app.options.country)
     }
 
-    /// The only part of a validated address that the rules see: its country, from feature level 2 on.
+    /// Returns the only part of a validated address that the rules see: its country, from feature
+    /// level 2 on.
     pub(crate) fn country_of(&self, address: &DeliveryAddress) -> Option<CountryCode> {
         let is_kept = self.app.node.read(View::level).is_ok_and(|level| level >= Level::SECOND);
         address.country.as_deref().filter(|_| is_kept).and_then(CountryCode::new)
     }
 
-    /// The key that opens a user's personal data. A local read is enough, because the key is stored
-    /// before any row with such data.
+    /// Returns the key that opens a user's personal data. A local read is enough, because the key
+    /// is stored before any row with such data.
     pub(crate) fn data_key(&self, id: UserId) -> Result<Option<DataKey>, Problem> {
         let user = self.app.node.read(|rows| rows.get::<User>(id))?;
         Ok(DataKey::of(&self.app.keys, user.as_deref())?)
     }
 
-    /// The key that seals a customer's personal data in this request, newly created if the customer
-    /// has none. A new key, and an external user's name, are stored with the next proposal: see
-    /// [`Call::propose_sealed`].
+    /// Returns the key that seals a customer's personal data in this request, newly created if the
+    /// customer has none. A new key, and an external user's name, are stored with the next
+    /// proposal: see [`Call::propose_sealed`].
     pub(crate) fn data_key_or_create(&self, customer: Customer) -> Result<DataKey, Problem> {
         let Customer { id, name } = customer;
         let keys = &self.app.keys;

@@ -13,8 +13,9 @@ impl Call {
         self.require_features_of(|name| self.query.get(name).is_some()).await
     }
 
-    /// Like `require_features`, but for body fields. For handlers that need the check before they
-    /// build a command.
+    /// Fails with `feature_unavailable` if the operation, or a field for which `is_used` is true,
+    /// needs a higher feature level. Handlers use it to check body fields before they build a
+    /// command.
     pub(crate) async fn require_features_of(
         &self,
         is_used: impl Fn(&str) -> bool,

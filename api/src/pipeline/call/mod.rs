@@ -132,8 +132,8 @@ impl Call {
         Ok(Some(ReceiptKey { scope, fingerprint: *fingerprint }))
     }
 
-    /// Whether this idempotency key already has an outcome that a retry would replay. This node's
-    /// rows must be up to date.
+    /// Returns whether this idempotency key already has an outcome that a retry would replay. This
+    /// node's rows must be up to date.
     pub(crate) fn is_repeat(&self, principal: &[u8]) -> Result<bool, Problem> {
         let Some(key) = self.receipt_key(principal)? else { return Ok(false) };
         let now = self.now();
@@ -146,7 +146,7 @@ impl Call {
         self.if_match_sent()?.ok_or_else(|| Problem::new(Code::PreconditionRequired))
     }
 
-    /// The version in `If-Match`, if the header is sent. Weak tags are accepted, since only
+    /// Returns the version in `If-Match`, if the header is sent. Weak tags are accepted, since only
     /// versions are compared. A tag in an unknown format matches no version.
     pub(crate) fn if_match_sent(&self) -> Result<Option<u64>, Problem> {
         let mut sent = self.headers.get_all(http::header::IF_MATCH).iter();
@@ -162,13 +162,14 @@ impl Call {
         Ok(Some(digits.parse().unwrap_or(u64::MAX)))
     }
 
-    /// Whether the route checks `If-Match`, and the request has one that can match no version.
+    /// Returns whether the route checks `If-Match`, and the request has one that can match no
+    /// version.
     pub(super) fn has_malformed_if_match(&self) -> bool {
         self.route.if_match != IfMatch::Unused
             && matches!(self.if_match_sent(), Err(_) | Ok(Some(u64::MAX)))
     }
 
-    /// The `id` of the last event that a client received before it reconnected.
+    /// Returns the `id` of the last event that a client received before it reconnected.
     pub(crate) fn last_event_id(&self) -> Option<&str> {
         self.headers.get("last-event-id")?.to_str().ok()
     }
@@ -179,7 +180,7 @@ impl Call {
         accept.is_some_and(|text| text.contains(stream::MEDIA))
     }
 
-    /// The languages that the shop offers.
+    /// Returns the languages that the shop offers.
     pub(crate) fn languages(&self) -> Vec<Locale> {
         self.app
             .node

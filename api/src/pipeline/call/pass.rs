@@ -39,7 +39,7 @@ impl Call {
         Ok(Pass { access_code, claim })
     }
 
-    /// The cluster's own keys. The pipeline loads them before a write gets here.
+    /// Returns the cluster's own keys. The pipeline loads them before a write gets here.
     pub(crate) fn ring(&self) -> Result<Arc<LoadedKeyring>, Problem> {
         self.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))
     }

@@ -50,8 +50,8 @@ routes! {
     remove_address { if_match: IfMatch::Accepted } => remove;
 }
 
-/// The address with the changes applied. Checks only that no required field is removed, and a
-/// changed phone number.
+/// Returns the address with the changes applied. Checks only that no required field is removed, and
+/// a changed phone number.
 fn changed_address(
     body: AddressChange,
     old: DeliveryAddress,
@@ -72,7 +72,7 @@ fn changed_address(
     }
 }
 
-/// The new value of a required field, if one was sent.
+/// Returns the new value of a required field, if one was sent.
 #[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
 fn kept<T>(pointer: &str, sent: Option<Option<T>>, fields: &mut Fields) -> Option<T> {
     fields.check(!matches!(sent, Some(None)), pointer, "required", "must not be empty or null");

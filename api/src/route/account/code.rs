@@ -74,8 +74,8 @@ impl CodeScope {
         Ok((code, mac))
     }
 
-    /// The MAC of a typed code. During a key rotation, the code may have been issued under the
-    /// previous key.
+    /// Returns the MAC of a typed code. During a key rotation, the code may have been issued under
+    /// the previous key.
     pub(super) async fn typed_mac(
         &self,
         call: &Call,

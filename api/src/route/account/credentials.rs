@@ -47,7 +47,8 @@ pub(crate) async fn read_email(
     indexed(call, EmailAddress::parse(typed)).await
 }
 
-/// Like `read_email`, for an address that is only used to find an account and gets no mail.
+/// Parses an e-mail address that is only used to find an account, and returns it with its index
+/// hash.
 pub(crate) async fn lookup_email(
     call: &Call,
     typed: &str,
@@ -64,7 +65,8 @@ async fn indexed(
     Ok((email, index))
 }
 
-/// The keyed hash that indexes an address's rows: its account, or else a code that was sent to it.
+/// Returns the keyed hash that indexes an address's rows: its account, or else a code that was sent
+/// to it.
 pub(crate) async fn email_index(call: &Call, email: &EmailAddress) -> Result<EmailIndex, Problem> {
     let not_ready = || Problem::new(Code::NotReady);
     let ring = call.app.keys.ring().ok_or_else(not_ready)?;
@@ -90,7 +92,7 @@ pub(crate) async fn email_index(call: &Call, email: &EmailAddress) -> Result<Ema
     Ok(found.or_else(|| all.first().copied()).unwrap_or(newest))
 }
 
-/// The shop's name: from its profile, or else from this node's settings.
+/// Returns the shop's name: from its profile, or else from this node's settings.
 pub(super) fn shop_name(call: &Call) -> String {
     let named = call.app.node.read(|rows| rows.shop().profile.name.clone());
     named.ok().flatten().unwrap_or_else(|| call.app.options.mail.shop_name.as_str().to_owned())
@@ -171,7 +173,8 @@ pub(crate) fn seal_password(key: &DataKey, hash: &str) -> Result<Sealed, Problem
     Ok(key.seal(AccountField::Password, hash.as_bytes())?)
 }
 
-/// The hash of a new account's mailbox. Level 1 cannot store it; the leader fills it in later.
+/// Returns the hash of a new account's mailbox. Level 1 cannot store it; the leader fills it in
+/// later.
 pub(crate) fn mailbox(call: &Call, email: &EmailAddress) -> Result<Option<Digest>, Problem> {
     let is_kept = call.app.node.read(View::level)? >= Level::SECOND;
     let ring = call.ring()?;

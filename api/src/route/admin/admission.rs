@@ -23,7 +23,8 @@ pub(super) struct AdmissionFields {
 }
 
 impl AdmissionFields {
-    /// The changes that these fields make to a whole sale. Call this after reading `opens_at`.
+    /// Returns the changes that these fields make to a whole sale. Call this after reading
+    /// `opens_at`.
     pub(super) fn read(
         self,
         call: &Call,

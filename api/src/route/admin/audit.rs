@@ -137,7 +137,7 @@ async fn reveal_orders(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&OrdersRevealBody { object: "orders_reveal".into(), data: data? }, &reply)
 }
 
-/// The customer and the delivery address of an order.
+/// Returns the customer and the delivery address of an order.
 pub(super) fn customer_of(
     call: &Call,
     order: &Order,

@@ -134,8 +134,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     call.page(&list, &items, next.as_ref(), read.revision)
 }
 
-/// Whether a picture contains a location. Release 0.2.0 stored uploads unchanged, so the bytes have
-/// to be checked.
+/// Returns whether a picture's metadata contains GPS coordinates. Release 0.2.0 stored uploads
+/// unchanged, so the bytes have to be checked.
 fn has_location(rows: &ReadView, image: &Image) -> bool {
     location::removed(&file_of(rows, image)).is_some()
 }

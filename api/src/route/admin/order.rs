@@ -133,7 +133,7 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     call.page(&list, &items, next.as_ref(), read.revision)
 }
 
-/// An order as staff see it. The customer's external name is shown only with `pii:reveal`.
+/// Returns an order as staff see it. The customer's external name is shown only with `pii:reveal`.
 pub(super) fn shown(call: &Call, order: &Order) -> Result<OrderBody, Problem> {
     let mut body = OrderBody::of(order);
     call.app.node.read(|rows| variant_images::add_to_order(rows, &mut body))?;

@@ -189,7 +189,7 @@ async fn account_of(call: &Call, typed: &str) -> Result<Option<UserId>, Problem>
     call.read(find).await?.value
 }
 
-/// The customer that the filter names by issuer and external subject.
+/// Returns the customer that the filter names by issuer and external subject.
 fn external_customer(call: &Call) -> Result<Option<UserId>, Problem> {
     let (issuer, subject) = (call.query.get("issuer"), call.query.get("external_subject"));
     let Some(subject) = subject else {

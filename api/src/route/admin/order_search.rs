@@ -148,7 +148,7 @@ fn references(order: &Order) -> impl Iterator<Item = &str> {
     transfers.chain(captures).chain(elsewhere).chain(order.tracking_no.as_deref())
 }
 
-/// Whether the text names the order's recipient or its customer.
+/// Returns whether the text names the order's recipient or its customer.
 fn is_of_person(call: &Call, text: &SearchText, order: &Order) -> Result<bool, Problem> {
     let user = call.app.node.read(|rows| rows.get::<User>(order.customer))?;
     let address = address_of(call, order, user.as_deref())?;

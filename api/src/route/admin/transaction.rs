@@ -69,7 +69,7 @@ pub(super) async fn stored_from(call: &Call) -> Result<Millis, Problem> {
     Ok(first.map_or_else(|| call.now(), |it| it.stamp.now))
 }
 
-/// An amount as a plain decimal number, with a minus sign if it is negative.
+/// Returns an amount as a plain decimal number, with a minus sign if it is negative.
 pub(super) fn signed(amount: i64, currency: &str) -> Cow<'static, str> {
     let (sign, price) =
         (if amount < 0 { "-" } else { "" }, format_price(amount.saturating_abs(), currency));
@@ -123,6 +123,8 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
     .await
 }
 
+/// Reads one page of transactions from `place`, and returns it with the start of the next page, if
+/// any. Transactions before `stored_from` are rebuilt from their orders.
 pub(super) fn page(
     view: &ReadView,
     place: Place,

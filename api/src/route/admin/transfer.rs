@@ -72,6 +72,7 @@ async fn waive(call: Call) -> Result<ApiResponse, Problem> {
     act(&call, Action::TransferWaive(TransferWaive { order })).await
 }
 
+/// Proposes a bank transfer action, and responds with the order.
 async fn act(call: &Call, action: Action) -> Result<ApiResponse, Problem> {
     answer(call, &call.propose(action).await?, "/v1/admin/orders")
 }

@@ -66,7 +66,7 @@ routes! {
     remove_waitlist_entry { codes: &[NotWaiting] } => remove;
 }
 
-/// The pools that hold a sale's waitlists: its own, or those of its variants.
+/// Returns the pools that hold a sale's waitlists: its own, or those of its variants.
 async fn pools_of(call: &Call, sale: SaleId) -> Result<Vec<PoolId>, Problem> {
     let sale = call.read(|view| view.get::<Sale>(sale)).await?.value;
     Ok(sale.ok_or_else(|| missing("sale"))?.sales_with_stock().map(PoolId::Sale).collect())

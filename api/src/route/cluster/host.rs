@@ -83,7 +83,7 @@ async fn invite(call: Call) -> Result<ApiResponse, Problem> {
     Ok(call.wrote(&body, &reply)?.located("/v1/cluster".to_owned()))
 }
 
-/// The invitations that have not expired.
+/// Returns the invitations that have not expired.
 fn unexpired(rows: &ReadView, now: Millis) -> Vec<Invitation> {
     let row = rows.get::<Invitations>(()).unwrap_or_default();
     row.all.iter().filter(|it| now < it.expires_at).cloned().collect()

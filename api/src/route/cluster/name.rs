@@ -149,9 +149,9 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
     respond(&call, &probe, &reply)
 }
 
-/// Whether a failed probe of a new name can be ignored, because only the local network is at fault. That is
-/// so if all its IP addresses also belong to the shop's certified name, which the certificate authority has
-/// reached, and the failing ones have never answered this node.
+/// Returns whether a failed probe of a new name can be ignored, because only the local network is
+/// at fault. That is so if all its IP addresses also belong to the shop's certified name, which the
+/// certificate authority has reached, and the failing ones have never answered this node.
 async fn is_like_the_address(call: &Call, names: &ShopNames, probe: &NameProbe) -> bool {
     let (site, node) = (&call.app.options.site, &call.app.node);
     let address = names
@@ -205,6 +205,7 @@ async fn remove(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&(), &change(&call, ChangeKind::Remove, name, None).await?)
 }
 
+/// Proposes a change to the shop's DNS names.
 async fn change(
     call: &Call,
     kind: ChangeKind,

@@ -94,7 +94,7 @@ pub(super) fn draw_of(view: &ReadView, sale: &Sale) -> Result<Arc<Draw>, Problem
     view.get::<Draw>(sale.id).ok_or_else(none)
 }
 
-/// The statement that the cluster signs about a draw's list, once the list is frozen.
+/// Returns the statement that the cluster signs about a draw's list, once the list is frozen.
 fn statement(sale: &Sale, draw: &Draw) -> Option<Statement> {
     let plan = sale.extra.admission.draw.as_ref()?;
     let (round, commitment) = match &plan.randomness {

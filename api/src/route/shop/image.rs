@@ -73,8 +73,8 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     Ok(ApiResponse { stream_bytes, immutable_tag, cache_control, ..file }.at(read.revision))
 }
 
-/// The smallest file of a picture that has at least the wanted size. A small size that a client has
-/// uploaded takes the place of the one that the leader has made.
+/// Returns the smallest file of a picture that has at least the wanted size. A small size that a
+/// client has uploaded takes the place of the one that the leader has made.
 fn find(rows: &ReadView, id: ImageId, wanted: Option<Size>, now: Millis) -> Option<Found> {
     let Image { format, bytes, .. } = *rows.get::<Image>(id)?;
     let Some(wanted) = wanted else {
@@ -97,7 +97,7 @@ fn find(rows: &ReadView, id: ImageId, wanted: Option<Size>, now: Millis) -> Opti
     Some(Found { id, format, bytes, cache_control })
 }
 
-/// The next bytes of a file, after the first `sent`.
+/// Returns the next bytes of a file, after the first `sent`.
 fn part(app: &App, file: ImageId, sent: usize) -> io::Result<Bytes> {
     let key = (file, u8::try_from(sent / CHUNK_BYTES).map_err(io::Error::other)?);
     let read = || {

@@ -229,7 +229,7 @@ pub(crate) fn status_of(query: &Query) -> Result<Option<Status>, Problem> {
     query.word("status", &Status::ALL.map(|status| (status.as_str(), status)))
 }
 
-/// A page of orders, with all extensions of their payment deadlines applied.
+/// Returns a page of orders, with all extensions of their payment deadlines applied.
 pub(crate) fn page_of(
     view: &ReadView,
     filter: OrderFilter,
@@ -246,7 +246,7 @@ pub(crate) fn page_of(
     (shown.collect(), page.next)
 }
 
-/// An order with all extensions of its payment deadline applied.
+/// Returns an order with all extensions of its payment deadline applied.
 pub(crate) fn current(view: &ReadView, order: &Arc<Order>) -> Arc<Order> {
     lazy::extended(view, order).map_or_else(|| Arc::clone(order), Arc::new)
 }
@@ -295,7 +295,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     Ok(call.shown(&shown, read.revision)?.tagged(order.row.version))
 }
 
-/// An order with its personal data.
+/// Builds the buyer's view of an order, with its address and withdrawal names decrypted.
 pub(crate) fn for_owner(key: Option<&DataKey>, order: &Order) -> Result<OrderBody, Problem> {
     let address = order.address.as_ref().map(|sealed| open_address(key, sealed, order.id));
     let mut body = OrderBody::of(order).with_address(address.transpose()?);

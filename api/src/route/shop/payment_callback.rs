@@ -72,8 +72,8 @@ async fn webhook(call: Call) -> Result<ApiResponse, Problem> {
     ApiResponse::json(call.route, &ReceivedBody { object: "webhook_receipt".into() })
 }
 
-/// The action for a callback, if any. A callback about a payment that this shop does not know is
-/// not an error.
+/// Returns the action to propose for a payment provider's callback, or `None` if it needs none. A
+/// callback about a payment that this shop does not know is not an error.
 fn action_for(rows: &ReadView, provider: Provider, event: Callback) -> Option<Action> {
     let order = order_of(rows, &event)?;
     let payment = &order.payment;
@@ -123,7 +123,7 @@ fn order_of(rows: &ReadView, event: &Callback) -> Option<Arc<Order>> {
     rows.get::<Order>(order)
 }
 
-/// Whether a pending call to the provider will fetch this update anyway.
+/// Returns whether a pending call to the provider will fetch this update anyway.
 fn is_about_to_ask(rows: &ReadView, order: &Order, provider: Provider) -> bool {
     let effect = rows.get::<Effect>(EffectId::new(order.id.get()));
     let is_later = effect.is_some_and(|effect| match effect.work {

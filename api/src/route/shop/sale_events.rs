@@ -60,7 +60,7 @@ struct Watcher {
 }
 
 impl Watcher {
-    /// The next event or heartbeat; `None` when the node stops.
+    /// Returns the next event or heartbeat; `None` when the node stops.
     async fn next(&mut self) -> Option<String> {
         let quiet_until = Instant::now() + stream::HEARTBEAT;
         loop {

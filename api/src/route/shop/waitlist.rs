@@ -147,7 +147,7 @@ async fn opened_with_draw(call: &Call, id: SaleId) -> Result<bool, Problem> {
     Ok(sale.is_some_and(|sale| sale.extra.admission.draw.is_some()))
 }
 
-/// An entry's signed receipt in its draw, which exists from the moment it joins.
+/// Returns an entry's signed receipt in its draw, which exists from the moment it joins.
 fn receipt(
     call: &Call,
     sale: SaleId,

@@ -62,7 +62,7 @@ const LINGER_BYTES_ANNOUNCED: usize = 256 * 1024 * 1024;
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 pub(crate) const FULL: &str = "Too many connections are open.";
 
-/// How much of an unwanted body is drained, so that its sender gets to read the response.
+/// Returns how much of an unwanted body is drained, so that its sender gets to read the response.
 fn linger_bytes(body: &impl hyper::body::Body) -> usize {
     let announced = body.size_hint().exact().and_then(|bytes| usize::try_from(bytes).ok());
     announced.filter(|bytes| *bytes <= LINGER_BYTES_ANNOUNCED).unwrap_or(0).max(LINGER_BYTES)
@@ -221,7 +221,8 @@ impl Phase {
         since != 0 && u128::from(self.now().saturating_sub(since)) > limit.as_millis()
     }
 
-    /// Whether a phase with a time limit is running, or the connection is new and still unused.
+    /// Returns whether a phase with a time limit is running, or the connection is new and still
+    /// unused.
     fn has_deadline(&self) -> bool {
         let phases = [&self.head_since, &self.unread_since, &self.closed_since];
         phases.iter().any(|since| since.load(Ordering::Relaxed) != 0)

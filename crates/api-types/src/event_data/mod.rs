@@ -14,7 +14,8 @@ use crate::rfc3339;
 use crate::stock::Numbers;
 use crate::words::{phase_word, pool_text, source_word};
 
-/// Every type of event with the schema of its data, including the two that only webhooks get.
+/// Returns every type of event with the schema of its data, including the two that only webhooks
+/// get.
 pub fn schemas() -> impl Iterator<Item = (&'static str, SchemaOf)> {
     let names = EVENT_NAMES.iter().copied().chain(["webhook.test", "webhook.events_missed"]);
     names.map(|name| (name, schema(name)))
@@ -137,7 +138,7 @@ pub fn of(fact: &Event, stamp: Stamp, row: Option<&Order>) -> Value {
     }
 }
 
-/// The data of an event that changes an order without giving it its next status.
+/// Returns the data of an event that changes an order without giving it its next status.
 fn of_change(order: OrderChangedData, what: &OrderEvent, currency: Option<Currency>) -> Value {
     match what.clone() {
         OrderEvent::TrackingChanged { tracking_no, carrier } => {

@@ -120,7 +120,7 @@ impl Sign {
         self.codes.len() == 1
     }
 
-    /// The currency that is meant, preferring `given` if the sign can stand for it.
+    /// Returns the currency that is meant, preferring `given` if the sign can stand for it.
     pub(super) fn code(&self, given: Option<&str>) -> Result<&'static str, PriceError> {
         let usual = self.codes.iter().find(|code| Some(**code) == given);
         let code = usual.or_else(|| self.codes.first().filter(|_| !self.is_shared));

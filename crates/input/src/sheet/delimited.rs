@@ -169,7 +169,7 @@ impl<'a> Rows<'a> {
         byte == self.separator || byte == b'\n' || byte == b'\r'
     }
 
-    /// The byte at an offset. The end of the text reads as a line end.
+    /// Returns the byte at an offset. The end of the text reads as a line end.
     fn byte(&self, at: usize) -> u8 {
         let bytes = self.text.as_bytes();
         if at < bytes.len() { bytes[at] } else { b'\n' }

@@ -36,8 +36,8 @@ impl Writer {
         Ok(self.0.write_record(cells.into_iter().map(|cell| harmless(&cell)))?)
     }
 
-    /// Like `line`, but a cell that is only a number with a sign, such as `-12.50` or `+4930123`, gets
-    /// no apostrophe. No formula looks like that.
+    /// Writes a CSV line with formulas escaped, but leaves signed numbers such as `-12.50` or
+    /// `+4930123` as they are.
     pub fn line_with_numbers<'a>(
         &mut self,
         cells: impl IntoIterator<Item = Cow<'a, str>>,

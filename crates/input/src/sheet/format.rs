@@ -7,7 +7,7 @@ pub(super) fn is_zip(file: &[u8]) -> bool {
     file.starts_with(b"PK\x03\x04") || file.starts_with(b"PK\x05\x06")
 }
 
-/// What the file is, if its first bytes show that it is not text.
+/// Returns what the file is, if its first bytes show that it is not text.
 pub(super) fn unsupported(file: &[u8]) -> Option<Cause> {
     Some(match file {
         [0xd0, 0xcf, 0x11, 0xe0, ..] => Cause::OldOrEncrypted,
@@ -30,7 +30,8 @@ pub(super) fn unsupported_text(text: &str) -> Option<Cause> {
     Some(Cause::Format(kind))
 }
 
-/// The format of an archive, if the name of this entry shows that it is not an .xlsx workbook.
+/// Returns the format of an archive, if the name of this entry shows that it is not an .xlsx
+/// workbook.
 pub(super) fn unsupported_part(name: &str) -> Option<Cause> {
     Some(Cause::Format(match name {
         "content.xml" => "an OpenDocument file (.ods)",

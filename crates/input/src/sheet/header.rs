@@ -55,7 +55,7 @@ impl Header {
         column.map_or(Holds::Anything, |(_, column)| column.holds)
     }
 
-    /// The positions of the columns that hold this kind of value, from left to right.
+    /// Returns the positions of the columns that hold this kind of value, from left to right.
     pub(super) fn places_of(&self, holds: Holds) -> impl Iterator<Item = usize> {
         self.columns.iter().filter(move |(_, column)| column.holds == holds).map(|(at, _)| *at)
     }

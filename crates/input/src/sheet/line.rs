@@ -31,7 +31,7 @@ impl Line {
         self.filled(column).unwrap_or_default()
     }
 
-    /// The cell in the column of this name; `None` if it is empty.
+    /// Returns the cell in the column of this name; `None` if it is empty.
     pub fn filled(&self, column: &str) -> Option<&str> {
         self.at(self.header.place_of(column)?)
     }
@@ -87,7 +87,7 @@ impl Line {
         });
     }
 
-    /// The cell at a position, unless it is empty.
+    /// Returns the cell at a position, unless it is empty.
     pub fn at(&self, place: usize) -> Option<&str> {
         let span = self.span_at(place)?;
         self.text.get(span.begin..span.end).filter(|text| !text.is_empty())

@@ -43,7 +43,7 @@ pub(super) fn labels(row: &Row<'_>) -> Vec<String> {
     labels.collect()
 }
 
-/// A title as it is quoted in a message.
+/// Returns a title as it is quoted in a message.
 pub(super) fn shown(title: &str) -> String {
     let chars = blank::trim(title).chars().take(LABEL_CHARS_MAX);
     chars.map(|c| if c.is_control() { ' ' } else { c }).collect()

@@ -44,8 +44,8 @@ pub fn read(file: &[u8], layouts: &[Layout]) -> Result<Table, Vec<Fault>> {
     read_mapped(file, layouts, &Mapping::default(), &mut Outline::default())
 }
 
-/// Like `read`, with a mapping chosen by staff. `outline` is filled in as far as the file was
-/// understood.
+/// Parses a CSV file or workbook with a column mapping chosen by staff. `outline` is filled in as
+/// far as the file was understood.
 pub fn read_mapped(
     file: &[u8],
     layouts: &[Layout],

@@ -50,8 +50,8 @@ struct Claim<'r> {
 }
 
 impl Claim<'_> {
-    /// The tier of a guessed match. `None` if staff have mapped the title, or if it is spelled
-    /// exactly as documented.
+    /// Returns the tier of a guessed match. `None` if staff have mapped the title, or if it is
+    /// spelled exactly as documented.
     fn tier(&self) -> Option<usize> {
         match self.rank {
             Rank::Mapped => None,
@@ -273,8 +273,8 @@ impl<'l> Search<'l> {
     }
 }
 
-/// Whether a cell looks like a title. Values begin with a digit, and the pieces of a sentence that
-/// was split at its commas begin with a space.
+/// Returns whether a cell looks like a title. Values begin with a digit, and the pieces of a
+/// sentence that was split at its commas begin with a space.
 fn is_likely_title(text: &str) -> bool {
     text.starts_with(char::is_alphabetic) && !text.contains([';', '\t'])
 }

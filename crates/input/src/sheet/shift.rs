@@ -89,8 +89,8 @@ pub(super) fn has_merged_lines(row: &Row<'_>, header: &Header, separator: char) 
     false
 }
 
-/// Whether a row above the header is data and not a heading, as happens when the header is sorted
-/// with the data.
+/// Returns whether a row above the header is data and not a heading, as happens when the header is
+/// sorted with the data.
 pub(super) fn has_values(row: &Row<'_>, header: &Header) -> bool {
     let numbers = || header.places_of(Holds::Numbers);
     numbers().count() > 1

@@ -140,7 +140,7 @@ fn misplaced(
     Some(Fault::of_line(row.number, cause))
 }
 
-/// The first column whose number differs from that under a rival title for the same column.
+/// Returns the first column whose number differs from that under a rival title for the same column.
 fn disagreement(
     row: &Row<'_>,
     header: &Header,

@@ -108,6 +108,7 @@ fn code_page(v: &Visit, note: Option<&str>, problem: Option<&Problem>) -> Page {
     form_page(v, &text!(v, "auth-check-mail"), problem, &intent::around(v, &form))
 }
 
+/// Logs the visitor in with the submitted e-mail address and code.
 pub(crate) async fn log_in(v: &Visit) -> Result<Page, PageError> {
     let body = CodeLoginRequest {
         email: v.form_value("email").to_owned(),

@@ -43,7 +43,7 @@ pub(crate) fn page(v: &Visit) -> Page {
     Page::private(title, body)
 }
 
-/// The warning that `header.js` shows if it cannot set a cookie.
+/// Renders the warning that `header.js` shows if it cannot set a cookie.
 pub(super) fn warning(v: &Visit) -> Markup {
     html! { @if !v.cookies.lock().were_sent {
         div #no-cookies.refused role="alert" hidden {

@@ -47,7 +47,7 @@ pub(super) fn form_page(v: &Visit, title: &str, problem: Option<&Problem>, form:
     Page::Html(HtmlPage { status, ..HtmlPage::new(title, body) })
 }
 
-/// The login page. On the way to an order, it says what is waiting.
+/// Renders the login page. On the way to an order, it says what is waiting.
 pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let next = v.next();
     let (title, forms) = login_forms(v, &next);
@@ -62,8 +62,8 @@ pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
     form_page(v, &title, problem, &content)
 }
 
-/// The title and the forms of a login. They offer sign-in by code, unless the shop has that off or the
-/// visitor wants a password.
+/// Returns the title and the forms of a login. They offer sign-in by code, unless the shop has that
+/// off or the visitor wants a password.
 pub(super) fn login_forms(v: &Visit, next: &str) -> (String, Markup) {
     let form = html! {
         form method="post" action="/login" {

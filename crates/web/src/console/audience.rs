@@ -21,13 +21,14 @@ pub(super) fn waiting(stock: &StockBody) -> u64 {
     stock.numbers.unwrap_or_default().waiting.into()
 }
 
-/// How many wait for a product's general stock, or in one of its sales.
+/// Returns how many wait for a product's general stock, or in one of its sales.
 pub(super) fn of_product(product: &ProductBody) -> u64 {
     let in_sales = product.sales.iter().flatten().map(|sale| waiting(&sale.stock));
     u64::from(stock::total(product).waiting) + in_sales.sum::<u64>()
 }
 
-/// How many waiting buyers would pay a product's new price. Variants at another price keep theirs.
+/// Returns how many waiting buyers would pay a product's new price. Variants at another price keep
+/// theirs.
 pub(super) fn of_price(product: &ProductBody) -> u64 {
     let variants = product.variants.iter().filter(|it| it.price == product.price);
     let general = variants.map(|it| &it.stock).chain([&product.stock]);
@@ -39,8 +40,8 @@ pub(super) fn of_price(product: &ProductBody) -> u64 {
     general.chain(in_sales).map(waiting).sum()
 }
 
-/// How many wait for any general stock, or in a sale that `counts`. 0 if the feature level has no
-/// notices.
+/// Returns how many wait for any general stock, or in a sale that `counts`. 0 if the feature level
+/// has no notices.
 pub(super) async fn of_shop(v: &Visit, counts: fn(&SaleBody) -> bool) -> Result<u64, PageError> {
     if !v.shop.level.has(Feature::Mailings) {
         return Ok(0);

@@ -50,7 +50,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "audit"), &body))
 }
 
-/// An action's label, above the name that it has in the API and in the entry's hash.
+/// Renders an action's label, above the name that it has in the API and in the entry's hash.
 fn action(v: &Visit, name: &str) -> Markup {
     html! { @if let Some(done) = lookup(v, &format!("done.{name}")) { (done) br; } small { code { (name) } } }
 }
@@ -66,7 +66,8 @@ fn targets(v: &Visit, target: &str) -> Markup {
     } }
 }
 
-/// The newest entry that was altered, or whose hash differs from the one that its successor records.
+/// Returns the newest entry that was altered, or whose hash differs from the one that its successor
+/// records.
 fn first_break(
     newest_first: &[AuditEntry],
     mut named: Option<String>,

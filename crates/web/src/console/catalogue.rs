@@ -27,7 +27,7 @@ pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "sales"), &body))
 }
 
-/// A table of sales. A sale whose product is a draft in `products` is marked.
+/// Renders a table of sales. A sale whose product is a draft in `products` is marked.
 pub(super) fn sale_rows(v: &Visit, sales: &[SaleBody], products: &[ProductBody]) -> Markup {
     let rows = sales.iter().map(|sale| {
         let product = products.iter().find(|it| it.id == sale.product_id);

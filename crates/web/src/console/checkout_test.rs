@@ -39,6 +39,7 @@ pub(super) async fn show(v: &Visit, sale: &str) -> Result<Page, PageError> {
     Ok(titled(&text!(v, "console-checkout-test"), &body))
 }
 
+/// Renders one finding of a checkout test.
 fn finding(v: &Visit, it: &CheckoutFinding) -> Markup {
     html! {
         @if let Some(sku) = &it.sku { code { (sku) } " " }

@@ -43,8 +43,8 @@ impl Colour<'_> {
 /// New pictures, each list with the id of its product or variant.
 pub(super) type Changes = Vec<(String, Vec<NewProductImage>)>;
 
-/// The option that stands for the colour: the one that the pictures depend on, or else the first that
-/// is not the size.
+/// Returns the option that stands for the colour: the one that the pictures depend on, or else the
+/// first that is not the size.
 pub(super) fn option(product: &ProductBody) -> Option<&str> {
     let pictured = picture::option(product.variants.iter().map(|it| (&it.options, &*it.images)));
     let names = || product.variants.iter().take(1).flat_map(|it| it.options.keys());
@@ -68,7 +68,7 @@ fn colours(product: &ProductBody) -> Vec<Colour<'_>> {
     colours
 }
 
-/// Whether the product has colours, and the visitor can give them pictures.
+/// Returns whether the product has colours, and the visitor can give them pictures.
 pub(super) fn is_offered(v: &Visit, product: &ProductBody) -> bool {
     v.shop.level.has(Feature::VariantImages)
         && v.may(op::update_product::OPERATION)

@@ -49,7 +49,8 @@ pub(super) fn units_left(order: &OrderBody) -> Vec<u32> {
     order.lines.iter().map(|line| if is_sold { order_lines::units_left(line) } else { 0 }).collect()
 }
 
-/// The refund for these units: their price, or the whole refundable amount if they are the last.
+/// Returns the refund for these units: their price, or the whole refundable amount if they are the
+/// last.
 pub(super) fn amount_for(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
     if units == units_left(order) {
         return order.payment.refundable.amount;
@@ -95,7 +96,7 @@ pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Pag
 }
 
 impl Preview<'_> {
-    /// The confirmation page.
+    /// Renders the confirmation page.
     pub(super) fn page(&self, v: &Visit) -> Page {
         let Self { order, amount, units, restocks } = self;
         let money = |amount| money(v, &MoneyBody { amount, ..order.total.clone() });

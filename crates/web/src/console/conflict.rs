@@ -24,7 +24,7 @@ const VERSION: &str = "seen_version";
 /// The log entry that last changed the order. The events after it are what staff have not seen.
 const REVISION: &str = "seen_revision";
 
-/// The hidden fields that say which version of an order a form was rendered from.
+/// Renders the hidden fields that say which version of an order a form was rendered from.
 pub(super) fn seen(order: &OrderBody) -> Markup {
     html! {
         (form::hidden(ORDER, &order.id))
@@ -33,7 +33,8 @@ pub(super) fn seen(order: &OrderBody) -> Markup {
     }
 }
 
-/// The fields of [`seen`] as this request sent them, for a form that is shown again because of a typing error.
+/// Renders the hidden order version fields with their submitted values, for a form that is shown
+/// again after a validation error.
 pub(super) fn still_seen(v: &Visit) -> Markup {
     html! {
         @for name in [ORDER, VERSION, REVISION] {
@@ -49,18 +50,19 @@ pub(super) fn guarded<T>(v: &Visit, request: Request<T>) -> Request<T> {
         .fold(request, |it, version| it.if_match(format!("\"{version}\"")))
 }
 
-/// Whether the form was rendered from an earlier version of the order. A preview checks this, because it
-/// sends no request that the API could refuse.
+/// Returns whether the form was rendered from an earlier version of the order. A preview checks
+/// this, because it sends no request that the API could refuse.
 pub(super) fn is_stale(v: &Visit, order: &OrderBody) -> bool {
     v.optional_form_value(VERSION).is_some_and(|it| it != order.version.to_string())
 }
 
-/// Whether the API has refused this request's form because its order has changed.
+/// Returns whether the API has refused this request's form because its order has changed.
 pub(super) fn is_conflict(v: &Visit, error: &PageError) -> bool {
     error.code() == Some(Code::VersionMismatch) && v.form().contains_key(ORDER)
 }
 
-/// The page after a conflict. `form` renders the form as it was typed, for the order as it is now.
+/// Renders the page that tells staff that the order changed while their form was open. `form`
+/// renders the form as it was typed, for the order as it is now.
 pub(super) async fn page(
     v: &Visit,
     title: &str,

@@ -51,37 +51,38 @@ pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
     })
 }
 
-/// The warning that a transfer cannot arrive in time. Without `seconds`, the shop's default counts.
+/// Returns the warning that a transfer cannot arrive in time. Without `seconds`, the shop's default
+/// counts.
 pub(super) fn transfer_time(v: &Visit, seconds: Option<i64>) -> Option<String> {
     let seconds = seconds.unwrap_or(v.shop.pay_within_seconds);
     (v.shop.details.payment_instructions.is_some() && seconds < TRANSFER_MS / 1_000)
         .then(|| text!(v, "console-transfer-time", time = v.locale.span(seconds)))
 }
 
-/// Whether a notice for this many people would be mailed at all.
+/// Returns whether a notice for this many people would be mailed at all.
 pub(super) fn is_mailed(v: &Visit, count: u64) -> bool {
     count > 0 && v.shop.level.has(Feature::Mailings)
 }
 
-/// The note that people on a waitlist get a notice.
+/// Returns the note that people on a waitlist get a notice.
 pub(super) fn line_mail(v: &Visit, count: u64) -> Option<String> {
     is_mailed(v, count)
         .then(|| text!(v, "console-notice-line", count = count, number = number(v, count)))
 }
 
-/// The note that orders get a new first day of shipping.
+/// Returns the note that orders get a new first day of shipping.
 pub(super) fn new_date(v: &Visit, count: u64) -> Option<String> {
     is_mailed(v, count)
         .then(|| text!(v, "console-notice-buyers", count = count, number = number(v, count)))
 }
 
-/// The note that a sale's waitlist ends with the sale.
+/// Returns the note that a sale's waitlist ends with the sale.
 pub(super) fn line_end(v: &Visit, count: u64) -> Option<String> {
     is_mailed(v, count)
         .then(|| text!(v, "console-close-line", count = count, number = number(v, count)))
 }
 
-/// The note that anybody can buy the units that a sale leaves unsold.
+/// Returns the note that anybody can buy the units that a sale leaves unsold.
 pub(super) fn leftovers(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Option<String> {
     let left = sale.stock.numbers.unwrap_or_default().available;
     let is_for_sale =
@@ -102,7 +103,8 @@ pub(super) fn of_price(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Vec
     [text!(v, "console-price-sale-takes", title = &sale.title)].into_iter().chain(others).collect()
 }
 
-/// Whether a sale has opened. A paused sale's state does not show that, but opening sets `updated_at`.
+/// Returns whether a sale has opened. A paused sale's state does not show that, but opening sets
+/// `updated_at`.
 pub(super) fn has_opened(sale: &SaleBody) -> bool {
     matches!(sale.state, SaleState::Open | SaleState::SoldOut) || sale.opens_at <= sale.updated_at
 }

@@ -145,7 +145,7 @@ async fn submit(v: &Visit, kind: &str, id: &str, people: &AudienceBody) -> Resul
     Ok(titled(&text!(v, "console-message-preview"), &body))
 }
 
-/// The messages of staff, newest first.
+/// Renders the messages of staff, newest first.
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let messages = v.send(v.page(op::list_messages(), 30, &[])).await?;
     let rows = messages.data.iter().map(|it| {

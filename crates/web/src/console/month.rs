@@ -15,6 +15,7 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
 
+/// Renders the page with a month's sales and refunds by country and tax rate.
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let summary = v.send(op::get_month_summary().filter("month", v.query_param("month"))).await?;
     let first = format!("{}-01", summary.month).parse::<Date>().ok();

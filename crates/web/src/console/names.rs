@@ -12,6 +12,7 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::{badge, word};
 
+/// Renders the page that lists the shop's DNS names.
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let all = v.send(op::list_names().local()).await?.data;
     let body = html! {

@@ -25,7 +25,7 @@ use crate::visit::Visit;
 use crate::words::{badge, word};
 use firstcome_api_types::op;
 
-/// One order, its history, and the actions that are available for it.
+/// Renders one order, its history, and the actions that are available for it.
 pub(super) async fn show(
     v: &Visit,
     name: &str,
@@ -232,7 +232,7 @@ fn lines(v: &Visit, order: &OrderBody) -> Markup {
     table(v, ["items", "units", "refunded_quantity", "price"], rows)
 }
 
-/// The breakdown of the total, and the tax that it includes.
+/// Renders the breakdown of the total, and the tax that it includes.
 fn sums(v: &Visit, order: &OrderBody) -> Markup {
     html! {
         dl.pairs.sums {

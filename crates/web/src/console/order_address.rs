@@ -44,7 +44,7 @@ pub(super) fn button(v: &Visit, order: &OrderBody, current: Option<&DeliveryAddr
     unfolding(&text!(v, "console-address-change"), &form)
 }
 
-/// The hidden fields with the order's version, and with its address if staff can see that.
+/// Renders the hidden fields with the order's version, and with its address if staff can see that.
 fn seen(order: &OrderBody, address: &Value) -> Markup {
     html! {
         (conflict::seen(order))
@@ -54,6 +54,8 @@ fn seen(order: &OrderBody, address: &Value) -> Markup {
     }
 }
 
+/// Renders the form that changes an order's address, prefilled from `values`. `seen` holds the
+/// hidden fields that detect concurrent changes.
 fn address_form(v: &Visit, order_path: &str, values: &Value, seen: &Markup) -> Markup {
     html! {
         form method="post" action={ (order_path) "/address" } {
@@ -69,6 +71,7 @@ fn address_form(v: &Visit, order_path: &str, values: &Value, seen: &Markup) -> M
     }
 }
 
+/// Saves the submitted address of an order, or shows the form again after an error.
 pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order_path = format!("/console/orders/{id}");
     match replace(v, id).await {
@@ -110,6 +113,7 @@ async fn after_conflict(v: &Visit, id: &str) -> Result<Page, PageError> {
     conflict::page(v, &text!(v, "console-address-change"), form).await
 }
 
+/// Sets the order's address from the submitted form, and returns the updated order.
 async fn replace(v: &Visit, id: &str) -> Result<OrderBody, PageError> {
     let address = OrderAddress { address_id: None, address: Some(complete(v)?) };
     v.send(conflict::guarded(v, v.keyed(op::set_any_order_address(id, &address)))).await

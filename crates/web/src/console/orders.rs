@@ -86,7 +86,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, title), &body))
 }
 
-/// Whether the page is the list to ship, which leaves pre-orders out.
+/// Returns whether the page is the list to ship, which leaves pre-orders out.
 fn is_to_ship(v: &Visit) -> bool {
     v.query_string(&["status", "parcel", "pre_order"]) == "&status=paid&parcel=true"
 }
@@ -127,7 +127,7 @@ async fn find(v: &Visit, name: &'static str, value: &str) -> Result<List<OrderBo
     or_nothing(v.send(page.filter(name, Some(value).filter(|it| !it.is_empty()))).await)
 }
 
-/// A table of orders, with a column for their customers if any are given.
+/// Renders a table of orders, with a column for their customers if any are given.
 pub(super) fn rows(v: &Visit, orders: &[OrderBody], customers: &[OrderCustomerBody]) -> Markup {
     let rows = orders.iter().map(|order| {
         let customer = customers.iter().find(|it| it.order_id == order.id);

@@ -34,7 +34,7 @@ fn request(label: &str, cursor: &str) -> Markup {
     }
 }
 
-/// The slips of the oldest orders that may be shipped today.
+/// Renders the packing slips of the oldest orders that may be shipped today.
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let title = text!(v, "console-slips");
     let due = v.shop.offers_field(op::list_all_orders::OPERATION, "pre_order").then_some(false);

@@ -27,7 +27,7 @@ const REASONS: [&str; 6] = [
     "refunded_at_provider",
 ];
 
-/// The payments that need a decision by staff, or those with a refund owed.
+/// Renders the payments that need a decision by staff, or those with a refund owed.
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let is_owed = v.query_param("attention").is_some_and(|it| it == "owed");
     let attention = if is_owed { "owed" } else { "review" };
@@ -43,7 +43,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "payments"), &body))
 }
 
-/// A table of payments.
+/// Renders a table of payments.
 pub(super) fn rows<'p>(v: &Visit, all: impl IntoIterator<Item = &'p PaymentDetailsBody>) -> Markup {
     let rows = all.into_iter().map(|details| {
         let payment = &details.payment;
@@ -63,7 +63,7 @@ pub(super) fn rows<'p>(v: &Visit, all: impl IntoIterator<Item = &'p PaymentDetai
     table(v, ["order", "status", "provider", "review", "owed"], rows)
 }
 
-/// An order's unsettled money, with the actions that settle it.
+/// Renders an order's unsettled money, with the actions that settle it.
 pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let Some(details) = if_allowed(v, op::get_any_payment(&order.payment.id)).await? else {
         return Ok(html! {});

@@ -51,7 +51,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(titled(&full_name(&product.name, &product.options), &body))
 }
 
-/// The product's status. Empty general stock is irrelevant for a product that is sold only in sales.
+/// Renders the product's status. Empty general stock is irrelevant for a product that is sold only
+/// in sales.
 pub(super) fn status(v: &Visit, product: &ProductBody) -> Markup {
     let is_sale_only = product.sale_only && product.status != Availability::Discontinued;
     html! {
@@ -60,7 +61,7 @@ pub(super) fn status(v: &Visit, product: &ProductBody) -> Markup {
     }
 }
 
-/// A notice that buyers do not see a draft, with the buttons that preview and publish it.
+/// Renders a notice that buyers do not see a draft, with the buttons that preview and publish it.
 pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Markup {
     // On the console's page of a sale, the preview is that of the sale.
     let preview =

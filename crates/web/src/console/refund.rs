@@ -36,8 +36,8 @@ pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// Whether refunded units are restocked by default. A parcel that nobody reported as delivered may
-/// be lost.
+/// Returns whether refunded units are restocked by default. A parcel that nobody reported as
+/// delivered may be lost.
 fn restocks_by_default(v: &Visit, order: &OrderBody) -> bool {
     match order.status {
         OrderStatus::Shipping | OrderStatus::Confirmed => false,

@@ -30,7 +30,8 @@ use crate::{form, url};
 
 const DRAFT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The live view of a sale and its variants. Reads are local, so it keeps working during an election.
+/// Renders the live view of a sale and its variants. Reads are local, so it keeps working during an
+/// election.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let orders = op::list_all_orders().query("sale_id", id).query("limit", 8).local();
     let orders = v.send(orders).await?;
@@ -121,7 +122,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(titled(&sale.title, &body))
 }
 
-/// The sale's state, which distinguishes a called-off sale from a closed one.
+/// Renders the sale's state, which distinguishes a called-off sale from a closed one.
 pub(super) fn state(v: &Visit, sale: &SaleBody) -> Markup {
     badge(v, if sale.called_off_at.is_some() { "called_off" } else { sale.state.as_str() })
 }

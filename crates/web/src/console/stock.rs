@@ -24,7 +24,8 @@ pub(super) fn total(product: &ProductBody) -> Numbers {
     })
 }
 
-/// Whether a product has never had units, and has no sale. Only then can it get its first variant.
+/// Returns whether a product has never had units, and has no sale. Only then can it get its first
+/// variant.
 pub(super) fn is_unused(product: &ProductBody) -> bool {
     total(product).stocked == 0 && product.sales.as_ref().is_none_or(Vec::is_empty)
 }

@@ -17,7 +17,8 @@ use crate::words::word;
 /// this shows them on a separate page.
 const LIVE_UNITS_MAX: u64 = 1000;
 
-/// The sums for the sale page, or a link to them. An error here must not break the live view.
+/// Renders the sums for the sale page, or a link to them. An error here must not break the live
+/// view.
 pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
     let is_small = sale.stock.numbers.is_some_and(|it| it.stocked <= LIVE_UNITS_MAX);
 

@@ -43,14 +43,15 @@ pub(super) fn steps(v: &Visit, order: &OrderBody) -> &'static [&'static str] {
     }
 }
 
-/// Whether staff ended the order as unpaid, after they had recorded a transfer for it by mistake.
+/// Returns whether staff ended the order as unpaid, after they had recorded a transfer for it by
+/// mistake.
 pub(super) fn was_reversed(order: &OrderBody) -> bool {
     order.paid_at.is_none()
         && order.reason == Some(OrderEnd::ByStaff)
         && order.payment.transfers.iter().any(|it| it.status == TransferStatus::Reversed)
 }
 
-/// The list of transfers, with their references.
+/// Renders the list of transfers, with their references.
 pub(super) fn section(v: &Visit, order: &OrderBody, transfers: &[TransferBody]) -> Markup {
     let rows = transfers.iter().map(|it| {
         let status = cell(word(v, format!("transfer.{}", it.status)));

@@ -19,7 +19,8 @@ use crate::url;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// A sale's admission settings, where they differ from first come, first served for everybody.
+/// Renders a sale's admission settings, where they differ from first come, first served for
+/// everybody.
 pub(super) fn terms(v: &Visit, sale: &SaleBody) -> Markup {
     let opening = &sale.opening;
     html! {
@@ -87,7 +88,7 @@ fn rows(v: &Visit, sale: &SaleBody, lines: &[WaitlistBody]) -> Markup {
     table(v, ["variant", "line.draw", "line.entries", "line.cursor", "waiting", "details"], rows)
 }
 
-/// The status of a draw. Its hashes are on the page that checks it.
+/// Renders the status of a draw. Its hashes are on the page that checks it.
 fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody, outcome: Option<Outcome>) -> Markup {
     html! {
         @if let Some(name) = variant_name(sale, &draw.sale_id) { h3 { (text!(v, "console-line-of-variant", variant = name)) } }

@@ -18,7 +18,7 @@ use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::words::lookup;
 
-/// A new idempotency key for a form, so that it takes effect once however often it is sent.
+/// Renders a new idempotency key for a form, so that it takes effect once however often it is sent.
 pub(super) fn key() -> Markup {
     hidden("key", &new_key())
 }
@@ -53,7 +53,7 @@ pub(super) fn field(
     }
 }
 
-/// The field for a phone number, which may stay empty.
+/// Renders the field for a phone number, which may stay empty.
 pub(super) fn phone(v: &Visit, value: &str) -> Markup {
     html! {
         label {

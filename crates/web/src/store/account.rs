@@ -110,12 +110,13 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
     }))
 }
 
-/// The user's personal data, as a file.
+/// Sends the user's personal data as a JSON download.
 pub(super) async fn export(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::Download { name: "my-data.json", body: v.get_stream(op::export_me()).await? })
 }
 
-/// The row of a waitlist entry. `sale` and `product` are `None` for a draft, which buyers cannot see.
+/// Renders the row of a waitlist entry. `sale` and `product` are `None` for a draft, which buyers
+/// cannot see.
 fn waitlist_row(
     v: &Visit,
     place: &WaitlistEntryBody,

@@ -20,18 +20,19 @@ use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
 
-/// Whether the cluster's feature level supports reservations. If not, the buy button places a binding order.
+/// Returns whether the cluster's feature level supports reservations. If not, the buy button places
+/// a binding order.
 pub(super) fn can_reserve(v: &Visit) -> bool {
     v.shop.level.has(Feature::Reservations)
 }
 
-/// Whether the buyer still has to press the binding button. This is false once they have committed to a bank
-/// transfer, even if they then pay in another way.
+/// Returns whether the buyer still has to press the binding button. This is false once they have
+/// committed to a bank transfer, even if they then pay in another way.
 pub(super) const fn is_due(order: &OrderBody) -> bool {
     order.committed_at.is_none()
 }
 
-/// The label of the button that pays.
+/// Returns the label of the button that pays.
 pub(super) fn label(v: &Visit, order: &OrderBody) -> String {
     if !is_due(order) {
         text!(v, "checkout-pay-now")
@@ -42,7 +43,7 @@ pub(super) fn label(v: &Visit, order: &OrderBody) -> String {
     }
 }
 
-/// The delivery time, and links to the terms.
+/// Renders the delivery time, and links to the terms.
 pub(super) fn conditions(v: &Visit, order: &OrderBody) -> Markup {
     let links: Vec<_> =
         ["terms", "returns"].into_iter().filter_map(|it| legal::link(v, it)).collect();
@@ -97,7 +98,8 @@ pub(super) async fn commit(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// Whether the button was on a stale page: the order is paid, being paid, over, or lacks an address.
+/// Returns whether the error means that the order cannot be paid from this page: it is already
+/// paid, being paid, has ended, or lacks an address.
 pub(super) fn has_moved_on(error: &PageError) -> bool {
     matches!(
         error.code(),

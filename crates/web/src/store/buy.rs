@@ -61,15 +61,15 @@ pub(super) fn target(v: &Visit) -> Result<&str, PageError> {
         .ok_or_else(|| form::invalid(v, "", text!(v, "error-variant-required")))
 }
 
-/// The idempotency key of a form. It includes the size, so another size from the same page is a new
-/// request.
+/// Returns the idempotency key of a form. It includes the size, so another size from the same page
+/// is a new request.
 pub(super) fn key(v: &Visit) -> String {
     let key = v.form_value("key");
     v.chosen_variant().map_or_else(|| key.to_owned(), |variant| format!("{key}-{variant}"))
 }
 
-/// The key of an order. It includes the quantity, so another quantity is a new order even after the
-/// back button.
+/// Returns the idempotency key for placing an order. It includes the quantity, so another quantity
+/// is a new order even after the back button.
 pub(super) fn order_key(v: &Visit, quantity: u32) -> String {
     format!("{}-{quantity}", key(v))
 }
@@ -223,7 +223,7 @@ pub(super) async fn default_address(v: &Visit) -> Result<Option<Destination>, Pa
     Ok(found.filter(|it| v.shop.serves(&it.country)))
 }
 
-/// The buyer's default address, whether or not the shop delivers there.
+/// Returns the buyer's default address, whether or not the shop delivers there.
 pub(super) async fn saved_default(v: &Visit) -> Result<Option<AddressBody>, PageError> {
     let saved = v.send(op::list_addresses().local()).await?;
     Ok(saved.data.into_iter().find(|it| it.is_default))

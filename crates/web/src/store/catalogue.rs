@@ -104,7 +104,7 @@ pub(super) async fn embedded_sale(v: &Visit, id: &str) -> Result<Page, PageError
     embedded(v, &product, Some(next.as_ref().unwrap_or(&sale))).await
 }
 
-/// The card of a product's current or next sale, or else of the product itself.
+/// Renders the card of a product's current or next sale, or else of the product itself.
 pub(super) async fn embedded_product(v: &Visit, id: &str) -> Result<Page, PageError> {
     let product = load::product(v, id).await?;
     let sale = successor::best_sale(v, &product, None).await?;
@@ -186,7 +186,7 @@ fn sale_card(
     }
 }
 
-/// A product without a sale, in the shape of a sale's card.
+/// Renders a product without a sale, in the shape of a sale's card.
 fn large_product_card(v: &Visit, product: &ProductBody) -> Markup {
     html! {
         a.card href=(url::page_of(&product.id)) target=[NEW_TAB] {
@@ -201,7 +201,7 @@ fn large_product_card(v: &Visit, product: &ProductBody) -> Markup {
     }
 }
 
-/// Whether a product's general stock can be ordered.
+/// Returns whether a product's general stock can be ordered.
 pub(super) fn is_for_sale(product: &ProductBody) -> bool {
     product.status == Availability::Available && !product.sale_only
 }

@@ -104,7 +104,8 @@ pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> M
     }
 }
 
-/// Why the last attempt failed: the error that the provider redirected back with, or its decline code.
+/// Renders why the last payment attempt failed: the error that the provider redirected back with,
+/// or its decline code.
 pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
     let is_payable = order.status == OrderStatus::PaymentPending;
     if is_payable && v.query_param("changed").is_some() {

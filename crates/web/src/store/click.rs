@@ -27,7 +27,8 @@ pub(super) async fn follow(v: &Visit, result: Result<Page, PageError>) -> Result
     }
 }
 
-/// Whether a click can wait for a login. Nothing is bought later at a price that no page has shown.
+/// Returns whether the submitted form can be saved and run after a login. Nothing is bought later
+/// at a price that no page has shown.
 fn can_wait(v: &Visit) -> bool {
     match v.path() {
         "/orders" => v.optional_form_value("price").is_some(),
@@ -46,8 +47,8 @@ async fn name_of(v: &Visit, target: &str) -> Result<String, PageError> {
     Ok(size.map_or_else(|| sale.title.clone(), |it| full_name(&sale.title, &it.options)))
 }
 
-/// Whether to show the offer's form again. Most clicks of a rush are sold out; they get a short
-/// page instead if there is nothing else to choose or the node is busy.
+/// Returns whether to show the offer's form again. Most clicks of a rush are sold out; they get a
+/// short page instead if there is nothing else to choose or the node is busy.
 fn can_choose_again(v: &Visit, problem: &Problem) -> bool {
     let has_choice = v.chosen_variant().is_some() || buy::quantity(v).is_ok_and(|it| it > 1);
     problem.is_about_input()
@@ -55,7 +56,7 @@ fn can_choose_again(v: &Visit, problem: &Problem) -> bool {
         && (problem.code != Code::SoldOut || (has_choice && !v.host.is_busy()))
 }
 
-/// The offer's current page, with the refusal on top and the buyer's choices kept.
+/// Renders the offer's current page, with the refusal on top and the buyer's choices kept.
 async fn form_again(v: &Visit, problem: &Problem) -> Option<Page> {
     let page = match v.form_value("next").split('/').collect::<Vec<_>>()[..] {
         ["", "sales", id] => product::sale(v, id).await,

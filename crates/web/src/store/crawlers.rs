@@ -78,7 +78,7 @@ async fn products(v: &Visit) -> Result<Vec<ProductBody>, PageError> {
     Ok(products)
 }
 
-/// Whether a product can be had only in sales that need a code.
+/// Returns whether a product can be had only in sales that need a code.
 fn is_behind_code(product: &ProductBody, sales: &[SaleBody]) -> bool {
     let mut own = sales.iter().filter(|sale| is_sale_of(sale, product)).peekable();
     !is_for_sale(product) && own.peek().is_some() && !own.any(is_public)

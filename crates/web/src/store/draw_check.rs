@@ -86,7 +86,8 @@ fn frame(v: &Visit, sale: Option<&SaleBody>, line: &str, content: &Markup) -> Ma
     }
 }
 
-/// The interventions in all of a sale's draws, then each variant with the link to its check.
+/// Renders the interventions in all of a sale's draws, then each variant with the link to its
+/// check.
 async fn variants(
     v: &Visit,
     sale: Option<&SaleBody>,
@@ -178,8 +179,8 @@ async fn checks(
     })
 }
 
-/// Whether the draw uses the public chain. A shop with its own chain could know every round in
-/// advance.
+/// Returns whether the draw uses drand's public quicknet beacon. A shop with its own chain could
+/// know every round in advance.
 fn is_quicknet(v: &Visit, draw: &DrawBody) -> bool {
     draw.beacon == Some(BeaconBody::of(&v.host.quicknet()))
 }

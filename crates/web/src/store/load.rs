@@ -15,7 +15,7 @@ pub(super) async fn sale(v: &Visit, id: &str) -> Result<Arc<SaleBody>, PageError
     v.get_local(op::get_sale(id)).await
 }
 
-/// The sale with this id, or its parent if it is a variant's sale.
+/// Returns the sale with this id, or its parent if it is a variant's sale.
 pub(super) async fn whole_sale(v: &Visit, id: &str) -> Result<Arc<SaleBody>, PageError> {
     let found = sale(v, id).await?;
     match &found.parent_id {
@@ -28,7 +28,7 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Arc<ProductBody>, Pag
     v.get_local(op::get_product(id)).await
 }
 
-/// The waitlists of a whole sale.
+/// Returns the waitlists of a whole sale.
 pub(super) async fn lines(v: &Visit, sale: &SaleBody) -> Result<Arc<WaitlistsBody>, PageError> {
     v.get_local(op::get_line(&sale.id)).await
 }

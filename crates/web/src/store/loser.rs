@@ -10,8 +10,8 @@ use crate::error::PageError;
 use crate::page_cache::Key;
 use crate::visit::Visit;
 
-/// The cache key of a buy form's page: all of its fields except the idempotency key. A buyer with
-/// an unfinished order gets a page of their own, which leads to that order.
+/// Returns the cache key of a buy form's page: all of its fields except the idempotency key. A
+/// buyer with an unfinished order gets a page of their own, which leads to that order.
 pub(crate) fn cache_key(v: &Visit) -> Option<Key> {
     if v.uri() != "/orders" || v.access_code().is_some() || !unfinished::known(v).is_empty() {
         return None;

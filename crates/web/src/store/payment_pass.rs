@@ -21,8 +21,9 @@ use crate::{auth, form, url};
 /// Time to fill in the provider's form, approve in the bank's app, and come back.
 const LIFE_SECONDS: i64 = 60 * 60;
 
-/// The label that the payment pass of an order is sealed under. Sealed forms use their request path as the
-/// label, and this is never a path, so that a pass cannot be accepted as a form.
+/// Returns the label that the payment pass of an order is sealed under. Sealed forms use their
+/// request path as the label, and this is never a path, so that a pass cannot be accepted as a
+/// form.
 fn purpose(order: &str) -> String {
     format!("payment of {order}")
 }
@@ -41,8 +42,8 @@ pub(super) fn is_valid(v: &Visit, order: &str, pass: &str) -> bool {
     sealed_form::open(&*v.host, &purpose(order), pass, sealed_form::now()).is_some()
 }
 
-/// Whether this request's form has a pass, and needs it: the order could not be read, because nobody
-/// or somebody else is logged in.
+/// Returns whether the submitted form has a valid payment pass and needs it, because `error` shows
+/// that the order's buyer is not logged in.
 pub(super) fn is_needed(v: &Visit, order: &str, error: &PageError) -> bool {
     (matches!(error, PageError::Unauthenticated) || error.is_missing())
         && is_valid(v, order, v.form_value("key"))

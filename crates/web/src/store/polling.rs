@@ -11,7 +11,7 @@ use crate::visit::Visit;
 /// A whole page costs more than a poll of the API.
 const PAGE_SECONDS_MIN: u32 = 5;
 
-/// The seconds between two polls of a sale with this many people in line.
+/// Returns the seconds between two polls of a sale with this many people in line.
 pub(super) fn seconds(v: &Visit, sale: &SaleBody, in_line: u32) -> u32 {
     v.host.poll_seconds(rfc3339::parse(&sale.opens_at), in_line)
 }
@@ -22,8 +22,8 @@ pub(super) fn version(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Stri
     offer_version(sale, product.version, (v.shop.details.version, v.shop.pay_within_seconds))
 }
 
-/// The seconds between reloads of a page that changes at `until`. A page without script has no
-/// countdown, so the reload comes soon after that time however busy the node is.
+/// Returns the seconds between reloads of a page that changes at `until`. A page without script has
+/// no countdown, so the reload comes soon after that time however busy the node is.
 pub(super) fn page_seconds(v: &Visit, until: Option<&str>) -> u32 {
     let until = until.and_then(rfc3339::parse);
     let left = until.and_then(|at| u32::try_from(at.get() / 1000 - sealed_form::now()).ok());

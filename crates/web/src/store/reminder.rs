@@ -17,7 +17,7 @@ use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 use crate::{intent, url};
 
-/// The path of a sale's reminder. A `GET` shows it, and a `POST` books it.
+/// Returns the path of a sale's reminder. A `GET` shows it, and a `POST` books it.
 pub(super) fn path(sale: &str) -> String {
     format!("{}/reminder", url::page_of(sale))
 }
@@ -32,12 +32,12 @@ pub(super) fn button(v: &Visit, sale: &SaleBody, is_main: bool) -> Markup {
     }
 }
 
-/// The label of a button that books a reminder.
+/// Returns the label of a button that books a reminder.
 pub(super) fn label(v: &Visit, sale: &SaleBody) -> String {
     if sale.opening.is_draw() { text!(v, "reminder-book-draw") } else { text!(v, "reminder-book") }
 }
 
-/// The sentence that says when a sale opens, or when the entries of a draw close.
+/// Renders the sentence that says when a sale opens, or when the entries of a draw close.
 pub(super) fn opening(v: &Visit, sale: &SaleBody) -> Markup {
     let sentence = if sale.opening.is_draw() {
         text!(v, "draw-at", time = SLOT)
@@ -47,7 +47,7 @@ pub(super) fn opening(v: &Visit, sale: &SaleBody) -> Markup {
     fill(&sentence, &time(v, &sale.opens_at))
 }
 
-/// The buyer's reminder of this sale, if they have booked one.
+/// Returns the buyer's reminder of this sale, if they have booked one.
 pub(super) async fn of(v: &Visit, sale: &str) -> Result<Option<ReminderBody>, PageError> {
     if !v.shop.offers(op::get_reminder::OPERATION) {
         return Ok(None);
@@ -86,7 +86,8 @@ pub(super) async fn cancel(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// The buyer's reminder: whether a mail will come, and whether they will still be logged in.
+/// Renders the buyer's reminder: whether a mail will come, and whether they will still be logged
+/// in.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = load::whole_sale(v, id).await?;
     let (page, path) = (url::page_of(&sale.id), path(&sale.id));
@@ -129,7 +130,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::private(title, body))
 }
 
-/// The page's title, and the sentence that says whether a mail will come.
+/// Returns the page's title, and the sentence that says whether a mail will come.
 fn outlook(v: &Visit, sale: &SaleBody, reminder: Option<&ReminderBody>) -> (String, String) {
     let Some(reminder) = reminder else {
         return (text!(v, "reminder-none"), text!(v, "reminder-none-hint"));

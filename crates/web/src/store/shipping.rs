@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use crate::format::money;
 use crate::visit::Visit;
 
-/// A fee as text, or "free".
+/// Returns a fee as text, or "free".
 pub(super) fn fee_text(v: &Visit, fee: &MoneyBody) -> String {
     if fee.amount == 0 { text!(v, "costs-free") } else { money(v, fee) }
 }
@@ -33,7 +33,7 @@ pub(super) fn total(subtotal: &MoneyBody, fee: &MoneyBody) -> MoneyBody {
     MoneyBody { amount: subtotal.amount.saturating_add(fee.amount), ..subtotal.clone() }
 }
 
-/// The message that the shop does not ship to a country.
+/// Returns the message that the shop does not ship to a country.
 pub(super) fn not_served_text(v: &Visit, country: &str) -> String {
     text!(v, "address-country-not-served", country = v.locale.country(country))
 }

@@ -24,7 +24,8 @@ pub(super) fn of_product(v: &Visit, product: &ProductBody) -> Markup {
     }
 }
 
-/// The unusual terms of an order line. Its shipping date matters only until the order is shipped.
+/// Renders the unusual terms of an order line. Its shipping date matters only until the order is
+/// shipped.
 pub(super) fn of_line(v: &Visit, line: &LineBody, is_unshipped: bool) -> Markup {
     html! {
         @if let Some(date) = line.ships_from.as_ref().filter(|_| is_unshipped) {
@@ -67,8 +68,8 @@ fn cancellation(v: &Visit, is_never: bool, until: Option<&str>) -> Markup {
     }
 }
 
-/// What has changed for an entry since it joined. `sale` and `product` are `None` for a draft,
-/// which buyers cannot see.
+/// Renders what has changed for an entry since it joined. `sale` and `product` are `None` for a
+/// draft, which buyers cannot see.
 pub(super) fn of_entry(
     v: &Visit,
     entry: &WaitlistEntryBody,

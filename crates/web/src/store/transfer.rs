@@ -30,7 +30,8 @@ pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: 
     }
 }
 
-/// The page on which a buyer commits to a bank transfer, if the shop also offers other payment methods.
+/// Renders the page on which a buyer commits to a bank transfer, if the shop also offers other
+/// payment methods.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = v.send(op::get_order(id)).await?;
     let is_open = order.reservation

@@ -49,6 +49,7 @@ fn remember(v: &Visit, order: &OrderBody, click: Option<String>) {
     cookies.keep_unfinished(&order.id, click, seconds);
 }
 
+/// Hashes an idempotency key for storing in a cookie.
 fn fingerprint(key: &str) -> String {
     format!("{:x}", xxh3_64(key.as_bytes()))
 }
@@ -66,7 +67,7 @@ pub(crate) async fn recall(v: &Visit) {
     }
 }
 
-/// The ids of the orders that the browser remembers, oldest first.
+/// Returns the ids of the orders that the browser remembers, oldest first.
 pub(super) fn known(v: &Visit) -> Vec<String> {
     v.cookies.lock().unfinished.keys().cloned().collect()
 }

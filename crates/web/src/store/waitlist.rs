@@ -25,7 +25,7 @@ use crate::{form, url};
 /// The field of a form that leads to a waiting room: `draw` before the opening, and `line` after it.
 pub(super) const ROOM_FIELD: &str = "room";
 
-/// Whether a sale has a waiting room: its waitlist can have entries while units are free.
+/// Returns whether a sale has a waiting room: its waitlist can have entries while units are free.
 pub(super) fn has_room(sale: &SaleBody) -> bool {
     sale.opening.is_draw() || (sale.waitlist && sale.admit_per_second.is_some())
 }
@@ -134,8 +134,8 @@ pub(super) async fn give_up(v: &Visit, id: &str) -> Result<(), PageError> {
     v.send(op::leave_waitlist(id)).await
 }
 
-/// The form that joins the waitlist of a sale or product. Unless it `asks_for_code`, it keeps this
-/// request's access code.
+/// Renders the form that joins the waitlist of a sale or product. Unless it `asks_for_code`, it
+/// keeps this request's access code.
 pub(crate) fn waitlist_form(v: &Visit, target: &str, asks_for_code: bool) -> Markup {
     html! {
         form method="post" action="/places" {

@@ -87,7 +87,7 @@ impl Visit {
         self.api(true).send(request).await
     }
 
-    /// Like `send`, with the idempotency key of this request's form.
+    /// Sends an API request as the visitor, with the submitted form's idempotency key.
     pub(crate) async fn submit<T: DeserializeOwned>(
         &self,
         request: Request<T>,
@@ -125,7 +125,7 @@ impl Visit {
         self.send_typed(request).await
     }
 
-    /// When the browser's access token expires.
+    /// Returns when the browser's access token expires.
     pub(crate) fn login_ends_at(&self) -> Option<Millis> {
         self.host.token_ends_at(self.cookies.lock().access.as_ref()?)
     }
@@ -192,7 +192,7 @@ impl Visit {
         self.host.is_sold_out(click).await
     }
 
-    /// The device token from this browser's last login.
+    /// Returns the device token from this browser's last login.
     pub(crate) fn device_token(&self) -> Option<String> {
         self.cookies.lock().device.clone()
     }
@@ -210,7 +210,7 @@ impl Visit {
         self.cookies.lock().is_new_login
     }
 
-    /// The browser's session tokens, not yet verified.
+    /// Returns the browser's session tokens, not yet verified.
     pub(crate) fn tokens(&self) -> BrowserTokens {
         let cookies = self.cookies.lock();
         BrowserTokens { access: cookies.access.clone(), refresh: cookies.refresh.clone() }
@@ -332,7 +332,7 @@ impl Visit {
     }
 }
 
-/// Whether a call reads or changes an entry, or reads the order that one may have become.
+/// Returns whether a call reads or changes an entry, or reads the order that one may have become.
 fn shows_entry(call: &Call) -> bool {
     let operation = call.operation;
     operation.path.contains("/waitlist-entries") || operation.name == op::get_order::OPERATION.name

@@ -129,7 +129,7 @@ impl Visit {
         })
     }
 
-    /// Whether the feature level has an operation, and the visitor's role may use it.
+    /// Returns whether the feature level has an operation, and the visitor's role may use it.
     pub(super) fn offers(&self, operation: &Operation) -> bool {
         self.shop.offers(operation) && self.may(operation)
     }
@@ -140,7 +140,7 @@ impl Visit {
         self.role.is_none_or(|role| self.host.allows(role, operation.name))
     }
 
-    /// Whether the visitor is known to be an admin.
+    /// Returns whether the visitor is known to be an admin.
     pub(super) fn is_admin(&self) -> bool {
         self.role.is_some() && self.may(firstcome_api_types::op::clear_restored_alarm::OPERATION)
     }
@@ -157,7 +157,8 @@ impl Visit {
         }
     }
 
-    /// Whether the language differs from the one that a shared cache would give this browser.
+    /// Returns whether the language differs from the one that a shared cache would give this
+    /// browser.
     pub(super) fn has_own_language(&self) -> bool {
         self.cookies.lock().language.is_some()
             && self.locale != language::of(&self.shop, &self.uri, &self.headers, None)
@@ -168,7 +169,8 @@ impl Visit {
         (self.uri, self.form, self.is_resumed) = (action, form, true);
     }
 
-    /// Whether the sender is a script that cannot see a redirect's target, and so follows it manually.
+    /// Returns whether the sender is a script that cannot see a redirect's target, and so follows
+    /// it manually.
     pub(super) fn redirects_by_script(&self) -> bool {
         self.headers.contains_key("x-manual-redirect")
     }
@@ -196,8 +198,8 @@ impl Visit {
         if self.path().starts_with("/console") { "/console" } else { "/" }
     }
 
-    /// The page's cache key, in case it is public. Ignores unknown parameters, which links from
-    /// other sites add.
+    /// Returns the page's cache key, in case it is public. Ignores unknown parameters, which links
+    /// from other sites add.
     pub(super) fn cache_key(&self) -> Option<page_cache::Key> {
         let takes_query = !url::ignores_query(self.path());
         let known = ["q", "cursor", "variant"];
@@ -233,7 +235,7 @@ impl Visit {
         &self.form
     }
 
-    /// The form, to fill in the fields of a multipart body.
+    /// Returns the form, to fill in the fields of a multipart body.
     pub(super) const fn form_mut(&mut self) -> &mut Form {
         &mut self.form
     }
@@ -280,7 +282,8 @@ impl Visit {
         filters.iter().fold(page, |page, name| page.filter(name, self.query_param(name)))
     }
 
-    /// Whichever of these parameters the URL has, each after an `&`.
+    /// Returns those of the named query parameters that the URL has, each formatted as
+    /// `&name=value`.
     pub(super) fn query_string(&self, names: &[&str]) -> String {
         let pair = |name: &&str| {
             let value = self.query_param(name)?;
@@ -290,12 +293,13 @@ impl Visit {
         names.iter().filter_map(pair).collect()
     }
 
-    /// The page of this site to go to after an intermediate step, such as a login.
+    /// Returns the page of this site to go to after an intermediate step, such as a login.
     pub(super) fn next(&self) -> String {
         url::with_code(self.next_without_code(), self.access_code().as_deref())
     }
 
-    /// Like `next`, without the access code. After a form, it keeps the chosen size.
+    /// Returns the local page that `next` names in the form or query, or else the home page. It
+    /// keeps the chosen variant, but not the access code.
     pub(super) fn next_without_code(&self) -> String {
         let next = self.form.get("next").cloned().or_else(|| self.query_param("next"));
         let next = next.filter(|next| is_local_path(next));
@@ -322,7 +326,7 @@ fn read_form(sent: &[u8]) -> Form {
     pairs.collect()
 }
 
-/// The field with the quantity of one item in the cart.
+/// Returns the name of the form field with a cart item's quantity.
 pub(super) fn quantity_field_of(item: &str) -> String {
     format!("quantity-{item}")
 }
@@ -332,9 +336,9 @@ pub(super) fn price_field_of(variant: &str) -> String {
     format!("price-{variant}")
 }
 
-/// The CSRF check: whether the browser says that a form was on a page of this site. Only browsers
-/// have cookies that another site could abuse, and every browser sends one of these headers with a
-/// form.
+/// Guards against CSRF: returns whether the browser says that a form was on a page of this site.
+/// Only browsers have cookies that another site could abuse, and every browser sends one of these
+/// headers with a form.
 fn is_same_origin(headers: &HeaderMap) -> bool {
     let text = |name| headers.get(name).and_then(|value: &HeaderValue| value.to_str().ok());
     if let Some(site) = text("sec-fetch-site") {

@@ -47,7 +47,8 @@ fn title(v: &Visit, code: Code) -> Option<String> {
     })
 }
 
-/// Whether the error is in a hidden field or a link, and not in anything that the visitor typed.
+/// Returns whether the error is in a hidden field or a link, and not in anything that the visitor
+/// typed.
 fn is_stale_page(code: Code) -> bool {
     matches!(
         code,

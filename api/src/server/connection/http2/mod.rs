@@ -229,7 +229,8 @@ impl State {
         }
     }
 
-    /// Whether all that is left to do is to send responses, and the client has stopped taking them.
+    /// Returns whether all that is left to do is to send responses, and the client has stopped
+    /// taking them.
     fn is_stalled(&self) -> bool {
         let is_long_ago = |at: &Instant| at.elapsed() > STALLED_TIME;
         self.unanswered == 0

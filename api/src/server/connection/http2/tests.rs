@@ -26,7 +26,7 @@ struct Server {
 }
 
 impl Server {
-    /// A connection to a node that has one more free slot.
+    /// Returns a connection to a node that has one more free slot.
     fn start() -> (Self, DuplexStream) {
         let silence =
             || Body::from_stream(futures_util::stream::pending::<std::io::Result<Bytes>>());

@@ -184,8 +184,8 @@ impl Edit {
         self.current["price"]["currency"].as_str()
     }
 
-    /// Whether a field must be filled in. An empty one is sent as `null`, which not every field
-    /// allows.
+    /// Returns whether a field must be filled in. An empty one is sent as `null`, which not every
+    /// field allows.
     fn is_required(&self, field: Field) -> bool {
         matches!(
             field.0,
@@ -199,7 +199,8 @@ impl Edit {
         shown::of(self.offered.iter().copied(), &self.current)
     }
 
-    /// The fields that somebody else has changed since the form was rendered, with their current values.
+    /// Renders the fields that somebody else has changed since the form was rendered, with their
+    /// current values.
     fn changes_by_others(&self, v: &Visit) -> Markup {
         let changed = self
             .offered

@@ -91,8 +91,8 @@ pub(super) static PRODUCT_DETAILS: LazyLock<Vec<Field>> = LazyLock::new(|| {
 });
 pub(super) const ROLES: &[&str] = &["customer", "support", "operator", "admin"];
 
-/// The values entered in these fields, by their names in the API, or all of their errors. Browsers
-/// accept white space as a value, so the `required` fields are checked here too.
+/// Returns the values entered in these fields, by their names in the API, or all of their errors.
+/// Browsers accept white space as a value, so the `required` fields are checked here too.
 pub(super) fn entered(
     v: &Visit,
     fields: impl IntoIterator<Item = Field>,
@@ -154,7 +154,7 @@ impl Field {
         }
     }
 
-    /// A value of the API, as text for an input.
+    /// Returns a value of the API, as text for an input.
     pub(super) fn text(self, value: &Value) -> String {
         match (self.1, value) {
             (Kind::Pictures(kind), _) => kind.text(value),
@@ -182,7 +182,7 @@ impl Field {
         }
     }
 
-    /// A value of the API, formatted for display.
+    /// Renders a value of the API, formatted for display.
     pub(super) fn shown(self, v: &Visit, value: &Value) -> Markup {
         let text = self.text(value);
         match (self.1, MoneyBody::deserialize(value)) {
@@ -199,8 +199,8 @@ impl Field {
         }
     }
 
-    /// The entered value, for the API; `null` if the input is empty. The error is shown to the
-    /// user. Checks that the API can make are left to it.
+    /// Returns the entered value, for the API; `null` if the input is empty. The error is shown to
+    /// the user. Checks that the API can make are left to it.
     pub(super) fn entered(self, v: &Visit, currency: Option<&str>) -> Result<Value, String> {
         let name = self.name();
         let text = v.form_value(name);

@@ -12,19 +12,21 @@ use crate::visit::Visit;
 /// The hidden field with the fingerprints.
 pub(in crate::console) const SHOWN: &str = "shown";
 
-/// The value of [`SHOWN`] for a form with these fields of an object.
+/// Returns the value of the hidden field [`SHOWN`]: a hash of each of these fields of `object`, for
+/// detecting later which ones staff edited.
 pub(in crate::console) fn of(fields: impl Iterator<Item = Field>, object: &Value) -> String {
     let entry = |field: Field| format!("{}={}", field.0, fingerprint(field, field.of(object)));
     fields.map(entry).collect::<Vec<_>>().join(" ")
 }
 
-/// Whether the form of this request was rendered with this value in a field; `None` if it does not say.
+/// Returns whether the form of this request was rendered with this value in a field; `None` if it
+/// does not say.
 pub(in crate::console) fn was_shown(v: &Visit, field: Field, value: &Value) -> Option<bool> {
     let mut entries = v.form_value(SHOWN).split(' ').filter_map(|it| it.split_once('='));
     entries.find(|it| it.0 == field.0).map(|it| it.1 == fingerprint(field, value))
 }
 
-/// A short hash of what a form shows of a value.
+/// Returns a short hash of what a form shows of a value.
 fn fingerprint(field: Field, value: &Value) -> String {
     let shown = match field.1 {
         Kind::Price => format!("{} {}", value["amount"], value["currency"]),

@@ -16,7 +16,7 @@ pub(super) struct Mapping {
 }
 
 impl Mapping {
-    /// The mapping that a form has chosen, and whether it is the one that the dry run used.
+    /// Returns the mapping that a form has chosen, and whether it is the one that the dry run used.
     pub(super) fn sent(parts: &[Part]) -> (Self, bool) {
         let texts = |name: &'static str| {
             let sent =

@@ -183,7 +183,8 @@ fn report(v: &Visit, done: &ImportBody) -> Markup {
     }
 }
 
-/// The file as a hidden field: as text if it survives a browser's round trip, and otherwise as Base64.
+/// Renders the file as a hidden field: as text if it survives a browser's round trip, and otherwise
+/// as Base64.
 fn carried(file: &[u8]) -> Markup {
     let is_kept = |text: &&str| {
         let is_plain = !text.contains(|c: char| c.is_control() && !matches!(c, '\t' | '\r' | '\n'));

@@ -108,7 +108,8 @@ impl Form<'_> {
         }
     }
 
-    /// Whether the product is one that can be a draft, or be sold only in sales.
+    /// Returns whether the form can set the product's `draft` and `sale_only` flags. The feature
+    /// level must support them, and the product must not be a variant.
     fn has_flags(&self) -> bool {
         self.v.shop.offers_field(op::update_product::OPERATION, "draft")
             && self.product.is_none_or(|it| it.parent_id.is_none())

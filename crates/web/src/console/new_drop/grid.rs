@@ -35,7 +35,7 @@ pub(super) struct Cell {
     pub(super) images: Vec<NewProductImage>,
 }
 
-/// Whether the form of this request has a grid, filled in or not.
+/// Returns whether the submitted form includes the grid of sizes and colours, even an empty one.
 pub(super) fn is_sent(v: &Visit) -> bool {
     v.form().contains_key("size0") || v.form().contains_key("colour0")
 }
@@ -52,6 +52,7 @@ pub(super) fn default_name(v: &Visit, field: &str) -> Option<String> {
     }
 }
 
+/// Returns the name of the units input in this cell of the grid.
 fn units_field(row: usize, column: usize) -> String {
     if column == 0 { format!("units{row}") } else { format!("units{row}-{column}") }
 }
@@ -60,16 +61,18 @@ fn is_filled(v: &Visit, field: &str) -> bool {
     !v.form_value(field).is_empty()
 }
 
+/// Checks whether a row of the submitted grid has a size or any units.
 fn is_row_used(v: &Visit, row: usize) -> bool {
     is_filled(v, &format!("size{row}"))
         || (0..COLUMNS).any(|at| is_filled(v, &units_field(row, at)))
 }
 
-/// Whether a colour has pictures, or had a file that was refused.
+/// Returns whether a colour has pictures, or had a file that was refused.
 fn has_pictures(v: &Visit, column: usize) -> bool {
     is_filled(v, &format!("images{column}")) || is_filled(v, &format!("images{column}.refused"))
 }
 
+/// Checks whether a column of the submitted grid has a colour, pictures or any units.
 fn is_column_used(v: &Visit, column: usize) -> bool {
     is_filled(v, &format!("colour{column}"))
         || has_pictures(v, column)
@@ -131,7 +134,8 @@ fn picture_field(v: &Visit, column: usize) -> Markup {
     }
 }
 
-/// The variants in the form of this request, colour by colour. `None` if the grid is empty.
+/// Reads the variants to create from the submitted grid, colour by colour. `None` if the grid is
+/// empty.
 pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Option<Vec<Cell>> {
     let rows: Vec<_> = (0..VARIANTS_MAX).filter(|row| is_row_used(v, *row)).collect();
     let mut columns: Vec<_> = (0..COLUMNS).filter(|at| is_column_used(v, *at)).collect();

@@ -30,7 +30,7 @@ use crate::problem::Problem;
 use crate::url;
 use crate::visit::Visit;
 
-/// The fields of the form that are named after those of a new sale.
+/// Returns the drop form's fields that correspond to fields of the API's request for a new sale.
 pub(super) fn fields() -> Vec<Field> {
     let names = "product_id title units price opens_at closes_at per_customer_limit waitlist";
     let given = names.split(' ').map(|name| Field(name, Kind::Given));
@@ -55,6 +55,7 @@ fn can_create_products(v: &Visit) -> bool {
     v.shop.offers_field(op::create_product::OPERATION, "draft")
 }
 
+/// Renders the "New drop" page.
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
     let TimeBody { now, .. } = v.send(op::get_time()).await?;
@@ -75,6 +76,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&text!(v, "console-drop-new"), &html! { (form::style()) (body) }))
 }
 
+/// Creates the drop from the submitted form, or shows the form again with its errors.
 pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
     let TimeBody { now, .. } = v.send(op::get_time()).await?;

@@ -165,7 +165,8 @@ impl Plan {
     }
 }
 
-/// Whether a product can be a draft without hiding another sale or a waitlist from its buyers.
+/// Returns whether a product can be a draft without hiding another sale or a waitlist from its
+/// buyers.
 pub(super) fn can_hide(product: &ProductBody) -> bool {
     let has_sales = product.sales.as_ref().is_some_and(|sales| !sales.is_empty());
     product.draft || (!has_sales && stock::total(product).waiting == 0)

@@ -52,7 +52,7 @@ pub(super) fn inputs(v: &Visit, product: &ProductBody) -> Markup {
     }
 }
 
-/// The position of a label in a list, to which it is added if it is new.
+/// Returns the position of a label in a list, to which it is added if it is new.
 fn index(labels: &mut Vec<String>, label: String) -> usize {
     labels.iter().position(|it| *it == label).unwrap_or_else(|| {
         labels.push(label);
@@ -60,8 +60,8 @@ fn index(labels: &mut Vec<String>, label: String) -> usize {
     })
 }
 
-/// The ids and the units of the variants whose cells are not empty. With `must_fit`, units beyond the
-/// available ones are an error.
+/// Reads the id and units of each variant whose cell in the submitted grid is not empty. With
+/// `must_fit`, units beyond the available ones are an error.
 pub(super) fn entered(
     v: &Visit,
     product: &ProductBody,

@@ -150,7 +150,7 @@ impl Kind {
         })
     }
 
-    /// The pictures in a field's text, as thumbnails.
+    /// Renders the pictures in a field's text, as thumbnails.
     pub(super) fn shown(self, text: &str) -> Markup {
         let pictures = self.parse(text);
         html! {
@@ -179,7 +179,8 @@ impl Kind {
     }
 }
 
-/// The pictures in a list field, checked as the API would check them. The error is shown to the user.
+/// Returns the pictures in a list field, checked as the API would check them. The error is shown to
+/// the user.
 pub(super) fn entered_list(v: &Visit, name: &str) -> Result<Vec<NewProductImage>, String> {
     let why = refusals(v, name);
     if !why.is_empty() {

@@ -126,7 +126,7 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// The names of the fields that staff have changed, and the request that changes them.
+/// Returns the names of the fields that staff have changed, and the request that changes them.
 fn changes(v: &Visit, shop: &ShopBody) -> Result<(Vec<&'static str>, Value), PageError> {
     let (current, mut errors) = (json!(shop), Errors::default());
     let (mut changed, mut body) = (Vec::new(), Value::Object(Map::new()));

@@ -24,7 +24,7 @@ const EU_MEMBERS: [&str; 27] = [
     "LT", "LU", "LV", "MT", "NL", "PL", "PT", "RO", "SE", "SI", "SK",
 ];
 
-/// The rows with the shop's rules, or with what was typed if `keeps_typed` is set.
+/// Renders the rows with the shop's rules, or with what was typed if `keeps_typed` is set.
 pub(super) fn rows(v: &Visit, shop: &ShopBody, keeps_typed: bool) -> Markup {
     let price = |price: &MoneyBody| match shop.currency {
         Some(_) => decimal::price_text(price),

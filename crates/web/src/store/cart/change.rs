@@ -17,6 +17,7 @@ use crate::store::buy;
 use crate::url;
 use crate::visit::Visit;
 
+/// Handles a form that changes the cart.
 pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
     match change(v).await {
         Err(PageError::Refused(problem))

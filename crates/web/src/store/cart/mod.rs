@@ -110,7 +110,8 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
     Ok(Page::Html(HtmlPage { status, ..HtmlPage::new(text!(v, "common-wishlist"), body) }))
 }
 
-/// How many units the cart has of a sale, in all its variants together. `sales` has the sale of each item.
+/// Returns how many units the cart has of a sale, in all its variants together. `sales` has the
+/// sale of each item.
 fn units_in(sale: &SaleBody, items: &[WishBody], sales: &[Option<Arc<SaleBody>>]) -> u32 {
     let is_same = |other: &SaleBody| {
         other.id == sale.id || (sale.parent_id.is_some() && other.parent_id == sale.parent_id)
@@ -119,8 +120,8 @@ fn units_in(sale: &SaleBody, items: &[WishBody], sales: &[Option<Arc<SaleBody>>]
     own.map(|(wish, _)| wish.quantity).sum()
 }
 
-/// The note that says why an item of the cart cannot be ordered, or nothing if it can. `sale` is the item's
-/// sale, with the number of units that the cart has of all its variants.
+/// Renders the note that says why an item of the cart cannot be ordered, or nothing if it can.
+/// `sale` is the item's sale, with the number of units that the cart has of all its variants.
 fn obstacle(
     v: &Visit,
     wish: &WishBody,

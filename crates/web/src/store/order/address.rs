@@ -32,8 +32,8 @@ fn fingerprint(order: &OrderBody) -> String {
     format!("{:x}", xxh3_64(serde_json::json!(order.address).to_string().as_bytes()))
 }
 
-/// The order's address, and the forms that change it. `refusal` is why this request's form was
-/// refused.
+/// Renders the order's address, and the forms that change it. `refusal` is why this request's form
+/// was refused.
 pub(super) async fn section(
     v: &Visit,
     order: &OrderBody,

@@ -10,6 +10,7 @@ use crate::store::{catalogue, load};
 use crate::visit::Visit;
 use crate::words::SLOT;
 
+/// Renders the top of an unpaid order's page: the held items, the time left and the checkout steps.
 pub(in crate::store) async fn section(v: &Visit, order: &OrderBody) -> Markup {
     let Some(first) = order.lines.first() else { return html! {} };
     // It works without its picture.
@@ -44,7 +45,8 @@ pub(in crate::store) async fn section(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// Whether there is nothing to pay, and no address that is still missing can add a shipping fee.
+/// Returns whether there is nothing to pay, and no address that is still missing can add a shipping
+/// fee.
 pub(super) fn is_free(v: &Visit, order: &OrderBody) -> bool {
     order.total.amount == 0 && (!order.address_required || v.shop.details.shipping.is_empty())
 }

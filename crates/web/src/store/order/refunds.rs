@@ -44,7 +44,7 @@ fn row(v: &Visit, refund: &RefundBody) -> Markup {
     }
 }
 
-/// Whether a failed refund was retried, or the other refunds cover the whole payment.
+/// Returns whether a failed refund was retried, or the other refunds cover the whole payment.
 fn is_made_up_for(payment: &PaymentBody, position: usize, failed: &RefundBody) -> bool {
     let is_retried = payment.refunds.iter().skip(position + 1).any(|it| it.amount == failed.amount);
     let others = payment.refunds.iter().filter(|it| it.status != RefundProgress::Failed);

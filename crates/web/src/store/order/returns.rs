@@ -17,12 +17,12 @@ pub(super) fn has_choice(v: &Visit, order: &OrderBody) -> bool {
         && returnable(order).iter().sum::<u32>() > 1
 }
 
-/// The units of each line that can be returned.
+/// Returns the units of each line that can be returned.
 pub(super) fn returnable(order: &OrderBody) -> Vec<u32> {
     order.lines.iter().map(|line| if line.returnable { units_left(line) } else { 0 }).collect()
 }
 
-/// A quantity selector for each line. By default, `all` of its units go back.
+/// Renders a quantity selector for each line. By default, `all` of its units go back.
 pub(super) fn inputs(v: &Visit, order: &OrderBody, all: &[u32]) -> Markup {
     html! {
         @for (position, (line, &most)) in order.lines.iter().zip(all).enumerate().filter(|(_, it)| *it.1 > 0) {

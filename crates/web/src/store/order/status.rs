@@ -56,7 +56,8 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
     }
 }
 
-/// Further details: how the status came about, where the parcel is, and what happens next.
+/// Renders the details of an order's status: how it came about, where the parcel is, and what
+/// happens next.
 pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
     let has_parcel = has_parcel(order);
     html! {
@@ -120,7 +121,7 @@ pub(in crate::store) fn why_canceled(v: &Visit, order: &OrderBody) -> Option<Str
     })
 }
 
-/// Whether an order has ended unpaid, while a transfer may be on its way.
+/// Returns whether an order has ended unpaid, while a transfer may be on its way.
 fn may_have_transferred(v: &Visit, order: &OrderBody) -> bool {
     let is_offered = v.shop.details.payment_instructions.is_some()
         && order.total.amount > 0

@@ -109,7 +109,7 @@ impl Step {
     }
 }
 
-/// The reason why a paid order's terms forbid its buyer to cancel it, if they do.
+/// Renders the reason why a paid order's terms forbid its buyer to cancel it, if they do.
 async fn why_bound(v: &Visit, order: &OrderBody) -> Result<Option<Markup>, PageError> {
     if order.external
         || order.status != OrderStatus::Paid

@@ -31,7 +31,7 @@ fn path(order: &OrderBody) -> String {
     format!("{}/withdrawals", url::order(&order.id))
 }
 
-/// The page `/withdrawal`: the buyer's orders that they can withdraw from.
+/// Renders the page `/withdrawal`: the buyer's orders that they can withdraw from.
 pub(in crate::store) async fn list(v: &Visit) -> Result<Page, PageError> {
     let title = text!(v, "withdrawal-title");
     let orders = match v.send(v.page(op::list_orders(), 50, &[])).await {
@@ -116,6 +116,7 @@ async fn statement<'v>(
     })
 }
 
+/// Submits the buyer's withdrawal, and redirects to the order's page.
 pub(in crate::store) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = load(v, id).await?;
     let sent = async {

@@ -67,6 +67,7 @@ fn statement_page(v: &Visit, problem: Option<&Problem>) -> Page {
     form_page(v, &text!(v, "withdrawal-title"), problem, &form)
 }
 
+/// Submits a withdrawal with a mailed code, and shows the result.
 pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
     let [email, code, order, name] =
         ["email", "code", "order", "name"].map(|it| v.form_value(it).to_owned());

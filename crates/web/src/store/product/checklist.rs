@@ -23,7 +23,7 @@ pub(super) struct Buyer {
     pub(super) has_reminder: bool,
 }
 
-/// The personal page of the sale, with a variant chosen.
+/// Returns the URL of the buyer's personal page for an upcoming sale, with a variant chosen.
 fn ready_url(v: &Visit, offer: &Offer<'_>, variant: Option<&str>) -> String {
     v.offer_url(&format!("{}/ready", url::page_of(offer.id)), variant)
 }

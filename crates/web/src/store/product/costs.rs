@@ -88,7 +88,8 @@ pub(super) fn section(
     }
 }
 
-/// The texts of `data-price`, `data-fee` and `data-total` for another price, separated by line feeds.
+/// Returns the texts of `data-price`, `data-fee` and `data-total` for another price, separated by
+/// line feeds.
 pub(super) fn for_script(
     v: &Visit,
     product: &ProductBody,

@@ -16,6 +16,7 @@ use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 use crate::{assets, url};
 
+/// Renders the staff preview of a draft's sale.
 pub(in crate::store) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
     let mut sale = v.send(op::get_sale(id)).await?;
     if let Some(whole) = &sale.parent_id {
@@ -29,6 +30,7 @@ pub(in crate::store) async fn sale(v: &Visit, id: &str) -> Result<Page, PageErro
     Ok(as_preview(v, &product, id, sale_page(v, &sale, &product, None).await?))
 }
 
+/// Renders the staff preview of a draft product.
 pub(in crate::store) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
     let product = v.send(op::get_product(id)).await?;
     if !product.draft {

@@ -10,7 +10,8 @@ use crate::url;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 
-/// When entries close. The script adds the countdown, and the buyer's local time if that differs.
+/// Renders when entries close. The script adds the countdown, and the buyer's local time if that
+/// differs.
 pub(in crate::store) fn timing(v: &Visit, sale: &SaleBody) -> Markup {
     html! {
         div.timing {

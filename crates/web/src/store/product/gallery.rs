@@ -10,7 +10,8 @@ use super::offer::Offer;
 use crate::picture;
 use crate::visit::Visit;
 
-/// The pictures of the item in a waiting room. `line` is the id of the sale, or of one of its variants.
+/// Renders the pictures of the item in a waiting room. `line` is the id of the sale, or of one of
+/// its variants.
 pub(in crate::store) fn of_line(
     v: &Visit,
     product: &ProductBody,
@@ -21,8 +22,8 @@ pub(in crate::store) fn of_line(
     gallery(v, product, variant.map(|it| it.images.as_slice()).unwrap_or_default(), None)
 }
 
-/// The pictures of the colour that the offer shows. Those of the other colours are in templates, which
-/// load nothing until the script puts one on the page.
+/// Renders the pictures of the colour that the offer shows. Those of the other colours are in
+/// templates, which load nothing until the script puts one on the page.
 pub(super) fn of_offer(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
     if offer.variants.iter().all(|it| it.images.is_empty()) {
         return gallery(v, product, &[], None);

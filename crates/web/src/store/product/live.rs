@@ -38,7 +38,7 @@ fn state_text(v: &Visit, state: &SaleState) -> String {
     }
 }
 
-/// A state as a badge.
+/// Renders a state as a badge.
 pub(super) fn state(v: &Visit, state: &SaleState) -> Markup {
     html! { span.state.{ "is-" (state) } { (state_text(v, state)) } }
 }
@@ -92,7 +92,8 @@ pub(super) fn forms(
     }
 }
 
-/// The date and the reminder's button of a sale that is paused before its opening. Empty for any other sale.
+/// Renders the date and the reminder's button of a sale that is paused before its opening. Empty
+/// for any other sale.
 fn announcement(v: &Visit, sale: &SaleBody, offer: &Offer<'_>) -> Markup {
     html! { @if offer.is_paused_early() {
         form method="post" action=(reminder::path(&sale.id)) data-announced data-until-over {

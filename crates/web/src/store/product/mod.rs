@@ -37,7 +37,7 @@ use crate::{markdown, url};
 /// The states of a sale that still has units for buyers, the most pressing first.
 const CURRENT: [SaleState; 3] = [SaleState::Open, SaleState::Paused, SaleState::Scheduled];
 
-/// The sales that are open, paused or scheduled.
+/// Returns the sales that are open, paused or scheduled.
 pub(super) async fn current_sales(v: &Visit) -> Result<Vec<SaleBody>, PageError> {
     let mut sales = Vec::new();
     for state in CURRENT {
@@ -51,7 +51,7 @@ pub(super) async fn current_sales(v: &Visit) -> Result<Vec<SaleBody>, PageError>
     Ok(sales)
 }
 
-/// The page of a sale. A variant's sale redirects to the whole sale.
+/// Renders the page of a sale. A variant's sale redirects to the whole sale.
 pub(super) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = load::sale(v, id).await?;
     if let Some(parent) = &sale.parent_id {
@@ -60,7 +60,8 @@ pub(super) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
     successor::page(v, &sale).await
 }
 
-/// The personal page of a sale before its opening, with what a logged-in buyer still has to do.
+/// Renders the personal page of a sale before its opening, with what a logged-in buyer still has to
+/// do.
 pub(super) async fn ready(v: &Visit, id: &str) -> Result<Page, PageError> {
     let address = buy::saved_default(v).await?;
     let sale = load::sale(v, id).await?;
@@ -116,7 +117,7 @@ async fn sale_page(
     sale_page_choosing(v, sale, product, buyer, chosen(v).as_deref()).await
 }
 
-/// The page of a sale, with the variant or the colour that `choice` names already selected.
+/// Renders the page of a sale, with the variant or the colour that `choice` names already selected.
 async fn sale_page_choosing(
     v: &Visit,
     sale: &SaleBody,
@@ -170,12 +171,13 @@ async fn sale_page_choosing(
     }))
 }
 
-/// The size chosen in the refused form, or else in the URL.
+/// Returns the size chosen in the refused form, or else in the URL.
 fn chosen(v: &Visit) -> Option<String> {
     v.chosen_variant().map(str::to_owned).or_else(|| v.query_param("variant"))
 }
 
-/// When the sale opens. The script adds the countdown, and the buyer's local time if that differs.
+/// Renders when the sale opens. The script adds the countdown, and the buyer's local time if that
+/// differs.
 fn opening(v: &Visit, sale: &SaleBody) -> Markup {
     html! {
         div.opening {
@@ -190,7 +192,8 @@ fn opening(v: &Visit, sale: &SaleBody) -> Markup {
     }
 }
 
-/// The page of the general stock. `sales` are the sales that have units of the product.
+/// Renders a product's page, where its general stock is sold. `sales` are the sales that have units
+/// of the product.
 fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
     let offer = Offer::of_product(product, sales).choosing(chosen(v).as_deref());
     let is_offered = product.status != Availability::Discontinued && !product.sale_only;

@@ -154,12 +154,13 @@ impl<'a> Offer<'a> {
         self.chosen().map(|it| it.id).or_else(|| self.colour_of(self.variants.get(self.colour?)?))
     }
 
-    /// Whether buyers choose a colour, and then a size.
+    /// Returns whether buyers choose a colour, and then a size.
     pub(super) fn has_colours(&self) -> bool {
         self.variants.iter().all(|it| it.options.len() > 1)
     }
 
-    /// The names and values of a variant's options, in the order in which buyers choose them.
+    /// Returns the names and values of a variant's options, in the order in which buyers choose
+    /// them.
     pub(super) fn options_of(&self, variant: &Variant<'a>) -> Vec<(&'a str, &'a str)> {
         let all = variant.options.iter().map(|(name, value)| (name.as_str(), value.as_str()));
         let mut options: Vec<_> = all.collect();
@@ -167,7 +168,7 @@ impl<'a> Offer<'a> {
         options
     }
 
-    /// The value of the option that buyers choose first.
+    /// Returns the value of the option that buyers choose first.
     pub(super) fn colour_of(&self, variant: &Variant<'a>) -> Option<&'a str> {
         let led = self.lead.and_then(|name| variant.options.get(name));
         led.or_else(|| variant.options.values().next()).map(String::as_str)
@@ -179,12 +180,12 @@ impl<'a> Offer<'a> {
         self.variants.get(self.chosen.or(self.colour).or_else(|| self.has_colours().then_some(0))?)
     }
 
-    /// Whether choosing a variant would change the pictures on the page.
+    /// Returns whether choosing a variant would change the pictures on the page.
     pub(super) fn has_other_pictures(&self, variant: &Variant<'_>) -> bool {
         variant.images != self.shown().map(|it| it.images).unwrap_or_default()
     }
 
-    /// The URL that shows this page again, with a variant chosen.
+    /// Returns the URL that shows this page again, with a variant chosen.
     pub(super) fn url(&self, v: &Visit, variant: Option<&str>) -> String {
         let page = if v.method() == Method::POST { &url::page_of(self.id) } else { v.path() };
         v.offer_url(page, variant)
@@ -228,7 +229,7 @@ impl<'a> Offer<'a> {
         self.sale.is_some_and(|sale| sale.state == SaleState::Scheduled && !sale.opening.is_draw())
     }
 
-    /// Whether the sale is paused, and its opening is still to come.
+    /// Returns whether the sale is paused, and its opening is still to come.
     pub(super) fn is_paused_early(&self) -> bool {
         self.ms_until_opening > 0 && self.sale.is_some_and(|sale| sale.state == SaleState::Paused)
     }
@@ -242,7 +243,8 @@ impl<'a> Offer<'a> {
         self.sale.is_some_and(|sale| sale.access == SaleAccess::Code)
     }
 
-    /// Whether the free units of this sale, or of this variant of it, are reserved for its waitlist.
+    /// Returns whether the free units of this sale, or of this variant of it, are reserved for its
+    /// waitlist.
     pub(super) fn is_queued(&self, id: &str) -> bool {
         self.queued.iter().any(|it| it == id)
     }
@@ -254,7 +256,8 @@ impl<'a> Offer<'a> {
         self.is_sold_out || are_taken
     }
 
-    /// The offer as it would be with or without free units.
+    /// Returns a copy of the offer with `is_sold_out` overridden and no units reserved for
+    /// waitlists.
     pub(super) fn supposing(&self, is_sold_out: bool) -> Self {
         Self { is_sold_out, queued: Vec::new(), ..self.clone() }
     }
@@ -289,7 +292,8 @@ impl<'a> Offer<'a> {
         self.amount_text(v, self.price())
     }
 
-    /// An amount derived from the price, prefixed with "from" while it depends on the buyer's choice.
+    /// Returns an amount derived from the price, prefixed with "from" while it depends on the
+    /// buyer's choice.
     pub(super) fn amount_text(&self, v: &Visit, amount: &MoneyBody) -> String {
         if self.chosen.is_some() || self.has_one_price() {
             money(v, amount)

@@ -62,6 +62,7 @@ fn joined<'a>(words: impl Iterator<Item = &'a str>) -> String {
     words.collect::<Vec<_>>().join(" / ")
 }
 
+/// Renders one variant as a choice in the size picker.
 fn size(
     v: &Visit,
     product: &ProductBody,

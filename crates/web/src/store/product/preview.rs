@@ -47,7 +47,7 @@ fn timing(v: &Visit, sale: &SaleBody) -> String {
     }
 }
 
-/// A `Product` of schema.org.
+/// Builds the offer's JSON-LD data, a schema.org `Product`.
 fn structured_data(
     v: &Visit,
     product: &ProductBody,
@@ -100,7 +100,7 @@ fn without_nulls(mut object: Value) -> Value {
     object
 }
 
-/// An amount in major units, with a point and without grouping.
+/// Returns an amount in major units, with a point and without grouping.
 fn decimal(money: &MoneyBody) -> String {
     let decimals = usize::from(money.exponent());
     let mut digits = format!("{:0width$}", money.amount, width = decimals + 1);

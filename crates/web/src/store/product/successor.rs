@@ -16,7 +16,7 @@ use crate::store::load;
 use crate::url;
 use crate::visit::Visit;
 
-/// Whether anybody may buy in a sale, so that the shop may advertise it.
+/// Returns whether anybody may buy in a sale, so that the shop may advertise it.
 pub(in crate::store) fn is_public(sale: &SaleBody) -> bool {
     sale.access != SaleAccess::Code
 }
@@ -53,7 +53,7 @@ pub(in crate::store) async fn best_sale(
     }))
 }
 
-/// The sale that follows one that is over or sold out.
+/// Returns the sale that follows one that is over or sold out.
 pub(in crate::store) async fn of(
     v: &Visit,
     sale: &SaleBody,

@@ -28,7 +28,7 @@ pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), P
     Ok((title, content))
 }
 
-/// The notice that the shop ended an entry, and why. `None` if it did not.
+/// Renders the notice that the shop ended an entry, and why. `None` if it did not.
 pub(in crate::store) fn removal(v: &Visit, entry: &WaitlistEntryBody) -> Option<Markup> {
     let text = match entry.reason.as_ref()? {
         WaitlistEntryEnd::RemovedByShop => text!(v, "room-removed"),

@@ -78,8 +78,8 @@ pub(in crate::store) fn receipt_of(entry: &WaitlistEntryBody) -> Option<String> 
     Some(format!("{:#}\n", json!({ "id": id, "sale_id": entry.sale_id, "draw": draw })))
 }
 
-/// The id of the buyer's entry in a whole sale. With `after`, only one that is newer than that revision
-/// and was not left.
+/// Returns the id of the buyer's entry in a whole sale. With `after`, only one that is newer than
+/// that revision and was not left.
 pub(super) async fn own_in(
     v: &Visit,
     sale: &SaleBody,

@@ -72,7 +72,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     }))
 }
 
-/// Whether an entry of this sale still waits, after its draw has given all units to others.
+/// Returns whether an entry of this sale still waits, after its draw has given all units to others.
 pub(super) async fn was_not_drawn(v: &Visit, entry: &WaitlistEntryBody, sale: &SaleBody) -> bool {
     if entry.status != WaitlistEntryStatus::Waiting || entry.draw.is_none() {
         return false;

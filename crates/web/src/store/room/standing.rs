@@ -23,13 +23,14 @@ pub(super) fn before_draw(v: &Visit, line: &WaitlistBody) -> Markup {
     }
 }
 
-/// Whether the draw has given all units to places before that of a waiting entry.
+/// Returns whether the draw has given all units to places before that of a waiting entry.
 pub(super) fn is_not_drawn(entry: &WaitlistEntryBody, line: &WaitlistBody) -> bool {
     let place = entry.draw.as_ref().and_then(|draw| draw.place);
     place.is_some_and(|place| place >= line.cursor) && available(&line.stock) == Some(0)
 }
 
-/// How many are ahead, how many units are left, how fast the waitlist moves, and the buyer's chances.
+/// Renders how many are ahead, how many units are left, how fast the waitlist moves, and the
+/// buyer's chances.
 pub(super) fn in_line(
     v: &Visit,
     entry: &Entry,
