@@ -108,7 +108,7 @@ async fn take_all<'s, S: Step>(
 
 /// Proposes a command at most once per key, retrying through a change of leader.
 pub(super) async fn decide(call: &Call, key: [u8; 32], action: &Action) -> Result<Effect, Problem> {
-    let reply = patiently(|| call.propose_part(key, action.clone())).await;
+    let reply = with_retries(|| call.propose_part(key, action.clone())).await;
     match reply {
         Ok(reply) if reply.replayed => Ok(Effect::Needless),
         Ok(_) => Ok(Effect::Done),
@@ -121,7 +121,7 @@ pub(super) async fn decide(call: &Call, key: [u8; 32], action: &Action) -> Resul
 }
 
 /// Retries while the cluster has no leader or is overloaded.
-pub(super) async fn patiently<T, F>(attempt: impl Fn() -> F) -> Result<T, Problem>
+pub(super) async fn with_retries<T, F>(attempt: impl Fn() -> F) -> Result<T, Problem>
 where
     F: Future<Output = Result<T, Problem>>,
 {

@@ -34,7 +34,7 @@ impl<'a> RateLimits<'a> {
     ) -> Result<(), Problem> {
         self.address = peer.and_then(|it| app.options.limits.counted(it, headers, route.budget));
         let limited = self.address.and_then(|address| limited_address(route, address));
-        self.keep_to(limited.and_then(|ip| match (visit, route.budget) {
+        self.enforce(limited.and_then(|ip| match (visit, route.budget) {
             (Some(Priority::First(user)), Budget::PublicRead) => app.limits.check_own_reads(user),
             _ => app.limits.check_address(route.budget, ip),
         }))
@@ -48,7 +48,7 @@ impl<'a> RateLimits<'a> {
         caller: Option<Caller>,
     ) -> Result<(), Problem> {
         let caller = caller.filter(|_| self.address.is_some());
-        self.keep_to(caller.and_then(|caller| app.limits.check_account(route.budget, caller)))
+        self.enforce(caller.and_then(|caller| app.limits.check_account(route.budget, caller)))
     }
 
     /// Refunds the request to its address and account rate limits if the error is not the client's
@@ -69,7 +69,7 @@ impl<'a> RateLimits<'a> {
     }
 
     /// Tracks the tightest limit, and refuses the request if it is over this one.
-    fn keep_to(&mut self, checked: Option<Checked<'a>>) -> Result<(), Problem> {
+    fn enforce(&mut self, checked: Option<Checked<'a>>) -> Result<(), Problem> {
         let refusal = checked.as_ref().and_then(Checked::refusal);
         self.tightest = tighter(self.tightest.take(), checked);
         refusal.map_or(Ok(()), Err)

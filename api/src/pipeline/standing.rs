@@ -11,11 +11,11 @@ use crate::limit::budget::Holder;
 use crate::limit::key::Client;
 
 tokio::task_local! {
-    static CURRENT: Standing;
+    static CURRENT: RequestState;
 }
 
 /// The limit state of a request. Requests of exempt clients have none.
-struct Standing {
+struct RequestState {
     network: Client,
     is_load: bool,
     is_protected: Cell<bool>,
@@ -33,7 +33,7 @@ pub(super) async fn run(
     is_load: bool,
     request: impl Future<Output = Response>,
 ) -> Response {
-    let standing = Standing { network, is_load, is_protected: Cell::new(false) };
+    let standing = RequestState { network, is_load, is_protected: Cell::new(false) };
     let responding = async {
         let mut response = request.await;
         if CURRENT.with(|it| it.is_protected.get()) {

@@ -83,8 +83,8 @@ fn busy(v: &Visit, code: Code, (status, retry_after): (StatusCode, u32)) -> Page
 }
 
 /// Renders the submitted form again, for the script to resubmit. It keeps its idempotency key, so
-/// it takes effect only once. Forms without a key are not repeated, and the webhook routes take no
-/// keys. A password must never be in a page, so [`retry_form`] repeats those forms.
+/// it takes effect only once. Forms without a key are not repeated, and neither are webhook
+/// forms. A password must never be in a page, so [`retry_form`] repeats those forms.
 fn repeat_form(v: &Visit) -> Markup {
     let counts_once = v.form().contains_key("key") && !v.path().starts_with("/console/webhooks");
     html! {

@@ -76,7 +76,7 @@ async fn change(
     let outdated = Effect::Refused(Code::VersionMismatch);
     for _ in 0..ATTEMPTS_MAX {
         let read =
-            step::patiently(|| call.read_current(move |rows| rows.get::<Product>(id))).await?;
+            step::with_retries(|| call.read_current(move |rows| rows.get::<Product>(id))).await?;
         let Some(product) = read.value else { return Ok(Effect::Refused(Code::NotFound)) };
         let Some(action) = make(&product) else { return Ok(Effect::Needless) };
         let effect = decide(call, &action, read.revision).await?;

@@ -21,7 +21,7 @@ use prometheus_client::registry::Registry;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use self::state::{Rest, Resting, State};
+use self::state::{Evictable, Inactivity, State};
 use crate::limit::key::Client;
 use crate::limit::rate::RateLimits;
 use crate::limit::turns::Turns;
@@ -80,7 +80,7 @@ impl Connections {
     /// Closes the connection of this client that has been stalled longest, if it has one.
     pub(super) fn close_stalled(&self, client: Client) {
         let mut state = self.state.lock();
-        if let Some(number) = state.first_of(client, Rest::Stalled) {
+        if let Some(number) = state.first_of(client, Inactivity::Stalled) {
             state.evict(number);
         }
     }
@@ -241,19 +241,19 @@ impl Slot {
             return;
         }
         let mut state = self.connections.state.lock();
-        if self.number.take().is_some_and(|number| state.remove_resting(number).is_none()) {
+        if self.number.take().is_some_and(|number| state.remove_evictable(number).is_none()) {
             self.activity = None;
             return;
         }
         self.activity = Some(activity);
         let why = match activity {
             Activity::Busy => return,
-            Activity::Idle(_) => Rest::Idle,
-            Activity::Stalled => Rest::Stalled,
+            Activity::Idle(_) => Inactivity::Idle,
+            Activity::Stalled => Inactivity::Stalled,
         };
         let (address, eviction) = (self.address, self.eviction());
         self.number =
-            Some(state.add_resting(Resting { why, since: Instant::now(), address, eviction }));
+            Some(state.add_evictable(Evictable { why, since: Instant::now(), address, eviction }));
     }
 }
 

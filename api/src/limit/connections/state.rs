@@ -20,7 +20,7 @@ const SEARCHED_MAX: usize = 8;
 
 /// Why a connection can be closed without cutting off work that a client is waiting for.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) enum Rest {
+pub(super) enum Inactivity {
     /// Its client has stopped reading or sending. These are closed first.
     Stalled,
     /// It is between two requests.
@@ -29,8 +29,8 @@ pub(super) enum Rest {
 
 /// A connection that may be closed.
 #[derive(Debug)]
-pub(super) struct Resting {
-    pub(super) why: Rest,
+pub(super) struct Evictable {
+    pub(super) why: Inactivity,
     pub(super) since: Instant,
     /// `None` for a client that is exempt from limits.
     pub(super) address: Option<IpAddr>,
@@ -46,8 +46,8 @@ pub(super) struct State {
     /// The networks with at least [`LARGE`] connections, by that number.
     large: BTreeSet<(usize, Client)>,
     /// The evictable connections, numbered in the order in which they became idle or stalled.
-    resting: BTreeMap<u64, Resting>,
-    pub(super) resting_by_client: BTreeSet<(Client, Rest, u64)>,
+    evictable: BTreeMap<u64, Evictable>,
+    pub(super) evictable_by_client: BTreeSet<(Client, Inactivity, u64)>,
     /// The numbers of those that are idle.
     pub(super) idle: BTreeSet<u64>,
     last_number: u64,
@@ -102,63 +102,63 @@ impl State {
     }
 
     /// Lists a connection as one that may be closed, and returns its number.
-    pub(super) fn add_resting(&mut self, resting: Resting) -> u64 {
+    pub(super) fn add_evictable(&mut self, evictable: Evictable) -> u64 {
         self.last_number += 1;
-        let (number, why) = (self.last_number, resting.why);
-        self.idle.extend((why == Rest::Idle).then_some(number));
-        self.resting_by_client.extend(clients(resting.address).map(|it| (it, why, number)));
-        self.resting.insert(number, resting);
+        let (number, why) = (self.last_number, evictable.why);
+        self.idle.extend((why == Inactivity::Idle).then_some(number));
+        self.evictable_by_client.extend(clients(evictable.address).map(|it| (it, why, number)));
+        self.evictable.insert(number, evictable);
         number
     }
 
     /// Removes a connection from the evictable list. Returns `None` if it was already evicted.
-    pub(super) fn remove_resting(&mut self, number: u64) -> Option<Resting> {
-        let resting = self.resting.remove(&number)?;
+    pub(super) fn remove_evictable(&mut self, number: u64) -> Option<Evictable> {
+        let evictable = self.evictable.remove(&number)?;
         self.idle.remove(&number);
-        for client in clients(resting.address) {
-            self.resting_by_client.remove(&(client, resting.why, number));
+        for client in clients(evictable.address) {
+            self.evictable_by_client.remove(&(client, evictable.why, number));
         }
-        Some(resting)
+        Some(evictable)
     }
 
     /// Returns the number of the client's connection to close first: the one that has been stalled
-    /// longest, or else the one that has been idle longest. With `up_to` set to [`Rest::Stalled`],
-    /// idle ones are left out.
-    pub(super) fn first_of(&self, client: Client, up_to: Rest) -> Option<u64> {
-        let own = (client, Rest::Stalled, 0)..=(client, up_to, u64::MAX);
-        self.resting_by_client.range(own).next().map(|(.., number)| *number)
+    /// longest, or else the one that has been idle longest. With `up_to` set to
+    /// [`Inactivity::Stalled`], idle ones are left out.
+    pub(super) fn first_of(&self, client: Client, up_to: Inactivity) -> Option<u64> {
+        let own = (client, Inactivity::Stalled, 0)..=(client, up_to, u64::MAX);
+        self.evictable_by_client.range(own).next().map(|(.., number)| *number)
     }
 
     /// Evicts a stalled or idle connection of a client that is at its own limit. Returns `None` if
     /// no connection qualifies.
     pub(super) fn evict_own(&mut self, client: Client) -> Option<()> {
-        self.evict(self.first_of(client, Rest::Idle).filter(|it| self.has_rested(*it))?)
+        self.evict(self.first_of(client, Inactivity::Idle).filter(|it| self.may_evict(*it))?)
     }
 
     /// Evicts a connection from a full node: one of the largest client's, or else the longest idle
     /// one. Returns `None` if no connection qualifies.
     pub(super) fn evict_any(&mut self) -> Option<()> {
         let mut largest = self.large.iter().rev().take(SEARCHED_MAX);
-        let of_largest = largest.find_map(|(_, client)| self.first_of(*client, Rest::Idle));
-        let longest_idle = || self.idle.first().copied().filter(|it| self.has_rested(*it));
+        let of_largest = largest.find_map(|(_, client)| self.first_of(*client, Inactivity::Idle));
+        let longest_idle = || self.idle.first().copied().filter(|it| self.may_evict(*it));
         self.evict(of_largest.or_else(longest_idle)?)
     }
 
     /// Checks whether a connection is stalled, or has been idle long enough to be evicted.
-    fn has_rested(&self, number: u64) -> bool {
-        let resting = self.resting.get(&number);
-        resting.is_some_and(|it| it.why == Rest::Stalled || it.since.elapsed() >= IDLE_MIN)
+    fn may_evict(&self, number: u64) -> bool {
+        let evictable = self.evictable.get(&number);
+        evictable.is_some_and(|it| it.why == Inactivity::Stalled || it.since.elapsed() >= IDLE_MIN)
     }
 
     /// Frees a connection's slot and signals it to close. Returns `None` if it is not evictable.
     pub(super) fn evict(&mut self, number: u64) -> Option<()> {
-        let resting = self.remove_resting(number)?;
-        self.release(resting.address);
-        match resting.why {
-            Rest::Idle => self.evictions += 1,
-            Rest::Stalled => self.stalled_closed += 1,
+        let evictable = self.remove_evictable(number)?;
+        self.release(evictable.address);
+        match evictable.why {
+            Inactivity::Idle => self.evictions += 1,
+            Inactivity::Stalled => self.stalled_closed += 1,
         }
-        resting.eviction.notify_one();
+        evictable.eviction.notify_one();
         Some(())
     }
 }

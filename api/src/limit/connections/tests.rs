@@ -85,7 +85,7 @@ async fn a_client_at_its_limit_replaces_its_own_idle_connection() {
     assert!(take(&slots, "192.0.2.2").is_none());
     drop((open, new));
     let state = slots.connections.state.lock();
-    assert_eq!((state.open, state.by_client.len(), state.resting_by_client.len()), (0, 0, 0));
+    assert_eq!((state.open, state.by_client.len(), state.evictable_by_client.len()), (0, 0, 0));
 }
 
 /// Regression test: 110 connections from one /56 that read nothing caused a 503 for every buyer.
@@ -121,7 +121,7 @@ async fn a_full_node_closes_the_stalled_then_the_idle_connections_of_its_largest
     assert!(take(&slots, "192.0.2.3").is_none(), "busy ones and a slow buyer stay");
     drop((buyer, large, largest, new));
     let state = slots.connections.state.lock();
-    assert_eq!((state.open, state.by_client.len(), state.resting_by_client.len()), (0, 0, 0));
+    assert_eq!((state.open, state.by_client.len(), state.evictable_by_client.len()), (0, 0, 0));
 }
 
 #[tokio::test(start_paused = true)]

@@ -27,7 +27,7 @@ impl Call {
             return Ok(());
         }
         if operation.verb == Verb::Get {
-            Box::pin(self.be_consistent()).await?;
+            Box::pin(self.ensure_consistency()).await?;
         } else {
             Box::pin(self.app.linearize()).await?;
         }

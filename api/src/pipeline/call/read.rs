@@ -25,7 +25,7 @@ impl Call {
         &self,
         read: impl FnOnce(&ReadView) -> R,
     ) -> Result<Read<R>, Problem> {
-        self.be_consistent().await?;
+        self.ensure_consistency().await?;
         self.read_applied(read)
     }
 
@@ -35,7 +35,7 @@ impl Call {
         &self,
         build: impl FnOnce(&ReadView, &ReadTime) -> Result<ApiResponse, Problem>,
     ) -> Result<ApiResponse, Problem> {
-        self.be_consistent().await?;
+        self.ensure_consistency().await?;
         let (operation, path_id, query) = (self.route.operation.name, &*self.path_id, &self.query);
         let is_staff = self.caller.is_some_and(Caller::sees_hidden);
         let is_typed = self.accepts_typed;
@@ -58,7 +58,7 @@ impl Call {
     }
 
     /// Waits until this node is up to date, if the request needs a linearizable read.
-    pub(super) async fn be_consistent(&self) -> Result<(), Problem> {
+    pub(super) async fn ensure_consistency(&self) -> Result<(), Problem> {
         if self.consistency()? == Consistency::Linearizable {
             self.linearize().await?;
             // A node that has just joined may only now have received the keyring.

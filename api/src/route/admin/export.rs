@@ -27,7 +27,7 @@ use futures_util::{Stream, StreamExt as _, stream};
 
 use super::audit::{REASON_CHARS_MAX, customer_of};
 use super::ledger;
-use super::order_columns::{DOOR, OrderColumns, PARCEL, at_the_door, parcel};
+use super::order_columns::{DOOR, OrderColumns, PARCEL, door_list_rows, parcel};
 use super::order_filter::{FILTERS, OrderSearch, PRE_ORDER};
 use crate::import::options;
 use crate::limit::budget::Budget;
@@ -235,7 +235,7 @@ async fn door_list(call: Call) -> Result<ApiResponse, Problem> {
     let layout = OrderColumns { with_addresses: true, is_for_labels: false };
     let kind = FileKind { layout, labeled_at: None, has_numbers: false };
     order_file(call, search, kind, DOOR.to_vec(), move |order, customer| {
-        customer.map(|it| at_the_door(order, sale, it)).unwrap_or_default()
+        customer.map(|it| door_list_rows(order, sale, it)).unwrap_or_default()
     })
     .await
 }

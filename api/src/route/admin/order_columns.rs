@@ -86,7 +86,7 @@ pub(super) const DOOR: [&str; 6] = ["name", "email", "order_number", "item", "qu
 
 /// Returns the guest list rows of a paid order: one for each of its lines from `sale` that still
 /// has units.
-pub(super) fn at_the_door(
+pub(super) fn door_list_rows(
     order: &Order,
     sale: PoolId,
     customer: &OrderCustomerBody,

@@ -145,6 +145,7 @@ fn share_of(order: &Order, pool: PoolId) -> [i64; 4] {
         first + of_pool(&take(&mut amount, &mut of_kept_units))
     };
     let dispute = order.payment.extra.dispute.as_ref().map(|(_, dispute)| dispute);
+    // A dispute counts as money returned only once the shop has lost it.
     let lost = dispute.filter(|it| it.status == DisputeStatus::Lost).map_or(0, |it| it.amount);
     [of_pool(&paid), back(refunds::refunded(order)), back(order.payment.owed()), back(lost)]
 }

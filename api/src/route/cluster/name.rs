@@ -139,7 +139,7 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
     }
     let probe = Box::pin(site.probe(node, &name)).await;
     if let Some(problem) = probe.challenge_problem().filter(|_| is_new && !force)
-        && !is_like_the_address(&call, &names, &probe).await
+        && !is_local_probe_failure(&call, &names, &probe).await
     {
         return Err(rejected(format!(
             "{name} was not added, because it does not lead to this shop: {problem}"
@@ -152,7 +152,7 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
 /// Returns whether a failed probe of a new name can be ignored, because only the local network is
 /// at fault. That is so if all its IP addresses also belong to the shop's certified name, which the
 /// certificate authority has reached, and the failing ones have never answered this node.
-async fn is_like_the_address(call: &Call, names: &ShopNames, probe: &NameProbe) -> bool {
+async fn is_local_probe_failure(call: &Call, names: &ShopNames, probe: &NameProbe) -> bool {
     let (site, node) = (&call.app.options.site, &call.app.node);
     let address = names
         .address()

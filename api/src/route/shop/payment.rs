@@ -191,7 +191,7 @@ fn unpayable(cause: Unpayable) -> Problem {
 fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
     let mut body = PaymentBody::of(order);
     if let Some(external) = &mut body.external {
-        external.url = page_elsewhere(call, order)?;
+        external.url = external_order_url(call, order)?;
         if external.awaiting_transfer {
             return Ok(body);
         }
@@ -238,7 +238,7 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
 
 /// Returns the URL of the buyer's order page in the external shop, or `None` unless the order is
 /// paid there or awaits a transfer.
-fn page_elsewhere(call: &Call, order: &Order) -> Result<Option<String>, Problem> {
+fn external_order_url(call: &Call, order: &Order) -> Result<Option<String>, Problem> {
     let Some(external) = &order.payment.extra.external else { return Ok(None) };
     let paying = external.links.iter().find(|it| it.phase.pays());
     let link = paying.or_else(|| external.links.last().filter(|_| external.awaits_transfer()));

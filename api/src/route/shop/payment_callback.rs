@@ -78,6 +78,7 @@ fn action_for(rows: &ReadView, provider: Provider, event: Callback) -> Option<Ac
     let order = order_of(rows, &event)?;
     let payment = &order.payment;
     if order.is_external() || provider == Provider::External {
+        // The external shop takes the money itself, so its callback only triggers a lookup.
         let is_its_own = order.is_external() && provider == Provider::External;
         return is_its_own
             .then_some(Action::PaymentLook(PaymentLook { order: order.id, reason: None }));
@@ -86,6 +87,7 @@ fn action_for(rows: &ReadView, provider: Provider, event: Callback) -> Option<Ac
         && order.unused_reference(provider) == Some(&event.name)
         && rows.level().has(Feature::ProviderIncidents)
     {
+        // The provider canceled a prepared payment that the buyer has not used. No money moved.
         let report = ProviderReport::Canceled { reference: event.name };
         return Some(Action::PaymentReport(PaymentReport { order: order.id, provider, report }));
     }

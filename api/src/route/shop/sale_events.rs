@@ -64,7 +64,7 @@ impl Watcher {
     async fn next(&mut self) -> Option<String> {
         let quiet_until = Instant::now() + stream::HEARTBEAT;
         loop {
-            if let Some(event) = self.news() {
+            if let Some(event) = self.pending_event() {
                 return Some(event);
             }
             match timeout_at(quiet_until, self.updates.changed()).await {
@@ -76,7 +76,7 @@ impl Watcher {
 
     /// Formats the sale's current state as an event, or returns `None` if the client already has
     /// that state.
-    fn news(&mut self) -> Option<String> {
+    fn pending_event(&mut self) -> Option<String> {
         let state = self.updates.borrow_and_update();
         let (id, data) =
             (state.revision.get(), if self.is_brief { &state.brief } else { &state.full });

@@ -32,7 +32,7 @@ pub(super) fn address_form(v: &Visit, next: &str) -> Markup {
 
 /// Returns the message that a sign-in code was sent, with the expected delay. It does not reveal
 /// whether the address has an account.
-pub(crate) fn on_its_way(v: &Visit, email: &str) -> String {
+pub(crate) fn code_sent_message(v: &Visit, email: &str) -> String {
     with_wait(v, text!(v, "auth-code-sent", email = email))
 }
 
@@ -51,7 +51,7 @@ pub(super) fn with_wait(v: &Visit, text: String) -> String {
 pub(crate) async fn mail(v: &Visit, email: &str) -> Result<String, PageError> {
     let body = EmailRequest { email: email.to_owned() };
     match v.send_public(op::request_sign_in_code(&body)).await {
-        Ok(_) => Ok(on_its_way(v, email)),
+        Ok(_) => Ok(code_sent_message(v, email)),
         Err(error) if error.code() == Some(Code::EmailCodeTooSoon) => {
             Ok(with_wait(v, text!(v, "auth-code-just-sent", email = email)))
         }

@@ -159,7 +159,7 @@ fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Pa
             (form::key()) (intent::marker(v))
             @if let Some(proof) = proof { input type="hidden" name="proof" value=(proof); }
             @else {
-                p { (code::on_its_way(v, v.form_value("email"))) }
+                p { (code::code_sent_message(v, v.form_value("email"))) }
                 (field(v, &text!(v, "auth-code-from-mail"), "code", "numeric", v.form_value("code"), "one-time-code"))
             }
             (field(v, &text!(v, "auth-name"), "name", "text", v.form_value("name"), "name"))

@@ -53,12 +53,15 @@ pub(super) fn units_left(order: &OrderBody) -> Vec<u32> {
 /// last.
 pub(super) fn amount_for(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
     if units == units_left(order) {
+        // The buyer keeps nothing, so all remaining money goes back, including shipping.
         return order.payment.refundable.amount;
     }
     let lines = order.lines.iter().zip(units);
     let prices = lines.map(|(line, units)| line.unit_price.amount.saturating_mul((*units).into()));
     let price = prices.fold(0, i64::saturating_add);
     let with_fee = price.saturating_add(needless_fee(v, order, units));
+    // The shipping fee is added only as far as money is left to refund. The price itself is not
+    // capped, so that the caller can refuse a refund that is too large.
     with_fee.min(order.payment.refundable.amount).max(price)
 }
 

@@ -118,6 +118,7 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
+/// Shows a preview of the submitted refund, or sends it to the API once staff have confirmed.
 async fn refund(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
     let (amount, units) = (entered_amount(v, order)?, entered_units(v, order)?);
     let restock = form::flag(v, "restock").map_err(|why| invalid(v, "restock", why))?;
@@ -136,6 +137,7 @@ async fn refund(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
     Ok(Page::Redirect(path_of(order)))
 }
 
+/// Validates a refund, and computes its amount, its units and whether they are restocked.
 fn preview<'o>(
     v: &Visit,
     order: &'o OrderBody,
@@ -148,6 +150,7 @@ fn preview<'o>(
         return Err(invalid_units(v, order, line));
     }
     if amount.is_none() && units.iter().all(|units| *units == 0) {
+        // Staff entered neither an amount nor units, which refunds everything that is left.
         units.clone_from(&all);
     }
     let amount = amount.unwrap_or_else(|| amount_for(v, order, &units));

@@ -28,6 +28,8 @@ pub(super) fn steps(v: &Visit, order: &OrderBody) -> &'static [&'static str] {
     }
     let is_unpaid = order.status == OrderStatus::PaymentPending;
     if !v.shop.offers(op::record_transfer::OPERATION) {
+        // This feature level has no transfer records. Money for an order that is paid or has ended
+        // can only be recorded as a late payment, which is owed back.
         return if is_unpaid { &[] } else { &["settlements/late"] };
     }
     let has_ended = matches!(
@@ -35,8 +37,10 @@ pub(super) fn steps(v: &Visit, order: &OrderBody) -> &'static [&'static str] {
         OrderStatus::Expired | OrderStatus::Canceled | OrderStatus::PaymentFailed
     );
     if has_ended && order.reinstated_as.is_none() {
+        // Money that arrives after the order ended either reinstates it or is owed back.
         &["transfers/late"]
     } else if order.payment.missing.is_some() && !order.address_required {
+        // The buyer has paid only a part. Staff can record another transfer or waive the rest.
         &["transfers", "waivers"]
     } else {
         &["transfers"]

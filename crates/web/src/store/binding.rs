@@ -93,14 +93,14 @@ pub(super) async fn commit(v: &Visit, id: &str) -> Result<Page, PageError> {
         Err(error) if error.code() == Some(Code::PriceChanged) => {
             Ok(total_changed(&v.next_without_code()))
         }
-        Err(error) if !has_moved_on(&error) => Err(error),
+        Err(error) if !is_not_payable(&error) => Err(error),
         _ => Ok(Page::Redirect(url::order(id))),
     }
 }
 
 /// Returns whether the error means that the order cannot be paid from this page: it is already
 /// paid, being paid, has ended, or lacks an address.
-pub(super) fn has_moved_on(error: &PageError) -> bool {
+pub(super) fn is_not_payable(error: &PageError) -> bool {
     matches!(
         error.code(),
         Some(Code::OrderNotPayable | Code::PaymentInProgress | Code::AddressRequired)

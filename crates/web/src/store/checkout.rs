@@ -13,7 +13,7 @@ use firstcome_api_types::words::{OrderStatus, PaymentProvider};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::binding::{self, has_moved_on, total_changed};
+use super::binding::{self, is_not_payable, total_changed};
 use super::order::summary;
 use super::{legal, payment_pass, transfer};
 use crate::error::PageError;
@@ -153,7 +153,7 @@ pub(super) async fn choose(v: &Visit, id: &str) -> Result<Page, PageError> {
         Err(PageError::Refused(problem)) if problem.status == 422 && has_refused(v, id).await? => {
             return Ok(Page::Redirect(format!("/orders/{id}")));
         }
-        Err(error) if has_moved_on(&error) => return Ok(Page::Redirect(url::order(id))),
+        Err(error) if is_not_payable(&error) => return Ok(Page::Redirect(url::order(id))),
         Err(error)
             if v.form_value("provider") == "external"
                 && error.code() == Some(Code::ProviderUnavailable) =>
@@ -284,7 +284,7 @@ pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
         // The order's page shows the result.
         Err(error)
             if matches!(error.code(), Some(Code::PaymentDeclined | Code::OutcomeUnknown)) => {}
-        Err(error) if has_moved_on(&error) => {}
+        Err(error) if is_not_payable(&error) => {}
         Err(error) => return Err(error),
         Ok(_) => {}
     }

@@ -32,7 +32,7 @@ fn code_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let form = html! {
         form method="post" action={ (PATH) "/confirmation" } {
             (hidden("next", PATH)) (hidden("email", v.form_value("email")))
-            p { (crate::auth::code::on_its_way(v, v.form_value("email"))) }
+            p { (crate::auth::code::code_sent_message(v, v.form_value("email"))) }
             p.hint { (text!(v, "email-code-hint")) }
             (field(v, &text!(v, "auth-code-from-mail"), "code", "numeric", v.form_value("code"), "one-time-code"))
             button.big { (text!(v, "email-change")) }

@@ -40,7 +40,10 @@ pub(super) fn of_line(v: &Visit, line: &LineBody, is_unshipped: bool) -> Markup 
 }
 
 /// Says that a parcel waits for its latest pre-order, given the first shipping day of each item.
-pub(super) async fn all_waits(v: &Visit, days: Vec<Option<&str>>) -> Result<Markup, PageError> {
+pub(super) async fn pre_order_delay_notice(
+    v: &Visit,
+    days: Vec<Option<&str>>,
+) -> Result<Markup, PageError> {
     let last =
         days.iter().copied().max().flatten().filter(|last| days.iter().any(|it| *it != Some(last)));
     let Some(last) = last else { return Ok(html! {}) };

@@ -83,7 +83,7 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
     let country = address.as_ref().map(|it| it.country.as_str());
     let country = country.unwrap_or_else(|| v.shop.home_country().code());
     let parcel = products.iter().filter(|it| !it.no_shipping).map(|it| it.ships_from.as_deref());
-    let waits = terms::all_waits(v, parcel.collect()).await?;
+    let waits = terms::pre_order_delay_notice(v, parcel.collect()).await?;
     let body = html! {
         h1 { (text!(v, "common-wishlist")) }
         (form::problem_alert(v, refusal))

@@ -42,9 +42,9 @@ pub(super) async fn section(
     let is_changeable = has_parcel(order)
         && is_unshipped(order)
         && !is_confirming(order)
-        && !elsewhere::has_taken_over(order)
+        && !elsewhere::is_paid_externally(order)
         && !elsewhere::is_closing(order)
-        && !elsewhere::is_under_way(order);
+        && !elsewhere::awaits_settlement(order);
     let current = order.address.as_ref().filter(|_| has_parcel(order));
     let forms = if is_changeable {
         let saved = v.send(op::list_addresses().local()).await?;

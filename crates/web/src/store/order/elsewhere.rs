@@ -17,13 +17,13 @@ pub(super) fn is_closing(order: &OrderBody) -> bool {
 }
 
 /// Checks whether the order was paid in the external shop, which handles it from then on.
-pub(super) const fn has_taken_over(order: &OrderBody) -> bool {
+pub(super) const fn is_paid_externally(order: &OrderBody) -> bool {
     order.external && order.paid_at.is_some()
 }
 
 /// Checks whether the buyer has completed the external shop's checkout, but the order still awaits
 /// a bank transfer or a review of its total.
-pub(super) fn is_under_way(order: &OrderBody) -> bool {
+pub(super) fn awaits_settlement(order: &OrderBody) -> bool {
     order.payment.external.as_ref().is_some_and(|it| it.awaiting_transfer || it.total_differs)
 }
 
@@ -46,7 +46,7 @@ pub(super) async fn section(v: &Visit, order: &OrderBody) -> Result<Markup, Page
     let (shop, number) =
         (it.shop.as_deref().unwrap_or(&v.shop.name), it.number.as_deref().unwrap_or("–"));
     let awaits_transfer = it.awaiting_transfer && !it.closing;
-    let url = if has_taken_over(order) || awaits_transfer {
+    let url = if is_paid_externally(order) || awaits_transfer {
         v.send(op::get_payment(&order.payment.id)).await?.external.and_then(|it| it.url)
     } else {
         None
@@ -59,7 +59,7 @@ pub(super) async fn section(v: &Visit, order: &OrderBody) -> Result<Markup, Page
             @let text = text!(v, "elsewhere-transfer-hint", shop = shop, number = number, time = SLOT);
             p.waiting { (fill(&text, &time(v, pay_by))) }
         }
-        @if has_taken_over(order) {
+        @if is_paid_externally(order) {
             p data-code="handled_elsewhere" { (text!(v, "elsewhere-handled", shop = shop, number = number)) }
         }
         @if let Some(url) = url {

@@ -113,7 +113,7 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
     let is_held = order.status == OrderStatus::PaymentPending
         && !is_confirming
         && !is_closing
-        && !elsewhere::is_under_way(order);
+        && !elsewhere::awaits_settlement(order);
     let elsewhere = elsewhere::section(v, order).await?;
     let address = address::section(v, order, refusal).await?;
     let payment = if is_held && !order.address_required {
@@ -129,7 +129,9 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         .lines
         .iter()
         .filter(|it| !it.no_shipping && units_left(it) > 0 && is_unshipped(order));
-    let waits = terms::all_waits(v, parcel.map(|it| it.ships_from.as_deref()).collect()).await?;
+    let waits =
+        terms::pre_order_delay_notice(v, parcel.map(|it| it.ships_from.as_deref()).collect())
+            .await?;
     let name = name::request(v, order).await;
     let title = status::title(v, order);
     let body = html! {

@@ -110,7 +110,7 @@ impl Step {
 }
 
 /// Renders the reason why a paid order's terms forbid its buyer to cancel it, if they do.
-async fn why_bound(v: &Visit, order: &OrderBody) -> Result<Option<Markup>, PageError> {
+async fn cancel_restriction(v: &Visit, order: &OrderBody) -> Result<Option<Markup>, PageError> {
     if order.external
         || order.status != OrderStatus::Paid
         || !v.shop.level.has(Feature::CancellationTerms)
@@ -131,12 +131,12 @@ async fn why_bound(v: &Visit, order: &OrderBody) -> Result<Option<Markup>, PageE
 
 /// A button for each step that can be taken now.
 pub(super) async fn buttons(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
-    let bound = why_bound(v, order).await?;
+    let bound = cancel_restriction(v, order).await?;
     // With the withdrawal function, the buyer's report only confirms what a timer has assumed.
     let keeps_window = withdrawal::applies(v, order);
     let is_offered = |step: &Step| {
         step.is_offered(order)
-            && !elsewhere::has_taken_over(order)
+            && !elsewhere::is_paid_externally(order)
             && !elsewhere::is_closing(order)
             && (*step != Step::Cancel || bound.is_none())
             && (*step != Step::Receive || !keeps_window || order.status_assumed)
@@ -145,7 +145,8 @@ pub(super) async fn buttons(v: &Visit, order: &OrderBody) -> Result<Markup, Page
     // where there is no contract yet, or where a withdrawal would have to wait for staff.
     let is_final_sale = order.lines.iter().any(|line| !line.returnable && units_left(line) > 0);
     let prefers_cancel = is_offered(&Step::Cancel) && (order.reservation || is_final_sale);
-    let withdraws = may_withdraw(v, order) && !elsewhere::has_taken_over(order) && !prefers_cancel;
+    let withdraws =
+        may_withdraw(v, order) && !elsewhere::is_paid_externally(order) && !prefers_cancel;
     let is_shown = |step: &Step| {
         is_offered(step) && !(withdraws && matches!(step, Step::Cancel | Step::Return))
     };
@@ -204,7 +205,7 @@ pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Pa
 /// The page that says what a cancellation or a return leads to, and asks for confirmation.
 pub(in crate::store) async fn ask(v: &Visit, id: &str, step: Step) -> Result<Page, PageError> {
     let order = load(v, id).await?;
-    if !step.needs_confirmation(&order) || why_bound(v, &order).await?.is_some() {
+    if !step.needs_confirmation(&order) || cancel_restriction(v, &order).await?.is_some() {
         return Ok(Page::Redirect(url::order(id)));
     }
     Ok(question(v, &order, step, None))

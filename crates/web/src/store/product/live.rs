@@ -85,7 +85,7 @@ pub(super) fn forms(
         @if sale.state != SaleState::Closed {
             @for forms in [Forms::Buy, Forms::Wait] {
                 template data-part=(forms.name()) {
-                    @if shown != Some(forms) { (render(&offer.supposing(forms == Forms::Wait))) }
+                    @if shown != Some(forms) { (render(&offer.with_sold_out(forms == Forms::Wait))) }
                 }
             }
         }

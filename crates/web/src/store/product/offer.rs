@@ -258,7 +258,7 @@ impl<'a> Offer<'a> {
 
     /// Returns a copy of the offer with `is_sold_out` overridden and no units reserved for
     /// waitlists.
-    pub(super) fn supposing(&self, is_sold_out: bool) -> Self {
+    pub(super) fn with_sold_out(&self, is_sold_out: bool) -> Self {
         Self { is_sold_out, queued: Vec::new(), ..self.clone() }
     }
 
