@@ -49,7 +49,8 @@ pub(crate) fn publish_stock<V: View>(draft: &mut Draft<'_, V>) {
     draft.add_derived(events);
 }
 
-/// A parent sale with its available units, if this decision sold it out or made it available again.
+/// Returns a parent sale with its available units, if this decision sold it out or made it
+/// available again.
 fn emptied_or_filled_parent<V: View>(
     draft: &mut Draft<'_, V>,
     id: SaleId,

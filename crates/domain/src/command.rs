@@ -120,12 +120,12 @@ pub struct Command {
 }
 
 impl Command {
-    /// A command without an idempotency key or a precondition.
+    /// Returns a command without an idempotency key or a precondition.
     pub const fn new(actor: Actor, action: Action) -> Self {
         Self { actor, receipt: None, newcomer: None, if_version: None, action }
     }
 
-    /// A command that a node sends by itself, such as a worker's report.
+    /// Returns a command that a node sends by itself, such as a worker's report.
     pub const fn by_node(action: Action) -> Self {
         Self::new(Actor::Node, action)
     }

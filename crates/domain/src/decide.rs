@@ -294,8 +294,8 @@ pub fn early_refusal(
     (stands && session::resolve(&mut draft, command.actor).is_ok()).then_some(refusal)
 }
 
-/// Whether a command adds lasting rows, and is not a retry of a decided command. Such a command can
-/// wait until there is disk space; payments, cancellations and deadlines cannot.
+/// Returns whether a command adds lasting rows, and is not a retry of a decided command. Such a
+/// command can wait until there is disk space; payments, cancellations and deadlines cannot.
 pub fn adds_rows(view: &impl View, command: &Command, now: Millis) -> bool {
     let adds = matches!(
         command.action,
@@ -356,7 +356,7 @@ pub fn find_receipt(view: &impl View, scope: ReceiptScope) -> Option<(Receipt, S
 /// days to be dropped.
 const RECEIPTS_MAX: usize = 1_000;
 
-/// The command's idempotency key. The node's own commands are idempotent without one.
+/// Returns the command's idempotency key. The node's own commands are idempotent without one.
 fn receipt_key(command: &Command) -> Option<ReceiptKey> {
     command.receipt.filter(|_| command.actor != Actor::Node)
 }

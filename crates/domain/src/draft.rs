@@ -71,7 +71,7 @@ impl<'a, V: View> Draft<'a, V> {
         self.acting = actor;
     }
 
-    /// Whether the actor is a user other than `customer`, that is, a member of staff.
+    /// Returns whether the actor is a user other than `customer`, that is, a member of staff.
     pub(crate) fn is_staff_act_on(&self, customer: UserId) -> bool {
         self.acting.user().is_some_and(|user| user != customer)
     }
@@ -81,7 +81,8 @@ impl<'a, V: View> Draft<'a, V> {
         self.base
     }
 
-    /// The rows as this decision leaves them. Indexes and lists are those before it.
+    /// Returns a view that includes this decision's writes in lookups by key. Index scans and row
+    /// lists still show the state before the decision.
     pub(crate) const fn after(&self) -> impl View + use<'_, 'a, V> {
         After(self)
     }
@@ -103,8 +104,8 @@ impl<'a, V: View> Draft<'a, V> {
         id
     }
 
-    /// How many changes the draft holds so far, to bound the work of one log entry. A movement
-    /// counts as one change, because it costs about as much as a row.
+    /// Returns how many changes the draft holds so far, to bound the work of one log entry. A
+    /// movement counts as one change, because it costs about as much as a row.
     pub(crate) fn changes(&self) -> usize {
         self.written.saturating_add(self.movements.len())
     }
@@ -117,7 +118,7 @@ impl<'a, V: View> Draft<'a, V> {
         slot.now.as_ref().and_then(R::from_any).cloned()
     }
 
-    /// One row as it was before this decision.
+    /// Returns a row as it was before this decision.
     pub(crate) fn before<R: Declared>(&mut self, key: R::Key) -> Option<Arc<R>> {
         self.slot::<R>(key).before.as_ref().and_then(R::from_any).cloned()
     }
@@ -146,7 +147,7 @@ impl<'a, V: View> Draft<'a, V> {
         *self.level.get_or_init(|| self.base.level())
     }
 
-    /// Whether the feature level before this decision enables a feature.
+    /// Returns whether the feature level before this decision enables a feature.
     pub(crate) fn has(&self, feature: Feature) -> bool {
         self.level().has(feature)
     }
@@ -174,8 +175,8 @@ impl<'a, V: View> Draft<'a, V> {
         rows.take(limit).map(named).collect()
     }
 
-    /// The earliest due time after this draft's writes. This scans an index, so call it once per
-    /// Tick.
+    /// Returns the earliest due time after this draft's writes. This scans an index, so call it
+    /// once per Tick.
     pub(crate) fn next_due(&self) -> Option<Millis> {
         let untouched = if self.written == 0 {
             self.base_next_due()
@@ -271,13 +272,13 @@ impl<'a, V: View> Draft<'a, V> {
         self.events.extend(events);
     }
 
-    /// The actor to record in the journal: the sender, once they have caused a movement or an
-    /// event.
+    /// Returns the actor to record in the journal: the sender, once they have caused a movement or
+    /// an event.
     fn attribution(&self) -> Actor {
         if self.acting == Actor::Node { self.attributed_to } else { self.acting }
     }
 
-    /// The events so far.
+    /// Returns the events that this decision has published so far.
     pub(crate) fn events(&self) -> &[Event] {
         &self.events
     }

@@ -97,6 +97,7 @@ fn api_keys(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, ApiKeyI
     view.scan::<ApiKeysByEnd>((FIRST, ApiKeyId::new(0)), last, limit)
 }
 
+/// Returns up to `limit` keys of e-mail code rows that have expired by `now`, from the index `I`.
 fn codes<I: Index<Key = (Millis, EmailCodeKey)>>(
     view: &impl View,
     now: Millis,
@@ -121,6 +122,7 @@ fn failures(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, u32)> {
     view.scan::<LoginFailuresByEnd>((FIRST, 0), (now, u32::MAX), limit)
 }
 
+/// Returns up to `limit` buyers whose daily mail count has expired by `now`, each with its expiry.
 fn buyer_mails(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, UserId)> {
     view.scan::<BuyerMailsByEnd>((FIRST, UserId::new(0)), (now, UserId::new(u128::MAX)), limit)
 }

@@ -62,7 +62,7 @@ impl Invalid {
         Self { min: min.try_into().ok(), max: max.try_into().ok(), ..self }
     }
 
-    /// The error for a text with control characters, or with no visible characters.
+    /// Returns the error for a text with control characters, or with no visible characters.
     pub fn hidden(pointer: impl Display) -> Self {
         Self { cause: Some(HIDDEN_CHARACTERS), ..Self::new(pointer, "invalid") }
     }
@@ -91,8 +91,8 @@ impl Invalid {
         self.pointer.rsplit('/').next().unwrap_or_default()
     }
 
-    /// The refusal that is stored for this error. For a price, it points at the price, not at its
-    /// amount.
+    /// Returns the refusal that is stored for this error. For a price, it points at the price, not
+    /// at its amount.
     pub fn refusal(&self) -> Refusal {
         let price = self.pointer.strip_suffix("/amount").filter(|price| !price.is_empty());
         invalid(price.unwrap_or(&self.pointer), &self.code)
@@ -131,7 +131,8 @@ impl Errors {
         self.unless(ok, || Invalid::new(pointer, "out_of_range").within(limits))
     }
 
-    /// A duration in milliseconds. Its limits are reported in seconds, as requests use them.
+    /// Validates an optional duration in milliseconds. Its limits are reported in seconds, as
+    /// requests use them.
     pub(crate) fn span(self, pointer: &str, ms: Option<i64>, limits: RangeInclusive<i64>) -> Self {
         let seconds = limits.start() / 1000..=limits.end() / 1000;
         let ok = ms.is_none_or(|ms| limits.contains(&ms));
@@ -143,14 +144,15 @@ impl Errors {
         self.unless(items.len() <= max, || Invalid::new(pointer, "too_long").within(0..=max))
     }
 
-    /// A single-line text of 1 to `chars_max` characters, without spaces around it. The API also
-    /// normalises it to NFC; [`clean_text`](crate::value::clean_text) explains why rules do not
-    /// require that.
+    /// Validates an optional single-line text of 1 to `chars_max` characters, without spaces around
+    /// it. The API also normalises it to NFC; [`clean_text`](crate::value::clean_text) explains why
+    /// rules do not require that.
     pub(crate) fn line(self, pointer: &str, text: Option<&str>, chars_max: usize) -> Self {
         self.text(pointer, text, chars_max, false)
     }
 
-    /// A text of 1 to `chars_max` characters, with line feeds and tabs if `multiline`.
+    /// Validates an optional text of 1 to `chars_max` characters, with line feeds and tabs if
+    /// `multiline`.
     pub fn text(
         self,
         pointer: &str,
@@ -186,17 +188,17 @@ impl Errors {
         self.unless(amount.is_none_or(|amount| amount > 0), error)
     }
 
-    /// The quantity of an order line, a waitlist entry or a wishlist item.
+    /// Validates the quantity of an order line, a waitlist entry or a wishlist item.
     pub fn quantity(self, pointer: impl Display, quantity: u32) -> Self {
         self.range(pointer, quantity, 1..=LINE_QUANTITY_MAX)
     }
 
-    /// The initial stock of a pool.
+    /// Validates the initial stock of a pool.
     pub fn units(self, pointer: &str, units: u64) -> Self {
         self.range(pointer, units, 0..=STOCK_QUANTITY_MAX)
     }
 
-    /// A change in stock. In a request, its sign gives the direction.
+    /// Validates the size of a change in stock. In a request, its sign gives the direction.
     pub(crate) fn delta(self, pointer: &str, quantity: u64) -> Self {
         let max = STOCK_QUANTITY_MAX.cast_signed();
         let error = || Invalid::new(pointer, "out_of_range").within(max.saturating_neg()..=max);

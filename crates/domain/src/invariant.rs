@@ -278,7 +278,8 @@ impl Check {
         }
     }
 
-    /// Only held and sold units belong to an order; units in other buckets belong to none.
+    /// Adds `change` to the units that the ledger attributes to an order in a pool. Only held and
+    /// sold units belong to an order; units in other buckets belong to none.
     fn order_units(&mut self, key: (OrderId, PoolId), bucket: Bucket, change: i128) {
         match bucket {
             Bucket::Held => {
@@ -458,6 +459,7 @@ impl Check {
         *count = count.saturating_add(1);
     }
 
+    /// Checks W3: a draw report's counts match its places, and its free units match the pool.
     fn outcome(&mut self, outcome: &DrawReport) {
         let fates =
             PlaceStatus::ALL.map(|it| self.fates.remove(&(outcome.sale, it.as_str())).unwrap_or(0));

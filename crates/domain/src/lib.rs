@@ -11,62 +11,178 @@
 //! (the lists of rows and of commands), then [`decide`](mod@decide) on top. `docs/internals/extending.md`
 //! shows how to add an aggregate, `docs/internals/rules.md` explains numbers such as S1 and D8.
 //!
-//! # Glossary (one word per thing, from URL to disk)
+//! # Glossary
 //!
-//! | Word | Meaning |
+//! ## The log
+//!
+//! | Term | Meaning |
 //! |---|---|
-//! | user, customer | who calls, with a role; "customer" is only the buying side |
-//! | account; session | what a user signs in with (never stock); one login, renewed by rotation |
-//! | second factor, recovery code | the authenticator app of a member of staff; a single-use substitute for it |
-//! | API key, scope | the credential of a program that acts for a member of staff; one of its permissions |
-//! | e-mail code, proof | a secret mailed to an address; the token that a correct code is exchanged for |
-//! | audit log | what staff did, each entry with the hash of the one before |
-//! | effect | an entry of the outbox: a mail or a call to a payment provider |
-//! | mailing; message, notice | one pass over the buyers and the waitlist of a sale or product; a mailing with a text by staff, a mailing about a change |
-//! | product; sale | a thing with a price and general stock; a limited offer on one product |
-//! | variant, parent | a product that is one size or colour of another; that other product, or the sale over several variants |
-//! | whole sale | a sale as buyers see it: the parent sale if it has variants, otherwise the sale itself |
-//! | unit, pool | one countable piece; the place units are counted (a product's or a sale's) |
-//! | bucket, balance | the state of a unit in its pool (available, held, sold, scrapped); the units in one bucket |
-//! | movement, ledger | units going between buckets; the append-only list of movements |
-//! | order, line, target | a purchase; one pool with a quantity; the product or sale it names |
-//! | order number | the short name of an order, for people |
-//! | reinstatement | a new order in place of an expired one |
-//! | hold | what an order does to its units while `payment_pending`: the order is the hold |
-//! | `pay_by`; window | when an unpaid order expires; `opens_at <= now < closes_at` |
-//! | address | where orders go: saved by a customer, or sent with an order; always sealed |
-//! | wishlist, item | what a customer keeps for later; one target of it with a quantity |
-//! | master key, keyring | the secret that is in the nodes' key files, in versions; the cluster's record of those versions, and its own wrapped keys |
-//! | connection | how the cluster reaches a payment provider or the mail relay |
-//! | invitation | what lets one new host join |
-//! | name, address of the shop | a name in DNS under which the shop is served; the first of them |
-//! | sealed | encrypted and authenticated before proposing; rules only copy sealed values |
-//! | waitlist, entry | the queue behind a sold-out pool, which buyers and the API also call its line; one customer's place in it |
-//! | draw, leaf, place | the shuffle of those who entered before the opening; an entry's hash in the draw's list; the entry's position after the shuffle |
-//! | freeze; cursor | fixing a draw's list at the opening; the next place of the draw to be served |
-//! | draw report; place status | what became of a draw's units and places; what became of one place. The API says "outcome" and "fate" |
-//! | identity; access code | a keyed hash that stands for a person; what lets a buyer into a presale |
-//! | promotion | an entry becomes an unpaid order, because units are available for it |
-//! | reconciliation, finding | a provider's transaction list for one day, compared with the orders; a difference |
-//! | extension; outage | a later payment deadline; a period without a quorum |
-//! | capture, void, refund | a provider takes the money; releases an authorisation; gives money back |
-//! | transfer; deposit; waiver | money that staff saw arrive at the bank; the transfers for an order that is still unpaid; the rest that staff did without |
-//! | granted; owed | a partial refund that staff decided on; money to refund that is not yet confirmed as refunded |
-//! | revenue | the money taken and refunded, summed by time |
-//! | shop | the public profile of the shop, with its shipping rules and tax rate |
+//! | command | a request to change the state; one log entry carries one command |
+//! | decision | the outcome of one log entry, with the rows that it writes |
+//! | draft | the write buffer of a decision in progress |
+//! | outcome | the result of a command: a success or a refusal |
+//! | refusal | the rejection of a command, with a stable error code |
+//! | revision | the index of a log entry |
+//! | log time | the time in a log entry, which is the only clock that rules read |
+//! | stamp | the revision and the log time of a log entry |
+//! | ticket | the stamp of the entry that created something; it decides who was first |
+//! | receipt | an outcome stored under an idempotency key, for retries |
+//! | event | a published fact, numbered by revision and offset |
+//! | journal | the stock movements, events and receipt of each decision |
+//! | feature level | the version of the rules and stored formats that a cluster uses |
+//! | `due_at` | the time at which a row's timer is due |
+//! | sweep | running due timers before a command is decided |
+//! | Tick | the command that only runs due timers and drops expired rows |
+//! | catch-up | running the due timers of the rows that a command touches |
+//!
+//! ## People and access
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | user | a person who calls the shop, with a role |
+//! | customer | a user who buys; also called a buyer |
+//! | staff | users with the role support, operator or admin |
+//! | account | the e-mail address and credentials that a user signs in with |
+//! | session | one login, renewed by rotating its refresh token |
+//! | second factor | the authenticator app of a member of staff |
+//! | recovery code | a single-use substitute for the second factor |
+//! | API key | the credential of a program that acts for a member of staff |
+//! | scope | one permission of an API key |
+//! | e-mail code | a secret that is mailed to an address to verify it |
+//! | proof | the token that a correct e-mail code is exchanged for |
+//! | mailbox | all spellings of one e-mail address |
+//! | identity | a keyed hash that stands for one person across accounts |
+//! | access code | a code that admits a buyer to a presale |
+//! | audit log | the hash-chained record of what staff did |
+//!
+//! ## Products and stock
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | shop | the shop's public profile, with its shipping rules and tax rate |
+//! | product | an item with a price and general stock |
+//! | sale | a limited offer of one product |
+//! | window | the time in which a sale is open: `opens_at <= now < closes_at` |
+//! | variant | a product that is one size or colour of another product |
+//! | parent | the product, or the sale, that groups several variants |
+//! | whole sale | the parent sale if there is one, and otherwise the sale itself |
+//! | call-off | canceling a sale, with its unpaid orders and its unshipped units |
 //! | image | an uploaded picture, named by its hash |
-//! | usage | the units of one sale, over all its variants, that one customer holds or bought |
-//! | order archive; carry-forward | files with old orders and ledger rows; their sums, which stay |
-//! | command, outcome, refusal | what is proposed; what was decided; a "no" with a code |
-//! | stamp, log time | revision and `now` of a log entry; that `now` |
-//! | ticket; receipt | place in the log; outcome stored under an idempotency key |
-//! | event | a published fact, numbered (revision, offset) |
-//! | webhook, delivery | an endpoint of the shop's own server that receives events; one attempt to send one |
-//! | alarm; all-clear | a condition that needs an operator; the mail which says that it has ended |
-//! | digest | the daily mail to admins about what is waiting |
-//! | reminder | a buyer's request for a mail shortly before a sale opens; also the mail about an unpaid transfer |
-//! | sweep, Tick, `due_at` | handling due rows; the command that only sweeps; when a row is due |
-//! | catch-up | running the due timers of the rows that a command touches, before deciding it |
+//! | unit | one countable piece of stock |
+//! | pool | the stock of one product or one sale |
+//! | bucket | the state of a unit: available, held, sold or scrapped |
+//! | balance (stock) | the number of units in one bucket |
+//! | movement | units going from one bucket to another |
+//! | ledger | the append-only list of movements |
+//! | usage | the units of a whole sale that one customer holds or has bought |
+//!
+//! ## Orders
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | order | one purchase by one customer |
+//! | line | a quantity from one pool, as part of an order |
+//! | target | the product or sale that a line names |
+//! | order number | the short name of an order, for people |
+//! | hold | the units that an unpaid order sets aside; it has no row of its own |
+//! | reservation | an unpaid order that does not bind its buyer yet |
+//! | commitment | the step by which a buyer makes a reservation binding |
+//! | `pay_by` | the time at which an unpaid order expires |
+//! | extension | a later payment deadline |
+//! | reinstatement | a new order that replaces one that has expired or otherwise ended |
+//! | withdrawal | a buyer's legal statement that they withdraw from the contract |
+//! | concern | a reason why an order needs the attention of staff |
+//! | address | a shipping address, saved or sent with an order; always sealed |
+//! | label | a shipping label, assumed to exist once the address was exported for one |
+//! | handed over | fulfilled without a parcel, as with a pickup |
+//! | wishlist | the products and sales that a customer keeps for later |
+//! | item | one target on a wishlist, with a quantity |
+//! | order archive | the files that hold old orders and ledger rows |
+//! | carry-forward | the sums of archived rows, which stay in the state |
+//!
+//! ## Waitlists and draws
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | waitlist | the queue for a sold-out pool; buyers and the API also call it the line |
+//! | entry | one customer's request on a waitlist |
+//! | promotion | turning an entry into an unpaid order when units are available |
+//! | pace | the most promotions per second that a sale allows |
+//! | draw | the random ordering of everybody who entered before the opening |
+//! | leaf | an entry's hash in the list of a draw |
+//! | freeze | fixing the list of a draw at the opening |
+//! | place | an entry's position after the shuffle |
+//! | cursor | the next place of a draw to be served |
+//! | draw report | what became of a draw's units and places; "outcome" in the API |
+//! | place status | what became of one place; "fate" in the API |
+//! | act | a staff intervention in a draw that no other field of its report shows |
+//!
+//! ## Money
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | capture | money received for an order, through a provider or by bank transfer |
+//! | void | releasing an authorisation without taking the money |
+//! | refund | money that is given back to the buyer |
+//! | granted | the part of a payment that staff decided to refund, keeping the rest |
+//! | owed | money that must be refunded and is not yet confirmed as refunded |
+//! | shortfall | owed money with no refund in progress, because one failed |
+//! | chargeback | money that the shop lost in a dispute |
+//! | review | a problem with a payment that staff must look at |
+//! | transfer | a bank transfer that staff have recorded for an order |
+//! | balance (order) | the record of an order's transfers, and of where that money is now |
+//! | deposit | the money transferred so far for an order that is still unpaid |
+//! | waiver | accepting less than the total as full payment |
+//! | reversal (transfer) | undoing a transfer that staff recorded by mistake |
+//! | carry-over | moving an ended order's transfers to the order that reinstates it |
+//! | transaction | one stored movement of money, such as a payment or a refund |
+//! | reversal (transaction) | money that was booked as refunded or lost, but stays with the shop |
+//! | booking (revenue) | a transaction with its breakdown by tax rate |
+//! | revenue | the money received and refunded, summed by time |
+//! | reconciliation | comparing a provider's transactions of one day with the orders |
+//! | finding | a difference that a reconciliation has found |
+//! | incident | a recorded failure at a payment provider, such as a rejected key |
+//!
+//! ## The other shop
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | other shop | the seller's existing shop, used for checkout; "external" or "elsewhere" in names |
+//! | payment link | an order in the other shop, at which a buyer pays for an order here |
+//! | counterpart | the other shop's report about a payment link |
+//! | flagged link | a link that was paid late or for a wrong total, and must not be shipped |
+//! | mismatch | a difference between an order and its payment link; it opens a review |
+//!
+//! ## Mail and notifications
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | effect | an entry of the outbox: a mail or a call to a payment provider |
+//! | mailing | one pass over the buyers and the waitlist of a sale or product |
+//! | message | a mailing with a text written by staff |
+//! | notice | an automatic mail, or mailing, about something that happened |
+//! | mail cap | the daily limit on mails that a buyer's own actions trigger |
+//! | reminder (sale) | a mail that a buyer books for shortly before a sale opens |
+//! | reminder (payment) | the mail about a bank transfer that has not arrived |
+//! | digest | the daily mail that tells admins what is waiting for them |
+//! | webhook | an endpoint of the shop's own server that receives events |
+//! | delivery | one attempt to send an event to a webhook |
+//!
+//! ## Operations
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | master key | the versioned secret in the nodes' key files |
+//! | keyring | the cluster's record of master key versions, and its own wrapped keys |
+//! | sealed | encrypted and authenticated before proposing; rules only copy such values |
+//! | connection | the settings for a provider, the mail relay, the other shop or the backup bucket |
+//! | invitation | a token that lets one new host join the cluster |
+//! | name | a domain name under which the shop is served |
+//! | address of the shop | the first of the shop's names; the others redirect to it |
+//! | outage | a period without a quorum |
+//! | alarm | a condition that needs an operator |
+//! | all-clear | the mail that says that an alarm has ended |
+//! | hold (restore) | the pause of sales and effects after a restore, until an operator ends it |
 
 #![cfg_attr(
     not(test),

@@ -512,15 +512,15 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    /// Whether refusing early needs a linearizable read: the refusal becomes wrong as soon as a
-    /// certain row exists, and the customer may already know of that row. Refusals for time or
+    /// Returns whether refusing early needs a linearizable read: the refusal becomes wrong as soon
+    /// as a certain row exists, and the customer may already know of that row. Refusals for time or
     /// stock may be based on slightly stale rows.
     pub const fn needs_current_rows(&self) -> bool {
         matches!(self, Self::NotFound(_) | Self::InvalidField { .. } | Self::AccessCodeInvalid)
     }
 
-    /// Whether a rule may write although it refuses: a wrong code is counted, an account gets its
-    /// code beyond its mailbox's limit, and a reused refresh token closes its session.
+    /// Returns whether a rule may write although it refuses: a wrong code is counted, an account
+    /// gets its code beyond its mailbox's limit, and a reused refresh token closes its session.
     pub(crate) const fn may_write(&self) -> bool {
         matches!(
             self,
@@ -532,8 +532,8 @@ impl Refusal {
         )
     }
 
-    /// Whether the refusal is stored in a receipt. Temporary refusals are not, because a retry may
-    /// come from a valid session or after the wait.
+    /// Returns whether the refusal is stored in a receipt. Temporary refusals are not, because a
+    /// retry may come from a valid session or after the wait.
     pub(crate) const fn is_lasting(&self) -> bool {
         !matches!(
             self,
@@ -554,7 +554,7 @@ impl Refusal {
         )
     }
 
-    /// The stable error code in the API.
+    /// Returns the stable error code in the API.
     pub const fn code(&self) -> &'static str {
         match self {
             Self::PermissionDenied => "permission_denied",

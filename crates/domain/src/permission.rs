@@ -23,7 +23,7 @@ pub enum Needs {
     Node,
 }
 
-/// Whether the actor meets a command's requirement.
+/// Returns whether the actor meets a command's requirement.
 pub const fn allows(actor: Actor, needs: Needs) -> bool {
     match needs {
         Needs::Anyone => matches!(actor, Actor::Anyone | Actor::User { .. }),
@@ -43,7 +43,7 @@ pub const fn may(actor: Actor, permission: Permission) -> bool {
     }
 }
 
-/// The acting user. Other actors are refused, because they own no rows.
+/// Returns the acting user. Other actors are refused, because they own no rows.
 pub(crate) const fn user(actor: Actor) -> Result<UserId, Refusal> {
     match actor {
         Actor::User { id, .. } => Ok(id),
@@ -53,7 +53,7 @@ pub(crate) const fn user(actor: Actor) -> Result<UserId, Refusal> {
     }
 }
 
-/// Whether the role is a staff role.
+/// Returns whether the role is a staff role.
 pub const fn is_staff(role: Role) -> bool {
     match role {
         Role::Customer => false,

@@ -251,14 +251,14 @@ macro_rules! rows {
                 }
             }
 
-            /// When its timer is due.
+            /// Returns when the row's timer is due.
             pub fn due_at(&self) -> Option<Millis> {
                 match self {
                     $($(#[$cfg])? Self::$kind(row) => row.due_at()),*
                 }
             }
 
-            /// Every index row derived from it.
+            /// Returns all index entries derived from this row.
             pub fn index_rows(&self) -> Vec<IndexRow> {
                 match self {
                     $($(#[$cfg])? Self::$kind(row) => index_rows(&**row)),*
@@ -344,7 +344,7 @@ const DUE_ID_BYTES: usize = 16;
 
 timers! { Product, Sale, Order, Reminder }
 
-/// Every index row derived from a row.
+/// Returns all index entries derived from a row, including the one for its timer.
 pub fn index_rows<R: Row>(row: &R) -> Vec<IndexRow> {
     let mut rows = IndexRows::default();
     row.index(&mut rows);

@@ -23,18 +23,18 @@ pub(crate) trait Rule: Versioned {
     /// What the actor's role must allow.
     fn needs(&self) -> Needs;
 
-    /// The reason that staff gave, for commands that require one.
+    /// Returns the reason that staff gave, for commands that require one.
     fn reason(&self) -> Option<&Sealed> {
         None
     }
 
-    /// The rows whose due timers must run before the command is decided.
+    /// Returns the rows whose due timers must run before the command is decided.
     fn touches(&self) -> Vec<Touch> {
         Vec::new()
     }
 
-    /// The value, if any, that the command stores sealed under the master key. By default, its
-    /// reason.
+    /// Returns the value, if any, that the command stores sealed under the master key. By default,
+    /// its reason.
     fn sealed(&self) -> Option<&Sealed> {
         self.reason()
     }

@@ -1,7 +1,8 @@
 //! The rows that a decision has read or written, sorted by table and key.
 //!
-//! A purchase has some twenty, nearly each of another table. So they lie in one list as they came, and
-//! only their positions are kept in order; a search rarely compares a key.
+//! A purchase touches about twenty rows, nearly all from different tables. They are stored in
+//! insertion order, and a separate list of positions is kept sorted, so a search rarely compares
+//! keys.
 
 use crate::change::Change;
 use crate::kernel::key::Key;
@@ -30,7 +31,8 @@ impl Slots {
         Self { rows: Vec::with_capacity(ROWS_USUAL), sorted: Vec::with_capacity(ROWS_USUAL) }
     }
 
-    /// The position of a row in `rows`, or else where it belongs in `sorted`.
+    /// Returns `Ok` with the row's position in `rows`, or `Err` with its insertion point in
+    /// `sorted`.
     fn find(&self, table: TableId, key: &Key) -> Result<usize, usize> {
         let key_at = |at: usize| self.rows.get(at).map(|slot| &slot.key);
         let found = self.sorted.binary_search_by(|(of, at)| {
@@ -39,11 +41,12 @@ impl Slots {
         self.sorted.get(found).map(|(_, at)| *at).ok_or(found)
     }
 
+    /// Returns the slot of a row if the decision has already accessed it, without loading the row.
     pub(crate) fn peek(&self, table: TableId, key: &Key) -> Option<&Slot> {
         self.rows.get(self.find(table, key).ok()?)
     }
 
-    /// The slot of a row, which is `read` the first time.
+    /// Returns the slot of a row, calling `read` to load the row on first access.
     pub(crate) fn get(
         &mut self,
         table: TableId,
@@ -59,14 +62,14 @@ impl Slots {
         self.rows.get_mut(at).expect("rows are never removed")
     }
 
-    /// The written rows of one table, by key.
+    /// Returns the written rows of one table, by key.
     pub(crate) fn written_in(&self, table: TableId) -> impl Iterator<Item = &Slot> {
         let first = self.sorted.partition_point(|(of, _)| *of < table);
         let places = self.sorted.iter().skip(first).take_while(move |(of, _)| *of == table);
         places.filter_map(|(_, at)| self.rows.get(*at)).filter(|slot| slot.written)
     }
 
-    /// All written rows, in the order of their first use.
+    /// Returns all written rows, in the order of their first use.
     pub(crate) fn written(&self) -> impl Iterator<Item = &Slot> {
         self.rows.iter().filter(|slot| slot.written)
     }

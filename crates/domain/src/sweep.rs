@@ -176,7 +176,8 @@ fn catch_up_row<V: View>(draft: &mut Draft<'_, V>, due_at: Option<Millis>, row: 
     fits
 }
 
-/// Expires a pool's overdue orders, oldest first, until the pool can serve `quantity`.
+/// Expires a pool's overdue orders, oldest first, until the pool can serve `quantity`. Returns
+/// `false` if that does not fit into this log entry.
 fn catch_up_pool<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u64) -> bool {
     if !is_short(draft, pool, quantity) {
         return true;
@@ -193,8 +194,8 @@ fn catch_up_pool<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u64)
     order::unpaid::overdue(draft, pool, 1).is_empty()
 }
 
-/// Whether the pool may be unable to serve `quantity`: it has too few units, or a waitlist, which
-/// is served first.
+/// Returns whether the pool may be unable to serve `quantity`: it has too few units, or a waitlist,
+/// which is served first.
 fn is_short<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u64) -> bool {
     let pool = draft.get::<Pool>(pool);
     pool.is_some_and(|pool| pool.balances.available < quantity || pool.waiting > 0)

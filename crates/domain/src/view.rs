@@ -33,17 +33,17 @@ pub trait View {
         self.scan::<Due>(FIRST_DUE, LAST_DUE, 1).first().map(|(at, ..)| *at)
     }
 
-    /// The settings, or the defaults if they were never changed.
+    /// Returns the settings, or the defaults if they were never changed.
     fn settings(&self) -> Settings {
         self.get::<Settings>(()).map(|row| *row).unwrap_or_default()
     }
 
-    /// The shop's profile; empty if it was never filled in.
+    /// Returns the shop's profile; empty if it was never filled in.
     fn shop(&self) -> Arc<Shop> {
         self.get::<Shop>(()).unwrap_or_default()
     }
 
-    /// How far retention has progressed through the journal.
+    /// Returns how far retention has progressed through the journal.
     fn retention(&self) -> Retention {
         self.get::<Retention>(()).map(|row| *row).unwrap_or_default()
     }

@@ -1,4 +1,4 @@
-//! What the leader reports about an order, and an operator's request for one.
+//! What the leader reports about a certificate order, and an operator's request for one.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +8,7 @@ use crate::kernel::version::Versioned;
 /// The most characters of a problem.
 pub const PROBLEM_CHARS_MAX: usize = 1000;
 
-/// A step of an order.
+/// A step of a certificate order.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum AcmeReport {
     /// The authority has created an account.

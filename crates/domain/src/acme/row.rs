@@ -52,7 +52,7 @@ pub struct AcmeCertificate {
 }
 
 impl AcmeCertificate {
-    /// When a third of its lifetime is left.
+    /// Returns when renewal is due, which is when a third of the certificate's lifetime is left.
     pub fn renews_at(&self) -> Millis {
         let third = self.expires_at.get().saturating_sub(self.begins_at.get()) / 3;
         self.expires_at.plus(third.saturating_neg())

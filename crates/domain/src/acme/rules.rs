@@ -1,4 +1,4 @@
-//! When the next order is due.
+//! Records the steps of a certificate order, and schedules the next order.
 
 use super::command::{AcmeReport, CertificateRenew, PROBLEM_CHARS_MAX};
 use super::row::Acme;
@@ -96,10 +96,12 @@ impl Rule for CertificateRenew {
     }
 }
 
+/// Returns a copy of the ACME row, or the default if none is stored.
 fn stored<V: View>(draft: &mut Draft<'_, V>) -> Acme {
     draft.get::<Acme>(()).as_deref().cloned().unwrap_or_default()
 }
 
+/// Returns an exponential backoff: `ms` doubled `times` times, capped at `WAIT_MAX_MS`.
 fn doubled(ms: i64, times: u32) -> i64 {
     ms.saturating_mul(2_i64.saturating_pow(times)).min(WAIT_MAX_MS)
 }

@@ -19,7 +19,8 @@ impl Rule for CountriesFill {
         Needs::Node
     }
 
-    /// Skips rows that have changed since the leader decrypted them.
+    /// Stores the countries of saved addresses and waitlist entries. Skips rows that have changed
+    /// since the leader decrypted them.
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let most = self.addresses.len().max(self.entries.len());
         field::require(most <= Self::ROWS_MAX, "", "too_long")?;

@@ -154,8 +154,8 @@ fn mark<V: View>(draft: &mut Draft<'_, V>, key: (UserId, AddressId), is_default:
     }
 }
 
-/// The customer's addresses, oldest first. Neither the sweep nor the catch-up changes addresses, so
-/// the rows before the decision are current.
+/// Returns the customer's addresses, oldest first. Neither the sweep nor the catch-up changes
+/// addresses, so the rows before the decision are current.
 fn own<V: View>(draft: &Draft<'_, V>, customer: UserId) -> Vec<AddressId> {
     let first = (customer, REVISIONS.0, AddressId::new(0));
     let last = (customer, REVISIONS.1, AddressId::new(u128::MAX));

@@ -47,19 +47,20 @@ pub struct AlarmMails {
 }
 
 impl MailedAlarm {
-    /// Whether it is about the same alarm and node as `text`.
+    /// Returns whether this entry is about the same alarm and node as `text`.
     pub fn is_about(&self, text: &AlarmText) -> bool {
         self.text.name == text.name && self.text.node == text.node
     }
 }
 
 impl AlarmMails {
-    /// Whether this alarm may be mailed now: it was not mailed for its node in the last day.
+    /// Returns whether this alarm may be mailed now: it was not mailed for its node in the last
+    /// day.
     pub fn may_mail(&self, text: &AlarmText, now: Millis) -> bool {
         !self.all.iter().any(|it| it.is_about(text) && now < it.mailed_at.plus(REPEAT_AFTER_MS))
     }
 
-    /// The entry with this number, unless a later mail has replaced it.
+    /// Returns the entry with this number, unless a later mail has replaced it.
     pub fn find(&self, number: u64) -> Option<&MailedAlarm> {
         self.all.iter().find(|it| it.number == number)
     }

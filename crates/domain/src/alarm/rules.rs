@@ -60,6 +60,7 @@ impl Rule for AlarmReport {
     }
 }
 
+/// Refuses an alarm if any of its texts is empty, too long, or not a valid single line.
 fn check(text: &AlarmText) -> Result<(), Refusal> {
     let AlarmText { name, node, cause, remedy, page } = text;
     field::text_if_any("/node", node.as_ref(), TEXT_CHARS_MAX)?;

@@ -25,7 +25,7 @@ pub struct Network {
 }
 
 impl Network {
-    /// Whether the prefix length fits the address family.
+    /// Returns whether the prefix length fits the address family.
     pub const fn is_valid(self) -> bool {
         self.prefix <= if self.address.is_ipv4() { 32 } else { 128 }
     }

@@ -27,7 +27,7 @@ pub struct OrdersReveal {
 }
 
 impl OrdersReveal {
-    /// The target to record in the audit log: the order ids.
+    /// Returns the target to record in the audit log: the order ids.
     pub fn target(&self) -> String {
         self.ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
     }

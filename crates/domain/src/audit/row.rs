@@ -35,9 +35,10 @@ impl AuditEntry {
     /// The actor recorded for the nodes' automatic actions.
     pub const CLUSTER: UserId = UserId::new(0);
 
-    /// SHA-256 over the previous entry's hash and every field, in the order of the struct. Numbers
-    /// are 8 bytes and ids 16, both big-endian; texts and sealed values are prefixed with an 8-byte
-    /// length. A missing reason is hashed as an empty one, and a missing API key as 0.
+    /// Computes the entry's hash: SHA-256 over the previous entry's hash and every field, in the
+    /// order of the struct. Numbers are 8 bytes and ids 16, both big-endian; texts and sealed
+    /// values are prefixed with an 8-byte length. A missing reason is hashed as an empty one, and a
+    /// missing API key as 0.
     pub fn chained(&self) -> [u8; 32] {
         let mut hash = Sha256::new();
         hash.update(self.previous);

@@ -18,7 +18,7 @@ pub struct FeatureLevel {
 }
 
 impl FeatureLevel {
-    /// The level as a typed value.
+    /// Returns the level as a typed value.
     pub const fn level(&self) -> Level {
         Level(self.level)
     }

@@ -8,7 +8,7 @@ use crate::kernel::value::{Millis, RowStamp, Sealed};
 use crate::kernel::version::{Level, Versioned};
 use crate::payment::row::Provider;
 
-/// What a connection leads to.
+/// The external service that a connection is for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Service {
     /// Stripe.
@@ -27,7 +27,7 @@ impl Service {
     /// Every service, in the order of their numbers.
     pub const ALL: [Self; 5] = [Self::Stripe, Self::Toss, Self::Smtp, Self::External, Self::Backup];
 
-    /// Its number in keys.
+    /// Returns the number that identifies the service in row keys.
     pub const fn number(self) -> u8 {
         match self {
             Self::Stripe => 0,
@@ -49,7 +49,8 @@ impl Service {
         }
     }
 
-    /// The payment provider, if it is one.
+    /// Returns the service as a payment provider, or `None` for the mail relay and the backup
+    /// bucket.
     pub const fn provider(self) -> Option<Provider> {
         match self {
             Self::Stripe => Some(Provider::Stripe),
@@ -59,7 +60,7 @@ impl Service {
         }
     }
 
-    /// The feature level from which the cluster can store a connection to it.
+    /// Returns the feature level from which the cluster can store a connection to this service.
     pub const fn since(self) -> Level {
         match self {
             Self::Stripe | Self::Toss | Self::Smtp | Self::External => Feature::Connections.level(),

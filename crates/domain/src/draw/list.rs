@@ -14,7 +14,7 @@ use crate::view::View;
 
 const NO_GAPS: &str = "W2: a draw has a leaf for each index";
 
-/// The Merkle tree of a sale's draw.
+/// Returns the Merkle tree of a sale's draw.
 pub fn tree_of(view: &impl View, sale: SaleId) -> impl Tree {
     Leaves(move |index| view.get::<DrawLeaf>((sale, index)))
 }

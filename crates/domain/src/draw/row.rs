@@ -69,7 +69,7 @@ impl Draw {
         }
     }
 
-    /// The state of the draw.
+    /// Returns the state of the draw.
     pub const fn state(&self) -> DrawState {
         match (self.root, self.randomness) {
             (None, _) => DrawState::Collecting,
@@ -83,7 +83,7 @@ impl Draw {
         Some(Shuffle::new(shuffle::seed(self.sale, &self.root?, &self.randomness?), self.entries))
     }
 
-    /// How many waiting entries the cursor has not reached.
+    /// Returns how many waiting entries the cursor has not reached.
     pub fn unreached_total(&self) -> u32 {
         self.unreached.values().copied().fold(0, u32::saturating_add)
     }
@@ -93,7 +93,7 @@ impl Draw {
         rank.get() < self.cursor.into()
     }
 
-    /// Whether an entry that the cursor has not reached wants at most this many units.
+    /// Returns whether an entry that the cursor has not reached wants at most this many units.
     pub(crate) fn has_fitting(&self, units: u8) -> bool {
         self.unreached.keys().next().is_some_and(|least| *least <= u32::from(units))
     }

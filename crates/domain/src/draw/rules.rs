@@ -33,7 +33,8 @@ impl Rule for DrawThrow {
         vec![Touch::Sale(self.sale)]
     }
 
-    /// A draw that already has its randomness is left unchanged: it is never drawn twice.
+    /// Stores the randomness in each draw of a sale that has opened. A draw that already has its
+    /// randomness is left unchanged: it is never drawn twice.
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let sale = draft.get::<Sale>(self.sale).ok_or(Refusal::NotFound(Kind::Sale))?;
         require_whole(&sale)?;
@@ -60,7 +61,7 @@ impl Rule for DrawThrow {
 }
 
 impl DrawThrow {
-    /// The command's randomness, if it matches what the sale announced.
+    /// Returns the command's randomness, if it matches what the sale announced.
     fn randomness(&self, sale: &Sale) -> Result<Hash, Refusal> {
         let plan = sale.extra.admission.draw.as_ref();
         let plan = plan.ok_or_else(|| field::invalid("/sale", "invalid"))?;

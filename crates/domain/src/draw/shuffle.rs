@@ -10,7 +10,7 @@ const ROUNDS: u8 = 90;
 /// Positions that one hash has a bit for.
 const BLOCK: u32 = 256;
 
-/// The seed of one draw.
+/// Returns the seed of one draw.
 pub fn seed(sale: SaleId, root: &Hash, randomness: &Hash) -> Hash {
     let hash = Sha256::new_with_prefix("firstcome.draw.v1").chain_update(sale.to_string());
     hash.chain_update(root).chain_update(randomness).finalize().into()

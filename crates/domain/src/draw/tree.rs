@@ -90,7 +90,7 @@ pub fn root_of(leaves: &[Hash]) -> Hash {
     }
 }
 
-/// The leaf of a place in a draw's report.
+/// Returns the leaf of a place in a draw's report.
 pub fn place_leaf(place: u32, quantity: u32, fate: &str) -> Hash {
     let hash = Sha256::new_with_prefix(place.to_be_bytes()).chain_update(quantity.to_be_bytes());
     hash.chain_update(fate).finalize().into()

@@ -1,8 +1,8 @@
-//! The daily limit on the mails that a buyer's own acts cause, so that nothing a buyer repeats can use
-//! up the shop's mail quota. A mail beyond the limit is dropped.
+//! The daily limit on the mails that a buyer's own actions cause, so that nothing a buyer repeats
+//! can use up the shop's mail quota. A mail beyond the limit is dropped.
 //!
-//! Turns, money that has moved and whatever staff cause are always mailed. Codes and security notices
-//! have limits of their own.
+//! Waitlist promotions, money that has moved and whatever staff cause are always mailed. Codes and
+//! security notices have limits of their own.
 
 use super::row::{BuyerMails, Notice, OrderNotice};
 use crate::draft::Draft;
@@ -44,7 +44,8 @@ pub(crate) fn admit<V: View>(draft: &mut Draft<'_, V>, user: UserId, cap: Cap) -
     has_room
 }
 
-/// A notice about an order counts if its buyer can cause it again and again without paying anything.
+/// Returns how the buyer's daily mail limit applies to a notice about an order. A notice counts if
+/// the buyer can trigger it repeatedly without paying anything.
 pub(super) fn of(order: &Order, notice: Notice) -> Cap {
     let is_unpaid = order.total == 0 || order.paid_at().is_none();
     let is_counted = if let Notice::OrderChanged { change, .. } = notice {
@@ -64,6 +65,8 @@ pub(super) fn of(order: &Order, notice: Notice) -> Cap {
     if is_counted { Cap::Counted } else { Cap::Exempt }
 }
 
+/// Checks whether the mail about this change of an order counts towards the buyer's daily mail
+/// limit.
 fn is_change_counted(order: &Order, change: OrderNotice) -> bool {
     match change {
         OrderNotice::AddressChanged

@@ -235,7 +235,7 @@ impl Effect {
         }
     }
 
-    /// Its priority, if it is a mail.
+    /// Returns the effect's priority in the mail queue, or `None` if it is a payment call.
     pub const fn priority(&self) -> Option<Priority> {
         match self.work {
             Work::Mail(
@@ -254,7 +254,7 @@ impl Effect {
         }
     }
 
-    /// Why its last attempt failed, if the cause affects every mail.
+    /// Returns why the effect's last attempt failed, if the cause affects every mail.
     pub fn hold(&self) -> Option<MailBlocker> {
         MailBlocker::of(self.last_code.as_deref()?)
     }

@@ -109,6 +109,8 @@ pub(crate) fn notify_customer<V: View>(draft: &mut Draft<'_, V>, customer: UserI
     notify_within(draft, customer, notice, Cap::Counted);
 }
 
+/// Queues a notice to a customer, unless mails are suppressed, they have no account, or their daily
+/// limit (applied as `cap` says) is reached.
 fn notify_within<V: View>(draft: &mut Draft<'_, V>, customer: UserId, notice: Notice, cap: Cap) {
     if !draft.is_quiet() && has_account(draft, customer) && cap::admit(draft, customer, cap) {
         notify(draft, customer, notice);
@@ -127,7 +129,7 @@ pub(crate) fn mail<V: View>(draft: &mut Draft<'_, V>, id: EffectId, mail: Mail) 
     add(draft, id, Work::Mail(mail), give_up_at);
 }
 
-/// When retries stop for a mail that is queued at `now`.
+/// Returns when retries stop for a mail that is queued at `now`.
 pub(super) fn give_up_at(mail: &Mail, now: Millis) -> Millis {
     match mail {
         Mail::Letter { expires_at, .. } => *expires_at,
@@ -175,7 +177,7 @@ fn move_to<V: View>(draft: &mut Draft<'_, V>, id: EffectId, next_at: Millis) {
     }
 }
 
-/// When the payment's pending call was started, if it was.
+/// Returns when the payment's pending call was started, if it was.
 pub(crate) fn begun_at<V: View>(draft: &mut Draft<'_, V>, payment: PaymentId) -> Option<Millis> {
     let effect = draft.get::<Effect>(EffectId::new(payment.get()))?;
     if let Work::Payment(call) = &effect.work { call.begun_at } else { None }

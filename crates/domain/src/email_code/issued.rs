@@ -1,5 +1,5 @@
-//! The codes that are out for an address. From level 4 on, each lives by itself, and its ten minutes
-//! begin when its mail leaves.
+//! The codes that were issued for an e-mail address. From level 4 on, each expires independently,
+//! ten minutes after its mail is sent.
 
 use serde::{Deserialize, Serialize};
 
@@ -19,7 +19,7 @@ pub struct IssuedCodes {
     pub purpose: CodePurpose,
     /// Whose address.
     pub email: EmailIndex,
-    /// Oldest first. Dead ones go with the next request.
+    /// Oldest first. The next request removes those that are no longer valid.
     pub codes: Vec<IssuedCode>,
     /// The requests for this very address.
     pub sends: Sends,
@@ -36,16 +36,18 @@ pub struct IssuedCode {
     pub attempts: u32,
     /// When it expires; set to the instant of use once it was used.
     pub expires_at: Millis,
-    /// Its mail, until that has left.
+    /// The code's mail, until it is sent.
     pub mail: Option<EffectId>,
 }
 
 impl IssuedCode {
-    /// Whether it can be tried.
+    /// Checks whether the code has neither expired nor run out of attempts.
     pub fn is_live(&self, now: Millis) -> bool {
         now < self.expires_at && self.attempts < ATTEMPTS_MAX
     }
 
+    /// Checks whether the code is still valid and matches `mac`. The comparison takes constant
+    /// time.
     pub(super) fn accepts(&self, mac: &[u8; 32], now: Millis) -> bool {
         self.is_live(now) && constant_time_eq(&self.mac, mac)
     }
@@ -58,8 +60,8 @@ indexes! {
     IssuedCodesByMail(1126, "issued_codes_by_mail", IndexKind::Stored): (u64, EmailCodeKey);
 }
 
-/// The random half.
-pub(super) fn half(mail: EffectId) -> u64 {
+/// Returns the low 64 bits of a mail's id, which are its random part, for use in an index key.
+pub(super) fn mail_index_key(mail: EffectId) -> u64 {
     u64::try_from(mail.get() & u128::from(u64::MAX)).unwrap_or(0)
 }
 
@@ -80,7 +82,7 @@ impl Row for IssuedCodes {
         let ends = self.codes.iter().map(|code| code.expires_at);
         rows.add::<IssuedCodesByEnd>((ends.fold(self.sends.over_at(), Millis::max), self.key()));
         for mail in self.codes.iter().filter_map(|code| code.mail) {
-            rows.add::<IssuedCodesByMail>((half(mail), self.key()));
+            rows.add::<IssuedCodesByMail>((mail_index_key(mail), self.key()));
         }
     }
 }

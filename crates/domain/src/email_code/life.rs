@@ -1,8 +1,8 @@
-//! The life of an issued code: its mail waits, leaves, or is no longer needed.
+//! The life cycle of an issued code: its mail is queued, and then sent or canceled.
 
 use std::sync::Arc;
 
-use super::issued::{IssuedCode, IssuedCodes, IssuedCodesByMail, half};
+use super::issued::{IssuedCode, IssuedCodes, IssuedCodesByMail, mail_index_key};
 use super::row::{CODE_LIFE_MS, EmailCodeKey};
 use crate::draft::Draft;
 use crate::effect::row::Effect;
@@ -13,21 +13,23 @@ use crate::view::View;
 const KEY_MIN: EmailCodeKey = (0, [0; 32]);
 const KEY_MAX: EmailCodeKey = (u8::MAX, [u8::MAX; 32]);
 
-/// Whether the mail of a live code is still to be sent.
+/// Returns whether the mail of a live code is still to be sent.
 pub(super) fn has_unsent<V: View>(draft: &mut Draft<'_, V>, row: &IssuedCodes) -> bool {
     let now = draft.now();
     let mut mails = row.codes.iter().filter(|code| code.is_live(now)).filter_map(|code| code.mail);
     mails.any(|id| draft.get::<Effect>(id).is_some_and(|it| !it.failed && now < it.give_up_at))
 }
 
-/// Whether any code's ten minutes have yet to begin.
+/// Checks whether any issued code has a mail that was not sent yet, so that its expiry timer has
+/// not started.
 pub(crate) fn any_unsent(view: &impl View) -> bool {
     !view.scan::<IssuedCodesByMail>((0, KEY_MIN), (u64::MAX, KEY_MAX), 1).is_empty()
 }
 
-/// Begins the ten minutes of the code in this mail, if it has one.
+/// Starts the ten-minute expiry timer of the code whose mail was sent at `at`. Does nothing if the
+/// mail has no code.
 pub(crate) fn sent<V: View>(draft: &mut Draft<'_, V>, mail: EffectId, at: Millis) {
-    let (first, last) = ((half(mail), KEY_MIN), (half(mail), KEY_MAX));
+    let (first, last) = ((mail_index_key(mail), KEY_MIN), (mail_index_key(mail), KEY_MAX));
     for (_, key) in draft.base().scan::<IssuedCodesByMail>(first, last, usize::MAX) {
         let Some(mut row) = draft.get::<IssuedCodes>(key).map(Arc::unwrap_or_clone) else {
             continue;
@@ -39,7 +41,8 @@ pub(crate) fn sent<V: View>(draft: &mut Draft<'_, V>, mail: EffectId, at: Millis
     }
 }
 
-/// Changes each live code. A mail whose code dies of that is not sent.
+/// Applies `change` to each valid code of an address. If that invalidates a code, cancels its
+/// unsent mail.
 pub(super) fn change<V: View>(
     draft: &mut Draft<'_, V>,
     key: EmailCodeKey,

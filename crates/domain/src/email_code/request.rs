@@ -30,8 +30,8 @@ pub(crate) fn request<V: View>(
     request_for(draft, command, command.email)
 }
 
-/// Like `request`, for an `address` whose requests are counted with those of others, under
-/// `command.email`.
+/// Handles a request for a code to `address`, like `request`. The rate limit is counted under
+/// `command.email`, which several addresses may share.
 pub(crate) fn request_for<V: View>(
     draft: &mut Draft<'_, V>,
     command: &EmailCodeRequest,
@@ -45,7 +45,7 @@ pub(crate) fn request_for<V: View>(
     let is_fresh = draft.get::<Effect>(command.effect).is_none();
     let lasts = draft.has(Feature::LastingCodes);
     // The refusal is the same for everybody, but strangers must not keep an account's owner out.
-    if lasts && sends.is_err() && is_fresh && request.is_of_account() {
+    if lasts && sends.is_err() && is_fresh && request.is_sign_in_of_account() {
         request.issue(draft, false);
     }
     let sends = sends?;
@@ -94,7 +94,8 @@ struct Request<'c> {
 }
 
 impl Request<'_> {
-    /// Whether the address gets the code.
+    /// Checks whether the code should be mailed, given its purpose and the account, if any, that
+    /// has the address.
     fn is_sent(&self) -> bool {
         let owner = self.owner.as_deref();
         match self.command.purpose {
@@ -106,12 +107,12 @@ impl Request<'_> {
         }
     }
 
-    /// Whether it asks for the sign-in code of an existing account.
-    fn is_of_account(&self) -> bool {
+    /// Returns whether the request asks for the sign-in code of an existing account.
+    fn is_sign_in_of_account(&self) -> bool {
         self.command.purpose == CodePurpose::SignIn && self.owner.is_some() && self.is_sent()
     }
 
-    /// What the owner is told if they do not get the code.
+    /// Returns the notice, if any, that the account's owner gets when the code is not sent.
     const fn notice(&self) -> Option<Notice> {
         match self.command.purpose {
             CodePurpose::SignUp | CodePurpose::EmailChange => Some(Notice::AlreadyRegistered),
@@ -120,16 +121,19 @@ impl Request<'_> {
         }
     }
 
+    /// Builds the mail that carries the sealed code.
     fn letter(&self, expires_at: Millis) -> Mail {
         Mail::Letter { sealed: self.command.letter.clone(), expires_at }
     }
 
+    /// Returns the codes already issued for this request's address and purpose.
     fn issued<V: View>(&self, draft: &mut Draft<'_, V>) -> Option<Arc<IssuedCodes>> {
         draft.get::<IssuedCodes>(EmailCode::key_of((self.command.purpose, self.address)))
     }
 
-    /// Whether the request that was counted last was for this address too, and its mail still waits.
-    /// A code sent beyond the mailbox's limit is ignored here, or the count would reveal the account.
+    /// Returns whether the request that was counted last was for this address too, and its mail
+    /// still waits. A code sent beyond the mailbox's limit is ignored here, or the count would
+    /// reveal the account.
     fn is_repeat<V: View>(&self, draft: &mut Draft<'_, V>) -> bool {
         let counted_at = self.before.as_ref().map(|row| row.sent_at);
         self.issued(draft).is_some_and(|row| {
@@ -137,7 +141,9 @@ impl Request<'_> {
         })
     }
 
-    /// Adds the code to those of the address, unless one is unsent or the address has had enough.
+    /// Stores the new code and queues its mail, unless an earlier code is still unsent or the
+    /// address has reached its rate limit. `is_counted` says whether the request counted towards
+    /// the mailbox's limit.
     fn issue<V: View>(&self, draft: &mut Draft<'_, V>, is_counted: bool) {
         let (command, now, before) = (self.command, draft.now(), self.issued(draft));
         if let Some(row) = before.as_ref().filter(|row| life::has_unsent(draft, row)) {
@@ -167,7 +173,8 @@ impl Request<'_> {
         });
     }
 
-    /// Below level 4, the code replaces the previous one, and its ten minutes begin now.
+    /// Issues a code by the rule below level 4: it replaces the previous code, and expires ten
+    /// minutes from now.
     fn replace<V: View>(&self, draft: &mut Draft<'_, V>, sends: Sends) {
         let (command, now) = (self.command, draft.now());
         // A code that is not sent expires at once, but the request still counts.

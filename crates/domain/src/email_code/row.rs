@@ -63,7 +63,7 @@ pub struct Sends {
 }
 
 impl Sends {
-    /// When the period ends.
+    /// Returns when the rate limit's current period ends.
     pub(super) fn over_at(self) -> Millis {
         self.counted_from.plus(SENDS_WITHIN_MS)
     }
@@ -111,7 +111,7 @@ impl EmailCode {
         (place, email.0)
     }
 
-    /// A row without a code, which has counted nothing.
+    /// Creates a row with no code and no counted requests.
     pub(super) fn blank(purpose: CodePurpose, email: EmailIndex) -> Self {
         let never = Millis::new(0);
         Self {
@@ -128,10 +128,12 @@ impl EmailCode {
         }
     }
 
+    /// Returns the rate limit counters for code requests.
     pub(super) const fn sends(&self) -> Sends {
         Sends { last_at: self.sent_at, counted_from: self.counted_from, count: self.sends }
     }
 
+    /// Returns the row with its rate limit counters replaced.
     pub(super) const fn with_sends(self, sends: Sends) -> Self {
         let Sends { last_at, counted_from, count } = sends;
         Self { sent_at: last_at, counted_from, sends: count, ..self }

@@ -1,4 +1,4 @@
-//! Judging a code that somebody has typed.
+//! Verifies a code that a user has entered.
 
 use super::issued::IssuedCodes;
 use super::life;
@@ -20,12 +20,13 @@ pub struct TypedCode {
 }
 
 impl TypedCode {
-    /// For an address whose requests are counted by themselves.
+    /// Describes a code entered for an address that has its own rate limit.
     pub const fn of(purpose: CodePurpose, address: EmailIndex, mac: [u8; 32]) -> Self {
         Self::counted_under(purpose, address, address, mac)
     }
 
-    /// For an address whose requests are counted under another hash.
+    /// Describes a code entered for `address`, whose requests are rate limited under the hash
+    /// `counted`.
     pub const fn counted_under(
         purpose: CodePurpose,
         counted: EmailIndex,
@@ -36,17 +37,20 @@ impl TypedCode {
         Self { counted, issued: EmailCode::key_of((purpose, address)), mac }
     }
 
-    /// Whether it is a live code of the address.
+    /// Checks whether the entered code matches a valid code of the address.
     pub fn is_right(&self, view: &impl View, now: Millis) -> bool {
         self.is_among(view.get(self.counted).as_deref(), view.get(self.issued).as_deref(), now)
     }
 
-    /// Like `is_right`, within a decision.
+    /// Checks whether the entered code matches a valid code of the address, reading through the
+    /// draft.
     pub(crate) fn holds<V: View>(&self, draft: &mut Draft<'_, V>) -> bool {
         let (counted, issued) = (draft.get(self.counted), draft.get(self.issued));
         self.is_among(counted.as_deref(), issued.as_deref(), draft.now())
     }
 
+    /// Checks whether the entered code matches a valid code in `old` (from below level 4) or in
+    /// `issued`.
     fn is_among(&self, old: Option<&EmailCode>, issued: Option<&IssuedCodes>, now: Millis) -> bool {
         old.is_some_and(|row| row.is_live(now) && row.matches(&self.mac))
             || issued.is_some_and(|row| row.codes.iter().any(|code| code.accepts(&self.mac, now)))

@@ -15,7 +15,8 @@ use crate::view::View;
 /// rows are dropped when no order needs them.
 const MISSED_MAX: usize = 1_000;
 
-/// The order with its missed extensions applied; `None` if the stored row is already up to date.
+/// Returns the order with its missed extensions applied; `None` if the stored row is already up to
+/// date.
 pub fn extended(view: &impl View, order: &Order) -> Option<Order> {
     if order.status != Status::PaymentPending {
         return None;
@@ -23,7 +24,7 @@ pub fn extended(view: &impl View, order: &Order) -> Option<Order> {
     with(order, &missed(view, order))
 }
 
-/// The extensions that may not have been applied to the order yet.
+/// Returns the extensions that may not have been applied to the order yet.
 fn missed(view: &impl View, order: &Order) -> Vec<Extension> {
     let known = order.extended.unwrap_or_default().max(order.ticket.revision);
     let first = Revision::new(known.get().saturating_add(1));
@@ -41,7 +42,7 @@ fn with(order: &Order, extensions: &[Extension]) -> Option<Order> {
     longer
 }
 
-/// The order with its hold extended to `end`, and `extended` as its last applied extension.
+/// Returns the order with its hold extended to `end`, and `extended` as its last applied extension.
 pub(crate) fn until(order: &Order, end: Millis, extended: Option<Revision>) -> Order {
     let longer_ms = order.pay_by.map_or(0, |pay_by| end.get().saturating_sub(pay_by.get()));
     let pay_by_max = order.pay_by_max.map(|latest| latest.plus(longer_ms));

@@ -34,8 +34,8 @@ pub struct Extension {
 }
 
 impl Extension {
-    /// The order's new payment deadline; `None` if the extension does not apply, or was already
-    /// applied.
+    /// Returns the order's new payment deadline; `None` if the extension does not apply, or was
+    /// already applied.
     pub(crate) fn end_of(&self, order: &Order) -> Option<Millis> {
         let pay_by = order.pay_by.filter(|_| order.status == Status::PaymentPending)?;
         let known = order.extended.unwrap_or_default().max(order.ticket.revision);

@@ -62,7 +62,7 @@ impl Rule for OutageEnd {
     }
 }
 
-/// How far into the future staff may move a payment deadline.
+/// Returns how far into the future staff may move a payment deadline.
 fn longest_ms<V: View>(draft: &Draft<'_, V>) -> i64 {
     if draft.level() < Level::SECOND { LEVEL_1_HOLD_MS } else { *PAY_WITHIN_MS.end() }
 }

@@ -158,7 +158,7 @@ pub fn full_sizes(view: &impl View, id: ImageId) -> usize {
     view.scan::<ImagesBySmall>((id, ImageId::new(0)), (id, ImageId::new(u128::MAX)), 2).len()
 }
 
-/// Whether the upload has every chunk of a file of this length.
+/// Returns whether the upload has every chunk of a file of this length.
 pub(super) fn is_complete(upload: &ImageUpload, bytes: u32) -> bool {
     let stored = upload.chunks.iter().fold(0_u32, |sum, (_, bytes)| sum.saturating_add(*bytes));
     stored == bytes && upload.chunks.iter().map(|(number, _)| *number).eq(chunk_numbers(bytes))
@@ -179,7 +179,7 @@ fn shown_by(view: &impl View, id: ImageId) -> Option<ProductId> {
     view.scan::<ProductsByImage>(first, last, 1).pop().map(|(_, product)| product)
 }
 
-/// An abandoned upload, if there is one.
+/// Returns an abandoned upload, if there is one.
 pub(crate) fn abandoned(view: &impl View, now: Millis) -> Option<ImageUpload> {
     let uploads = view.rows::<ImageUpload>(ImageId::new(0), UPLOADS_EXAMINED_MAX);
     uploads.iter().find(|upload| upload.expires_at <= now).map(|upload| (**upload).clone())

@@ -58,19 +58,19 @@ pub struct ImageSizes {
 }
 
 impl SizeFile {
-    /// The numbers of its chunks.
+    /// Returns the numbers of the chunks that store this file.
     pub fn chunks(&self) -> Range<u8> {
         chunk_numbers(self.bytes)
     }
 }
 
 impl ImageSizes {
-    /// Whether another attempt may begin now.
+    /// Returns whether another attempt to resize the picture may begin now.
     pub fn may_retry(&self, now: Millis) -> bool {
         self.attempts < ATTEMPTS_MAX && self.retry_at.is_some_and(|at| at <= now)
     }
 
-    /// Whether sizes may still be added: an attempt is running, or another one will follow.
+    /// Returns whether sizes may still be added: an attempt is running, or another one will follow.
     pub fn is_pending(&self, now: Millis) -> bool {
         self.retry_at.is_some_and(|at| now < at || self.attempts < ATTEMPTS_MAX)
     }

@@ -40,7 +40,8 @@ pub struct JoiningHost {
 }
 
 impl Invitation {
-    /// The id that operators see: `inv_` and the first 8 bytes of the invitation's key, in hex.
+    /// Returns the id that operators see: `inv_` and the first 8 bytes of the invitation's key, in
+    /// hex.
     pub fn id(&self) -> String {
         let start = self.key.first_chunk().copied().unwrap_or_default();
         format!("inv_{:016x}", u64::from_be_bytes(start))
@@ -48,14 +49,14 @@ impl Invitation {
 }
 
 impl JoiningHost {
-    /// The name of its node.
+    /// Returns the name of the joining host's node, such as `n4`.
     pub fn name(self) -> String {
         format!("n{}", self.number)
     }
 }
 
 impl Invitations {
-    /// The invitation with this key, unless it has expired.
+    /// Returns the invitation with this key, unless it has expired.
     pub fn find(&self, key: &[u8; 32], now: Millis) -> Option<&Invitation> {
         self.all.iter().find(|it| it.key == *key && now < it.expires_at)
     }

@@ -87,6 +87,7 @@ impl Rule for InvitationRevoke {
     }
 }
 
+/// Returns a copy of the invitations row, or an empty one if none is stored.
 fn stored<V: View>(draft: &mut Draft<'_, V>) -> Invitations {
     draft.get::<Invitations>(()).as_deref().cloned().unwrap_or_default()
 }

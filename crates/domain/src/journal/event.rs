@@ -23,12 +23,13 @@ pub struct EventPosition {
 }
 
 impl EventPosition {
-    /// The position after all events of a log entry.
+    /// Returns the position after all events of a log entry.
     pub const fn end_of(revision: Revision) -> Self {
         Self { revision, offset: u32::MAX }
     }
 
-    /// The position of the event with this id, if it has the form of an id that the journal derives.
+    /// Returns the position of the event with this id, if it has the form of an id that the journal
+    /// derives.
     pub fn of_id(id: EventId) -> Option<Self> {
         let (revision, offset) = derived_from(id.get())?;
         Some(Self { revision, offset: offset.into() })
@@ -122,7 +123,7 @@ pub struct EventLine {
 }
 
 impl EventLine {
-    /// The given quantity of an order line.
+    /// Builds the event's form of an order line, with the given quantity.
     pub(crate) const fn of(line: &Line, quantity: u32) -> Self {
         Self { pool: line.pool, quantity, unit_price: line.unit_price.amount }
     }
@@ -420,7 +421,7 @@ pub enum ProductEvent {
 }
 
 impl Event {
-    /// The event's name in the API.
+    /// Returns the event's name in the API.
     pub const fn name(&self) -> &'static str {
         match self {
             Self::OrderCreated { .. } => "order.created",

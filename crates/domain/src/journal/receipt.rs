@@ -12,8 +12,8 @@ use crate::kernel::value::Millis;
 pub struct ReceiptScope(pub [u8; 32]);
 
 impl ReceiptScope {
-    /// The first half of the hash, which the index stores. Lookups compare the full hash with the
-    /// receipt.
+    /// Returns the first half of the hash, which the index stores. Lookups compare the full hash
+    /// with the receipt.
     pub fn head(self) -> u128 {
         let head = self.0.first_chunk::<16>().copied().unwrap_or_default();
         u128::from_be_bytes(head)

@@ -8,7 +8,7 @@ use crate::journal::row::{Journal, Retention};
 use crate::kernel::value::{Millis, Revision};
 use crate::view::View;
 
-/// Whether a Tick would process any journal row.
+/// Returns whether a Tick would process any journal row.
 pub fn is_due(view: &impl View, now: Millis) -> bool {
     let (marks, settings) = (view.retention(), view.settings());
     let cutoffs = Cutoffs::at(now, settings.receipt_retention_ms, settings.event_retention_ms);
@@ -87,7 +87,7 @@ impl Cutoffs {
     }
 }
 
-/// Whether the first row after the mark has expired.
+/// Returns whether the first row after the mark has expired.
 fn has_next(view: &impl View, mark: Revision, is_over: impl Fn(&Journal) -> bool) -> bool {
     view.rows::<Journal>(after(mark), 1).first().is_some_and(|row| is_over(row))
 }

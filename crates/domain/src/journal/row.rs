@@ -99,7 +99,7 @@ impl Journal {
         if is_own { self.actor } else { Actor::Node }
     }
 
-    /// Whether the row has no receipt, movements or events.
+    /// Returns whether the row has no receipt, movements or events.
     pub fn is_empty(&self) -> bool {
         self.receipt.is_none() && self.movements.is_empty() && self.events.is_empty()
     }
@@ -169,8 +169,8 @@ impl Row for Retention {
 
     fn key(&self) {}
 
-    /// The journal's only in-memory index lists receipts, so startup can skip the rows that have
-    /// lost theirs.
+    /// Returns the key of the first journal row that may still have a receipt. Startup skips
+    /// earlier rows, because the journal's only in-memory index lists receipts.
     fn live_from(&self) -> Option<Key> {
         Some(Key::of(&Revision::new(self.receipts.get().saturating_add(1))))
     }

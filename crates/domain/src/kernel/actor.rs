@@ -18,7 +18,7 @@ pub enum Role {
 }
 
 impl Role {
-    /// The role's name in tokens and in the API.
+    /// Returns the role's name in tokens and in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Customer => "customer",
@@ -34,7 +34,7 @@ impl Role {
         all.into_iter().find(|role| role.as_str() == word)
     }
 
-    /// The role's position in the declaration, used in index keys.
+    /// Returns the role's position in the declaration, used in index keys.
     pub const fn place(self) -> u8 {
         match self {
             Self::Customer => 0,
@@ -59,14 +59,15 @@ macro_rules! permissions {
             /// Every permission.
             pub const ALL: &'static [Self] = &[$(Self::$name,)*];
 
-            /// The name in the API documentation, in error responses and in the scopes of API keys.
+            /// Returns the name in the API documentation, in error responses and in the scopes of
+            /// API keys.
             pub const fn as_str(self) -> &'static str {
                 match self {
                     $(Self::$name => $word,)*
                 }
             }
 
-            /// Whether the role has this permission.
+            /// Returns whether the role has this permission.
             pub const fn allows(self, role: Role) -> bool {
                 match self {
                     $(Self::$name => matches!(role, $roles),)*
@@ -148,8 +149,8 @@ impl Permission {
         matches!(self, Self::Open | Self::AuthPublic | Self::ProviderCallback)
     }
 
-    /// Whether an API key may have this permission. A key delegates staff permissions to a program:
-    /// it never acts as a customer, and never manages access.
+    /// Returns whether an API key may have this permission. A key delegates staff permissions to a
+    /// program: it never acts as a customer, and never manages access.
     pub const fn is_scope(self) -> bool {
         let is_reserved =
             matches!(self, Self::Own | Self::KeysRotate | Self::UsersManage | Self::ApiKeysManage);
@@ -162,13 +163,13 @@ impl Permission {
 pub struct Scopes(u64);
 
 impl Scopes {
-    /// This set with `permission` added.
+    /// Returns this set with `permission` added.
     #[must_use]
     pub const fn with(self, permission: Permission) -> Self {
         Self(self.0 | permission.bit())
     }
 
-    /// The intersection of the two sets.
+    /// Returns the intersection of the two sets.
     #[must_use]
     pub const fn and(self, other: Self) -> Self {
         Self(self.0 & other.0)
@@ -179,7 +180,7 @@ impl Scopes {
         self.0 & permission.bit() != 0
     }
 
-    /// The permissions in the set. Bits that this release does not know are ignored.
+    /// Returns the permissions in the set. Bits that this release does not know are ignored.
     pub fn list(self) -> impl Iterator<Item = Permission> {
         Permission::ALL.iter().copied().filter(move |permission| self.has(*permission))
     }
@@ -230,7 +231,7 @@ pub enum Actor {
 }
 
 impl Actor {
-    /// The user behind the actor, if there is one.
+    /// Returns the user behind the actor, if there is one.
     pub const fn user(self) -> Option<UserId> {
         match self {
             Self::User { id, .. }

@@ -11,12 +11,12 @@ const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 pub struct Date(u32);
 
 impl Date {
-    /// The UTC date of an instant.
+    /// Returns the UTC date of an instant.
     pub fn of(at: Millis) -> Self {
         Self(u32::try_from(at.get().div_euclid(DAY_MS)).unwrap_or_default())
     }
 
-    /// The first instant of the day, in UTC.
+    /// Returns the first instant of the day, in UTC.
     pub fn start(self) -> Millis {
         Millis::new(i64::from(self.0).saturating_mul(DAY_MS))
     }

@@ -13,16 +13,17 @@ pub(crate) trait OptionalFields {
     /// For each field, the feature that it is marked with.
     const FEATURES: &'static [Option<Feature>];
 
-    /// For each field, whether it differs from its default.
+    /// Returns, for each field, whether it differs from its default.
     fn are_set(&self) -> impl Iterator<Item = bool>;
 
-    /// The lowest feature level that supports every field that is set.
+    /// Returns the lowest feature level that supports every field that is set.
     fn since(&self) -> Level {
         let needed = self.are_set().zip(Self::FEATURES).filter(|(is_set, _)| *is_set);
         needed.filter_map(|(_, it)| it.map(Feature::level)).fold(Level::FIRST, Level::max)
     }
 
-    /// How many fields a release must know to read this value: all up to the last that is set.
+    /// Returns how many fields a release must know to read this value: all up to the last that is
+    /// set.
     fn in_use(&self) -> u8 {
         self.are_set().zip(1..).filter(|(is_set, _)| *is_set).last().map_or(0, |(_, count)| count)
     }

@@ -13,7 +13,7 @@ macro_rules! features {
         pub enum Feature {$($($(#[doc = $doc])* $(#[cfg($cfg)])? $name,)*)*}
 
         impl Feature {
-            /// The level that enables it.
+            /// Returns the feature level that enables this feature.
             pub const fn level(self) -> Level {
                 match self {
                     $($($(#[cfg($cfg)])? Self::$name => Level::$level,)*)*
@@ -108,10 +108,11 @@ features! {
     Invitations,
     /// The cluster orders and stores its own certificate.
     Acme,
-    /// A mailed code lasts from its sending, and a new one voids no other.
+    /// A mailed code's lifetime starts when it is sent, and a new code does not invalidate earlier
+    /// ones.
     LastingCodes,
-        /// Call-offs, messages, refunds and erasures ask each line where its units are, and a return is
-        /// received line by line.
+        /// Call-offs, messages, refunds and erasures use each line's fulfilment state instead of
+        /// the order's status, and a return is received line by line.
         LinesApart,
         /// Transfers are reminded of, and recorded when they are late or for another amount. Failed
         /// refunds are mailed about, and retried for a whole sale.
@@ -187,14 +188,14 @@ features! {
 }
 
 impl Feature {
-    /// This feature's level if `is_used`, otherwise the first level.
+    /// Returns this feature's level if `is_used`, otherwise the first level.
     pub(crate) const fn level_if(self, is_used: bool) -> Level {
         if is_used { self.level() } else { Level::FIRST }
     }
 }
 
 impl Level {
-    /// Whether this level enables the feature.
+    /// Returns whether this level enables the feature.
     pub const fn has(self, feature: Feature) -> bool {
         self.0 >= feature.level().0
     }

@@ -64,7 +64,7 @@ pub fn derived(stamp: Stamp, counter: u16) -> u128 {
     (time << 80) | (7 << 76) | (counter << 64) | (2 << 62) | revision
 }
 
-/// The revision and the counter that [`derived`] has put into an id.
+/// Returns the revision and the counter that [`derived`] has put into an id.
 pub(crate) fn derived_from(id: u128) -> Option<(Revision, u16)> {
     let revision = u64::try_from(id & ((1 << 62) - 1)).ok()?;
     let counter = u16::try_from((id >> 64) & 0x0fff).ok()?;
@@ -86,7 +86,7 @@ macro_rules! ids {
                 Self(bits)
             }
 
-            /// The 128 bits. Ordering by them sorts ids by creation time.
+            /// Returns the 128 bits. Ordering by them sorts ids by creation time.
             pub const fn get(self) -> u128 {
                 self.0
             }

@@ -24,7 +24,7 @@ pub struct Pass {
 }
 
 impl Pass {
-    /// Whether it has neither an access code nor a claim.
+    /// Returns whether the pass has neither an access code nor a claim.
     pub const fn is_empty(&self) -> bool {
         self.access_code.is_none() && self.claim.is_none()
     }

@@ -58,7 +58,7 @@ impl Key {
         rest.is_empty().then_some(key)
     }
 
-    /// The first key after all keys with this prefix; `None` if there is none.
+    /// Returns the first key after all keys with this prefix; `None` if there is none.
     pub fn successor(mut self) -> Option<Self> {
         while let Some(last) = usize::from(self.len).checked_sub(1) {
             let byte = self.bytes.get_mut(last)?;

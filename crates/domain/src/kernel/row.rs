@@ -44,13 +44,13 @@ pub trait Row: Versioned + Clone + PartialEq + Debug + Send + Sync + 'static {
     /// Adds the index rows derived from this row.
     fn index(&self, _: &mut IndexRows) {}
 
-    /// For the table that refers to this row's table in [`LiveRows::From`]: the first key that an
-    /// in-memory index may need.
+    /// Returns the first key that startup must read from the table whose [`LiveRows::From`] names
+    /// this row's table, to fill the in-memory indexes.
     fn live_from(&self) -> Option<Key> {
         None
     }
 
-    /// When the row's timer is due. A row with a timer must have a 16-byte id as its key.
+    /// Returns when the row's timer is due. A row with a timer must have a 16-byte id as its key.
     fn due_at(&self) -> Option<Millis> {
         None
     }

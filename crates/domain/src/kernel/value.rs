@@ -38,7 +38,8 @@ impl Millis {
         Self(self.0.saturating_add(span_ms)).min(Self::MAX)
     }
 
-    /// The log time that follows `self`, given the leader's timestamp. Log time never goes back.
+    /// Returns the log time that follows `self`, given the leader's timestamp. Log time never goes
+    /// back.
     #[must_use]
     pub fn log_time(self, stamped: Self) -> Self {
         if seeded::time_goes_back() { stamped } else { self.max(stamped) }
@@ -155,7 +156,7 @@ impl Money {
     /// The largest unit price: 10^12 minor units.
     pub const UNIT_PRICE_MAX: i64 = 1_000_000_000_000;
 
-    /// Whether this may be the price of one unit: 0 to [`Money::UNIT_PRICE_MAX`].
+    /// Returns whether this may be the price of one unit: 0 to [`Money::UNIT_PRICE_MAX`].
     pub fn is_unit_price(self) -> bool {
         (0..=Self::UNIT_PRICE_MAX).contains(&self.amount) && self.currency.is_valid()
     }
@@ -219,9 +220,10 @@ pub fn clean_text(text: &str, chars_max: usize, multiline: bool) -> Option<Strin
     is_text(&clean, chars_max, multiline).then_some(clean)
 }
 
-/// Whether a text has 1 to `chars_max` Unicode scalar values, at least one of them visible, with no
-/// control characters, no bidirectional formatting characters, and no leading or trailing spaces.
-/// `multiline` also allows line feeds and tabs. The result does not depend on the Unicode version.
+/// Returns whether a text has 1 to `chars_max` Unicode scalar values, at least one of them visible,
+/// with no control characters, no bidirectional formatting characters, and no leading or trailing
+/// spaces. `multiline` also allows line feeds and tabs. The result does not depend on the Unicode
+/// version.
 pub fn is_text(text: &str, chars_max: usize, multiline: bool) -> bool {
     text.len() <= chars_max.saturating_mul(4)
         && text.chars().count() <= chars_max
@@ -236,13 +238,13 @@ pub fn is_allowed(c: char, multiline: bool) -> bool {
     is_plain && !turns_direction(c)
 }
 
-/// Whether `c` is a bidirectional embedding, override or isolate. In a name, these can make the
-/// text after it read differently (CVE-2021-42574).
+/// Returns whether `c` is a bidirectional embedding, override or isolate. In a name, these can make
+/// the text after it read differently (CVE-2021-42574).
 const fn turns_direction(c: char) -> bool {
     matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// Whether a character is visible: spaces, joiners, fillers and selectors are not.
+/// Returns whether a character is visible: spaces, joiners, fillers and selectors are not.
 pub const fn is_visible(c: char) -> bool {
     !matches!(
         c,
@@ -274,7 +276,8 @@ pub const fn is_visible(c: char) -> bool {
 pub struct EmailIndex(pub [u8; 32]);
 
 impl EmailIndex {
-    /// The first half of the hash, which indexes store. Lookups compare the full hash with the row.
+    /// Returns the first half of the hash, which indexes store. Lookups compare the full hash with
+    /// the row.
     pub fn head(self) -> u128 {
         let head = self.0.first_chunk::<16>().copied().unwrap_or_default();
         u128::from_be_bytes(head)
@@ -291,8 +294,8 @@ pub fn constant_time_eq(a: &[u8; 32], b: &[u8; 32]) -> bool {
 pub struct Sealed(#[serde(with = "serde_bytes")] pub Vec<u8>);
 
 impl Sealed {
-    /// The master key version in the header, after two bytes for the kind of key and the cipher.
-    /// `None` if the value is sealed with another kind of key.
+    /// Returns the master key version in the header, after two bytes for the kind of key and the
+    /// cipher. `None` if the value is sealed with another kind of key.
     pub fn master_version(&self) -> Option<u32> {
         let (kind, rest) = self.0.split_first_chunk()?;
         let (version, _) = rest.split_first_chunk()?;

@@ -37,8 +37,8 @@ impl Level {
     /// release.
     pub const KNOWN: Self = Self(Self::NEWEST.0 + if cfg!(feature = "next") { 1 } else { 0 });
 
-    /// The level that a command from release 0.1.0 needs: the second if it uses a level 2 feature,
-    /// otherwise the first.
+    /// Returns the level that a command from release 0.1.0 needs: the second if it uses a level 2
+    /// feature, otherwise the first.
     pub(crate) const fn second_if(uses_level_2: bool) -> Self {
         if uses_level_2 { Self::SECOND } else { Self::FIRST }
     }

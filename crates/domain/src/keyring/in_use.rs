@@ -11,8 +11,8 @@ use crate::view::View;
 /// Queued effects that are read at a time.
 const STEP_ROWS: usize = 256;
 
-/// The versions that are needed to decrypt some row, by number. If any version is known but not
-/// active, this reads all queued effects.
+/// Returns the versions that are needed to decrypt some row, by number. If any version is known but
+/// not active, this reads all queued effects.
 pub fn versions_in_use(rows: &impl View) -> Vec<MasterVersion> {
     let Some(keyring) = rows.get::<Keyring>(()) else { return Vec::new() };
     let has_known = keyring.versions.iter().any(|version| version.state == MasterState::Known);

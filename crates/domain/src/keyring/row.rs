@@ -86,7 +86,7 @@ impl Purpose {
         Self::WebhookSecret,
     ];
 
-    /// The name that identifies the purpose when a key is wrapped.
+    /// Returns the name that identifies the purpose when a key is wrapped.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::RequestFingerprint => "request_fingerprint",
@@ -99,14 +99,14 @@ impl Purpose {
         }
     }
 
-    /// Whether keys for this purpose are ever rotated.
+    /// Returns whether keys for this purpose are ever rotated.
     pub const fn is_replaced(self) -> bool {
         self.needed_for_ms(0, 0).is_some()
     }
 
-    /// How long a key is needed after its last use, until everything made with it has expired;
-    /// `None` for keys that are never rotated. `session_ms` and `code_ms` are how long a session and
-    /// a mailed code may still last.
+    /// Returns how long a key is needed after its last use, until everything made with it has
+    /// expired; `None` for keys that are never rotated. `session_ms` and `code_ms` are how long a
+    /// session and a mailed code may still last.
     pub const fn needed_for_ms(self, session_ms: i64, code_ms: i64) -> Option<i64> {
         match self {
             Self::AccessToken => Some(ACCESS_TOKEN_MS_MAX),
@@ -206,7 +206,7 @@ impl Keyring {
         keys.any(|kept| kept.key.number == number && kept.state != KeyState::Next)
     }
 
-    /// Whether any key is due to enter its next state.
+    /// Returns whether any key is due to enter its next state.
     pub fn is_due(&self, now: Millis) -> bool {
         self.keys.iter().any(|kept| kept.until.is_some_and(|until| until <= now))
     }

@@ -164,7 +164,8 @@ impl Rule for ClusterKeyAdd {
         Needs::Staff(Permission::KeysRotate)
     }
 
-    /// Does nothing while an earlier key of this purpose is still waiting to become active.
+    /// Adds the next cluster key for a purpose, to become active after `after_ms`. Does nothing
+    /// while an earlier key of this purpose is still waiting to become active.
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let mut keyring = existing(draft)?;
         let purpose = self.key.purpose;
@@ -234,7 +235,7 @@ fn step(kept: &mut KeyringEntry, (session_ms, code_ms): (i64, i64), now: Millis)
     };
 }
 
-/// Whether any account's e-mail address is still hashed with this key.
+/// Returns whether any account's e-mail address is still hashed with this key.
 fn finds_accounts<V: View>(draft: &Draft<'_, V>, key: &ClusterKey) -> bool {
     let with = |user| (key.number, UserId::new(user));
     key.purpose == Purpose::EmailIndex

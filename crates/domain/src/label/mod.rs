@@ -1,4 +1,4 @@
-//! Shipping labels that may be under way.
+//! Tracks which orders may already have a shipping label.
 //!
 //! Once staff have exported addresses for a courier, parcels can leave before the shop hears of it.
 //! So each such export is remembered by its filters and its time, and every order that was paid by

@@ -37,6 +37,7 @@ optional_fields! {
 }
 
 impl LabelScope {
+    /// Checks whether the order matches all filters of this address export.
     fn covers(&self, order: &Order) -> bool {
         self.pool.is_none_or(|pool| order.lines.iter().any(|line| line.is_from(pool)))
             && self.product.is_none_or(|id| order.lines.iter().any(|line| line.is_of(id)))
@@ -56,7 +57,7 @@ impl LabelScope {
 pub struct Labels(pub Vec<(Millis, LabelScope)>);
 
 impl Labels {
-    /// When the address of a paid order's parcel was last exported, if it was.
+    /// Returns when the address of a paid order's parcel was last exported, if it was.
     pub fn exported_at(&self, order: &Order) -> Option<Millis> {
         if order.status != Status::Paid || !order.has_parcel_here() {
             return None;
@@ -65,6 +66,8 @@ impl Labels {
         since.find(|(_, scope)| scope.covers(order)).map(|(at, _)| *at)
     }
 
+    /// Records an address export made at `now`, replacing earlier exports with the same filters. If
+    /// the list overflows, its two oldest entries merge into one that covers all orders.
     pub(super) fn add(&mut self, now: Millis, scope: &LabelScope) {
         // The same filters on a later day match all that they did before.
         let is_covered = |old: &LabelScope| {

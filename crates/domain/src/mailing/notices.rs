@@ -52,7 +52,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     line_mails(draft);
 }
 
-/// One notice with the pools and the details of two.
+/// Merges the pools and the changed details of `other` into `mailing`.
 fn join(mut mailing: Mailing, other: &Mailing) -> Mailing {
     mailing.pools.extend(&other.pools);
     if let (Content::Changed(details), Content::Changed(more)) =
@@ -64,18 +64,18 @@ fn join(mut mailing: Mailing, other: &Mailing) -> Mailing {
     mailing
 }
 
-/// Whether it also reaches the paid orders of a sale that has closed.
+/// Checks whether this kind of notice also applies to the paid orders of a sale that has closed.
 const fn is_for_orders(content: &Content) -> bool {
     matches!(content, Content::ShipsFrom | Content::CancelUntil)
 }
 
-/// Whether it also reaches unpaid orders.
+/// Checks whether this kind of notice also goes to buyers with unpaid orders.
 const fn is_for_unpaid(content: &Content) -> bool {
     matches!(content, Content::Changed(_) | Content::Fees)
 }
 
-/// The changes to announce, each with the pool whose customers it affects: what differs in the offer of
-/// each pool that this decision may have changed.
+/// Returns the changes to announce, each with the pool whose customers it affects: what differs in
+/// the offer of each pool that this decision may have changed.
 fn compared<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
     let (base, after, mut found) = (draft.base(), draft.after(), Vec::new());
     let mut pools = BTreeSet::new();
@@ -135,7 +135,8 @@ fn compared<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
     found
 }
 
-/// The same at level 3, which lists the cases.
+/// Returns the changes that this decision must announce, each with its pool, by the rule of level
+/// 3, which checks a fixed list of fields.
 fn changes<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
     let mut found = Vec::new();
     for (before, now) in changed::<V, Sale>(draft) {
@@ -170,7 +171,7 @@ fn changes<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
     found
 }
 
-/// The existing rows of a kind that this decision wrote, as they were and as they are.
+/// Returns the existing rows of a kind that this decision wrote, as they were and as they are.
 fn changed<'a, V: View, R: Declared>(
     draft: &'a Draft<'_, V>,
 ) -> impl Iterator<Item = (&'a R, &'a R)> {
@@ -199,8 +200,8 @@ fn of_product(view: &impl View, before: &Product, now: &Product) -> Vec<(Content
     found
 }
 
-/// The target of a notice about a pool: the whole sale, or the product with its variants. `None` if
-/// the notice is irrelevant, because the sale is over.
+/// Returns the target of a notice about a pool: the whole sale, or the product with its variants.
+/// `None` if the notice is irrelevant, because the sale is over.
 fn target_of<V: View>(draft: &mut Draft<'_, V>, content: &Content, pool: PoolId) -> Option<PoolId> {
     let product = match pool {
         PoolId::Product(id) => id,

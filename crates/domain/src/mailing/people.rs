@@ -16,8 +16,8 @@ use crate::stock::row::PoolId;
 use crate::view::View;
 use crate::waitlist::row::{EntriesByPool, EntryEnd, EntryStatus, WaitlistEntry};
 
-/// The pools that have the orders and waitlists of a sale, or of a product with all its variants
-/// and sales. `None` if there is no such sale or product.
+/// Returns the pools that have the orders and waitlists of a sale, or of a product with all its
+/// variants and sales. `None` if there is no such sale or product.
 pub fn pools_of(view: &impl View, target: PoolId) -> Option<Vec<PoolId>> {
     let product = match target {
         PoolId::Sale(id) => {
@@ -50,7 +50,7 @@ pub fn orders(
     keys.into_iter().take(limit).map(|(_, ticket, id)| (ticket, id.get())).collect()
 }
 
-/// The waitlist entries of a pool, waiting or ended, from a position on, up to a ticket.
+/// Returns the waitlist entries of a pool, waiting or ended, from a position on, up to a ticket.
 pub fn entries(
     view: &impl View,
     pool: PoolId,
@@ -64,7 +64,7 @@ pub fn entries(
     keys.into_iter().map(|(_, ticket, id)| (ticket, id.get())).collect()
 }
 
-/// Whether the customer of an order counts as a buyer of one of its lines.
+/// Returns whether the customer of an order counts as a buyer of one of its lines.
 pub const fn is_buyer(order: &Order, line: &Line, level: Level) -> bool {
     if level.has(Feature::LinesApart) {
         order.units_of(line) > 0
@@ -73,13 +73,14 @@ pub const fn is_buyer(order: &Order, line: &Line, level: Level) -> bool {
     }
 }
 
-/// Whether a line has units that a call-off would take, and whose shipping day can change.
+/// Checks whether the shop still has a line's units, so that a call-off or a new shipping day
+/// applies to them.
 pub fn is_with_shop(order: &Order, line: &Line, level: Level) -> bool {
     order.is_outstanding(line) && (order.is_unshipped() || level.has(Feature::LinesApart))
 }
 
 impl Mailing {
-    /// Whether the mailing goes to the customer of an order that has a line from this pool.
+    /// Returns whether the mailing goes to the customer of an order that has a line from this pool.
     pub(super) fn concerns_order(&self, order: &Order, pool: PoolId, level: Level) -> bool {
         let Some(line) = order.lines.iter().find(|it| it.pool == pool) else { return false };
         if matches!(self.content, Content::CalledOff(_)) {
@@ -97,8 +98,8 @@ impl Mailing {
         }
     }
 
-    /// Whether the mailing goes to the customer of an entry, which may have ended since the mailing
-    /// began.
+    /// Returns whether the mailing goes to the customer of an entry, which may have ended since the
+    /// mailing began.
     pub(super) fn concerns_entry(&self, view: &impl View, entry: &WaitlistEntry) -> bool {
         let has_waited = self.since.revision <= entry.row.updated.revision;
         let goes_on = entry.is_waiting() || (has_waited && entry.status == EntryStatus::Promoted);
@@ -120,7 +121,7 @@ impl Mailing {
     }
 }
 
-/// The product of a pool, and its sale if the pool belongs to one.
+/// Returns the product of a pool, and its sale if the pool belongs to one.
 pub fn offer(view: &impl View, pool: PoolId) -> Option<(Arc<Product>, Option<Arc<Sale>>)> {
     match pool {
         PoolId::Product(id) => Some((view.get(id)?, None)),
@@ -152,8 +153,8 @@ pub fn terms_changed_at(view: &impl View, entry: &WaitlistEntry) -> Option<Milli
     notices.filter(is_news).map(|it| it.since.now).max()
 }
 
-/// The shipping fee that an entry's order would have; `None` if nothing is shipped, or it cannot be
-/// shipped to the entry's address.
+/// Returns the shipping fee that an entry's order would have; `None` if nothing is shipped, or it
+/// cannot be shipped to the entry's address.
 pub fn fee(view: &impl View, profile: &Profile, entry: &WaitlistEntry) -> Option<Money> {
     let (product, sale) = offer(view, entry.pool)?;
     let price = sale.map_or(product.price, |sale| sale.price);

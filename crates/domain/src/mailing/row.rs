@@ -113,7 +113,7 @@ pub enum Detail {
 }
 
 impl Content {
-    /// The name in the API. It is also hashed into the ids of notices.
+    /// Returns the name in the API. It is also hashed into the ids of notices.
     pub const fn as_str(&self) -> &'static str {
         match self {
             Self::Message { .. } | Self::Stopped { .. } => "message",
@@ -132,15 +132,15 @@ impl Content {
         }
     }
 
-    /// The id of this kind of notice about a sale or a product. A newer notice overwrites the row
-    /// of the previous one.
+    /// Returns the id of this kind of notice about a sale or a product. A newer notice overwrites
+    /// the row of the previous one.
     pub fn notice_id(&self, target: PoolId) -> MessageId {
         let hash = Sha256::new().chain_update(Key::of(&target).as_slice());
         let hash: [u8; 32] = hash.chain_update(self.as_str()).finalize().into();
         MessageId::new(u128::from_be_bytes(hash.first_chunk().copied().unwrap_or_default()))
     }
 
-    /// Whether a mailing with this content goes through the stage.
+    /// Returns whether a mailing with this content goes through the stage.
     fn has(&self, stage: Stage) -> bool {
         let (orders, buyers, line) = match self {
             Self::Message { to, .. } => {
@@ -167,7 +167,7 @@ impl Content {
         }
     }
 
-    /// The next stage after `last` for this content.
+    /// Returns the next stage after `last` for this content.
     pub(super) fn stage_after(&self, last: Option<Stage>) -> Stage {
         let all = [Stage::Orders, Stage::Buyers, Stage::Line, Stage::Forget];
         all.into_iter().find(|it| Some(*it) > last && self.has(*it)).unwrap_or(Stage::Done)
@@ -228,7 +228,7 @@ impl Mailing {
         self.stage < Stage::Forget
     }
 
-    /// Whether this notice supersedes a mail that an earlier notice queued.
+    /// Returns whether this notice supersedes a mail that an earlier notice queued.
     pub fn has_replaced(&self, mail: &MailingMail) -> bool {
         // The other kinds of notice have different recipients each time.
         matches!(

@@ -122,7 +122,7 @@ impl Rule for MailingStep {
         Needs::Node
     }
 
-    /// A duplicate command simply takes the next step.
+    /// Advances the mailing by one batch. A duplicate command simply takes the next step.
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         if let Some(mailing) = draft.get::<Mailing>(self.id).filter(|it| it.stage != Stage::Done) {
             let mut mailing = Arc::unwrap_or_clone(mailing);
@@ -136,7 +136,8 @@ impl Rule for MailingStep {
     }
 }
 
-/// Whether it is too late for this mailing: confirmations of entering a draw stop at the freeze.
+/// Returns whether it is too late for this mailing: confirmations of entering a draw stop at the
+/// freeze.
 pub fn is_too_late(view: &impl View, mailing: &Mailing) -> bool {
     let (Content::Entered, PoolId::Sale(id)) = (&mailing.content, mailing.target) else {
         return false;

@@ -38,7 +38,8 @@ pub(crate) struct Shown {
 }
 
 impl Shown {
-    /// `None` if there is no such pool.
+    /// Returns the current terms of a pool's offer, as buyers see them, or `None` if there is no
+    /// such pool.
     pub(crate) fn of(view: &impl View, pool: PoolId) -> Option<Self> {
         let (product, sale) = people::offer(view, pool)?;
         let sale = sale.as_deref();
@@ -66,7 +67,8 @@ impl Shown {
         })
     }
 
-    /// What differs `now`, each with whether that could put a buyer off.
+    /// Returns the details that differ between this offer and `now`. Each bool says whether the
+    /// change may be worse for buyers.
     pub(crate) fn changes(&self, now: &Self) -> impl Iterator<Item = (Detail, bool)> + use<> {
         // Names every field, so that a new one cannot be left out.
         let Self {
@@ -118,7 +120,8 @@ impl Shown {
         .filter_map(|(detail, differs, is_worse)| differs.then_some((detail, is_worse)))
     }
 
-    /// Whether some quantity costs more to some country than under these rules, or no longer gets there.
+    /// Checks whether shipping has become more expensive or unavailable, for any country and
+    /// quantity, compared with the `old` rules.
     pub(crate) fn ships_worse_than(&self, old: &[ShippingRule]) -> bool {
         let fee = |rules: &[ShippingRule], country, subtotal| {
             let naming = |country| rules.iter().find(|rule| rule.countries.contains(&country));

@@ -1,4 +1,4 @@
-//! Staff say that they have seen what an order was listed for.
+//! Staff acknowledge the concerns of orders, which removes them from the list that needs attention.
 
 use super::command::OrdersAcknowledge;
 use super::lifecycle::load;
@@ -12,7 +12,7 @@ use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 use crate::view::View;
 
-/// An order that is not listed stays as it is, and so does an open withdrawal.
+/// An order without a concern is unchanged. An open withdrawal cannot be acknowledged.
 impl Rule for OrdersAcknowledge {
     const SINCE: Level = Feature::LinesApart.level();
 

@@ -105,7 +105,9 @@ impl Rule for OrderAddressSet {
     }
 }
 
-/// Mails the bank details once an unpaid order binds its buyer and has its final total, or another one.
+/// Mails the bank details to the buyer of an unpaid order, if the shop takes transfers and the
+/// buyer has committed. `is_first` selects the first request for payment; otherwise the mail says
+/// that the total has changed.
 pub(super) fn ask_for_transfer<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,
@@ -152,6 +154,7 @@ fn follow_fee<V: View>(
     if total == order.total {
         return Ok(());
     }
+    // An unpaid order is charged the new fee. Its payment method was set up for the old total.
     if order.status == Status::PaymentPending {
         state::discard_method(&mut order.payment)?;
         (order.total, order.extra.shipping) = (total, fee);

@@ -45,7 +45,7 @@ impl ShipTo {
         Level::second_if(matches!(address, Some(Self::Later | Self::SentTo(..))))
     }
 
-    /// The sealed address, if the command itself carries one.
+    /// Returns the sealed address, if the command itself carries one.
     pub(crate) const fn sealed(&self) -> Option<&Sealed> {
         match self {
             Self::Sent(sealed) | Self::SentTo(sealed, _) => Some(sealed),
@@ -194,7 +194,7 @@ pub struct ReturnReceive {
 optional_fields! {
     /// The optional fields of a [`ReturnReceive`].
     pub struct ReturnReceiveExtra {
-        /// What the parcel had, if that is less or worse than was announced.
+        /// The units that came back, if there are fewer than announced or some are damaged.
         #[since(LinesApart)]
         pub lines: Vec<ReceivedLine>,
         /// What staff note on the order. No rule reads it.
@@ -218,13 +218,13 @@ pub struct ReceivedLine {
 pub struct OrderWithdraw {
     /// Which order.
     pub id: OrderId,
-    /// The name in the statement, sealed for the customer.
+    /// The name that the buyer gave, sealed under their key.
     pub name: Sealed,
-    /// Its units; all that are left if it is empty.
+    /// The units to withdraw from. An empty list means all remaining units.
     pub lines: Vec<RequestedLine>,
 }
 
-/// `POST /v1/admin/orders/{id}/withdrawals`: staff record a statement that came by letter or mail.
+/// `POST /v1/admin/orders/{id}/withdrawals`: staff record a withdrawal that came by letter or mail.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WithdrawalRecord {
     /// The statement.
@@ -233,7 +233,7 @@ pub struct WithdrawalRecord {
     pub received_at: Option<Millis>,
 }
 
-/// `POST /v1/auth/withdrawals`: a statement with a mailed code instead of a login.
+/// `POST /v1/auth/withdrawals`: a withdrawal with a mailed code instead of a login.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WithdrawalByCode {
     /// The statement.
@@ -249,7 +249,7 @@ pub struct WithdrawalByCode {
 pub struct WithdrawalDecide {
     /// Which order.
     pub id: OrderId,
-    /// Whether the units go back.
+    /// Whether staff accept the withdrawal.
     pub accept: bool,
     /// What the customer is told, 1..=200 characters. A rejection needs one.
     pub reason: Option<String>,

@@ -122,7 +122,8 @@ fn create<V: View>(
     create_at(draft, customer, command, Source::Direct, None, false)
 }
 
-/// Like `create`, for any kind of order. `draw_place` is the place in a draw that won it.
+/// Validates and places an order, like `create`, but also supports draws and reservations.
+/// `draw_place` is the place in the draw that won the order, if any.
 pub(crate) fn create_at<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -173,7 +174,7 @@ pub(crate) fn create_at<V: View>(
     Ok(Done::Order(place(draft, placement)))
 }
 
-/// The product's terms that an order line copies.
+/// Returns the product's terms that an order line copies.
 pub(super) fn terms_of<V: View>(
     draft: &mut Draft<'_, V>,
     product: &Product,

@@ -20,6 +20,7 @@ pub(crate) struct Destination {
 }
 
 impl Destination {
+    /// Resolves a command's address to a destination, loading a saved address if needed. Returns
     /// `None` if the command has no address, or the address is to follow later.
     pub(crate) fn of<V: View>(
         draft: &mut Draft<'_, V>,
@@ -55,8 +56,9 @@ impl Destination {
     }
 }
 
-/// The country whose tax an order has: where its parcel goes, if the shipping rule has a rate of its
-/// own, and otherwise the shop's.
+/// Returns the country whose tax applies to an order: the parcel's destination if its shipping rule
+/// has its own rate or the shop has no country, and otherwise the shop's country. Returns `None` if
+/// neither is known, or below level 4.
 pub(super) fn tax_country<V: View>(
     draft: &mut Draft<'_, V>,
     parcel: Option<&Destination>,

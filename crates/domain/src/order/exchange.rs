@@ -96,8 +96,8 @@ impl Rule for OrderExchange {
     }
 }
 
-/// A copy of the line `old` for the variant that `to` names, from the same sale if that sale offers
-/// the variant.
+/// Returns a copy of the line `old` for the variant that `to` names, from the same sale if that
+/// sale offers the variant.
 fn other_variant<V: View>(
     draft: &mut Draft<'_, V>,
     old: &Line,

@@ -16,21 +16,24 @@ use crate::kernel::feature::Feature;
 use crate::user::row::{User, UserStatus};
 use crate::view::View;
 
-/// Whether the order has moved on from `Shipping` although nobody has reported its arrival.
+/// Checks whether a delivery can still be reported: the order has moved on from `Shipping`, but
+/// nobody has reported its arrival.
 pub(super) fn is_possible<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     let before_return = order.extra.before_return.map(|it| (it.status, it.is_assumed));
     let stage = before_return.unwrap_or((order.status, order.extra.is_assumed));
     let is_unreported = stage == (Status::Delivered, true)
         || matches!(before_return, Some((Status::Shipping, _)))
         || (stage.0 == Status::Confirmed && order.extra.is_confirmed_unreported);
-    // An order whose units were all refunded has nothing to return, and an erased customer must have no open order.
+    // An order whose units were all refunded has nothing to return, and an erased customer must
+    // have no open order.
     is_unreported
         && order.lines.iter().any(|line| line.units_left() > 0)
         && draft.has(Feature::LateDeliveries)
         && draft.get::<User>(order.customer).is_none_or(|it| it.status != UserStatus::Erased)
 }
 
-/// Records that the order has arrived now.
+/// Records that the order has arrived now, and restarts its return and withdrawal periods without
+/// shortening them. Reopens an order that a timer had confirmed.
 pub(super) fn report<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     order.extra.is_confirmed_unreported = false;
     let mut arrived = Order { status: Status::Delivered, entered_at: draft.now(), ..order.clone() };

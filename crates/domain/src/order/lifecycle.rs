@@ -29,8 +29,8 @@ use crate::waitlist::queue as waitlist;
 /// An order that was paid in the other shop counts as confirmed after 30 days.
 const ELSEWHERE_MS: i64 = 30 * 24 * 3_600_000;
 
-/// How long the order stays in its status, if a timer ends that status. No timer ships an order
-/// without a parcel, but once staff have shipped it, it still reaches a final status.
+/// Returns how long the order stays in its status, if a timer ends that status. No timer ships an
+/// order without a parcel, but once staff have shipped it, it still reaches a final status.
 pub(super) fn stay_ms<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> Option<i64> {
     if order.is_paid_elsewhere() {
         return (order.status == Status::Paid).then_some(ELSEWHERE_MS);
@@ -71,7 +71,7 @@ pub(crate) fn cancel_as_unpaid<V: View>(draft: &mut Draft<'_, V>, mut order: Ord
     draft.put(order)
 }
 
-/// Turns the hold of an unpaid order into sold units.
+/// Marks an unpaid order as paid, and turns its held units into sold units.
 pub(crate) fn pay<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order> {
     for line in &order.lines {
         shift(draft, line.pool, Reason::Pay, u64::from(line.quantity), Cause::order(order.id));
@@ -81,7 +81,8 @@ pub(crate) fn pay<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order>
     transition(draft, order, Status::Paid)
 }
 
-/// Pays an order that costs nothing, once it binds its buyer and has any address that it needs.
+/// Marks an order with a total of 0 as paid, once its buyer has committed and given any required
+/// address. Returns any other order unchanged.
 pub(super) fn pay_if_free<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) -> Arc<Order> {
     let external = order.payment.extra.external.as_ref();
     let needs_link =
@@ -91,7 +92,7 @@ pub(super) fn pay_if_free<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) 
         return order;
     }
     let mut order = Arc::unwrap_or_clone(order);
-    // The other shop has no page for an order without a total, so this shop does everything.
+    // The other shop has no payment page for a free order, so this shop fulfils it.
     order.payment.extra.external = None;
     order.payment.status = PaymentStatus::Paid;
     events::publish(draft, &order, PaymentEvent::Paid, 0, None);
@@ -160,7 +161,8 @@ pub(crate) fn transition<V: View>(
     enter(draft, order, to, false)
 }
 
-/// Like [`transition`]; `is_assumed` means that a timer set the status, and nobody reported it.
+/// Moves the order to the status `to`, sets its next timer, publishes the event and notifies the
+/// buyer. `is_assumed` means that a timer set the status, and nobody reported it.
 pub(super) fn enter<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -188,6 +190,7 @@ pub(super) fn enter<V: View>(
         external.close();
     }
     order.status = to;
+    // Any deposit that is left is a surplus, or a part payment for an order that ended unpaid.
     captures::owe_deposit(draft, &mut order);
     if to.is_terminal() && !to.is_sold() && draft.has(Feature::ComparedStates) {
         mismatch::after_end(&mut order);
@@ -219,7 +222,8 @@ pub(super) fn amend<V: View>(
     draft.put(order)
 }
 
-/// An order that the actor may act on, and whether it is their own. Staff may act on any order.
+/// Loads an order that the actor may act on. The bool says whether it is their own. Staff may act
+/// on any order.
 pub(super) fn reachable<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,
@@ -250,7 +254,8 @@ pub(crate) fn load_own<V: View>(
     find(draft, id, |owner| owner == customer)
 }
 
-/// An order, if `may_see` accepts its owner. Any other order is refused as if it did not exist.
+/// Loads an order, if `may_see` accepts its owner. Any other order is refused as if it did not
+/// exist.
 pub(crate) fn find<V: View>(
     draft: &mut Draft<'_, V>,
     id: OrderId,

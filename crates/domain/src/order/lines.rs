@@ -1,18 +1,18 @@
-//! Where the units of each line are. An order has one status, which describes its parcel: a ticket
-//! in the same order has not gone anywhere when the shirt is shipped.
+//! The fulfilment state of each order line. An order has one status, which describes its parcel. A
+//! line that needs no shipping, such as a ticket, is still outstanding when the parcel has left.
 
 use super::row::{Line, Order, Status};
 use crate::kernel::date::Date;
 
 impl Order {
-    /// The units of a line that the customer holds or has bought.
+    /// Returns the units of a line that the customer holds or has bought.
     pub const fn units_of(&self, line: &Line) -> u32 {
         let has_units = self.is_unshipped() || self.status.is_sold();
         if has_units { line.units_left() } else { 0 }
     }
 
-    /// Whether it has moved on from `Paid` without a parcel. Before level 4, only an order that
-    /// never had anything to ship is known to have.
+    /// Checks whether the order was fulfilled without a parcel, as with a pickup. Below level 4,
+    /// this is only known for an order that never had anything to ship.
     pub fn is_handed_over(&self) -> bool {
         let never_ships = || match self.extra.position {
             Some(_) => self.lines.iter().all(|line| line.extra.no_shipping),
@@ -23,40 +23,42 @@ impl Order {
             && (self.extra.left_without_parcel || never_ships())
     }
 
-    /// Whether a line has units that were neither shipped nor handed over.
+    /// Returns whether a line has units that were neither shipped nor handed over.
     pub fn is_outstanding(&self, line: &Line) -> bool {
         self.units_of(line) > 0
             && !self.is_paid_elsewhere()
             && (self.is_unshipped() || (line.extra.no_shipping && !self.is_handed_over()))
     }
 
-    /// Whether it is paid for in the seller's other shop.
+    /// Checks whether the order's checkout is in the seller's other shop, paid yet or not.
     pub const fn is_external(&self) -> bool {
         self.payment.extra.external.is_some()
     }
 
-    /// Whether the other shop has taken its money, and does all else.
+    /// Checks whether the order was paid in the other shop, which then also ships and refunds it.
     pub const fn is_paid_elsewhere(&self) -> bool {
         self.is_external() && self.status.is_sold()
     }
 
-    /// Whether this shop has a parcel to send for it.
+    /// Checks whether the order needs a parcel from this shop, as opposed to the other shop.
     pub fn has_parcel_here(&self) -> bool {
         self.needs_shipping() && !self.is_external()
     }
 
-    /// The first day on which its parcel may leave, if it has a pre-order.
+    /// Returns the first day on which the order may ship, or `None` if its parcel has no pre-order
+    /// line.
     pub fn ships_from(&self) -> Option<Date> {
         let parcel = self.lines_left().filter(|line| !line.extra.no_shipping);
         parcel.filter_map(|line| line.extra.ships_from).max()
     }
 
-    /// Whether its parcel has to wait beyond this day.
+    /// Checks whether the order's first shipping day is later than `day`.
     pub fn is_pre_order_on(&self, day: Date) -> bool {
         self.ships_from().is_some_and(|first| day < first)
     }
 
-    /// Whether it is paid for and has no parcel, and nothing about it waits for staff.
+    /// Checks whether the order is paid and still open, needs no shipping, and has no undecided
+    /// withdrawal.
     pub(crate) fn is_settled_without_parcel(&self) -> bool {
         matches!(self.status, Status::Paid | Status::Shipping | Status::Delivered)
             && !self.needs_shipping()

@@ -47,7 +47,7 @@ pub(crate) fn call_off<V: View>(
     true
 }
 
-/// Requests new refunds for those of an order that have failed. Returns whether it did.
+/// Retries the failed refunds of an order. Returns whether it requested any new refund.
 pub(crate) fn retry_refunds<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     order.payment.has_refund_to_retry() && review::retry(draft, order.clone(), None).is_ok()
 }
@@ -74,8 +74,8 @@ pub(crate) fn follow_ships_from<V: View>(
     true
 }
 
-/// Gives the order's line from `pool` its product's `cancel_until`, if that is later. Returns whether it
-/// was.
+/// Extends the cancellation deadline of an unshipped order's line from `pool` to the product's
+/// current `cancel_until`, if that is later. Returns whether the deadline changed.
 pub(crate) fn follow_cancel_until<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,

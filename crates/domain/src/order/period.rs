@@ -1,5 +1,6 @@
-//! The period for a withdrawal, counted as Regulation 1182/71 counts periods: it ends at the end of its last
-//! day, and a last day on a weekend gives way to the Monday. Public holidays are not known here.
+//! The period for a withdrawal, counted as Regulation 1182/71 counts periods: it ends at the end of
+//! its last day, and a last day on a weekend moves to the Monday. Public holidays are not known
+//! here.
 
 use super::row::{Order, Status};
 use super::statement::WithdrawalPeriod;
@@ -14,13 +15,13 @@ const DAY_MS: i64 = 24 * 3_600_000;
 /// The offset of the time zone in which a day ends last.
 const WESTERNMOST_MS: i64 = -12 * 3_600_000;
 
-/// Whether the shop offers the withdrawal function now, or did when the order was placed.
+/// Returns whether the shop offers the withdrawal function now, or did when the order was placed.
 pub(super) fn is_offered<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     order.extra.offers_withdrawal || draft.get::<Shop>(()).is_some_and(|it| it.profile.withdrawal)
 }
 
-/// Moves the timer of a delivered order to the end of its period, and records the period. The timer never
-/// moves to an earlier time.
+/// Records the withdrawal period of a delivered order, if withdrawal is offered, and extends the
+/// order's timer to the end of that period. The timer never moves to an earlier time.
 pub(super) fn apply<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     if order.status == Status::Delivered
         && draft.has(Feature::LegalPeriods)
@@ -33,7 +34,8 @@ pub(super) fn apply<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     }
 }
 
-/// The first instant after the period of an order that arrived at `arrived_at`, and whose timer is `due_at`.
+/// Returns the first instant after the withdrawal period of an order that arrived at `arrived_at`,
+/// and whose timer is `due_at`.
 pub(super) fn end<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
@@ -56,6 +58,8 @@ pub(super) fn end<V: View>(
     end_of_last_day(arrived_at, window_ms, offset_at).max(arrived_at.plus(window_ms))
 }
 
+/// Returns the local midnight that ends the last day of the window. A last day on a weekend moves
+/// to Monday. `offset_at` gives the UTC offset at an instant, in milliseconds.
 fn end_of_last_day(
     arrived_at: Millis,
     window_ms: i64,

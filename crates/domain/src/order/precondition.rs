@@ -7,8 +7,10 @@ use crate::outcome::Refusal;
 use crate::rule::Touch;
 use crate::view::View;
 
-/// Timers run before the command, in the same log entry, and may write the order. The sender cannot have
-/// seen that, so it counts as a change only if it gave the order another status.
+/// Refuses with `VersionMismatch` if the command's order is no longer at `if_version`.
+///
+/// Timers run before the command, in the same log entry, and may write the order. The sender cannot
+/// have seen that, so it counts as a change only if it gave the order another status.
 pub(crate) fn require<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,

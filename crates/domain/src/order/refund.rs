@@ -113,7 +113,7 @@ fn refund<V: View>(
         | Status::Returned => true,
     };
     let restock = command.restock.unwrap_or(is_back);
-    // A ticket is not lost with the parcel of its order.
+    // Units that need no shipping, such as tickets, are still with the shop and can be restocked.
     let is_here = |line: &Line| status != Status::Confirmed && order.is_outstanding(line);
     let splits = !restock && command.restock.is_none() && draft.has(Feature::LinesApart);
     let lost =
@@ -135,7 +135,7 @@ fn refund<V: View>(
     Ok(draft.put(order))
 }
 
-/// The units of each line and the amount that the command refunds.
+/// Returns the units of each line and the amount that the command refunds.
 fn requested(
     order: &Order,
     command: &OrderRefund,
@@ -151,6 +151,8 @@ fn requested(
     let amount = command.amount.unwrap_or_else(|| {
         let price = price_of(order, &units);
         let shipping = if is_exact { needless_fee(order, &units) } else { 0 };
+        // The last units get all the remaining money. Other units get their price, plus the
+        // shipping fee if nothing is left to ship.
         if is_last { left } else { price.saturating_add(shipping).min(free).max(price) }
     });
     let is_nothing = amount == 0 && !has_units;
@@ -228,6 +230,7 @@ pub(super) fn end<V: View>(
     };
     release_units(draft, &mut order, movement);
     order.reason.take_if(|_| has_arrived);
+    // Staff may keep a part of the money. Otherwise all that is left is refunded.
     if amount < refundable(&order) {
         state::grant(draft, &mut order, NewRefund { capture: 0, amount, reason, note }, true);
     } else {
@@ -240,7 +243,7 @@ pub(super) fn end<V: View>(
 pub(super) struct PartialRefund {
     /// The units refunded from each line.
     pub(super) units: Vec<u32>,
-    /// Those of them that are scrapped, whatever `movement` says. It may be empty.
+    /// The refunded units of each line that are scrapped regardless of `movement`. May be empty.
     pub(super) scrapped: Vec<u32>,
     pub(super) amount: i64,
     pub(super) movement: Reason,
@@ -283,8 +286,8 @@ impl PartialRefund {
     }
 }
 
-/// At level 1, only whole orders that are not in transit are refunded, and the limit applies to
-/// their total.
+/// Refunds an order by the rule of level 1. At level 1, only whole orders that are not in transit
+/// are refunded, and the limit applies to their total.
 fn refund_at_level_1<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,

@@ -61,11 +61,13 @@ impl Rule for OrderReinstate {
             require_status(&expired, Status::Expired)?;
         }
         let offers = offers(draft, &expired, self.id)?;
+        // Transfers that the shop has not paid back cover the total, so they pay the new order.
         if !is_paid && let Some((ended, earlier)) = take_whole_total(&expired) {
             let order = place_with_money(draft, ended, self.id, &offers, Some(earlier));
             return Ok(done(deposit::pay_in_full(draft, order)));
         }
         let order = if is_paid {
+            // The buyer paid late in the other shop. That payment now pays for the new order.
             let order = draft.quietly(|draft| place_again(draft, &expired, self.id, &offers));
             paid_elsewhere::take_over(draft, Arc::unwrap_or_clone(order), &mut expired)
         } else {
@@ -114,7 +116,8 @@ pub(crate) fn place_with_money<V: View>(
     order
 }
 
-/// The offer behind each line of an order that has ended, if it can be placed again under this id.
+/// Checks that an ended order can be reinstated under the new `id`, and returns the product and the
+/// sale of each of its lines.
 pub(crate) fn offers<V: View>(
     draft: &mut Draft<'_, V>,
     ended: &Order,
@@ -199,7 +202,7 @@ pub(crate) fn link<V: View>(draft: &mut Draft<'_, V>, mut ended: Order, id: Orde
 /// The product and the sale of an order line.
 pub(crate) type Offer = (Arc<Product>, Option<Arc<Sale>>);
 
-/// What a new order of the same lines touches.
+/// Returns the rows whose due timers must run before an expired order is reinstated.
 pub(crate) fn touches(expired: &Order) -> Vec<Touch> {
     let requested = |line: &Line| RequestedLine { target: line.pool, quantity: line.quantity };
     let lines: Vec<_> = expired.lines.iter().map(requested).collect();

@@ -91,7 +91,8 @@ fn request<V: View>(
     Ok(done(open(draft, order)))
 }
 
-/// Requests the return that the order's lines describe.
+/// Moves the order to `ReturnRequested` and notifies the buyer. Saves the previous status, in case
+/// the return is rejected or withdrawn.
 fn open<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     if draft.level() >= Level::SECOND {
         let Order { status, entered_at, due_at, .. } = order;
@@ -103,7 +104,8 @@ fn open<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     transition(draft, order, Status::ReturnRequested)
 }
 
-/// Makes these units of each line part of a return, for a withdrawal, whatever the terms say.
+/// Adds withdrawn units to the order's return request, and opens one if needed. `units` has one
+/// count per line. Final-sale lines are included too.
 pub(super) fn include<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -153,7 +155,8 @@ impl Rule for ReturnReceive {
     }
 }
 
-/// Narrows a return to the units that came, if staff name them, and returns those to be scrapped.
+/// Limits a return to the units that staff received, and returns how many of each line to scrap. An
+/// empty `received` leaves the return as requested.
 fn narrow(order: &mut Order, received: &[ReceivedLine]) -> Result<Vec<u32>, Refusal> {
     if received.is_empty() {
         return Ok(Vec::new());
@@ -238,13 +241,15 @@ pub(super) fn accept<V: View>(
             transition(draft, order, Status::Confirmed)
         };
     }
+    // Everything came back, so all the remaining money is refunded, including the shipping fee.
     release(draft, &mut order, &scrapped, Reason::ReturnScrap);
     release_units(draft, &mut order, movement);
     state::refund(draft, &mut order, reason, None);
     transition(draft, order, Status::Returned)
 }
 
-/// The units of each line in a partial return, and their refund; `None` if everything is returned.
+/// Returns the units of each line in a partial return, and their refund; `None` if everything is
+/// returned.
 fn returned_part(order: &Order) -> Option<(Vec<u32>, i64)> {
     order.lines.iter().any(|line| line.returning_units() < line.units_left()).then(|| {
         let units: Vec<u32> = order.lines.iter().map(Line::returning_units).collect();

@@ -172,7 +172,7 @@ optional_fields! {
 }
 
 impl Line {
-    /// The sale whose limit per customer its units count towards.
+    /// Returns the sale whose limit per customer this line's units count towards.
     pub fn whole_sale(&self) -> Option<SaleId> {
         let PoolId::Sale(sale) = self.pool else { return None };
         Some(seeded::parent_sale(self.extra.parent_sale).unwrap_or(sale))
@@ -343,7 +343,7 @@ optional_fields! {
         pub left_without_parcel: bool,
         /// It was confirmed, until staff accepted a withdrawal or reported its delivery.
         pub is_reopened: bool,
-        /// Its parcel changed, or was canceled, while a label may have been under way.
+        /// The parcel changed or was canceled after a shipping label may have been printed.
         pub had_label: bool,
         /// See [`Concern::LabelOutdated`].
         pub is_label_outdated: bool,
@@ -363,14 +363,14 @@ optional_fields! {
     }
 }
 
-/// Why an order is listed for staff, from level 4 on.
+/// Why an order needs the attention of staff. From level 4 on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Concern {
-    /// They have to decide about a withdrawal.
+    /// Staff have to decide about a withdrawal.
     Withdrawal,
     /// Its parcel has changed since its address was exported for a label.
     LabelOutdated,
-    /// Its sale was called off after they had handed it over.
+    /// Its sale was called off after staff had handed it over.
     CalledOff,
     /// The provider holds one of its refunds for lack of balance.
     RefundHeld,
@@ -428,8 +428,8 @@ impl Order {
         self.lines.iter().filter(move |line| has_none || line.units_left() > 0)
     }
 
-    /// Whether any of its remaining units are shipped. For orders of level 1, whether it has an
-    /// address.
+    /// Returns whether any of the order's remaining units are shipped. For orders of level 1,
+    /// whether it has an address.
     pub fn needs_shipping(&self) -> bool {
         match self.extra.position {
             Some(_) => self.lines_left().any(|line| !line.extra.no_shipping),
@@ -437,7 +437,7 @@ impl Order {
         }
     }
 
-    /// Whether it is open, and was neither shipped nor handed over.
+    /// Returns whether the order is open, and was neither shipped nor handed over.
     pub const fn is_unshipped(&self) -> bool {
         matches!(self.status, Status::PaymentPending | Status::Paid)
     }
@@ -450,8 +450,8 @@ impl Order {
         !self.lines_left().any(|line| is_final(&line.extra))
     }
 
-    /// Whether somebody reported that it arrived, or it has no parcel that could be lost. Orders of
-    /// level 1 do not record whether a delivery was reported.
+    /// Returns whether somebody reported that the order arrived, or it has no parcel that could be
+    /// lost. Orders of level 1 do not record whether a delivery was reported.
     pub fn has_arrived(&self) -> bool {
         let before = self.extra.before_return.map(|it| (it.status, it.is_assumed));
         let (status, is_assumed) = before.unwrap_or((self.status, self.extra.is_assumed));
@@ -465,12 +465,12 @@ impl Order {
         }
     }
 
-    /// Whether a withdrawal waits for the decision of staff.
+    /// Returns whether a withdrawal waits for the decision of staff.
     pub fn has_open_withdrawal(&self) -> bool {
         self.lines.iter().any(|line| line.extra.withdrawn_quantity > 0)
     }
 
-    /// Why it is listed for staff.
+    /// Returns the reasons why the order needs the attention of staff.
     pub fn concerns(&self) -> impl Iterator<Item = Concern> {
         let stays = |line: &Line| line.extra.outlasts_call_off && line.units_left() > 0;
         Concern::ALL.into_iter().filter(move |concern| match concern {
@@ -481,18 +481,21 @@ impl Order {
         })
     }
 
-    /// The amount that pays for it: its total, unless staff accepted another.
+    /// Returns the amount that pays for the order: its total, adjusted by any difference that staff
+    /// accepted.
     pub const fn amount_due(&self) -> i64 {
         self.total.saturating_add(self.payment.extra.difference)
     }
 
-    /// What its buyer still has to pay: the total less the deposit, or 0 unless it is unpaid.
+    /// Returns what the buyer still has to pay: the total less the deposit, or 0 if the order
+    /// awaits no payment.
     pub fn amount_missing(&self) -> i64 {
         let is_unpaid = self.status == Status::PaymentPending;
         if is_unpaid { self.total.saturating_sub(self.payment.deposit()).max(0) } else { 0 }
     }
 
-    /// Whether staff canceled it as unpaid, after they had recorded a transfer for it by mistake.
+    /// Returns whether staff canceled the order as unpaid, after they had recorded a transfer for
+    /// it by mistake.
     pub fn is_canceled_after_reversal(&self) -> bool {
         self.status == Status::Canceled
             && self.reason == Some(EndReason::ByStaff)
@@ -500,8 +503,8 @@ impl Order {
             && self.payment.extra.balance.as_ref().is_some_and(|it| it.has_reversal())
     }
 
-    /// Whether it is a reservation that its buyer has neither committed to nor sent money for. It may have
-    /// ended.
+    /// Returns whether the order is a reservation that its buyer has neither committed to nor sent
+    /// money for. It may have ended.
     pub fn is_uncommitted(&self) -> bool {
         self.extra.is_reservation
             && self.extra.committed_at.is_none()
@@ -510,7 +513,7 @@ impl Order {
             && self.payment.deposit() == 0
     }
 
-    /// Whether it holds its units, but does not bind its buyer yet.
+    /// Checks whether the order is an open reservation that its buyer has not committed to yet.
     pub fn awaits_commitment(&self) -> bool {
         self.status == Status::PaymentPending && self.is_uncommitted()
     }
@@ -532,7 +535,7 @@ impl Order {
             || (self.status.is_terminal() && self.payment.status == PaymentStatus::Confirming)
     }
 
-    /// Whether it was paid through the sandbox provider.
+    /// Returns whether the order was paid through the sandbox provider.
     pub fn is_test(&self) -> bool {
         self.payment.captures.first().is_some_and(|it| it.provider == Some(Provider::Sandbox))
     }
@@ -612,7 +615,7 @@ indexes! {
     UnshippedByPool(1131, "unshipped_by_pool", IndexKind::Live): (PoolId, OrderId, u32);
 }
 
-/// The last 16 bytes of a provider's id for a capture. Two ids may share them.
+/// Returns the last 16 bytes of a provider's id for a capture. Two ids may share them.
 pub fn charge_key(provider_ref: &str) -> u128 {
     provider_ref.bytes().fold(0, |key, byte| key.wrapping_shl(8) | u128::from(byte))
 }

@@ -1,11 +1,11 @@
-//! What an order keeps of a buyer's withdrawal from the contract.
+//! The record of a buyer's withdrawal from the contract, as stored in the order.
 
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::value::{Millis, Sealed};
 use crate::stock::row::PoolId;
 
-/// The most statements that an order keeps. A further one takes the place of the last.
+/// The most withdrawals that an order stores. A further one replaces the last.
 pub const WITHDRAWALS_MAX: usize = 20;
 
 /// The period in which the buyer of a delivered order can withdraw.
@@ -17,7 +17,7 @@ pub struct WithdrawalPeriod {
     pub ends_at: Millis,
 }
 
-/// One statement.
+/// One statement by which a buyer withdraws from the contract.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Withdrawal {
     /// When it was received.
@@ -26,7 +26,7 @@ pub struct Withdrawal {
     pub name: Sealed,
     /// The units that it is about.
     pub units: Vec<(PoolId, u32)>,
-    /// What it did.
+    /// The immediate effect on the order.
     pub effect: WithdrawalEffect,
     /// The money that it gave back at once, in minor units.
     pub refund: i64,
@@ -34,7 +34,7 @@ pub struct Withdrawal {
     pub verdict: Option<Verdict>,
 }
 
-/// What a statement did.
+/// The immediate effect of a withdrawal on its order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum WithdrawalEffect {
     /// It ended the unpaid order.
@@ -59,7 +59,7 @@ impl WithdrawalEffect {
     }
 }
 
-/// The decision of staff about a statement.
+/// The decision of staff about a withdrawal.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Verdict {
     /// When they decided.

@@ -13,7 +13,8 @@ use crate::payment::refunds::refundable;
 use crate::stock::row::Reason;
 use crate::view::View;
 
-/// Cancels an unpaid order whole, or refunds and restocks these units of a paid one.
+/// Cancels an unpaid order entirely, or refunds and restocks `units` (one count per line) of a paid
+/// order.
 pub(super) fn take_back<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -29,12 +30,15 @@ pub(super) fn take_back<V: View>(
         };
         return unpaid_end::begin(draft, order, ending);
     }
-    // The outcome of a draw reads from this who gave the units up.
+    // The draw report uses the reason to tell who gave the units up.
     order.reason = Some(by);
     let (left, is_last) = (refundable(&order), units == units_left(&order));
     if is_last && order.status != Status::Confirmed {
+        // No units remain, so the order ends and all the remaining money is refunded.
         return refund::end(draft, order, left, Reason::Cancel, note);
     }
+    // Refund the price of the units, plus the shipping fee if nothing is left to ship. Money that
+    // failed refunds still owe cannot be refunded a second time.
     let free = left.saturating_sub(order.payment.shortfall(0));
     let price = price_of(&order, &units).saturating_add(needless_fee(&order, &units));
     let amount = if is_last { free } else { price.min(free) };

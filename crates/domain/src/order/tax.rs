@@ -41,7 +41,7 @@ struct RefundPart {
 }
 
 impl RefundPart {
-    /// What the refund adds to a measure of all refunds, such as their tax.
+    /// Returns what the refund adds to a measure of all refunds, such as their tax.
     fn of(&self, measure: fn(&ByRate) -> i64) -> i64 {
         measure(&self.after).saturating_sub(measure(&self.before))
     }
@@ -71,7 +71,8 @@ impl Order {
         taxed.map(share).collect()
     }
 
-    /// The paid amount by tax rate, which is less than [`Self::tax_shares`] if staff waived a part.
+    /// Returns the paid amount by tax rate, which is less than [`Self::tax_shares`] if staff waived
+    /// a part.
     pub fn paid_tax_shares(&self) -> Vec<TaxShare> {
         let taxed = self.paid_by_rate().into_iter().filter(|(rate, part)| *rate > 0 && part.0 > 0);
         taxed.map(|(basis_points, (gross, tax))| TaxShare { basis_points, gross, tax }).collect()
@@ -92,8 +93,8 @@ impl Order {
         tax_free(&self.gross())
     }
 
-    /// The tax-free part of one of its refunds; `None` for the refund of a late or duplicate
-    /// payment.
+    /// Returns the tax-free part of one of the order's refunds; `None` for the refund of a late or
+    /// duplicate payment.
     pub fn refund_tax_free(&self, refund: RefundId) -> Option<i64> {
         self.refund_parts().iter().find(|it| it.id == refund).map(|it| it.of(tax_free))
     }
@@ -105,35 +106,36 @@ impl Order {
         confirmed.map(|it| it.of(tax_of)).fold(0, i64::saturating_add)
     }
 
-    /// The tax collected, less the tax refunded; 0 if it was never paid.
+    /// Returns the tax collected, less the tax refunded; 0 if the order was never paid.
     pub fn net_tax(&self) -> i64 {
         self.paid_tax().saturating_sub(self.refunded_tax())
     }
 
-    /// The tax of the money that paid for it; 0 if it was never paid.
+    /// Returns the tax included in the order's payment, or 0 if the order was never paid.
     pub fn paid_tax(&self) -> i64 {
         self.paid_at().map_or(0, |_| self.tax().saturating_sub(tax_of(&self.waived())))
     }
 
-    /// The paid amount and its tax, by tax rate. Empty if the order was never paid.
+    /// Returns the paid amount and its tax, by tax rate. Empty if the order was never paid.
     pub(crate) fn paid_by_rate(&self) -> Taxed {
         if self.paid_at().is_some() { taxed(&self.gross(), &self.waived()) } else { Taxed::new() }
     }
 
-    /// The paid amount less the refunds that have not failed, by tax rate.
+    /// Returns the paid amount less the refunds that have not failed, by tax rate.
     pub(crate) fn kept_by_rate(&self) -> Taxed {
         let standing =
             self.refund_parts().into_iter().rfind(|it| it.status != RefundStatus::Failed);
         standing.map_or_else(|| self.paid_by_rate(), |last| taxed(&self.gross(), &last.after))
     }
 
-    /// What one of its refunds gives back, by tax rate. Empty for the refund of a late or duplicate payment.
+    /// Returns the gross amount and the tax of a refund, by tax rate. Empty for the refund of a
+    /// late or duplicate payment.
     pub(crate) fn refund_by_rate(&self, refund: RefundId) -> Taxed {
         let part = self.refund_parts().into_iter().find(|it| it.id == refund);
         part.map(|it| taxed(&it.after, &it.before)).unwrap_or_default()
     }
 
-    /// What staff did without when they accepted a smaller transfer. It lowers each rate's part.
+    /// Returns the amount that staff waived, split across the order's tax rates in proportion.
     fn waived(&self) -> ByRate {
         let amount = self.payment.extra.difference.saturating_neg();
         if amount > 0 { split(amount, &self.gross()) } else { ByRate::new() }
@@ -163,7 +165,8 @@ impl Order {
         )
     }
 
-    /// What each refund gives back. Late and duplicate payments are not listed.
+    /// Splits each refund of the order across the tax rates. Skips refunds of late and duplicate
+    /// payments.
     fn refund_parts(&self) -> Vec<RefundPart> {
         let extra = &self.payment.extra;
         let refunds = extra.refunds.iter().filter(|it| it.capture == 0 && self.paid_at().is_some());
@@ -200,7 +203,8 @@ impl Order {
     }
 }
 
-/// The difference between two amounts, and between their taxes, for each rate of the first.
+/// Subtracts `less` from `amounts`, and returns the remaining gross amount and tax for each rate in
+/// `amounts`.
 fn taxed(amounts: &ByRate, less: &ByRate) -> Taxed {
     let of_rate = |(rate, gross): (&u16, &i64)| {
         let less = less.get(rate).copied().unwrap_or(0);

@@ -21,7 +21,7 @@ use crate::view::View;
 /// How long the shipping timer is put off, each time it finds that the order waits for staff.
 const REVIEW_WAIT_MS: i64 = 60 * 60 * 1_000;
 
-/// Runs the order's timer.
+/// Handles an order whose timer is due: expires it, advances its status, or postpones the timer.
 pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
     catch_up(draft, id);
     let Some(order) = draft.get::<Order>(id).map(|row| (*row).clone()) else { return };
@@ -79,7 +79,7 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
     }
 }
 
-/// When the shipping timer should run again, if the order must not ship yet: it waits for
+/// Returns when the shipping timer should run again, if the order must not ship yet: it waits for
 /// staff, or it is a pre-order whose products' current shipping day has not come.
 fn shipping_put_off_until<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> Option<Millis> {
     let now = draft.now();

@@ -23,7 +23,7 @@ pub(crate) fn overdue<V: View>(draft: &Draft<'_, V>, pool: PoolId, limit: usize)
     ids.filter(|id| !draft.has_written::<Order>(*id)).take(limit).collect()
 }
 
-/// The pools that have unpaid orders.
+/// Returns the pools that have unpaid orders.
 pub(crate) fn pools(view: &impl View) -> Vec<PoolId> {
     let end_of = |pool| (pool, Millis::new(i64::MAX), OrderId::new(u128::MAX));
     let last = end_of(PoolId::Sale(SaleId::new(u128::MAX)));
@@ -51,7 +51,7 @@ pub(crate) fn may_be_refilled(view: &impl View, pool: PoolId, now: Millis) -> bo
 /// The most orders scanned: more than the sweep and the catch-up can end before a command.
 const OPEN_MAX: usize = 2_000;
 
-/// Whether a customer has an open order that the shop may have to reach them about.
+/// Returns whether a customer has an open order that the shop may have to reach them about.
 pub(crate) fn has_open<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> bool {
     let first = (customer, REVISIONS.0, OrderId::new(0));
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
@@ -63,8 +63,8 @@ pub(crate) fn has_open<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> b
     })
 }
 
-/// Whether a paid order without a parcel is over, which no status says: the return window has passed
-/// since each of its sales closed, or since the payment for a line without a sale.
+/// Returns whether a paid order without a parcel can be treated as complete: the return window has
+/// passed since each of its sales closed, or since the payment for a line without a sale.
 fn is_over<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     if !draft.has(Feature::LinesApart) || !order.is_settled_without_parcel() {
         return false;
@@ -80,8 +80,8 @@ fn is_over<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     })
 }
 
-/// Whether the shop owes a customer money, counting the orders that this decision has already
-/// written.
+/// Returns whether the shop owes a customer money, counting the orders that this decision has
+/// already written.
 pub(crate) fn is_owed<V: View>(draft: &Draft<'_, V>, customer: UserId) -> bool {
     let (first, last) = ((customer, OrderId::new(0)), (customer, OrderId::new(u128::MAX)));
     let mut written = draft.written::<Order>().map(|(_, order)| order);
@@ -89,8 +89,8 @@ pub(crate) fn is_owed<V: View>(draft: &Draft<'_, V>, customer: UserId) -> bool {
         || written.any(|order| order.customer == customer && order.may_owe_money())
 }
 
-/// Whether a customer has this many unpaid orders. From level 3 on, orders from a waitlist do not
-/// count.
+/// Returns whether a customer has at least `limit` unpaid orders. From level 3 on, orders from a
+/// waitlist do not count.
 pub(crate) fn has_at_least<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -128,7 +128,7 @@ fn count<V: View>(draft: &Draft<'_, V>, customer: UserId, limit: usize) -> usize
     base.saturating_sub(ended).saturating_add(begun).min(limit)
 }
 
-/// The orders of a customer that were unpaid before this decision, or that it has written.
+/// Returns the orders of a customer that were unpaid before this decision, or that it has written.
 pub(crate) fn of_customer<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<Arc<Order>> {
     let first = (customer, REVISIONS.0, OrderId::new(0));
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));

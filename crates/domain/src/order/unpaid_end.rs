@@ -13,7 +13,8 @@ use crate::stock::movements::{Cause, free_units_of, shift};
 use crate::stock::row::Reason;
 use crate::view::View;
 
-/// Ends it at once, unless its link has to be closed first.
+/// Ends an unpaid order. If its payment link in the other shop may still be paid, this only starts
+/// to close the link, and the order ends later.
 pub(super) fn begin<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -28,7 +29,8 @@ pub(super) fn begin<V: View>(
     draft.put(order)
 }
 
-/// Ends it now that nobody can pay it any more.
+/// Expires or cancels an unpaid order, as `ending` says, and releases its units. The caller has
+/// already dealt with any payment link.
 pub(crate) fn end<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,

@@ -58,7 +58,8 @@ impl OrderWithdraw {
         require_lines(&self.lines)
     }
 
-    /// The units of each line that it withdraws from, if the order accepts such a statement.
+    /// Returns how many units of each line the buyer withdraws from. Refuses if the order does not
+    /// offer withdrawal, or does not have those units.
     pub(super) fn accepted_units<V: View>(
         &self,
         draft: &mut Draft<'_, V>,
@@ -71,7 +72,8 @@ impl OrderWithdraw {
         }
     }
 
-    /// Records the statement as made at `at`, lets it take effect, and acknowledges it by mail.
+    /// Records the withdrawal as made at `at`, applies its effect to the order, and acknowledges it
+    /// by mail.
     pub(super) fn record<V: View>(
         &self,
         draft: &mut Draft<'_, V>,
@@ -115,7 +117,8 @@ impl OrderWithdraw {
         amend(draft, order, OrderEvent::Withdrawn(lines, effect))
     }
 
-    /// The units of each line that it withdraws from. An unpaid order can only end whole.
+    /// Returns how many units of each line the withdrawal covers: all of them if it names no lines
+    /// or the order is unpaid. Refuses units that the order does not have.
     fn units(&self, order: &Order) -> Result<Vec<u32>, Refusal> {
         let all: Vec<_> = order.lines.iter().map(|line| order.units_of(line)).collect();
         if all.iter().all(|units| *units == 0) {
@@ -132,10 +135,13 @@ impl OrderWithdraw {
     }
 }
 
-fn all_named(order: &Order, units: &[u32], holds: impl Fn(&Line, u32) -> bool) -> bool {
+/// Checks whether the predicate `holds` is true for every line whose count in `units` is above 0.
+fn all_selected_lines(order: &Order, units: &[u32], holds: impl Fn(&Line, u32) -> bool) -> bool {
     order.lines.iter().zip(units).all(|(line, units)| *units == 0 || holds(line, *units))
 }
 
+/// Decides whether a withdrawal made at `at` cancels the order, refunds `units`, requests their
+/// return, or is left to staff.
 fn effect_of<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
@@ -155,30 +161,35 @@ fn effect_of<V: View>(
 
     if order.status == Status::PaymentPending {
         WithdrawalEffect::Canceled
-    } else if is_returning && all_named(order, units, |line, units| units <= line.returning_units())
+    } else if is_returning
+        && all_selected_lines(order, units, |line, units| units <= line.returning_units())
     {
         WithdrawalEffect::ReturnRequested
-    } else if !is_in_time || !all_named(order, units, |line, _| !line.extra.is_final_sale) {
+    } else if !is_in_time || !all_selected_lines(order, units, |line, _| !line.extra.is_final_sale)
+    {
+        // The withdrawal is late or includes a final sale, so the buyer may have no right to it.
         WithdrawalEffect::WithStaff
-    } else if !all_named(order, units, |line, _| order.is_outstanding(line)) {
+    } else if !all_selected_lines(order, units, |line, _| order.is_outstanding(line)) {
         WithdrawalEffect::ReturnRequested
     } else if label::concerns(draft, order, units)
         || order.payment.extra.refunds.len() >= REFUNDS_MAX
     {
         WithdrawalEffect::WithStaff
     } else {
+        // The units are still with the shop and no label is under way, so refund them at once.
         WithdrawalEffect::Refunded
     }
 }
 
-/// The money that taking back these units gives back.
+/// Returns the refund for withdrawing from `units`: their price plus any shipping fee that is no
+/// longer needed, or all the remaining money if no units are left.
 fn refund_for(order: &Order, units: &[u32]) -> i64 {
     let (price, left) =
         (price_of(order, units).saturating_add(needless_fee(order, units)), refundable(order));
     if units == units_left(order) { left } else { price.min(left) }
 }
 
-/// Refuses a statement that staff record, if it would at once refund more than they may.
+/// Refuses a withdrawal that staff record, if its immediate refund would exceed their refund limit.
 pub(super) fn require_refund_within_limit<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,
@@ -190,6 +201,7 @@ pub(super) fn require_refund_within_limit<V: View>(
     require_within_limit(draft, actor, order, if refunds { refund_for(order, units) } else { 0 })
 }
 
+/// Carries out the `effect` of a withdrawal on `units` (one count per line), and stores the order.
 fn apply<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -203,7 +215,7 @@ fn apply<V: View>(
         WithdrawalEffect::ReturnRequested => returns::include(draft, order, &units),
         WithdrawalEffect::WithStaff => {
             for (line, units) in order.lines.iter_mut().zip(units) {
-                // Not the sum: a buyer who has no answer yet may well say the same again.
+                // Take the maximum, not the sum: a buyer who is waiting may repeat the withdrawal.
                 line.extra.withdrawn_quantity = line.extra.withdrawn_quantity.max(units);
             }
             draft.put(order)
@@ -212,7 +224,7 @@ fn apply<V: View>(
 }
 
 impl WithdrawalDecide {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns all errors.
     pub fn check(&self) -> Errors {
         field::check()
             .require(self.accept || self.reason.is_some(), "/reason", "required")
@@ -221,7 +233,7 @@ impl WithdrawalDecide {
     }
 }
 
-/// Decides all open statements of an order.
+/// Accepts or rejects all undecided withdrawals of an order.
 impl Rule for WithdrawalDecide {
     const SINCE: Level = Feature::Withdrawals.level();
 
@@ -241,7 +253,7 @@ impl Rule for WithdrawalDecide {
         }
         let units: Vec<_> = order.lines.iter().map(|line| line.extra.withdrawn_quantity).collect();
         let has_left = self.shipped && order.status == Status::Paid && order.needs_shipping();
-        let refunds = all_named(&order, &units, |line, _| {
+        let refunds = all_selected_lines(&order, &units, |line, _| {
             order.is_outstanding(line) && (line.extra.no_shipping || !has_left)
         });
         if self.accept && refunds {
@@ -263,6 +275,7 @@ impl Rule for WithdrawalDecide {
             notify_of_change(draft, &order, OrderNotice::WithdrawalRejected(draft.now()));
             order
         } else if refunds {
+            // The units never left the shop, so they are refunded now.
             Arc::unwrap_or_clone(take_back(
                 draft,
                 order,
@@ -271,6 +284,7 @@ impl Rule for WithdrawalDecide {
                 verdict.reason,
             ))
         } else {
+            // The units have left, so the refund waits until the return is accepted.
             Arc::unwrap_or_clone(returns::include(draft, order, &units))
         };
         Ok(done(amend(draft, order, OrderEvent::WithdrawalDecided(self.accept))))

@@ -103,7 +103,8 @@ impl Search {
     }
 }
 
-/// Whether an order has ended, has no unsettled payment, and has not changed since the cutoff.
+/// Returns whether an order has ended, has no unsettled payment, and has not changed since the
+/// cutoff.
 pub(super) fn is_finished(order: &Order, cutoff: Millis) -> bool {
     order.status.is_terminal()
         && order.payment.next_call().is_none()
@@ -135,13 +136,13 @@ pub(super) fn old_journal(view: &impl View, now: Millis) -> Vec<Arc<Journal>> {
     found
 }
 
-/// The cutoff for archiving orders; `None` if orders are kept forever.
+/// Returns the cutoff for archiving orders; `None` if orders are kept forever.
 pub(super) fn order_cutoff(view: &impl View, now: Millis) -> Option<Millis> {
     Some(cutoff(view, now, view.settings().order_retention_ms?))
 }
 
-/// The cutoff for a retention period. Orders and movements stay at least as long as the events and
-/// receipts that refer to them.
+/// Returns the cutoff for a retention period. Orders and movements stay at least as long as the
+/// events and receipts that refer to them.
 fn cutoff(view: &impl View, now: Millis, retention_ms: i64) -> Millis {
     let settings = view.settings();
     let age_ms = retention_ms.max(settings.event_retention_ms).max(settings.receipt_retention_ms);

@@ -61,22 +61,23 @@ impl TransferStatus {
 }
 
 impl Balance {
-    /// The transfers that were not reversed.
+    /// Returns the transfers that were not reversed.
     pub fn standing(&self) -> impl DoubleEndedIterator<Item = &Transfer> {
         self.transfers.iter().filter(|it| it.status != TransferStatus::Reversed)
     }
 
-    /// Whether staff have reversed a transfer.
+    /// Returns whether staff have reversed a transfer.
     pub fn has_reversal(&self) -> bool {
         self.standing().count() < self.transfers.len()
     }
 
-    /// When the last money arrived.
+    /// Returns when the latest transfer arrived, ignoring reversed ones.
     pub(crate) fn last_received_at(&self) -> Option<Millis> {
         self.standing().map(|it| it.received_at).max()
     }
 
-    /// When the transfers reached this amount, going by their dates and not by when staff entered them.
+    /// Returns when the sum of the transfers first reached `amount`, going by their dates of
+    /// arrival, or `None` if it never did.
     pub(super) fn reached_at(&self, amount: i64) -> Option<Millis> {
         let sum_until = |at| {
             self.standing()

@@ -18,8 +18,8 @@ const FIRST_POLL_MS: i64 = 5_000;
 /// The pause before a new link, for each one that has failed.
 const NEW_LINK_MS: i64 = 10_000;
 
-/// Updates the effect of each payment that this decision wrote, to match the call that it needs
-/// next.
+/// Queues, replaces or removes the provider call in the outbox for each order that this decision
+/// wrote, to match the call that its payment needs next.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     let mut changed = Vec::new();
     for (before, now) in draft.written::<Order>() {
@@ -52,7 +52,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-/// How long the next call of an order has to wait.
+/// Returns the delay before the order's next call to its payment provider or the other shop.
 fn pause_ms<V: View>(draft: &Draft<'_, V>, order: &Order) -> i64 {
     let links = order.payment.extra.external.iter().flat_map(|it| &it.links);
     let next = order.payment.next_call();

@@ -12,7 +12,7 @@ use crate::kernel::version::Level;
 use crate::order::row::Order;
 use crate::view::View;
 
-/// The name of money from outside any provider that staff gave no reference.
+/// The default name of a capture that staff recorded without a provider or a reference.
 pub(super) const OUTSIDE: &str = "outside";
 
 /// Appends a capture and returns its position. If its state is `Pending`, this also requests its refund.
@@ -26,6 +26,7 @@ pub(super) fn add<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, capture:
     let Capture { amount, refund, .. } = capture;
     order.payment.captures.push(capture);
     if is_level_2 && refund == RefundState::Pending {
+        // The money is late, a duplicate, a surplus or the wrong amount, so all of it is refunded.
         let unwanted =
             NewRefund { capture: position, amount, reason: RefundReason::Unwanted, note: None };
         refunds::request(draft, &mut order.payment, unwanted);
@@ -64,7 +65,8 @@ pub(super) fn add_from_balance<V: View>(
     position
 }
 
-/// Records that this much of the order's balance is owed back, and returns the position of its capture.
+/// Records that `amount` of the order's bank transfers must be refunded, and returns the position
+/// of the capture that it adds for that money.
 pub(super) fn owe<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, amount: i64) -> u32 {
     let position = add_from_balance(draft, order, amount, RefundState::Pending);
     announce_unwanted(draft, order, amount);
@@ -80,7 +82,8 @@ pub(crate) fn owe_deposit<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) 
     }
 }
 
-/// The reference of the latest transfer, or else a name that no capture of the payment has yet.
+/// Returns a unique name for a new capture: the reference of the latest transfer if that is unused,
+/// and otherwise `outside` or `outside N`.
 fn unused_name(payment: &Payment) -> String {
     let latest = payment.extra.balance.as_ref().and_then(|it| it.standing().next_back());
     let first = latest.and_then(|it| it.reference.clone()).unwrap_or_else(|| OUTSIDE.to_owned());
@@ -89,8 +92,8 @@ fn unused_name(payment: &Payment) -> String {
     names.find(|name| payment.position_of(name).is_none()).unwrap_or_default()
 }
 
-/// If the money came from elsewhere, follows up with the provider that the buyer selected, which
-/// may still capture its own payment or hold an authorisation.
+/// Schedules a check and a void, as needed, at the provider that the buyer selected, if the capture
+/// `provider_ref` came from elsewhere. That provider may still take money or hold an authorisation.
 fn follow_up_unless_named<V: View>(draft: &Draft<'_, V>, order: &mut Order, provider_ref: &str) {
     let payment = &mut order.payment;
     let method = payment.method.as_ref().filter(|method| method.provider != Provider::Sandbox);

@@ -104,9 +104,9 @@ fn select<V: View>(
     Ok(Done::Order(draft.put(order)))
 }
 
-/// The last check before money moves: the order must still hold its units, and the amount must be
-/// its exact total. The hold is extended, once and by a limited time, so that it outlasts the
-/// provider's response.
+/// Starts a payment attempt when the buyer confirms. This is the last check before money moves: the
+/// order must still hold its units, and the amount must be its exact total. The hold is extended,
+/// once and by a limited time, so that it outlasts the provider's response.
 fn begin<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,

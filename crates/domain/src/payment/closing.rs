@@ -1,4 +1,5 @@
-//! Close first, free later: an order keeps its units for as long as its link may be paid.
+//! Closes an order's payment link in the other shop before the order ends. The order keeps its
+//! units for as long as the link may still be paid.
 
 use super::hold::ANSWER_WAIT_MS;
 use super::link::{Ending, Link};
@@ -11,8 +12,8 @@ use crate::view::View;
 /// How much longer an order is held, each time that its timer finds it paid for another total.
 const DISPUTE_WAIT_MS: i64 = 24 * 3_600_000;
 
-/// Begins to close the link of an unpaid order. Returns whether the order has to wait for that, and may
-/// not end yet.
+/// Starts to close the payment link of an unpaid order, and records how the order will end. Returns
+/// `true` if the order must wait for the link to close, and `false` if it can end now.
 pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, ending: Ending) -> bool {
     let is_unpaid = order.status == Status::PaymentPending;
     let external = order.payment.extra.external.as_mut();
@@ -27,14 +28,16 @@ pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, ending
     external.is_asked = false;
     external.close();
     if is_new {
-        // The last lookup ends it sooner. This is for a shop that does not answer.
+        // The final read of the link normally ends the order sooner. This timeout applies if the
+        // other shop does not respond.
         let wait_ms = ANSWER_WAIT_MS.max(draft.settings().confirm_grace_ms.saturating_mul(2));
         *order = lazy::until(order, draft.now().plus(wait_ms), order.extended);
     }
     true
 }
 
-/// Keeps an order whose time is over, if it waits for the other shop. Returns whether it did.
+/// Postpones the expiry of an order while its payment link is being created or closed, or was paid
+/// for the wrong total. Returns whether the expiry was postponed.
 pub(crate) fn extend<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     let Some(external) = order.payment.extra.external.as_ref().filter(|it| it.ending.is_none())
     else {

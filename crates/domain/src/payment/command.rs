@@ -102,7 +102,7 @@ pub struct TransferRecord {
     pub reference: Option<String>,
     /// Minor units; by default the order's total.
     pub amount: Option<i64>,
-    /// When it came; by default now.
+    /// When the money arrived; by default now.
     pub received_at: Option<Millis>,
     /// Whether another amount than the total is accepted.
     pub accept_difference: bool,
@@ -262,16 +262,16 @@ pub struct PaymentReview {
     pub reason: Sealed,
 }
 
-/// What the leader heard from the seller's other shop.
+/// The other shop's response to a request about a payment link.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LinkReport {
     /// The link's order.
     pub order: OrderId,
     /// The link's number.
     pub link: u32,
-    /// What that shop was asked.
+    /// The request that was sent.
     pub call: LinkCall,
-    /// Its answer. A link that it refuses, or does not have, is closed.
+    /// The response. A link that the other shop refuses or does not have is reported as closed.
     pub seen: Counterpart,
     /// Where the buyer pays, if the link was just made.
     pub url: Option<Sealed>,

@@ -30,7 +30,8 @@ use crate::view::View;
 /// After this many failed links, no other is made until the buyer asks again.
 const UNASKED_LINKS_MAX: usize = 2;
 
-/// Records a report, and pays, confirms or ends the order if that follows.
+/// Records the other shop's report about a payment link, and pays, confirms or ends the order
+/// accordingly.
 pub(super) fn apply<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -40,7 +41,7 @@ pub(super) fn apply<V: View>(
     let link = external.and_then(|it| it.link(report.link));
     let mut link = link.cloned().ok_or_else(|| field::invalid("/link", "invalid"))?;
     let is_current = external.and_then(|it| it.next_call()) == Some((report.link, report.call));
-    if !is_current && !counts_when_late(&link, report) {
+    if !is_current && !applies_when_stale(&link, report) {
         return Ok(put_if_changed(draft, order));
     }
     if let Some(total) = link.url.as_ref().and(link.seen.as_ref()).and_then(|it| it.total) {
@@ -63,12 +64,15 @@ pub(super) fn apply<V: View>(
     let is_unpaid = order.status == Status::PaymentPending;
     let is_disputed = order.payment.disputed_link() == Some(report.link);
     if is_unpaid && phase.pays() {
+        // The buyer paid the right total in time, so the held units are sold.
         return Ok(sell(draft, order));
     }
     if phase == Phase::Flagging && !before.is_flagged() {
         if is_unpaid && before != Phase::Over {
+            // The buyer paid in time, but a different total. Staff decide whether to accept it.
             dispute(&mut order, report.link);
         } else if !before.pays() && (order.status.is_sold() || order.paid_at().is_none()) {
+            // The money came after the link or the order had ended, so it buys nothing.
             notify_of_change(draft, &order, OrderNotice::PaidLate);
         }
     } else if is_unpaid && state == LinkState::Closed && (before == Phase::Offered || is_disputed) {
@@ -122,16 +126,17 @@ fn write_off<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
     }
 }
 
-/// Responses can overtake each other. One to an earlier call counts only if it brings a link or a payment
-/// that is not known yet.
-fn counts_when_late(link: &Link, report: &LinkReport) -> bool {
+/// Checks whether the response to an outdated request must still be applied. Responses can arrive
+/// out of order; a stale one counts only if it reveals a new link or a new payment.
+fn applies_when_stale(link: &Link, report: &LinkReport) -> bool {
     let has_taken_money =
         link.phase.pays() || link.phase.is_flagged() || link.phase == Phase::Moved;
     let is_new_link = report.call == LinkCall::Open && link.url.is_none();
     !has_taken_money && (report.seen.state.is_paid() || is_new_link)
 }
 
-/// A report, with what it omits taken from the one before. A deleted order keeps its number and total.
+/// Merges a new report about the other shop's order with the previous one, which supplies a missing
+/// number or host. A deleted order also keeps its total.
 fn merged(known: Option<Counterpart>, new: &Counterpart) -> Counterpart {
     let Some(known) = known else { return new.clone() };
     let shop = known.shop.clone().or_else(|| new.shop.clone());
@@ -141,7 +146,8 @@ fn merged(known: Option<Counterpart>, new: &Counterpart) -> Counterpart {
     Counterpart { number: new.number.clone().or(known.number), shop, ..new.clone() }
 }
 
-/// The phase that fits the order here and the reported state there.
+/// Returns the next phase of a payment link, given the local order and the state that the other
+/// shop reported.
 fn next_phase<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
@@ -196,7 +202,8 @@ fn next_phase<V: View>(
     }
 }
 
-/// Replaces a link of the order, and updates whether the buyer waits for another.
+/// Stores the updated payment link `number` in the order; `before` is its previous phase. Clears
+/// the buyer's request once a link is offered, and stops automatic retries after repeated failures.
 fn store_link(order: &mut Order, number: u32, link: Link, before: Phase) {
     let extra = &mut order.payment.extra;
     let Some(external) = &mut extra.external else { return };
@@ -212,7 +219,8 @@ fn store_link(order: &mut Order, number: u32, link: Link, before: Phase) {
     }
 }
 
-/// Pays the order with the link that is in a paying phase.
+/// Marks the order as paid through its payment link, clears any dispute about the total, and
+/// updates its review.
 fn sell<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     if let Some(comparison) = &mut order.payment.extra.comparison {
         comparison.disputed_link = None;
@@ -221,7 +229,8 @@ fn sell<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     pay(draft, order)
 }
 
-/// Keeps the units of an order whose link was paid in time for another total, unless it was canceled here.
+/// Marks link `number` as paid in time but for a different total. The order then keeps its units
+/// until staff decide, unless it was canceled here.
 fn dispute(order: &mut Order, number: u32) {
     order.payment.extra.comparison.get_or_insert_default().disputed_link = Some(number);
     if let Some(external) = &mut order.payment.extra.external {
@@ -230,7 +239,8 @@ fn dispute(order: &mut Order, number: u32) {
     }
 }
 
-/// Lets the order end once its link's grace period is over.
+/// Schedules the cancellation of an order whose payment link was closed in the other shop. It takes
+/// effect after the link's grace period.
 fn end_as_closed_there<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     if let Some(comparison) = &mut order.payment.extra.comparison {
         comparison.disputed_link = None;
@@ -260,8 +270,8 @@ fn hold_for_transfer<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     }
 }
 
-/// Ends the order if it only waited for its links to close. Otherwise begins the link that the buyer
-/// waits for.
+/// Ends the order if it was only waiting for its payment links to close. Otherwise starts a new
+/// link if the buyer has requested one, and stores the order.
 fn end_or_continue<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     let extra = &mut order.payment.extra;
     let awaits_click = extra.comparison.as_ref().is_some_and(|it| it.awaits_click);
@@ -278,6 +288,8 @@ fn end_or_continue<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<O
     put_if_changed(draft, order)
 }
 
+/// Returns how long units are held for a bank transfer chosen in the other shop, or `None` if that
+/// is not configured.
 fn transfer_ms<V: View>(draft: &mut Draft<'_, V>) -> Option<i64> {
     draft.get::<SettingsExtra>(())?.external_transfer_ms
 }

@@ -15,7 +15,7 @@ use crate::order::lifecycle;
 use crate::order::row::{Order, Status};
 use crate::view::View;
 
-/// A transfer that arrived at the time that staff gave, or else now.
+/// Builds a received transfer dated `at`, or now if `at` is missing or in the future.
 pub(super) fn arrived<V: View>(
     draft: &Draft<'_, V>,
     amount: i64,
@@ -37,7 +37,9 @@ pub(super) fn receive<V: View>(
     allocate(draft, order, amount)
 }
 
-/// Adds money from a listed transfer to the deposit, or uses it for a waived rest, or owes it back.
+/// Applies `amount` of an already recorded transfer to the order. An unpaid order adds it to its
+/// deposit, and is paid once that covers the total. For any other order, the money first pays what
+/// staff had waived, and the rest must be refunded.
 pub(super) fn allocate<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -47,14 +49,18 @@ pub(super) fn allocate<V: View>(
         let balance = order.payment.balance_mut();
         balance.deposit = balance.deposit.saturating_add(amount);
         if is_covered(&order) {
+            // The transfers now cover the total. Any surplus becomes a refund.
             return pay_in_full(draft, order);
         }
+        // This is a part payment, or the total is not final yet. The order stays unpaid.
         publish_difference(draft, &order);
         notify_of_change(draft, &order, OrderNotice::BalanceChanged);
         return draft.put(order);
     }
+    // The order is already paid or has ended. The shop keeps at most what staff had waived.
     let kept = pay_waived_part(&mut order, amount);
     if kept < amount {
+        // The rest pays for nothing, so it is owed to the buyer.
         let position = captures::owe(draft, &mut order, amount.saturating_sub(kept));
         notify_of_change(draft, &order, OrderNotice::LateTransfer(position));
     }
@@ -104,19 +110,21 @@ pub(crate) fn pay_if_covered<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order
     if is_covered(&order) { pay(draft, Arc::unwrap_or_clone(order), draft.now()) } else { order }
 }
 
-/// How much a further transfer may add to the payment of a sold order, because staff had waived it.
+/// Returns the waived amount that a later transfer can still pay. It is 0 unless the order is sold
+/// and the shop keeps its payment.
 pub(super) fn open_waiver(order: &Order) -> i64 {
     let is_kept = order.payment.capture(0).is_some_and(|it| it.refund == RefundState::None);
     if order.status.is_sold() && is_kept { order.payment.waived() } else { 0 }
 }
 
-/// Without an address, the total is not final, so no deposit pays the order.
+/// Checks whether the deposit covers the order's total. Without an address, the total is not final,
+/// so no deposit pays the order.
 fn is_covered(order: &Order) -> bool {
     order.payment.deposit() > 0 && order.amount_missing() == 0 && !order.lacks_address()
 }
 
-/// Moves the amount that is due from the deposit into the order's payment. Entering the new status
-/// makes any surplus owed.
+/// Marks the order as paid at `paid_at`, and turns the amount due from its deposit into a capture.
+/// Any surplus is then owed to the buyer.
 fn pay<V: View>(draft: &mut Draft<'_, V>, mut order: Order, paid_at: Millis) -> Arc<Order> {
     let amount = order.amount_due();
     let balance = order.payment.balance_mut();

@@ -12,7 +12,9 @@ use crate::permission::{may, user};
 use crate::rule::Touch;
 use crate::view::View;
 
-/// No command of a person moves its money, and once it is paid, none changes it but those named here.
+/// Refuses with `HandledElsewhere` a user's command that only the other shop can carry out:
+/// anything that moves the money of an order whose checkout is there, and most changes once it is
+/// paid.
 pub(crate) fn refuse<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,

@@ -28,8 +28,8 @@ pub(crate) fn publish<V: View>(
     draft.publish(Event::Payment { payment, what, amount, code });
 }
 
-/// Announces a change of the order's refunds. Below level 5 that is the one event given, which may stand
-/// for several refunds.
+/// Publishes an event for each refund of the order that has changed. Below level 5, publishes only
+/// the event `what`, which may stand for several refunds.
 pub(super) fn publish_refund<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
@@ -89,7 +89,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-/// The money that the order has received according to its events, in minor units.
+/// Returns the money that the order has received according to its events, in minor units.
 pub(super) fn announced_money<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> i64 {
     use PaymentEvent::{DuplicateCapture, Paid, Received, TransferReversed};
     let mut sum = draft.before::<Order>(order.id).map_or(0, |it| it.payment.captured());
@@ -114,7 +114,8 @@ pub(super) fn announced_money<V: View>(draft: &mut Draft<'_, V>, order: &Order) 
     sum
 }
 
-/// The order's refunds according to its events: the amount of each, and the event for its status.
+/// Returns the order's refunds according to its events: the amount of each, and the event for its
+/// status.
 fn announced_refunds<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
@@ -137,7 +138,7 @@ fn announced_refunds<V: View>(
     refunds
 }
 
-/// The event that says that a refund has reached this status.
+/// Returns the event that says that a refund has reached this status.
 const fn event_for(status: RefundStatus) -> PaymentEvent {
     match status {
         RefundStatus::Pending => PaymentEvent::RefundRequested,
@@ -146,6 +147,7 @@ const fn event_for(status: RefundStatus) -> PaymentEvent {
     }
 }
 
+/// Builds the event `what` for one refund of the order.
 fn event_of(order: &Order, refund: &RefundEntry, what: PaymentEvent) -> Event {
     let (payment, amount, code) = (order.payment_id(), refund.amount, refund.failure_code.clone());
     Event::Refund { payment, refund: refund.id, what, amount, code }

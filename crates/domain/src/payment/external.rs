@@ -93,11 +93,12 @@ enum Effect {
     Confirm,
     Cancel,
     Review(Review),
-    /// A late payment has gone back.
+    /// A late payment was refunded.
     Refunded,
 }
 
-/// Moves the link of a report on.
+/// Updates a payment link from the other shop's report by the rule of level 4, and returns what
+/// must happen to the order.
 fn follow<V: View>(
     draft: &Draft<'_, V>,
     order: &Order,
@@ -137,7 +138,9 @@ fn follow<V: View>(
             (Phase::Paid, Effect::Review(Review::ClosedElsewhere))
         }
         (Phase::Paid | Phase::Moved, _) => (link.phase, Effect::None),
+        // The buyer paid while the order still held its units.
         (phase, _) if is_paid && is_unpaid && phase != Phase::Over => (Phase::Paid, Effect::Pay),
+        // The money came too late to buy anything, so staff must review it.
         (_, LinkState::Paid | LinkState::Fulfilled) => {
             (Phase::Flagging, Effect::Review(Review::PaidLate))
         }

@@ -32,7 +32,8 @@ pub struct RefundEntry {
 pub const HELD: &str = "insufficient_funds";
 
 impl RefundEntry {
-    /// Whether its provider holds it for lack of balance.
+    /// Checks whether the provider is holding this refund because the shop's balance there is too
+    /// low.
     pub fn is_held(&self) -> bool {
         self.status == RefundStatus::Pending && self.failure_code.as_deref() == Some(HELD)
     }
@@ -220,7 +221,7 @@ pub struct ChargeRefund {
 }
 
 impl Charge {
-    /// The amount charged, less pending and completed refunds.
+    /// Returns the amount charged, less pending and completed refunds.
     pub fn kept(&self) -> i64 {
         let refunds = self.refunds.iter().filter(|refund| refund.status != RefundStatus::Failed);
         refunds.fold(self.amount, |kept, refund| kept.saturating_sub(refund.amount))

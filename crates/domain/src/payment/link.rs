@@ -1,4 +1,5 @@
-//! The links at which an order is paid in the seller's other shop. From level 4 on.
+//! Payment links. Each one is an order in the seller's other shop, where the buyer pays for an
+//! order of this shop. From level 4 on.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,7 @@ use crate::kernel::value::{Millis, Revision, Sealed};
 /// The most links of one order.
 const LINKS_MAX: usize = 20;
 
-/// What the other shop says of a link.
+/// The state of a payment link, as the other shop reports it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum LinkState {
     /// It can be paid.
@@ -40,13 +41,13 @@ impl LinkState {
         }
     }
 
-    /// Whether the other shop has the money, and would ship the goods.
+    /// Returns whether the other shop has the money, and would ship the goods.
     pub const fn is_paid(self) -> bool {
         matches!(self, Self::Paid | Self::Fulfilled)
     }
 }
 
-/// How far this shop is with a link.
+/// The stage of a payment link's life cycle, as this shop tracks it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub enum Phase {
     /// It is being made.
@@ -62,9 +63,9 @@ pub enum Phase {
     Over,
     /// It has paid for the order.
     Paid,
-    /// It was paid too late, and the other shop has to hold it back.
+    /// It was paid too late or for a different total, and the other shop must put it on hold.
     Flagging,
-    /// The other shop holds it back.
+    /// The other shop was told to put it on hold, so that it is not shipped.
     Flagged,
     /// It pays for the order that reinstated this one.
     Moved,
@@ -73,31 +74,31 @@ pub enum Phase {
 }
 
 impl Phase {
-    /// Whether this link is the one that has paid for the order.
+    /// Returns whether this link is the one that has paid for the order.
     pub const fn pays(self) -> bool {
         matches!(self, Self::Paid | Self::Releasing)
     }
 
-    /// Whether this link has taken money that does not pay for the order.
+    /// Returns whether this link has taken money that does not pay for the order.
     pub const fn is_flagged(self) -> bool {
         matches!(self, Self::Flagging | Self::Flagged)
     }
 }
 
-/// What the other shop is asked about a link.
+/// A request to the other shop about a payment link.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum LinkCall {
-    /// Make it, unless it exists.
+    /// Create it, unless it exists.
     Open,
     /// Close it, unless it is paid.
     Close,
-    /// Hold it back.
+    /// Put it on hold, so that it is not shipped.
     Flag,
-    /// Read it, because this log entry brought news.
+    /// Read it, as this log entry requested.
     Read(Revision),
     /// Read it once more after its closing.
     LastRead,
-    /// Read it again and again.
+    /// Read it periodically.
     Poll,
     /// Undo the flag, so that it can be shipped. From level 5 on.
     Release,
@@ -110,7 +111,7 @@ pub struct Counterpart {
     pub state: LinkState,
     /// Its id there; empty if that shop finds it by ours.
     pub reference: String,
-    /// What that shop calls it.
+    /// Its order number in the other shop.
     pub number: Option<String>,
     /// Its total in minor units; `None` if it is in another currency.
     pub total: Option<i64>,
@@ -118,7 +119,7 @@ pub struct Counterpart {
     pub shop: Option<String>,
 }
 
-/// One link.
+/// A payment link: one order in the other shop, at which the buyer can pay.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Link {
     /// How far it is.
@@ -134,18 +135,20 @@ pub struct Link {
 }
 
 impl Link {
-    /// Whether the buyer may be paying there.
+    /// Checks whether a payment may still arrive at this link: it was offered to the buyer, and is
+    /// open, closing, or in its grace period.
     pub const fn may_be_paid(&self) -> bool {
         self.url.is_some()
             && matches!(self.phase, Phase::Offered | Phase::Closing | Phase::Closed(_))
     }
 
-    /// Its state in the last report.
+    /// Returns the state that the other shop last reported for this link, if any.
     pub fn state(&self) -> Option<LinkState> {
         self.seen.as_ref().map(|it| it.state)
     }
 
-    /// The next call for it, and how urgent that is: 0 is the most.
+    /// Returns the priority (0 is the highest) and the next request to the other shop for this
+    /// link, or `None` if it needs none. `is_watched` enables polling.
     const fn next_call(&self, is_watched: bool) -> Option<(u8, LinkCall)> {
         Some(match (self.phase, self.news) {
             (Phase::Flagging, _) => (0, LinkCall::Flag),
@@ -232,35 +235,38 @@ pub struct External {
 }
 
 impl External {
-    /// The link with this number.
+    /// Returns the payment link with this number, counted from 1.
     pub fn link(&self, number: u32) -> Option<&Link> {
         self.links.get(usize::try_from(number).ok()?.checked_sub(1)?)
     }
 
+    /// Returns the payment link with this number, counted from 1, for modification.
     pub(crate) fn link_mut(&mut self, number: u32) -> Option<&mut Link> {
         self.links.get_mut(usize::try_from(number).ok()?.checked_sub(1)?)
     }
 
-    /// Whether the other shop's total fits that of the order, by the rule of level 4.
+    /// Checks whether the other shop's total equals ours, or is at most twice ours if that shop
+    /// adds tax. This is the rule of level 4.
     pub fn accepts(&self, ours: i64, theirs: Option<i64>) -> bool {
         let most = if self.adds_tax { ours.saturating_mul(2) } else { ours };
         theirs.is_some_and(|it| (ours..=most).contains(&it))
     }
 
-    /// The link that can be paid now.
+    /// Returns the payment link that can be paid now.
     pub fn offered(&self) -> Option<&Link> {
         self.links.last().filter(|it| it.phase == Phase::Offered)
     }
 
-    /// The link that buyer and staff are told of: one that was paid, or else the last that exists.
+    /// Returns the other shop's order to show to the buyer and staff: one that was paid, or else
+    /// the latest that was reported.
     pub fn main(&self) -> Option<&Counterpart> {
         let is_paid = |it: &Link| it.phase.is_flagged() || it.phase == Phase::Moved;
         let seen = self.links.iter().filter(|it| it.seen.is_some());
         seen.max_by_key(|it| (it.phase.pays(), is_paid(it)))?.seen.as_ref()
     }
 
-    /// Whether the order waits for a bank transfer that its buyer has chosen in the other shop. Only the
-    /// newest payment link counts, and only until it is closed.
+    /// Returns whether the order waits for a bank transfer that its buyer has chosen in the other
+    /// shop. Only the newest payment link counts, and only until it is closed.
     pub fn awaits_transfer(&self) -> bool {
         !self.is_final
             && self.links.last().is_some_and(|it| {
@@ -269,26 +275,28 @@ impl External {
             })
     }
 
-    /// Whether a link has taken money that neither pays for the order nor was refunded.
+    /// Returns whether a link has taken money that neither pays for the order nor was refunded.
     pub fn has_flagged_payment(&self) -> bool {
         self.links.iter().any(|it| it.phase.is_flagged() && it.state() != Some(LinkState::Closed))
     }
 
-    /// Has every link read again, because this log entry brought news.
+    /// Schedules a new read of every link that the other shop has reported. `news` is the log entry
+    /// that requests it.
     pub(crate) fn read_again(&mut self, news: Revision) {
         for link in self.links.iter_mut().filter(|it| it.seen.is_some()) {
             link.news = Some(news);
         }
     }
 
-    /// The next call to the other shop, with the number of its link.
+    /// Returns the next call to the other shop, with the number of its link.
     pub fn next_call(&self) -> Option<(u32, LinkCall)> {
         let calls =
             (1..).zip(&self.links).filter_map(|(at, it)| Some((at, it.next_call(!self.is_final)?)));
         calls.min_by_key(|(_, (rank, _))| *rank).map(|(at, (_, call))| (at, call))
     }
 
-    /// Closes the link that is open or being made. The next one needs the earlier ones to be over.
+    /// Marks any link that is offered or being created as closing, which schedules the request to
+    /// close it.
     pub(crate) fn close(&mut self) {
         for link in
             self.links.iter_mut().filter(|it| matches!(it.phase, Phase::Opening | Phase::Offered))
@@ -297,7 +305,8 @@ impl External {
         }
     }
 
-    /// Begins the link that the buyer waits for, once no other can be paid.
+    /// Starts a new payment link if the buyer has requested one, no earlier link can still be paid,
+    /// and the limit on links is not reached.
     pub(crate) fn open_next(&mut self) {
         let is_free = |it: &Link| it.phase == Phase::Over || it.phase.is_flagged();
         if self.is_asked && self.links.iter().all(is_free) && self.links.len() < LINKS_MAX {

@@ -11,22 +11,23 @@ use super::link::{Ending, Link, LinkState, Mismatch, Phase};
 use crate::order::row::{Order, Status};
 use crate::seeded::orders as seeded;
 
-/// The totals of the other shop that count as `ours`. That shop may round each of the order's `amounts`
-/// (its lines and its shipping fee) by one minor unit, and may add tax if the order allows it.
+/// Returns the range of totals in the other shop that match our total `ours`. That shop may round
+/// each of the order's `amounts` (its lines and its shipping fee) by one minor unit, and may add
+/// tax if `adds_tax`.
 pub fn allowed_totals(ours: i64, amounts: usize, adds_tax: bool) -> RangeInclusive<i64> {
     let rounding = i64::try_from(amounts).unwrap_or_default();
     let most = if adds_tax { ours.saturating_mul(2) } else { ours };
     ours.saturating_sub(rounding).max(1)..=most.saturating_add(rounding)
 }
 
-/// Whether a total of the other shop counts as that of the order.
+/// Checks whether the other shop's total matches the order's, allowing for rounding and added tax.
 pub fn fits(order: &Order, theirs: Option<i64>) -> bool {
     let amounts = order.lines.len().saturating_add((order.extra.shipping.amount > 0).into());
     let adds_tax = order.payment.extra.external.as_ref().is_some_and(|it| it.adds_tax);
     theirs.is_some_and(|it| allowed_totals(order.total, amounts, adds_tax).contains(&it))
 }
 
-/// Whether a link's total fits the order, and is still the one that the buyer was offered.
+/// Returns whether a link's total fits the order, and is still the one that the buyer was offered.
 pub(super) fn has_right_total(order: &Order, number: u32, theirs: Option<i64>) -> bool {
     let comparison = order.payment.extra.comparison.as_ref();
     let offered = comparison.and_then(|it| it.offered_totals.get(&number));
@@ -34,8 +35,9 @@ pub(super) fn has_right_total(order: &Order, number: u32, theirs: Option<i64>) -
         || seeded::ignores_total_elsewhere()
 }
 
-/// Whether the link that is being closed stays open if its buyer turns out to have chosen a transfer.
-/// `transfer_ms` is the shop's setting. A cancellation does not wait for a transfer.
+/// Checks whether payment link `number`, which is being closed, should stay open if its buyer turns
+/// out to have chosen a bank transfer. `transfer_ms` is how long the shop holds units for a
+/// transfer. A cancellation does not wait for one.
 pub fn spares_transfer(order: &Order, number: u32, transfer_ms: Option<i64>) -> bool {
     let Some(external) = &order.payment.extra.external else { return false };
     let was_held =
@@ -49,7 +51,8 @@ pub fn spares_transfer(order: &Order, number: u32, transfer_ms: Option<i64>) -> 
     order.status == Status::PaymentPending && has_time && is_last && was_offered
 }
 
-/// Every mismatch of state or total, also those that staff have accepted.
+/// Returns every difference in state or total between the order and its payment links, each with
+/// its link. Includes those that staff have accepted.
 fn all(order: &Order) -> impl Iterator<Item = (Mismatch, &Link)> {
     let links = order.payment.extra.external.iter().flat_map(|it| (1..).zip(&it.links));
     links.filter_map(|(number, link)| {
@@ -85,26 +88,28 @@ pub(crate) fn after_new_address(order: &mut Order) {
         u32::try_from(links).unwrap_or(u32::MAX);
 }
 
-/// The most serious difference between the two shops that staff have not accepted yet. A difference in the
-/// link that paid for the order ranks above a late payment at another link.
+/// Returns the most serious difference between the two shops that staff have not accepted yet. A
+/// difference in the link that paid for the order ranks above a late payment at another link.
 pub(super) fn open(order: &Order) -> Option<Mismatch> {
     let accepted = order.payment.extra.comparison.as_ref().map_or(&[][..], |it| &it.accepted);
     let found = all(order).map(|(it, _)| it).chain(old_address(order));
     found.filter(|it| !accepted.contains(it)).max_by_key(|it| it.review)
 }
 
-/// The review that the order should have.
+/// Returns the staff review for the most serious unaccepted mismatch with the other shop, or `None`
+/// if there is no such mismatch.
 pub fn review_of(order: &Order) -> Option<Review> {
     open(order).map(|it| it.review)
 }
 
-/// Whether staff may cancel a paid order here, because the other shop does not confirm its payment.
+/// Returns whether staff may cancel a paid order here, because the other shop does not confirm its
+/// payment.
 pub fn allows_cancellation(order: &Order) -> bool {
     order.status == Status::Paid && all(order).any(|(_, link)| link.phase.pays())
 }
 
-/// Whether closing the review settles a mismatch for good. Any other review opens again for as long as
-/// the shops differ, because its units would stay unsold or could be shipped twice.
+/// Returns whether closing the review settles a mismatch for good. Any other review opens again for
+/// as long as the shops differ, because its units would stay unsold or could be shipped twice.
 pub(super) fn can_be_accepted(order: &Order, mismatch: Mismatch) -> bool {
     let link = order.payment.extra.external.as_ref().and_then(|it| it.link(mismatch.link));
     match mismatch.review {

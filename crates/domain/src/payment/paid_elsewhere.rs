@@ -14,7 +14,8 @@ use crate::order::lifecycle;
 use crate::order::row::{Order, Status};
 use crate::view::View;
 
-/// Pays a new order with the late payment of the one that it reinstates.
+/// Pays the new `order` by moving to it the payment link at which `late`, the order that it
+/// reinstates, was paid too late.
 pub(crate) fn take_over<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -54,7 +55,8 @@ pub(crate) fn take_over<V: View>(
     pay(draft, order)
 }
 
-/// Pays an order. No money is captured here.
+/// Marks an order as paid in the other shop, and confirms it if that shop has already shipped it.
+/// Records no capture, because the other shop has the money.
 pub(super) fn pay<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     let mut is_fulfilled = false;
     if let Some(external) = &mut order.payment.extra.external {

@@ -7,7 +7,7 @@ use super::row::RefundState;
 use crate::kernel::id::RefundId;
 use crate::order::row::{EndReason, Order, Status};
 
-/// Every refund of an order, oldest first.
+/// Returns every refund of an order, oldest first.
 pub fn listed(order: &Order) -> Cow<'_, [RefundEntry]> {
     let mut all = Cow::from(order.payment.extra.refunds.as_slice());
     for (position, capture) in (0u32..).zip(&order.payment.captures) {
@@ -33,7 +33,7 @@ pub fn listed(order: &Order) -> Cow<'_, [RefundEntry]> {
     all
 }
 
-/// Why a capture is being refunded.
+/// Returns why a capture is being refunded.
 pub(crate) fn reason_for(order: &Order, capture: u32) -> RefundReason {
     let was_paid = order.reason != Some(EndReason::PaymentRefused)
         && order.payment.captures.first().is_some_and(|first| first.amount == order.amount_due());

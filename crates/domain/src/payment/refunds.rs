@@ -23,7 +23,7 @@ pub const REFUNDS_MAX: usize = 20;
 /// The most refunds that a provider may report for one charge, and that one order records.
 pub const REPORTED_MAX: usize = 100;
 
-/// The amount that is confirmed as refunded.
+/// Returns the amount that is confirmed as refunded.
 pub fn refunded(order: &Order) -> i64 {
     let refunds = listed(order);
     let refunds = refunds.iter().filter(|refund| refund.status == RefundStatus::Succeeded);
@@ -94,7 +94,7 @@ pub(super) fn request_shortfall<V: View>(
     amount
 }
 
-/// The captures with money that is still owed because a refund failed.
+/// Returns the positions of the captures with money that is still owed because a refund failed.
 pub(crate) fn to_retry(order: &Order) -> Vec<u32> {
     let payment = &order.payment;
     let positions = (0u32..).zip(&payment.captures).map(|(position, _)| position);
@@ -171,6 +171,7 @@ pub(crate) fn merge<V: View>(
                 }
             }
             None if is_full => {}
+            // Somebody made this refund directly at the provider, so record it as reported.
             None => refunds.push(RefundEntry {
                 id: RefundId::new(draft.new_id()),
                 capture,
@@ -218,7 +219,8 @@ fn position_of(
         .or_else(|| find(&|ours| is_unnamed(ours) && is_alike(ours)))
 }
 
-/// Restores the module's invariant: refunds made at the provider reduce those still to be sent.
+/// Reduces the refunds of a capture, unsent ones first, until they add up to no more than the
+/// capture. Removes any refund that reaches 0.
 pub(super) fn trim(payment: &mut Payment, capture: u32) {
     let mut excess =
         payment.refunded_or_pending(capture).saturating_sub(payment.amount_of(capture)).max(0);
@@ -247,7 +249,10 @@ fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[Refu
         let (what, review) = match refund.status {
             RefundStatus::Failed => {
                 let is_short = order.payment.uncovered(refund.capture) > 0;
-                if is_short && is_broken_promise(&refund, before) && draft.has(Feature::Transfers) {
+                if is_short
+                    && was_announced_to_buyer(&refund, before)
+                    && draft.has(Feature::Transfers)
+                {
                     notify_of_change(draft, order, OrderNotice::RefundFailed(refund.id));
                 }
                 (PaymentEvent::RefundFailed, is_short.then_some(Review::RefundFailed))
@@ -268,8 +273,9 @@ fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[Refu
     }
 }
 
-/// Whether the buyer was told of a refund that has failed. Nobody tells them of a retry.
-fn is_broken_promise(failed: &RefundEntry, before: &[RefundEntry]) -> bool {
+/// Checks whether the buyer had been told about the refund that has now failed. Buyers are not told
+/// about retries, or about refunds made directly at the provider.
+fn was_announced_to_buyer(failed: &RefundEntry, before: &[RefundEntry]) -> bool {
     let is_retried = |it: &RefundEntry| {
         it.status == RefundStatus::Failed
             && (it.capture, it.amount) == (failed.capture, failed.amount)

@@ -1,4 +1,4 @@
-//! The reminder of a buyer who was asked for a transfer.
+//! The payment reminder for a buyer who was asked for a bank transfer.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +7,7 @@ use crate::kernel::row::{LiveRows, Row, TableId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
 
-/// It stays for as long as its order is unpaid, so that the buyer gets only one.
+/// A payment reminder. The row stays while its order is unpaid, so that the buyer gets only one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Reminder {
     /// The unpaid order.

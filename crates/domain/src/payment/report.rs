@@ -199,8 +199,9 @@ fn record_dispute<V: View>(
     }
 }
 
-/// Ends the check that the report answers, and returns whether there was one. A check requested
-/// during the call stays pending.
+/// Removes the pending provider check that log entry `news` requested, and returns whether there
+/// was one. A check requested later stays pending. `is_open` records whether an attempt at the
+/// provider may still take money.
 fn end_check(order: &mut Order, provider: Provider, news: Option<Revision>, is_open: bool) -> bool {
     let payment = &mut order.payment;
     if payment.method.as_ref().is_some_and(|method| method.provider == provider) {
@@ -217,7 +218,8 @@ fn end_check(order: &mut Order, provider: Provider, news: Option<Revision>, is_o
     extra.checks.len() < checks
 }
 
-/// Whether the order's hold was extended only for the final lookup, which has just found nothing.
+/// Returns whether the order's hold was extended only for the final lookup, which has just found
+/// nothing.
 fn is_final_lookup(order: &Order) -> bool {
     (order.status, order.payment.status) == (Status::PaymentPending, PaymentStatus::Pending)
         && order.payment.extra.checks.is_empty()

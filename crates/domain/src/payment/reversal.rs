@@ -43,13 +43,16 @@ impl Rule for TransferReverse {
         let wrong = mark_reversed(&mut order, self.number)?;
         let right = self.replacement(draft, &order, &wrong)?;
         let is_correction = right.is_some();
+        // The money that was recorded but never arrived. It is negative if staff raise the amount.
         let lost = wrong.amount.saturating_sub(right.as_ref().map_or(0, |it| it.amount));
         order.payment.balance_mut().transfers.extend(right);
+        // Take it from the deposit and pending refunds first. Only the rest touches the payment.
         let rest = lost.saturating_sub(take_unspent(&mut order, lost.max(0)));
         let cancels =
             rest > 0 && !take_from_payment(draft, actor, &mut order, rest, is_correction)?;
         publish(draft, &order, PaymentEvent::TransferReversed, lost.max(0), None);
         if cancels {
+            // The remaining money does not pay for the order, and is owed to the buyer.
             return Ok(done(cancel_as_unpaid(draft, order)));
         }
         update_paid_at(&mut order, &wrong);
@@ -66,7 +69,8 @@ impl Rule for TransferReverse {
 }
 
 impl TransferReverse {
-    /// The corrected transfer that takes the place of the wrong one, if staff gave an amount or a time.
+    /// Returns the corrected transfer that takes the place of the wrong one, if staff gave an
+    /// amount or a time.
     fn replacement<V: View>(
         &self,
         draft: &mut Draft<'_, V>,
@@ -85,7 +89,8 @@ impl TransferReverse {
     }
 }
 
-/// If the reversed transfer had helped to pay the order, takes the time of payment from the remaining ones.
+/// Recomputes when the order was paid from its remaining transfers, if the reversed transfer had
+/// helped to pay it.
 fn update_paid_at(order: &mut Order, reversed: &Transfer) {
     let Some(balance) = &order.payment.extra.balance else { return };
     if order.payment.is_from_balance(0) && order.paid_at() >= Some(reversed.received_at) {
@@ -137,7 +142,8 @@ fn take_unspent(order: &mut Order, most: i64) -> i64 {
     taken
 }
 
-/// The position and the amount of the last capture, if it came from the balance and all of it is still owed.
+/// Returns the position and the amount of the last capture, if it came from the balance and all of
+/// it is still owed.
 fn last_owed_capture(order: &Order) -> Option<(u32, i64)> {
     let payment = &order.payment;
     let (position, capture) = (0u32..).zip(&payment.captures).last()?;
@@ -193,10 +199,12 @@ fn take_from_payment<V: View>(
     require_within_limit(draft, actor, order, if stays_paid { amount } else { left })?;
     let payment = &mut order.payment;
     if stays_paid {
+        // The shop keeps what really arrived, and the missing amount counts as waived.
         payment.captures.iter_mut().for_each(|it| it.amount = left);
         payment.extra.difference = payment.extra.difference.saturating_sub(amount);
         payment.balance_mut().waived = waived.max(payment.waived());
     } else {
+        // What really arrived becomes a deposit again, which the cancellation then refunds.
         payment.captures.clear();
         (payment.status, payment.extra.difference) = (PaymentStatus::Canceled, 0);
         let balance = payment.balance_mut();

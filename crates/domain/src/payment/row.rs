@@ -68,8 +68,8 @@ impl Provider {
         }
     }
 
-    /// Whether this can be the provider's id for a capture. Stripe has several ids for the same
-    /// money, and only the payment intent's is accepted.
+    /// Returns whether `provider_ref` can be the provider's id for a capture. Stripe has several
+    /// ids for the same money, and only the payment intent's is accepted.
     pub fn may_name(self, provider_ref: &str) -> bool {
         self != Self::Stripe || provider_ref.starts_with("pi_")
     }
@@ -86,8 +86,9 @@ impl Provider {
         has_currency && self.has_precision_for(amount, currency)
     }
 
-    /// Whether it can charge or refund this amount without rounding. For currencies with three
-    /// decimals, Stripe supports only two (<https://docs.stripe.com/currencies>).
+    /// Returns whether the provider can charge or refund this amount without rounding. For
+    /// currencies with three decimals, Stripe supports only two
+    /// (<https://docs.stripe.com/currencies>).
     pub(crate) fn has_precision_for(self, amount: i64, currency: Currency) -> bool {
         let has_three = matches!(currency.as_str(), "BHD" | "JOD" | "KWD" | "OMR" | "TND");
         self != Self::Stripe || !has_three || amount.checked_rem(10) == Some(0)
@@ -185,7 +186,7 @@ optional_fields! {
         pub difference: i64,
         /// When the money of a capture came, if staff said so.
         pub received: Vec<(u32, Millis)>,
-        /// Present if it is made in the other shop, and nowhere else.
+        /// The payment links, if the order's checkout is in the other shop.
         pub external: Option<Box<External>>,
         /// What the comparison with the other shop remembers. From level 5 on.
         pub comparison: Option<Box<Comparison>>,
@@ -304,8 +305,8 @@ impl Call {
 }
 
 impl Payment {
-    /// The next call to make to a provider. It is derived from the payment alone, so nothing that
-    /// is owed can be forgotten.
+    /// Returns the next call to make to a provider. It is derived from the payment alone, so
+    /// nothing that is owed can be forgotten.
     pub fn next_call(&self) -> Option<Call> {
         if let Some(external) = &self.extra.external {
             return external.next_call().map(|(link, call)| Call::Link { link, call });
@@ -332,19 +333,20 @@ impl Payment {
         self.provider_to_poll().map(|provider| Call::Poll { provider })
     }
 
-    /// The link that was paid in time in the other shop, but for another total.
+    /// Returns the number of the payment link that was paid in time in the other shop, but for
+    /// another total.
     pub fn disputed_link(&self) -> Option<u32> {
         self.extra.comparison.as_ref()?.disputed_link
     }
 
-    /// Whether the order ends, or has ended, because its link was closed in the other shop.
+    /// Returns whether the order ends, or has ended, because its link was closed in the other shop.
     pub fn was_closed_there(&self) -> bool {
         self.extra.comparison.as_ref().is_some_and(|it| it.was_closed_there)
             || self.extra.external.as_ref().and_then(|it| it.ending)
                 == Some(Ending::ClosedElsewhere)
     }
 
-    /// The provider that a call goes to.
+    /// Returns the provider that a call goes to.
     pub fn provider_of(&self, call: Call) -> Option<Provider> {
         match call {
             Call::Create | Call::Confirm { .. } | Call::Lookup => {
@@ -362,50 +364,51 @@ impl Payment {
         self.captures.get(usize::try_from(position).ok()?)
     }
 
-    /// When the money of a capture came, if staff said so.
+    /// Returns the time of arrival that staff entered for a capture, if any.
     pub fn received_at(&self, capture: u32) -> Option<Millis> {
         self.extra.received.iter().find(|it| it.0 == capture).map(|it| it.1)
     }
 
-    /// Whether a failed refund has left money owed, and no other is under way for it.
+    /// Returns whether a failed refund has left money owed, and no other is under way for it.
     pub fn has_refund_to_retry(&self) -> bool {
         let mut positions = (0u32..).zip(&self.captures).map(|(position, _)| position);
         positions.any(|it| !self.is_unlisted(it) && self.shortfall(it) > 0)
     }
 
-    /// The position of the capture with this provider id.
+    /// Returns the position of the capture with this provider id.
     pub fn position_of(&self, provider_ref: &str) -> Option<u32> {
         let mut captures = (0u32..).zip(&self.captures);
         captures.find(|(_, it)| it.provider_ref == provider_ref).map(|(position, _)| position)
     }
 
-    /// All money that was taken, including late and duplicate payments and the deposit.
+    /// Returns the sum of all money that was taken, including late and duplicate payments and the
+    /// deposit.
     pub fn captured(&self) -> i64 {
         self.captures.iter().map(|capture| capture.amount).fold(self.deposit(), i64::saturating_add)
     }
 
-    /// The money that has arrived by transfer for an order that is still unpaid.
+    /// Returns the money that has arrived by transfer for an order that is still unpaid.
     pub fn deposit(&self) -> i64 {
         self.extra.balance.as_ref().map_or(0, |it| it.deposit)
     }
 
-    /// The part of the total that staff have waived, and that the buyer has not paid since.
+    /// Returns the part of the total that staff have waived, and that the buyer has not paid since.
     pub fn waived(&self) -> i64 {
         self.extra.difference.min(0).saturating_neg()
     }
 
-    /// Whether the capture at this position was made from the transfers in the balance.
+    /// Returns whether the capture at this position was made from the transfers in the balance.
     pub(crate) fn is_from_balance(&self, position: u32) -> bool {
         self.extra.balance.as_ref().is_some_and(|it| it.captures.contains(&position))
     }
 
-    /// The balance, which is created if there is none yet.
+    /// Returns the record of bank transfers, which is created if there is none yet.
     pub(crate) fn balance_mut(&mut self) -> &mut Balance {
         self.extra.balance.get_or_insert_default()
     }
 
-    /// The money that must be refunded and is not yet confirmed as refunded. What a lost dispute
-    /// took is not owed.
+    /// Returns the money that must be refunded and is not yet confirmed as refunded. What a lost
+    /// dispute took is not owed.
     pub fn owed(&self) -> i64 {
         let owed = (0u32..).zip(&self.captures).map(|(position, _)| self.owed_of(position));
         owed.fold(0, i64::saturating_add)
@@ -416,13 +419,14 @@ impl Payment {
         self.due_back(capture).saturating_sub(gone).max(0)
     }
 
-    /// The amount of a capture that is owed but has no refund under way, because one failed.
+    /// Returns the amount of a capture that is owed but has no refund under way, because one
+    /// failed.
     pub(crate) fn shortfall(&self, capture: u32) -> i64 {
         let gone = self.refunded_or_pending(capture).saturating_add(self.charged_back(capture));
         self.due_back(capture).saturating_sub(gone).max(0)
     }
 
-    /// The total that must be refunded of a capture; 0 once it is fully refunded.
+    /// Returns the total that must be refunded of a capture; 0 once it is fully refunded.
     fn due_back(&self, position: u32) -> i64 {
         self.capture(position).map_or(0, |capture| match capture.refund {
             RefundState::Pending => capture.amount,
@@ -468,8 +472,8 @@ impl Payment {
         self.extra.checks.push((provider, news));
     }
 
-    /// Whether a capture's refund has no entry in the list, because it was started at level 1 and
-    /// has not been touched since.
+    /// Returns whether a capture's refund has no entry in the list, because it was started at level
+    /// 1 and has not been touched since.
     pub(crate) fn is_unlisted(&self, position: u32) -> bool {
         self.capture(position).is_some_and(|capture| capture.refund != RefundState::None)
             && self.extra.refunds.iter().all(|refund| refund.capture != position)

@@ -209,7 +209,8 @@ pub(super) fn put_if_changed<V: View>(draft: &mut Draft<'_, V>, order: Order) ->
     }
 }
 
-/// A copy of the order without its requests to look the payment up at a provider or in the other shop.
+/// Returns a copy of the order without its requests to look the payment up at a provider or in the
+/// other shop.
 fn without_lookups(order: &Order) -> Order {
     let mut order = order.clone();
     order.payment.extra.checks.clear();
@@ -271,6 +272,8 @@ pub(super) fn capture<V: View>(
         publish(draft, &order, PaymentEvent::Paid, amount, None);
         return order::done(order::pay(draft, order));
     }
+    // The money is late, a duplicate or the wrong amount, and its full refund was requested above.
+    // An order that was still unpaid fails.
     captures::announce_unwanted(draft, &mut order, amount);
     if live { order::done(order::fail(draft, order)) } else { order::done(draft.put(order)) }
 }

@@ -101,6 +101,7 @@ pub(crate) fn grant<V: View>(
     adopt(order);
     let payment = &mut order.payment;
     let shortfall = payment.shortfall(0);
+    // A refund of units comes on top of what failed refunds owe. Any other refund retries them.
     let more = if is_for_units { shortfall.saturating_add(amount) } else { shortfall.max(amount) };
     let kept = payment.uncovered(0).saturating_sub(more).max(0);
     payment.extra.granted = payment.amount_of(0).saturating_sub(kept);

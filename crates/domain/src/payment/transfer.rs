@@ -11,8 +11,9 @@ use crate::view::View;
 /// A transfer takes a working day. With less time to pay, staff are warned; with more, buyers get a
 /// reminder.
 pub const TRANSFER_MS: i64 = 24 * 60 * 60 * 1_000;
-/// Gives each order that waits over a day for a transfer a reminder, halfway to its deadline, and
-/// drops the reminders of orders that wait no longer.
+/// Schedules a payment reminder, halfway to the deadline, for each order written by this decision
+/// that has over a day left for its bank transfer. Deletes the reminders of orders that are no
+/// longer unpaid.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     // A buyer who sends a part of the money for a reservation is asked for the rest without having committed.
     let asked = draft.written::<Order>().filter(|(_, order)| {

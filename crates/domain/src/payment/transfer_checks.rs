@@ -11,7 +11,7 @@ use crate::order::row::Order;
 use crate::outcome::Refusal;
 use crate::view::View;
 
-/// How long ago money may have come: as far as revenue by day looks back.
+/// The maximum age of a transfer, which is as far back as the daily revenue goes.
 const AGE_MAX_MS: i64 = 366 * TRANSFER_MS;
 /// How far the clock of the sender may be ahead.
 const SKEW_MAX_MS: i64 = 60 * 1_000;
@@ -26,8 +26,9 @@ pub(super) fn require_recent<V: View>(
     field::require(now <= at.plus(AGE_MAX_MS), "/received_at", "too_long_ago")
 }
 
-/// Refuses a transfer for an order whose lists are full, or whose reference is already recorded. The orders
-/// that this one reinstates, or that reinstated it, are the same purchase, so their references count too.
+/// Refuses a transfer for an order that has reached its limit of transfers or refunds, or whose
+/// reference is already recorded. The orders that this one reinstates, or that reinstated it, are
+/// the same purchase, so their references count too.
 pub(super) fn require_room<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
@@ -53,6 +54,7 @@ pub(super) fn require_room<V: View>(
     field::require(!is_known, "/reference", "already_recorded")
 }
 
+/// Checks whether the order has a capture or an unreversed transfer with this bank reference.
 fn has_reference(order: &Order, reference: &str) -> bool {
     let payment = &order.payment;
     let mut transfers = payment.extra.balance.iter().flat_map(|it| it.standing());

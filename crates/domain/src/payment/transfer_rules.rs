@@ -29,7 +29,7 @@ use crate::rule::{Rule, Touch};
 use crate::view::View;
 
 impl TransferAdd {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns all errors.
     pub fn check(&self) -> Errors {
         field::check().line("/reference", self.reference.as_deref(), NOTE_CHARS_MAX).range(
             "/amount",
@@ -65,6 +65,7 @@ impl Rule for TransferAdd {
         require_room(draft, &order, self.reference.as_deref())?;
         let transfer =
             deposit::arrived(draft, self.amount, self.received_at, self.reference.clone());
+        // Money for an ended order is owed back, unless staff ask to reinstate the order with it.
         match self.reinstate_as.filter(|_| order.status != Status::PaymentPending) {
             Some(id) => reinstate_and_pay(draft, order, id, transfer).map(done),
             None => Ok(done(deposit::receive(draft, order, transfer))),
@@ -89,6 +90,7 @@ fn reinstate_and_pay<V: View>(
     }
     let earlier = reversal::carry_over(&mut ended);
     let carried = earlier.as_ref().map_or(0, |it| it.amount);
+    // The earlier transfers and this one must together cover the whole total.
     if carried.saturating_add(transfer.amount) < ended.total {
         return Err(differs(&ended, ended.total.saturating_sub(carried)));
     }
@@ -122,14 +124,15 @@ impl Rule for TransferWaive {
 }
 
 impl TransferRecord {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns all errors.
     pub fn check(&self) -> Errors {
         field::check()
             .line("/reference", self.reference.as_deref(), NOTE_CHARS_MAX)
             .amount(self.amount)
     }
 
-    /// Writes the settlement to the order's balance. An unpaid order is always paid by it.
+    /// Records a transfer of `amount` in the order's balance. An unpaid order always becomes paid:
+    /// any missing amount is waived, within the actor's refund limit.
     fn write_balance<V: View>(
         &self,
         draft: &mut Draft<'_, V>,
@@ -142,14 +145,18 @@ impl TransferRecord {
         let transfer = deposit::arrived(draft, amount, self.received_at, self.reference.clone());
         let (rest, paid_at) = (order.amount_missing().saturating_sub(amount), transfer.received_at);
         if rest <= 0 {
+            // The transfer covers all that was missing, so there is nothing to waive.
             return Ok(done(deposit::receive(draft, order, transfer)));
         }
+        // Staff accept too little. That costs the shop as much as a refund, so the same limit
+        // applies.
         require_within_limit(draft, actor, &order, rest)?;
         deposit::credit(&mut order, transfer);
         Ok(done(deposit::waive(draft, order, paid_at)))
     }
 
-    /// At level 4, the whole amount becomes one capture, which either pays the order or is owed back.
+    /// Records a transfer by the rule of level 4: the whole amount becomes one capture, which
+    /// either pays the order or is owed back.
     fn write_capture<V: View>(
         &self,
         draft: &mut Draft<'_, V>,
@@ -162,6 +169,8 @@ impl TransferRecord {
         }
         let (name, pays) = (self.name(&order)?, order.status == Status::PaymentPending);
         if pays {
+            // Staff accept this amount as full payment. A shortfall counts towards their refund
+            // limit.
             require_within_limit(draft, actor, &order, order.total.saturating_sub(amount))?;
             order.payment.extra.difference = amount.saturating_sub(order.total);
         }
@@ -177,7 +186,8 @@ impl TransferRecord {
         Ok(done)
     }
 
-    /// The name of the capture at level 4. Two captures of an order never share a name.
+    /// Returns a unique name for the capture at level 4: the bank reference, or else a generated
+    /// name. Refuses a reference that the order already has.
     fn name(&self, order: &Order) -> Result<String, Refusal> {
         let is_new = |name: &str| order.payment.position_of(name).is_none();
         match &self.reference {
@@ -224,6 +234,7 @@ impl Rule for TransferRecord {
     }
 }
 
+/// Builds the refusal for a transfer whose amount is not the `expected` one.
 const fn differs(order: &Order, expected: i64) -> Refusal {
     Refusal::AmountDiffers { total: Money { amount: expected, currency: order.currency } }
 }

@@ -24,7 +24,8 @@ pub(crate) struct Buyer {
     pub(crate) claim: Option<Digest>,
 }
 
-/// The usage of each of the buyer's identities that the sale limits by. Empty for most sales.
+/// Returns the usage of each of the buyer's identities that the sale limits by. Empty for most
+/// sales.
 pub(crate) fn usages<V: View>(
     draft: &mut Draft<'_, V>,
     sale: &Sale,

@@ -20,7 +20,8 @@ impl Rule for MailboxesFill {
         Needs::Node
     }
 
-    /// Skips users who were erased in the meantime, or whose new address already has its hash.
+    /// Stores the mailbox hashes of existing accounts. Skips users who were erased in the meantime,
+    /// or whose new address already has its hash.
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         field::require(self.users.len() <= Self::ROWS_MAX, "/users", "too_long")?;
         for (id, mailbox) in &self.users {

@@ -126,7 +126,8 @@ impl ProductUpdate {
         }
     }
 
-    /// The fields that a variant inherits from its parent, each with whether this update sets it.
+    /// Returns the fields that a variant inherits from its parent, each with whether this update
+    /// sets it.
     pub(super) fn inherited(&self, level: Level) -> impl IntoIterator<Item = (&'static str, bool)> {
         [
             ("/name", self.name.is_some()),

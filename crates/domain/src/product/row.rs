@@ -135,8 +135,8 @@ pub fn name_part(text: &str) -> NamePart {
     part
 }
 
-/// The words of a name or of a search, in lower case. What counts as a letter depends on the
-/// Unicode version; `docs/internals/extending.md` says what to do when that changes.
+/// Returns the words of a name or of a search, in lower case. What counts as a letter depends on
+/// the Unicode version; `docs/internals/extending.md` says what to do when that changes.
 #[expect(clippy::disallowed_methods, reason = "index keys decide nothing")]
 pub fn words(text: &str) -> Vec<String> {
     let lower = text.to_lowercase();

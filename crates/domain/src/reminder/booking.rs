@@ -56,7 +56,7 @@ pub struct Booking {
 }
 
 impl SaleReminder {
-    /// All reminders of a buyer, including canceled ones.
+    /// Returns all reminders of a buyer, including canceled ones.
     pub fn of_buyer(view: &impl View, customer: UserId) -> impl Iterator<Item = Arc<Self>> {
         let (first, last) = ((customer, SaleId::new(0)), (customer, SaleId::new(u128::MAX)));
         let keys = view.scan::<RemindersByCustomer>(first, last, PER_BUYER_MAX);
@@ -65,7 +65,8 @@ impl SaleReminder {
 }
 
 impl Booking {
-    /// Shows a reminder to the buyer who uses `session`. Returns `None` if it was canceled.
+    /// Builds the view of a reminder, with its mail status, for the buyer who uses `session`.
+    /// Returns `None` if it was canceled.
     pub fn of(
         view: &impl View,
         reminder: &SaleReminder,
@@ -98,7 +99,7 @@ impl Booking {
     }
 }
 
-/// Whether the sale is a draw in which the customer has an entry, for any variant.
+/// Returns whether the sale is a draw in which the customer has an entry, for any variant.
 fn has_entered(view: &impl View, sale: &Sale, customer: UserId) -> bool {
     if sale.extra.admission.draw.is_none() {
         return false;

@@ -113,7 +113,7 @@ fn remove<V: View>(draft: &mut Draft<'_, V>, reminder: &SaleReminder) {
     }
 }
 
-/// The sale with this id, or its parent if it is a variant's sale.
+/// Returns the sale with this id, or its parent if it is a variant's sale.
 fn whole_sale<V: View>(draft: &mut Draft<'_, V>, id: SaleId) -> Result<Arc<Sale>, Refusal> {
     let named = draft.get::<Sale>(id);
     named.and_then(|sale| draft.get::<Sale>(sale.whole())).ok_or(Refusal::NotFound(Kind::Sale))
@@ -137,7 +137,8 @@ pub(super) fn extend_sessions<V: View>(
     }
 }
 
-/// The idle limit of a session that is being renewed: `usual`, or later if a reminder has extended it.
+/// Returns the idle expiry time of a session that is being renewed: `usual`, or later if a reminder
+/// has extended it.
 pub(crate) fn renewed_idle_until(view: &impl View, session: &Session, usual: Millis) -> Millis {
     if session.idle_until <= usual {
         return usual;

@@ -41,14 +41,14 @@ pub enum Task {
 }
 
 impl ReminderList {
-    /// The lists of all sales that still have reminders.
+    /// Returns the lists of all sales that still have reminders.
     pub fn unfinished(view: &impl View) -> Vec<Self> {
         let (first, last) = (SaleId::new(0), SaleId::new(u128::MAX));
         let sales = view.scan::<UnfinishedReminderLists>(first, last, usize::MAX);
         sales.into_iter().filter_map(|sale| view.get::<Self>(sale)).map(|list| *list).collect()
     }
 
-    /// What the next step would do; `None` if there is nothing to do now.
+    /// Returns what the next step would do; `None` if there is nothing to do now.
     pub fn task(&self, view: &impl View, now: Millis) -> Option<Task> {
         let sale = view.get::<Sale>(self.sale).filter(|_| !self.is_finished)?;
         if sale.is_over(now) || self.mail_until <= now {
@@ -84,7 +84,7 @@ impl Rule for ReminderStep {
     }
 }
 
-/// Restarts the list of each sale whose opening this decision has changed.
+/// Restarts the reminder list of each sale whose opening this decision has changed.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     let moved = draft.written::<Sale>().filter(|(before, sale)| {
         sale.extra.parent.is_none() && before.is_some_and(|it| it.opens_at != sale.opens_at)
@@ -108,17 +108,20 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-/// The booking revisions and buyers of a sale's next reminders, from a revision on.
+/// Returns the booking revisions and buyers of a sale's next reminders, from a revision on.
 fn batch(view: &impl View, sale: SaleId, from: Revision) -> Vec<(Revision, UserId)> {
     let (first, last) = ((sale, from, UserId::new(0)), (sale, REVISIONS.1, UserId::new(u128::MAX)));
     let keys = view.scan::<RemindersBySale>(first, last, BATCH_MAX);
     keys.into_iter().map(|(_, revision, customer)| (revision, customer)).collect()
 }
 
+/// Returns the next revision.
 const fn after(revision: Revision) -> Revision {
     Revision::new(revision.get().saturating_add(1))
 }
 
+/// Extends the sessions of the next batch of reminders, starting at booking revision `from`, until
+/// after the sale's opening. Advances the list's cursor.
 fn extend_next_sessions<V: View>(
     draft: &mut Draft<'_, V>,
     list: &mut ReminderList,
@@ -140,7 +143,7 @@ fn extend_next_sessions<V: View>(
     }
 }
 
-/// Whether a reminder has yet to be mailed for its sale's current opening.
+/// Returns whether a reminder has yet to be mailed for its sale's current opening.
 fn is_scheduled(view: &impl View, reminder: &SaleReminder) -> bool {
     Booking::of(view, reminder, None).is_some_and(|it| it.status == MailStatus::Scheduled)
 }

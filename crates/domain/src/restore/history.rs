@@ -11,17 +11,17 @@ use crate::journal::row::Journal;
 use crate::kernel::value::{Millis, Revision, Stamp};
 use crate::view::View;
 
-/// The first restore after a revision: the revision at which the shop continued, and the log time that
-/// it went back to.
+/// Returns the first restore after a revision: the revision at which the shop continued, and the
+/// log time that it went back to.
 pub fn restore_after(view: &impl View, revision: Revision) -> Option<Stamp> {
     entry_after(view, revision).map(|entry| entry.stamp)
 }
 
-/// The log time that the shop went back to, if a restore has lost this revision.
+/// Returns the log time that the shop went back to, if a restore has lost this revision.
 ///
-/// A revision is known to have survived if it, or a later one before the restore, has left a trace in the
-/// journal or the audit log. The last few before a backup may have left none. They count as lost, which
-/// only makes a reader load the state once more than necessary.
+/// A revision is known to have survived if it, or a later one before the restore, has left a trace
+/// in the journal or the audit log. The last few before a backup may have left none. They count as
+/// lost, which only makes a reader load the state once more than necessary.
 pub fn lost_by_restore(view: &impl View, revision: Revision) -> Option<Millis> {
     let restore = entry_after(view, revision)?;
     let traces = [
@@ -34,6 +34,7 @@ pub fn lost_by_restore(view: &impl View, revision: Revision) -> Option<Millis> {
     (!has_survived).then_some(restore.stamp.now)
 }
 
+/// Returns the audit entry of the first restore or recovery after `revision`, if any.
 fn entry_after(view: &impl View, revision: Revision) -> Option<Arc<AuditEntry>> {
     let (first, last) = ((revision, u64::MAX), (Revision::new(u64::MAX), u64::MAX));
     view.get(view.scan::<Restores>(first, last, 1).first()?.1)

@@ -7,15 +7,15 @@ use crate::kernel::actor::{Actor, Role};
 use crate::kernel::version::Level;
 use crate::view::View;
 
-/// Whether nothing may be sold, because units that the restored rows show as available may have
-/// been sold since.
+/// Returns whether nothing may be sold, because units that the restored rows show as available may
+/// have been sold since.
 pub(crate) fn is_closed<V: View>(draft: &mut Draft<'_, V>) -> bool {
     draft.get::<Restored>(()).is_some() && draft.level() >= Level::SECOND
 }
 
-/// Whether a restore is replaying a command that was decided after its backup. The command's
-/// preconditions were met at the time, although the restored rows do not show it, so rules skip
-/// them.
+/// Returns whether a restore is replaying a command that was decided after its backup. The
+/// command's preconditions were met at the time, although the restored rows do not show it, so
+/// rules skip them.
 ///
 /// No token can name this actor. Such commands are applied offline and appear in no log, so this
 /// does not change the rules of level 1.

@@ -37,8 +37,9 @@ impl Booking {
         Self { transaction, taxed: taxed.collect() }
     }
 
-    /// Each tax rate with its gross amount and its tax. They add up to the transaction. Money without a rate
-    /// is not for goods: it is a deposit, a surplus, a late or duplicate payment, or a chargeback.
+    /// Returns the booking's parts as (tax rate, gross amount, tax). They add up to the
+    /// transaction. Money without a rate is not for goods: it is a deposit, a surplus, a late or
+    /// duplicate payment, or a chargeback.
     pub fn parts(&self) -> impl Iterator<Item = (Option<u16>, i64, i64)> {
         let whole = (self.transaction.amount, self.transaction.tax);
         let (gross, tax) = self.taxed.values().fold(whole, |rest, it| less(rest, *it));
@@ -46,7 +47,8 @@ impl Booking {
         rated.chain([(None, gross, tax)]).filter(|it| (it.1, it.2) != (0, 0))
     }
 
-    /// The bookings between two states of an order. They add up to the change of its revenue.
+    /// Returns the bookings for the money that moved when an order changed from `before` (`None` if
+    /// it is new) to `order`. They add up to the change in its revenue.
     pub(super) fn between(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Self> {
         let others = Transaction::between(before, order, now).into_iter();
         // A duplicate payment can come in the same millisecond as the one that paid.
@@ -87,7 +89,7 @@ impl Booking {
             }
         }
         all.extend(others);
-        let moves = before.map(|it| of_new_country(it, order));
+        let moves = before.map(|it| tax_country_corrections(it, order));
         all.extend(moves.into_iter().flatten().map(|it| Self::of(it, None)));
         all
     }
@@ -103,8 +105,8 @@ impl Booking {
     }
 }
 
-/// The transactions for what has changed in an order's balance, still without their tax. A reversal has the
-/// date of its transfer, so that each day agrees with the bank statement.
+/// Returns the transactions for what has changed in an order's balance, still without their tax. A
+/// reversal has the date of its transfer, so that each day agrees with the bank statement.
 fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Transaction> {
     let Some(balance) = &order.payment.extra.balance else { return Vec::new() };
     let none = Balance::default();
@@ -117,13 +119,17 @@ fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Trans
     let changed = changed.map(|(_, it)| {
         let of = |amount| correction(order, it.received_at, amount);
         match it.status {
+            // New money arrived at the bank.
             TransferStatus::Received => {
                 Transaction { kind: TransactionKind::Payment, ..of(it.amount) }
             }
+            // The money came from the order that this one reinstates, so it is not a new payment.
             TransferStatus::CarriedOver => of(it.amount),
+            // Staff recorded the transfer by mistake, so its whole amount is taken off again.
             TransferStatus::Reversed => of(it.amount.saturating_neg()),
         }
     });
+    // Money that moved on to a reinstating order is subtracted here, and added there.
     let moved = earlier.carried_over.saturating_sub(balance.carried_over);
     changed
         .chain(
@@ -133,10 +139,11 @@ fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Trans
         .collect()
 }
 
-/// The corrections that move an unpaid order's transfers to another country, if a new address has changed its
-/// tax country. A later sale, refund or reversal is booked in the new country, so the money has to be there.
-/// Each pair has the date of its transfer, as a reversal does, so that they cancel out in every month.
-fn of_new_country(before: &Order, order: &Order) -> Vec<Transaction> {
+/// Returns the corrections that move an unpaid order's transfers to another country, if a new
+/// address has changed its tax country. A later sale, refund or reversal is booked in the new
+/// country, so the money has to be there. Each pair has the date of its transfer, as a reversal
+/// does, so that they cancel out in every month.
+fn tax_country_corrections(before: &Order, order: &Order) -> Vec<Transaction> {
     if before.extra.tax_country == order.extra.tax_country {
         return Vec::new();
     }
@@ -148,6 +155,7 @@ fn of_new_country(before: &Order, order: &Order) -> Vec<Transaction> {
     pairs.flatten().collect()
 }
 
+/// Builds a `Correction` transaction for the order, without tax or provider.
 fn correction(order: &Order, at: Millis, amount: i64) -> Transaction {
     Transaction {
         provider: None,
@@ -162,6 +170,7 @@ fn spread(amount: i64, mut weights: ByRate) -> ByRate {
     parts.map(|(rate, part)| (rate, part.saturating_mul(amount.signum()))).collect()
 }
 
+/// Subtracts the (gross, tax) pair `other` from `one`.
 const fn less(one: (i64, i64), other: (i64, i64)) -> (i64, i64) {
     (one.0.saturating_sub(other.0), one.1.saturating_sub(other.1))
 }

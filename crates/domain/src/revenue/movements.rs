@@ -8,11 +8,13 @@ use crate::order::row::Order;
 use crate::payment::facts::{RefundEntry, RefundReason, RefundStatus};
 use crate::payment::refunds;
 
-/// The money of an order that has gone back or has to, also by a lost dispute.
-pub(super) fn going_back(order: &Order) -> i64 {
+/// Returns the sum of an order's money that was refunded, is owed to the buyer, or was lost in a
+/// dispute.
+pub(super) fn outgoing_total(order: &Order) -> i64 {
     refunds::refunded(order).saturating_add(order.payment.owed()).saturating_add(lost(order))
 }
 
+/// Returns the amount that a lost dispute has charged back, or 0.
 fn lost(order: &Order) -> i64 {
     order.payment.extra.dispute.as_ref().map_or(0, |it| order.payment.charged_back(it.0))
 }
@@ -42,13 +44,16 @@ impl Transaction {
         }
     }
 
+    /// Builds the `Payment` transaction for the capture at this position. Only the first capture
+    /// can pay for goods, so only it includes tax.
     fn payment(order: &Order, capture: u32, at: Millis) -> Self {
         let amount = order.payment.capture(capture).map_or(0, |it| it.amount);
         let tax = if capture == 0 { order.paid_tax() } else { 0 };
         Self { tax, ..Self::new(order, capture, TransactionKind::Payment, at, amount) }
     }
 
-    /// This much of a refund; a negative part reverses it.
+    /// Builds the transaction for `part` minor units of a refund, with a proportional share of its
+    /// tax. A negative `part` gives a reversal.
     fn refund(order: &Order, refund: &RefundEntry, at: Millis, part: i64) -> Self {
         let kind = if part > 0 { TransactionKind::Refund } else { TransactionKind::Reversal };
         let amount = part.saturating_neg();
@@ -58,7 +63,9 @@ impl Transaction {
         Self { tax, refund: Some(refund.id), ..Self::new(order, refund.capture, kind, at, amount) }
     }
 
-    /// The movements between two states of an order, other than those of its balance of transfers.
+    /// Returns the payments, refunds, chargebacks and reversals caused by an order's change from
+    /// `before` (`None` if it is new) to `order`. Incoming transfers in its balance are booked
+    /// separately.
     pub(super) fn between(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Self> {
         let known = before.map_or(0, |it| it.payment.captures.len());
         let captures =
@@ -69,8 +76,11 @@ impl Transaction {
             .map(|it| Self::payment(order, it, order.payment.received_at(it).unwrap_or(now)))
             .collect();
 
-        let mut rest = going_back(order).saturating_sub(before.map_or(0, going_back));
-        for reversal in before.map(|it| Self::no_longer_owed(it, order)).unwrap_or_default() {
+        // `rest` is the change in the money that leaves the shop. Each step below books a part of
+        // it.
+        let mut rest = outgoing_total(order).saturating_sub(before.map_or(0, outgoing_total));
+        // A transfer was reversed or carried over, so its refund is no longer owed.
+        for reversal in before.map(|it| Self::refund_reversals(it, order)).unwrap_or_default() {
             rest = rest.saturating_add(reversal.amount);
             all.push(reversal);
         }
@@ -79,14 +89,20 @@ impl Transaction {
         let earlier = before.map(refunds::listed).unwrap_or_default();
         for refund in refunds::listed(order).iter() {
             let was = earlier.iter().find(|it| it.id == refund.id).map_or(0, standing);
+            // Book the change in this refund, but no more than `rest`. A failed refund that is
+            // still owed leaves `rest` at 0, so neither the failure nor its retry is booked.
             let part = standing(refund).saturating_sub(was).clamp(rest.min(0), rest.max(0));
             all.extend((part != 0).then(|| Self::refund(order, refund, now, part)));
             rest = rest.saturating_sub(part);
         }
         let kind = match rest {
+            // The refunds explain the whole change.
             0 => return all,
+            // Money that was booked as gone stays with the shop after all.
             ..0 => TransactionKind::Reversal,
+            // The shop lost a dispute, and the buyer's bank took the money back.
             _ if lost(order) > before.map_or(0, lost) => TransactionKind::Chargeback,
+            // More money is owed to the buyer than the listed refunds account for.
             _ => TransactionKind::Refund,
         };
         all.push(Self::new(order, 0, kind, now, rest.saturating_neg()));
@@ -95,7 +111,7 @@ impl Transaction {
 
     /// Reverses the refunds that have shrunk or gone because their money was taken out of the balance. Each
     /// reversal has the date of its refund, so that the two cancel out in every period.
-    fn no_longer_owed(before: &Order, order: &Order) -> Vec<Self> {
+    fn refund_reversals(before: &Order, order: &Order) -> Vec<Self> {
         let refunds = before
             .payment
             .extra
@@ -110,8 +126,8 @@ impl Transaction {
         refunds.filter_map(reversal).collect()
     }
 
-    /// The movements of an order before `until`, as far as its row still tells: for the time when
-    /// none were stored.
+    /// Reconstructs an order's transactions before `until` from its current row. This covers the
+    /// time before transactions were stored.
     pub fn rebuilt(order: &Order, until: Millis) -> Vec<Self> {
         let (refunds, mut all) = (refunds::listed(order), Vec::new());
         for (capture, _) in (0u32..).zip(&order.payment.captures) {
@@ -131,8 +147,11 @@ impl Transaction {
         for refund in refunds.iter() {
             let has_failed = refund.status == RefundStatus::Failed;
             if has_failed && refund.reason == RefundReason::AtProvider {
+                // The shop never owed this refund, and no money moved.
                 continue;
             }
+            // A failed refund is booked once. A later refund counts only for what exceeds the
+            // retry.
             let owed = to_retry.entry(refund.capture).or_default();
             let part = refund.amount.saturating_sub(*owed).max(0);
             *owed = if has_failed {
@@ -142,8 +161,9 @@ impl Transaction {
             };
             all.extend((part > 0).then(|| Self::refund(order, refund, refund.created_at, part)));
         }
+        // What the refunds do not explain was charged back, up to the amount of the lost dispute.
         let counted = all.iter().map(|it| it.amount.min(0)).fold(0, i64::saturating_add);
-        let rest = going_back(order).saturating_add(counted).min(lost(order));
+        let rest = outgoing_total(order).saturating_add(counted).min(lost(order));
         let (kind, at) = (TransactionKind::Chargeback, order.row.updated.now);
         all.extend((rest > 0).then(|| Self::new(order, 0, kind, at, rest.saturating_neg())));
         all.retain(|it| it.at < until);

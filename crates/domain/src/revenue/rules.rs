@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::booking::Booking;
-use super::movements::going_back;
+use super::movements::outgoing_total;
 use super::row::{Revenue, Sums, quarter_of};
 use super::tax_sums::{TaxLine, TaxSums};
 use super::transaction::{Transaction, TransactionKind};
@@ -13,7 +13,7 @@ use crate::kernel::value::{Currency, Millis};
 use crate::order::row::{Order, Status};
 use crate::view::View;
 
-/// The currency of some sums, and whether they are play money of the sandbox.
+/// A currency, and whether the sums are from sandbox payments.
 type Account = (Currency, bool);
 
 /// Adds the money that this decision has moved.
@@ -67,6 +67,8 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
+/// Updates, with `apply`, the revenue sums of `account` for the quarter of an hour that contains
+/// `at`. Creates them if needed.
 fn change<V: View>(
     draft: &mut Draft<'_, V>,
     at: Millis,
@@ -84,6 +86,7 @@ fn change<V: View>(
     draft.put(Revenue { from, sums });
 }
 
+/// Adds a booking to the sums by country and tax rate for its quarter of an hour.
 fn add_to_tax_sums<V: View>(draft: &mut Draft<'_, V>, booking: &Booking) {
     let (from, since) = (quarter_of(booking.transaction.at), draft.stamp().revision);
     let mut row = draft
@@ -99,6 +102,6 @@ fn difference(before: Option<&Order>, now: &Order) -> Sums {
     Sums {
         orders: is_paid_now.into(),
         paid: now.payment.captured().saturating_sub(before.map_or(0, |it| it.payment.captured())),
-        refunded: going_back(now).saturating_sub(before.map_or(0, going_back)),
+        refunded: outgoing_total(now).saturating_sub(before.map_or(0, outgoing_total)),
     }
 }

@@ -19,7 +19,7 @@ pub struct TaxSums {
     pub lines: Vec<TaxLine>,
 }
 
-/// What is summed separately.
+/// The key by which transactions are grouped in the tax sums.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct TaxGroup {
     /// The currency.
@@ -46,7 +46,7 @@ pub struct TaxLine {
 }
 
 impl TaxLine {
-    /// The parts of one booking.
+    /// Splits a booking into one line for each tax rate, plus one for any money without a rate.
     pub fn all_of(booking: &Booking) -> impl Iterator<Item = Self> {
         let it = &booking.transaction;
         let is_refund = !matches!(it.kind, TransactionKind::Payment | TransactionKind::Correction);

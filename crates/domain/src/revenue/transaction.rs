@@ -8,7 +8,7 @@ use crate::kernel::value::{CountryCode, Currency, Millis, Revision, Stamp};
 use crate::kernel::version::Versioned;
 use crate::payment::row::Provider;
 
-/// One movement. It never changes, and stays when its order is archived.
+/// One movement of money. It never changes, and stays when its order is archived.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Transaction {
     /// The log entry that recorded it.
@@ -31,7 +31,7 @@ pub struct Transaction {
     pub currency: Currency,
     /// The country whose tax it is.
     pub tax_country: Option<CountryCode>,
-    /// Who moved it; `None` for a transfer.
+    /// The provider that moved the money; `None` for a bank transfer.
     pub provider: Option<Provider>,
     /// Whether its order was paid through the sandbox.
     pub is_test: bool,
@@ -42,9 +42,9 @@ pub struct Transaction {
 /// What a transaction is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum TransactionKind {
-    /// Money came.
+    /// Money was received.
     Payment,
-    /// Money goes back. If that fails, it is still owed, so a retry is no further transaction.
+    /// A refund was granted. A failed refund is still owed, so its retry adds no transaction.
     Refund,
     /// A dispute was lost.
     Chargeback,
@@ -56,7 +56,7 @@ pub enum TransactionKind {
 }
 
 impl TransactionKind {
-    /// The name in exports.
+    /// Returns the name in exports.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Payment => "payment",

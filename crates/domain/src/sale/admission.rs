@@ -38,7 +38,7 @@ pub struct AdmissionChanges {
 }
 
 impl Admission {
-    /// Whether a draw or a pace may keep the waitlist waiting while units are available.
+    /// Returns whether a draw or a pace may keep the waitlist waiting while units are available.
     pub const fn is_managed(&self) -> bool {
         self.draw.is_some() || self.per_second.is_some()
     }

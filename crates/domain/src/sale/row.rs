@@ -100,12 +100,13 @@ impl Sale {
         !self.extra.variants.is_empty()
     }
 
-    /// The whole sale, to which the limit per customer applies: its parent, or else itself.
+    /// Returns the whole sale, to which the limit per customer applies: its parent, or else itself.
     pub fn whole(&self) -> SaleId {
         seeded::parent_sale(self.extra.parent).unwrap_or(self.id)
     }
 
-    /// The sales that have its units and waitlists: those of its variants, or itself.
+    /// Returns the ids of the sales that hold this sale's stock and waitlists: its variants, or the
+    /// sale itself.
     pub fn sales_with_stock(&self) -> impl Iterator<Item = SaleId> {
         self.extra.variants.iter().copied().chain((!self.is_parent()).then_some(self.id))
     }
@@ -115,12 +116,12 @@ impl Sale {
         self.closed || self.closes_at.is_some_and(|end| end <= now)
     }
 
-    /// Whether a change of its product's price would change its own price.
+    /// Checks whether the sale's price still follows its product's price.
     pub fn takes_new_price(&self, now: Millis) -> bool {
         self.extra.follows_product && !self.closed && now < self.opens_at
     }
 
-    /// When the sale's own next timer is due: its opening, then its closing.
+    /// Returns when the sale's own next timer is due: its opening, then its closing.
     pub(crate) fn next_timer(&self) -> Option<Millis> {
         if self.closed {
             None

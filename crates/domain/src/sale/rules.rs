@@ -108,7 +108,8 @@ impl SaleUpdate {
         errors.require(has_line, "/waitlist", "needed_by_draw")
     }
 
-    /// Whether the update sets only the price, the one field that a variant's sale has of its own.
+    /// Returns whether the update sets only the price, the one field that a variant's sale has of
+    /// its own.
     fn has_only_price(&self) -> bool {
         self.price.is_some()
             && (&self.title, self.opens_at, self.closes_at) == (&None, None, None)
@@ -542,7 +543,7 @@ fn check_holds(errors: Errors, limit: Option<u32>, pay_within_ms: Option<i64>) -
     errors.span("/pay_within_seconds", pay_within_ms, PAY_WITHIN_MS)
 }
 
-/// Whether the sale needs level 2: for a price of 0, or a hold of more than a day.
+/// Returns whether the sale needs level 2: for a price of 0, or a hold of more than a day.
 fn needs_level_2(price: Option<Money>, pay_within_ms: Option<i64>) -> bool {
     price.is_some_and(|price| price.amount == 0) || pay_within_ms > Some(LEVEL_1_HOLD_MS)
 }

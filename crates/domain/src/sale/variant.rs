@@ -30,7 +30,7 @@ pub fn all_of(view: &impl View, parent: &Sale) -> Vec<Variant> {
     parent.extra.variants.iter().filter_map(variant).collect()
 }
 
-/// The pool of a sale, with the balances and waitlist counts of its variants added.
+/// Returns the pool of a sale, with the balances and waitlist counts of its variants added.
 pub fn total(own: &Pool, variants: &[Variant]) -> Pool {
     variants.iter().fold(*own, |mut sum, Variant { pool, .. }| {
         let (to, from) = (&mut sum.balances, pool.balances);
@@ -66,8 +66,8 @@ pub(super) fn rows<V: View>(draft: &mut Draft<'_, V>, parent: &Sale) -> Vec<Arc<
     parent.extra.variants.iter().filter_map(|id| draft.get::<Sale>(*id)).collect()
 }
 
-/// The variants that a new sale names, with their units. Refuses unless each is a variant of the
-/// sale's product and has enough stock.
+/// Returns the variants that a new sale names, with their units. Refuses unless each is a variant
+/// of the sale's product and has enough stock.
 pub(super) fn named<V: View>(
     draft: &mut Draft<'_, V>,
     command: &SaleCreate,

@@ -93,12 +93,14 @@ pub(crate) fn timer_start(entered_at: Millis, order: &Order) -> Millis {
     if armed(Bug::TimerFromCreation) { order.ticket.now } else { entered_at }
 }
 
-/// [`Bug::CallOffSkipsShippedOrders`]: a call-off asks the order's status instead of its lines.
+/// Returns whether the seeded bug [`Bug::CallOffSkipsShippedOrders`] is armed, which makes a
+/// call-off go by the order's status instead of its lines.
 pub(crate) fn skips_shipped_orders() -> bool {
     armed(Bug::CallOffSkipsShippedOrders)
 }
 
-/// [`Bug::OtherTotalPays`]: any total of the other shop counts as that of the order.
+/// Returns whether the seeded bug [`Bug::OtherTotalPays`] is armed, which accepts any total from
+/// the other shop.
 pub(crate) fn ignores_total_elsewhere() -> bool {
     armed(Bug::OtherTotalPays)
 }

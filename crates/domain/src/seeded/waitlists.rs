@@ -14,7 +14,8 @@ pub(crate) fn trusts_the_line() -> bool {
     armed(Bug::PromotionUnchecked)
 }
 
-/// [`Bug::LimitChangedInSilence`]: the limit, as notices compare it.
+/// Returns the purchase limit for notices to compare. With the seeded bug
+/// [`Bug::LimitChangedInSilence`] armed, it is always 0, so that changes go unannounced.
 pub(crate) fn told_limit(limit: u32) -> u32 {
     if armed(Bug::LimitChangedInSilence) { 0 } else { limit }
 }

@@ -43,7 +43,7 @@ pub(super) fn end<V: View>(draft: &mut Draft<'_, V>, id: SessionId, user: UserId
     draft.publish(Event::Session { session: id, user, what: SessionEvent::Closed });
 }
 
-/// A user's sessions of one kind, oldest first. Neither the sweep nor the catch-up changes
+/// Returns a user's sessions of one kind, oldest first. Neither the sweep nor the catch-up changes
 /// sessions, so the rows before the decision are current.
 pub(crate) fn open_of<V: View>(
     draft: &Draft<'_, V>,

@@ -11,8 +11,8 @@ use crate::user::row::User;
 /// The longest life of an issued session.
 pub(crate) const ISSUED_LIFE_MAX_MS: i64 = 60 * 60 * 1000;
 
-/// How long the previous refresh token still yields the same successor, counted from its first use.
-/// A phone that lost the response may take minutes to be online again.
+/// Returns how long the previous refresh token still yields the same successor, counted from its
+/// first use. A phone that lost the response may take minutes to be online again.
 pub const fn rotation_grace_ms(level: Level) -> i64 {
     if level.0 >= Level::SECOND.0 { 5 * 60 * 1000 } else { 30 * 1000 }
 }

@@ -104,8 +104,8 @@ pub(crate) fn resolve<V: View>(draft: &mut Draft<'_, V>, actor: Actor) -> Result
     }
 }
 
-/// The role in which a user acts with a session at this moment, or why they may not. The API calls
-/// this for every request, and [`decide`](crate::decide::decide) again for every command.
+/// Returns the role in which a user acts with a session at this moment, or why they may not. The
+/// API calls this for every request, and [`decide`](crate::decide::decide) again for every command.
 pub fn acting_role(
     session: Option<&Session>,
     id: UserId,

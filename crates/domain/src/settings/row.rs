@@ -113,8 +113,8 @@ pub const WAITLIST_CAP_MAX: u32 = 5_000_000;
 pub(crate) const LEVEL_1_WAITLIST_CAP: u32 = 1_000_000;
 
 impl Settings {
-    /// The settings of a new cluster: no timer marks an order as shipped or returned, and a draw
-    /// has room for everybody.
+    /// Returns the settings of a new cluster: no timer marks an order as shipped or returned, and a
+    /// draw has room for everybody.
     pub fn for_new_cluster() -> Self {
         Self {
             waitlist_cap: WAITLIST_CAP_MAX,
@@ -126,8 +126,8 @@ impl Settings {
         }
     }
 
-    /// How long an order stays in a status that it enters after `payment_pending`, if a timer ends
-    /// that status.
+    /// Returns how long an order stays in a status that it enters after `payment_pending`, if a
+    /// timer ends that status.
     pub(crate) const fn stay_ms(&self, status: Status) -> Option<i64> {
         match status {
             Status::Paid => self.ship_after_ms,
@@ -192,7 +192,8 @@ optional_fields! {
 pub const BUYER_MAILS_DEFAULT: u32 = 20;
 
 impl SettingsExtra {
-    /// The limit that `buyer_mails_per_day` or its default sets.
+    /// Returns the daily limit on mails that a buyer can trigger: `buyer_mails_per_day`, or its
+    /// default.
     pub fn buyer_mails_max(&self) -> u32 {
         self.buyer_mails_per_day.unwrap_or(BUYER_MAILS_DEFAULT)
     }

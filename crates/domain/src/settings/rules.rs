@@ -72,8 +72,8 @@ fn update<V: View>(
     })
 }
 
-/// The revision from which a second factor is mandatory. An API key may not switch that setting,
-/// because keys never manage access.
+/// Returns the revision from which a second factor is mandatory. An API key may not switch that
+/// setting, because keys never manage access.
 fn second_factor_since<V: View>(
     draft: &mut Draft<'_, V>,
     next: &Settings,

@@ -147,7 +147,8 @@ pub struct ShippingRule {
 }
 
 impl ShippingRule {
-    /// The fee for goods of this value; `None` if the rule charges a fee in another currency.
+    /// Returns the fee for goods of this value; `None` if the rule charges a fee in another
+    /// currency.
     pub fn fee_for(&self, subtotal: Money) -> Option<i64> {
         if self.fee.currency != subtotal.currency {
             return (self.fee.amount == 0).then_some(0);

@@ -96,7 +96,7 @@ impl ListedName {
         Self { name: name.to_owned(), ..Self::default() }
     }
 
-    /// Whether it has a certificate that has not expired.
+    /// Returns whether this domain name has a certificate that has not expired.
     pub fn is_certified(&self, now: Millis) -> bool {
         self.certificate.as_ref().is_some_and(|it| now < it.expires_at)
     }
@@ -130,17 +130,18 @@ impl ShopNames {
         Self { all: vec![first, second], ..Self::default() }
     }
 
-    /// The entry of this name.
+    /// Returns the entry for this domain name, if it is listed.
     pub fn find(&self, name: &str) -> Option<&ListedName> {
         self.all.iter().find(|it| it.name == name)
     }
 
-    /// Where browsers are sent: the first name, unless only a later one has a certificate yet.
+    /// Returns the domain name that browsers are redirected to: the first that has a certificate,
+    /// or else the first in the list.
     pub fn address(&self) -> Option<&ListedName> {
         self.all.iter().find(|it| it.certificate.is_some()).or_else(|| self.all.first())
     }
 
-    /// Whether this address has ever answered this node.
+    /// Checks whether the IP `address` has ever answered a probe from `node`.
     pub fn was_reached(&self, node: u64, address: &str) -> bool {
         self.reached.iter().any(|it| it.node == node && it.address == address)
     }

@@ -86,8 +86,8 @@ impl Rule for NameChange {
 }
 
 impl NameChange {
-    /// The `url` that the profile must have after this change, so that links in mails lead to the shop's
-    /// address. `None` if it stays as it is, as when it names another front end.
+    /// Returns the `url` that the profile must have after this change, so that links in mails lead
+    /// to the shop's address. `None` if it stays as it is, as when it names another front end.
     fn profile_url(
         &self,
         current: Option<&str>,
@@ -150,6 +150,8 @@ impl Rule for NameReport {
     }
 }
 
+/// Creates the list of domain names from `name`, plus `www.` if `has_www`, and moves the existing
+/// certificate into it. Does nothing if the list exists.
 fn create<V: View>(draft: &mut Draft<'_, V>, name: &str, has_www: bool) -> Result<Done, Refusal> {
     require_name(name)?;
     if draft.get::<ShopNames>(()).is_some() {
@@ -165,6 +167,7 @@ fn create<V: View>(draft: &mut Draft<'_, V>, name: &str, has_www: bool) -> Resul
     Ok(Done::Accepted)
 }
 
+/// Returns a copy of the shop's list of domain names, or refuses if there is none.
 fn stored<V: View>(draft: &mut Draft<'_, V>) -> Result<ShopNames, Refusal> {
     draft.get::<ShopNames>(()).as_deref().cloned().ok_or_else(no_such_name)
 }
@@ -181,6 +184,7 @@ fn require_name(name: &str) -> Result<(), Refusal> {
     field::require(fits, "/name", "invalid")
 }
 
+/// Keeps only the last `count` items.
 fn keep_newest<T>(all: &mut Vec<T>, count: usize) {
     all.drain(..all.len().saturating_sub(count));
 }

@@ -1,4 +1,4 @@
-//! When the next order for a name is due.
+//! When the next certificate order for a name is due.
 
 use super::command::{FailureCause, OrderStep};
 use super::row::ListedName;
@@ -22,7 +22,7 @@ const RETRY_AFTER_MAX_MS: i64 = 7 * 24 * 60 * MINUTE_MS;
 /// The most characters of the URL of a directory.
 const URL_CHARS_MAX: usize = 500;
 
-/// Records a step of an order, and schedules the next attempt.
+/// Records a step of a certificate order, and schedules the next attempt.
 pub(super) fn record(entry: &mut ListedName, step: &OrderStep, now: Millis) -> Result<(), Refusal> {
     match step {
         OrderStep::Waiting(problem) => {
@@ -62,7 +62,8 @@ pub(super) fn record(entry: &mut ListedName, step: &OrderStep, now: Millis) -> R
     Ok(())
 }
 
-/// The milliseconds until the next order, after a failure that `entry` does not count yet.
+/// Returns the milliseconds until the next certificate order, after a failure that `entry` does not
+/// count yet.
 fn wait_after(cause: FailureCause, entry: &ListedName, now: Millis) -> i64 {
     let back_off = |earlier: u32| {
         let minutes = usize::try_from(earlier).ok().and_then(|at| RETRY_MINUTES.get(at));

@@ -18,7 +18,8 @@ pub struct SignInCode {
 }
 
 impl SignInCode {
-    /// The mailbox hash, zero-padded to take the place of the address in the key of the code's row.
+    /// Returns the mailbox hash, zero-padded to take the place of the address in the key of the
+    /// code's row.
     pub fn row_index(mailbox: Digest) -> EmailIndex {
         let mut index = [0; 32];
         index.iter_mut().zip(mailbox).for_each(|(to, from)| *to = from);

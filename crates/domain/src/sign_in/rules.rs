@@ -87,8 +87,8 @@ impl Rule for SignIn {
 }
 
 impl SignIn {
-    /// Whether the code is correct and the address has no account. All wrong codes get the same
-    /// answer, so they do not reveal which addresses have an account.
+    /// Returns whether the code is correct and the address has no account. All wrong codes get the
+    /// same answer, so they do not reveal which addresses have an account.
     pub(crate) fn creates_account(&self, view: &impl View, now: Millis) -> bool {
         let address = self.account.email_index;
         self.code.typed_for(address).is_right(view, now) && by_email(view, address).is_none()
@@ -123,7 +123,8 @@ fn is_on<V: View>(draft: &mut Draft<'_, V>) -> bool {
 }
 
 impl SignInCode {
-    /// This code, as typed for an address of its mailbox.
+    /// Prepares this sign-in code for verification against `address`. Its rate limit is that of the
+    /// mailbox.
     pub fn typed_for(self, address: EmailIndex) -> TypedCode {
         let mailbox = Self::row_index(self.mailbox);
         TypedCode::counted_under(CodePurpose::SignIn, mailbox, address, self.mac)
@@ -141,6 +142,7 @@ fn require_code<V: View>(
     if is_allowed { Ok(()) } else { Err(Refusal::CodeInvalid) }
 }
 
+/// Invalidates a sign-in code after it was used.
 fn use_up<V: View>(draft: &mut Draft<'_, V>, code: TypedCode) {
     if !seeded::keeps_code() {
         code.use_up(draft);

@@ -98,8 +98,8 @@ pub(crate) fn pool_of<V: View>(draft: &mut Draft<'_, V>, id: PoolId) -> Arc<Pool
     draft.get::<Pool>(id).expect("a pool is created with its product or sale, and stays")
 }
 
-/// The pool that holds a pool's free units: itself, or the product's pool if it belongs to a closed
-/// sale.
+/// Returns the pool that holds a pool's free units: itself, or the product's pool if it belongs to
+/// a closed sale.
 pub(crate) fn free_units_of<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> PoolId {
     let PoolId::Sale(id) = pool else { return pool };
     draft.get::<Sale>(id).filter(|sale| sale.closed).map_or(pool, |it| PoolId::Product(it.product))

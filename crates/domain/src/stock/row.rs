@@ -131,8 +131,8 @@ pub enum Reason {
 }
 
 impl Reason {
-    /// The source and destination buckets. For a transfer between two pools, those of the pool that
-    /// the units leave.
+    /// Returns the source and destination buckets. For a transfer between two pools, those of the
+    /// pool that the units leave.
     pub const fn buckets(self) -> (Bucket, Bucket) {
         match self {
             Self::StockIn => (Bucket::Outside, Bucket::Available),

@@ -7,7 +7,7 @@ use crate::order::row::UnshippedByPool;
 use crate::sale::row::SalesByProduct;
 use crate::view::View;
 
-/// The sold units of a pool that were neither shipped nor handed over.
+/// Returns the sold units of a pool that were neither shipped nor handed over.
 pub fn unshipped(view: &impl View, pool: PoolId) -> u64 {
     let (first, last) = ((pool, OrderId::new(0), 0), (pool, OrderId::new(u128::MAX), u32::MAX));
     view.scan::<UnshippedByPool>(first, last, usize::MAX)
@@ -16,7 +16,8 @@ pub fn unshipped(view: &impl View, pool: PoolId) -> u64 {
         .sum()
 }
 
-/// The available, held and unshipped units of a product, in its general stock and in all of its sales.
+/// Returns the available, held and unshipped units of a product, in its general stock and in all of
+/// its sales.
 pub fn on_hand(view: &impl View, product: ProductId) -> u64 {
     let first = (product, false, Revision::new(0), SaleId::new(0));
     let last = (product, true, Revision::new(u64::MAX), SaleId::new(u128::MAX));

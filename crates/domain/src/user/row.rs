@@ -116,7 +116,7 @@ impl User {
         self.account.as_ref().is_some_and(|account| account.password_version > 0)
     }
 
-    /// Whether they may sign in with a code alone.
+    /// Returns whether the user may sign in with a code alone.
     pub fn takes_codes(&self) -> bool {
         self.is_active() && self.role == Role::Customer && self.second_factor().is_none()
     }

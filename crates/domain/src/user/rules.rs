@@ -266,7 +266,7 @@ fn reset_password<V: View>(
     Ok(Done::User(command.user))
 }
 
-/// The account with a new password. Also clears its failed logins.
+/// Returns the account with a new password. Also clears its failed logins.
 fn with_password<V: View>(
     draft: &mut Draft<'_, V>,
     account: &Account,
@@ -339,8 +339,8 @@ fn manage<V: View>(
     Ok(Done::User(command.id))
 }
 
-/// Whether the command's data key is the one that the new customer will keep. Another of their
-/// commands may have stored a different key first.
+/// Returns whether the command's data key is the one that the new customer will keep. Another of
+/// their commands may have stored a different key first.
 pub(crate) fn has_their_key<V: View>(draft: &mut Draft<'_, V>, new: &NewCustomer) -> bool {
     let user = draft.get::<User>(new.id);
     user.and_then(|user| user.data_key.clone()).is_none_or(|key| key == new.data_key)
@@ -385,7 +385,7 @@ fn erase<V: View>(
     Ok(Done::User(command.id))
 }
 
-/// Whether these rows allow a user to be erased.
+/// Returns whether these rows allow a user to be erased.
 pub fn may_be_erased(rows: &impl View, id: UserId) -> bool {
     let mut draft = Draft::new(rows, Stamp::default());
     draft.get::<User>(id).is_none_or(|user| require_erasable(&mut draft, &user).is_ok())
@@ -407,14 +407,14 @@ fn is_last_admin<V: View>(draft: &Draft<'_, V>, user: &User) -> bool {
     user.is_active_admin() && active_admins(draft).len() < 2
 }
 
-/// The user with the epoch incremented, which invalidates all earlier sessions and tokens.
+/// Returns the user with the epoch incremented, which invalidates all earlier sessions and tokens.
 fn next_epoch<V: View>(user: &User, draft: &Draft<'_, V>) -> User {
     let token_epoch = user.token_epoch.saturating_add(1);
     User { token_epoch, epoch_at: Some(draft.now()), ..user.clone() }
 }
 
-/// The first two admins who can sign in. Neither the sweep nor the catch-up changes users, so the
-/// rows before the decision are current.
+/// Returns the first two admins who can sign in. Neither the sweep nor the catch-up changes users,
+/// so the rows before the decision are current.
 fn active_admins<V: View>(draft: &Draft<'_, V>) -> Vec<UserId> {
     draft.base().scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 2)
 }

@@ -58,8 +58,8 @@ pub(crate) fn each<V: View>(
     successors(from(0), move |head| from(head.size.saturating_add(1)))
 }
 
-/// The largest requested quantity that the available units can serve. Nobody gets more than the
-/// limit per customer, so that many units can serve any entry.
+/// Returns the largest requested quantity that the available units can serve. Nobody gets more than
+/// the limit per customer, so that many units can serve any entry.
 pub(crate) fn size_max<V: View>(draft: &Draft<'_, V>, pool: &Pool, sale: Option<&Sale>) -> u8 {
     let available = pool.balances.available;
     let serves_any = sale.is_some_and(|sale| available >= sale.per_customer_limit.into())

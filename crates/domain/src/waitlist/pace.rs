@@ -29,7 +29,7 @@ impl Pace {
         Millis::new(i64::try_from(self.next_us.div_ceil(1_000)).unwrap_or(i64::MAX))
     }
 
-    /// The pace after the waitlist of the sale `line` has had a turn at `now`.
+    /// Returns the pace after the waitlist of the sale `line` has had a turn at `now`.
     pub(crate) fn after_turn(self, line: SaleId, now: Millis, per_second: u32) -> Self {
         let now_us = u64::try_from(now.get()).unwrap_or(0).saturating_mul(1_000);
         let interval_us = (1_000_000 + SLACK_US).div_ceil(per_second.max(1).into());

@@ -10,8 +10,8 @@ use crate::kernel::value::Revision;
 use crate::stock::row::Pool;
 use crate::view::View;
 
-/// The number of entries on the same waitlist with an earlier ticket, counted up to `most`; `None`
-/// if the entry has ended.
+/// Returns the number of entries on the same waitlist with an earlier ticket, counted up to `most`;
+/// `None` if the entry has ended.
 pub fn position(view: &impl View, entry: &WaitlistEntry, most: usize) -> Option<u32> {
     entry.is_waiting().then(|| before(view, entry, entry.rank(), most))
 }
@@ -52,7 +52,8 @@ pub fn ahead_in_draw(
     Some(Ahead { at_most: listed.saturating_add(between), is_exact })
 }
 
-/// The number of entries on the waitlist that are listed before this rank, counted up to `most`.
+/// Returns the number of entries on the waitlist that are listed before this rank, counted up to
+/// `most`.
 fn before(view: &impl View, entry: &WaitlistEntry, rank: Revision, most: usize) -> u32 {
     let first = (entry.pool, REVISIONS.0, WaitlistEntryId::new(0));
     let own = (entry.pool, rank, entry.id);

@@ -79,7 +79,7 @@ fn may_be_served<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
     has_line && row.balances.available > 0 && is_orderable(draft, pool)
 }
 
-/// The pools whose waitlist may be servable, because they got units or take orders again.
+/// Returns the pools whose waitlist may be servable, because they got units or take orders again.
 fn changed<V: View>(draft: &mut Draft<'_, V>) -> Vec<PoolId> {
     let has_line = |pool: &Pool| pool.waiting > 0 && pool.balances.available > 0;
     let pools = draft.written::<Pool>().map(|(_, pool)| pool);
@@ -215,14 +215,15 @@ fn advance<V: View>(
     draft.get::<WaitlistEntry>(entry.id).filter(|_| is_served)
 }
 
-/// Whether the entry's customer has an unpaid order on its sale. That is temporary, so the entry
-/// keeps its place.
+/// Returns whether the entry's customer has an unpaid order on its sale. That is temporary, so the
+/// entry keeps its place.
 fn must_wait<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
     let sale = queue::sale_of(draft, entry).filter(|_| draft.has(Feature::KeptPlaces));
     sale.is_some_and(|sale| create::require_no_hold(draft, entry.customer, &sale).is_err())
 }
 
-/// The quantity to order for an entry: what it wants, capped by the customer's remaining allowance.
+/// Returns the quantity to order for an entry: what it wants, capped by the customer's remaining
+/// allowance.
 fn quantity<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> u32 {
     let sale = queue::sale_of(draft, entry).filter(|_| draft.has(Feature::KeptPlaces));
     let buyer = Buyer { id: entry.customer, claim: None };
@@ -239,7 +240,8 @@ fn has_walked_enough<V: View>(draft: &Draft<'_, V>) -> bool {
     draft.written::<Draw>().map(walked).fold(0, u32::saturating_add) >= PLACES_MAX
 }
 
-/// Whether this variant of a paced sale has had its turn, so that the other variants go first.
+/// Returns whether this variant of a paced sale has had its turn, so that the other variants go
+/// first.
 fn had_its_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
     let PoolId::Sale(id) = pool else { return false };
     let pace = draft.get::<Sale>(id).and_then(|sale| pace_of(draft, &sale));
@@ -309,8 +311,8 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
     }
 }
 
-/// The address for an entry's order: the current saved address, or else the entry's own copy, or
-/// else one to be provided later.
+/// Returns the address for an entry's order: the current saved address, or else the entry's own
+/// copy, or else one to be provided later.
 fn ship_to<V: View>(draft: &Draft<'_, V>, entry: &WaitlistEntry) -> Option<ShipTo> {
     let copy = || entry.address.clone().map(|sealed| ShipTo::sent(sealed, entry.country));
     let known = entry.saved_address.map(ShipTo::Saved).or_else(copy);

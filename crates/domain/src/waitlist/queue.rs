@@ -37,7 +37,8 @@ pub(crate) const CLOSED_MAX: usize = 256;
 /// data, and the rest are dropped when they expire.
 const FORGOTTEN_MAX: usize = 1_000;
 
-/// Whether the available units are reserved for a draw, or could serve an entry on the waitlist.
+/// Returns whether the available units are reserved for a draw, or could serve an entry on the
+/// waitlist.
 pub(crate) fn is_spoken_for<V: View>(
     draft: &mut Draft<'_, V>,
     pool: &Pool,
@@ -53,7 +54,7 @@ pub(crate) fn is_spoken_for<V: View>(
         || (pool.waiting > 0 && head(draft, pool.id, 0, fits).is_some())
 }
 
-/// The pools whose waitlist has entries.
+/// Returns the pools whose waitlist has entries.
 pub(crate) fn pools<V: View>(draft: &Draft<'_, V>) -> Vec<PoolId> {
     let end_of = |pool| (pool, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
     let last = end_of(PoolId::Sale(SaleId::new(u128::MAX)));
@@ -62,8 +63,8 @@ pub(crate) fn pools<V: View>(draft: &Draft<'_, V>) -> Vec<PoolId> {
     std::iter::successors(first, |pool| next(end_of(*pool))).collect()
 }
 
-/// Whether somebody waits for a parcel of this product that these rules would charge for in another
-/// currency, so that their turn would end their place.
+/// Checks whether any product that `is_concerned` selects has a waitlist, and would get a shipping
+/// fee in another currency under `rules`. Its entries could then not become orders.
 pub(crate) fn would_be_stranded<V: View>(
     draft: &Draft<'_, V>,
     rules: &[ShippingRule],
@@ -131,7 +132,7 @@ pub(crate) fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, 
     finish(draft, entry, EntryStatus::Promoted, Ok(order.id));
 }
 
-/// Whether a waiting entry becomes a reservation at its turn.
+/// Returns whether a waiting entry becomes a reservation at its turn.
 pub(super) fn is_reserving<V: View>(draft: &mut Draft<'_, V>, entry: WaitlistEntryId) -> bool {
     draft.has(Feature::Reservations) && draft.get::<ReservingEntry>(entry).is_some()
 }
@@ -182,7 +183,7 @@ pub(crate) fn publish<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) 
     });
 }
 
-/// The sale that an entry waits for; `None` if it waits for general stock.
+/// Returns the sale that an entry waits for; `None` if it waits for general stock.
 pub(super) fn sale_of<V: View>(
     draft: &mut Draft<'_, V>,
     entry: &WaitlistEntry,

@@ -112,7 +112,7 @@ pub struct WaitlistEntry {
 }
 
 impl WaitlistEntry {
-    /// Whether it is on the waitlist.
+    /// Returns whether the entry is on the waitlist.
     pub fn is_waiting(&self) -> bool {
         matches!(self.status, EntryStatus::Waiting | EntryStatus::PassedOver)
     }
@@ -122,20 +122,21 @@ impl WaitlistEntry {
         self.status == EntryStatus::Waiting
     }
 
-    /// Whether it is waiting in a draw, and the cursor has not reached it.
+    /// Returns whether the entry is waiting in a draw, and the cursor has not reached it.
     pub fn is_unreached(&self) -> bool {
         self.is_waiting() && self.lot.is_some_and(|lot| lot.passed_at.is_none())
     }
 
-    /// Its sort key in the waitlist's indexes: its ticket, or else the place at which a draw passed
-    /// it. Each leaf took a log entry, so every place is below the tickets of later entries.
-    /// Entries that the cursor has not reached have no rank yet, and are listed last.
+    /// Returns the entry's sort key in the waitlist's indexes: its ticket, or else the place at
+    /// which a draw passed it. Each leaf took a log entry, so every place is below the tickets of
+    /// later entries. Entries that the cursor has not reached have no rank yet, and are listed
+    /// last.
     pub fn rank(&self) -> Revision {
         let Some(lot) = self.lot else { return self.row.created.revision };
         lot.passed_at.map_or(REVISIONS.1, |place| Revision::new(place.into()))
     }
 
-    /// Its quantity as a key of [`WaitingBySize`]; the rules allow 1 to 100 units.
+    /// Returns the entry's quantity as a key of [`WaitingBySize`]; the rules allow 1 to 100 units.
     pub(super) fn size(&self) -> u8 {
         u8::try_from(self.quantity).unwrap_or(u8::MAX)
     }

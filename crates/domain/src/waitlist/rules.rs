@@ -48,7 +48,8 @@ impl Rule for WaitlistJoin {
         Needs::AnyUser
     }
 
-    /// Touches what an order would, because a customer who could buy must not join the waitlist.
+    /// Returns the same rows to catch up as an order would, because a customer who could buy must
+    /// not join the waitlist.
     fn touches(&self) -> Vec<Touch> {
         let line = RequestedLine { target: self.target, quantity: self.quantity };
         create::touches(&[line], Touch::OwnHold)

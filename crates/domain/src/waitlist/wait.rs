@@ -13,14 +13,14 @@ use crate::sale::row::Sale;
 use crate::stock::row::{Bucket, Pool, PoolId};
 use crate::view::View;
 
-/// Until when a draw's free units are held back, if they are.
+/// Returns the time until which a draw's free units are held back, or `None` if they are not.
 pub(crate) fn until<V: View>(draft: &mut Draft<'_, V>, draw: &Draw) -> Option<Millis> {
     let wait = draft.has(Feature::WaitingUnits).then(|| draft.get::<UnitsWait>(draw.sale))??;
     (draft.now() < wait.until && has_entries(draft, draw)).then_some(wait.until)
 }
 
-/// Like `until`, for free units that are too few for any entry of the draw. Starts holding them
-/// back if they were just freed, and were not held back before.
+/// Starts holding back free units that are too few for any entry of the draw, if they were just
+/// freed and not held back before. Returns when the hold ends, or `None` if there is none.
 pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, draw: &Draw) -> Option<Millis> {
     if !draft.has(Feature::WaitingUnits) || !has_entries(draft, draw) {
         return None;
@@ -38,8 +38,8 @@ fn has_entries<V: View>(draft: &Draft<'_, V>, draw: &Draw) -> bool {
     !draw.unreached.is_empty() || heads.any(|head| draw.has_passed(head.rank))
 }
 
-/// Whether this decision freed units in an empty pool, and they were not held back before. Units
-/// that were held back come from orders placed after that period ended.
+/// Returns whether this decision freed units in an empty pool, and they were not held back before.
+/// Units that were held back come from orders placed after that period ended.
 fn are_new<V: View>(draft: &mut Draft<'_, V>, last: UnitsWait) -> bool {
     let pool = PoolId::Sale(last.sale);
     let freed = draft.movements().iter();

@@ -55,7 +55,7 @@ impl DisabledBy {
 }
 
 impl Webhook {
-    /// Whether it subscribes to events with this name.
+    /// Returns whether the webhook subscribes to events with this name.
     pub fn wants(&self, event: &str) -> bool {
         self.events.is_empty() || self.events.iter().any(|wanted| wanted == event)
     }

@@ -269,15 +269,15 @@ fn restart<V: View>(
     })
 }
 
-/// The API parses the URL; this checks only its length, characters and scheme.
+/// Checks the length, characters and scheme of a webhook's URL. The API parses it fully.
 fn check_url(url: &str) -> Result<(), Refusal> {
     field::text("/url", url, WEBHOOK_URL_CHARS_MAX)?;
     let is_web = url.starts_with("https://") || url.starts_with("http://");
     field::require(is_web, "/url", "invalid")
 }
 
-/// The API validates the event names. The rule does not, because another release may know more of
-/// them.
+/// Checks the number and the length of event names. Only the API checks that they exist, because
+/// another release may know more of them.
 fn check_events(events: &[String]) -> Result<(), Refusal> {
     field::require(events.len() <= EVENTS_MAX, "/events", "too_many")?;
     events.iter().try_for_each(|event| field::text("/events", event, WORD_CHARS_MAX))

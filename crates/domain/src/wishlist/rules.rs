@@ -132,8 +132,9 @@ pub(crate) fn order<V: View>(
     create::create_at(draft, customer, &command, Source::Wishlist, None, is_reservation)
 }
 
-/// The lines for an order of the whole list, in the order in which they were added, and at most one
-/// more than an order may have. Draft products are left out, as they are when the list is shown.
+/// Returns the lines for an order of the whole list, in the order in which they were added, and at
+/// most one more than an order may have. Draft products are left out, as they are when the list is
+/// shown.
 pub(crate) fn lines<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<RequestedLine> {
     let targets = targets(draft, customer, WISHLIST_ITEMS_MAX).into_iter();
     let shown =
@@ -144,8 +145,8 @@ pub(crate) fn lines<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<
     items.map(|item| RequestedLine { target: item.target, quantity: item.quantity }).collect()
 }
 
-/// The targets on the list, in the order in which they were added. Neither the sweep nor the
-/// catch-up changes wishlists, so the rows before the decision are current.
+/// Returns the targets on the list, in the order in which they were added. Neither the sweep nor
+/// the catch-up changes wishlists, so the rows before the decision are current.
 fn targets<V: View>(draft: &Draft<'_, V>, customer: UserId, limit: usize) -> Vec<PoolId> {
     let first = (customer, REVISIONS.0, PoolId::Product(ProductId::new(0)));
     let last = (customer, REVISIONS.1, PoolId::Sale(SaleId::new(u128::MAX)));

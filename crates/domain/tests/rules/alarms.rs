@@ -10,7 +10,7 @@ use crate::shop::*;
 
 const DAY: i64 = 24 * 60 * MINUTE;
 
-/// A shop with two admins and a customer.
+/// Returns a shop with two admins and a customer.
 fn shop() -> Shop {
     let mut shop = Shop::empty();
     (1..=3).for_each(|number| shop.sign_up(number));

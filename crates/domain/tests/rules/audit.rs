@@ -14,7 +14,7 @@ fn reveal(id: u128, bytes: usize) -> Action {
     Action::OrderReveal(OrderReveal { id: oid(id), reason: Sealed(vec![9; bytes]) })
 }
 
-/// Who did what to what since the level was raised, oldest first.
+/// Returns the audit entries as (actor, action, target) since the level was raised, oldest first.
 fn log(shop: &Shop) -> Vec<(u128, String, String)> {
     let entries = shop.memory.all::<AuditEntry>().skip_while(|it| it.action == "FeatureLevelRaise");
     entries.map(|row| (row.actor.get(), row.action.clone(), row.target.clone())).collect()
@@ -109,7 +109,7 @@ fn a_repeat_with_its_key_is_one_entry() {
     assert_eq!(log(&shop).len(), 3);
 }
 
-/// A chain of several entries.
+/// Returns a state whose audit log has several entries.
 fn busy() -> Memory {
     let mut shop = Shop::with_sale(3);
     shop.done(STAFF, pause(SALE));

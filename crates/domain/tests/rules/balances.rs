@@ -68,19 +68,20 @@ fn moves() -> impl Strategy<Value = Move> {
     ]
 }
 
-/// The encrypted bytes differ by country, because the rules ignore a new address with the same bytes.
+/// Returns a shipping address in this country. The encrypted bytes differ by country, because the
+/// rules ignore a new address with the same bytes.
 fn address(country: &str) -> ShipTo {
     ShipTo::sent(Sealed(country.repeat(20).into_bytes()), CountryCode::new(country))
 }
 
 /// A shop, and a bank account that is kept from the accepted commands alone.
-struct Desk {
+struct BankModel {
     shop: Shop,
     orders: u128,
     bank: i64,
 }
 
-impl Desk {
+impl BankModel {
     fn new() -> Self {
         let mut shop = Shop::empty();
         for (id, price, rate) in [(1, 1_000, 1_900), (2, 333, 700)] {
@@ -100,11 +101,12 @@ impl Desk {
             ..Profile::default()
         };
         shop.done(ADMIN, Action::ShopUpdate(ShopUpdate { if_version: 0, profile }));
-        let mut desk = Self { shop, orders: 0, bank: 0 };
-        desk.place();
-        desk
+        let mut model = Self { shop, orders: 0, bank: 0 };
+        model.place();
+        model
     }
 
+    /// Places the standard order for a new customer.
     fn place(&mut self) {
         self.orders += 1;
         let Action::OrderCreate(order) = order_of(self.orders, &[(P, 2), (BOOK, 1)]) else {
@@ -117,7 +119,8 @@ impl Desk {
         );
     }
 
-    /// Who asks what, and how much money the command brings to the bank if it is accepted.
+    /// Returns the actor and the action for a step, and how much money it brings to the bank if it
+    /// is accepted.
     fn command(&self, step: Move, row: &Order) -> (Actor, Action, i64) {
         let (id, order, buyer) = (row.id, row.id, customer(row.customer.get()));
         let transfer = |amount: i64, reinstate_as| {
@@ -212,6 +215,7 @@ impl Desk {
         }
     }
 
+    /// Runs one step on the order that is `back` places before the newest.
     fn make(&mut self, step: Move, back: u128) {
         match step {
             Move::Order => self.place(),
@@ -226,6 +230,8 @@ impl Desk {
         self.orders = self.shop.memory.orders().count() as u128;
     }
 
+    /// Checks that the orders, the transactions and the tax sums agree with the modelled bank
+    /// account.
     fn check(&self) -> Result<(), TestCaseError> {
         let memory = &self.shop.memory;
         let transactions = || memory.all::<Transaction>();
@@ -297,7 +303,8 @@ impl Desk {
     }
 }
 
-/// The items and the shipping, less a waiver, are what was paid, and so are the amounts at each tax rate.
+/// Checks that the items and the shipping, less a waiver, are what was paid, and so are the amounts
+/// at each tax rate.
 fn check_receipt(order: &Order) -> Result<(), TestCaseError> {
     let (paid, shares) = (order.payment.captures[0].amount, order.paid_tax_shares());
     prop_assert_eq!(
@@ -315,19 +322,19 @@ fn check_receipt(order: &Order) -> Result<(), TestCaseError> {
 fn money_received_is_revenue_plus_refunds_plus_what_is_owed() {
     let met = RefCell::new(BTreeMap::new());
     let property = |history: Vec<(Move, u128)>| {
-        let mut desk = Desk::new();
+        let mut model = BankModel::new();
         for (step, back) in history {
-            desk.make(step, back);
-            desk.check()?;
+            model.make(step, back);
+            model.check()?;
         }
-        for order in desk.shop.memory.orders() {
+        for order in model.shop.memory.orders() {
             let transfers = || order.payment.extra.balance.iter().flat_map(|it| &it.transfers);
             let has = |status| transfers().any(|it| it.status == status);
             let is_abroad = |it: &Transaction| {
                 it.order == order.id && it.tax_country != order.extra.tax_country
             };
             for (name, is_met) in [
-                ("moved", desk.shop.memory.all::<Transaction>().any(is_abroad)),
+                ("moved", model.shop.memory.all::<Transaction>().any(is_abroad)),
                 ("waived", order.payment.waived() > 0),
                 ("surplus", order.status.is_sold() && order.payment.captures.len() > 1),
                 ("reversed", has(TransferStatus::Reversed) && order.status == Status::Canceled),
@@ -350,7 +357,7 @@ fn money_received_is_revenue_plus_refunds_plus_what_is_owed() {
 /// A provider's notification that changes nothing must not invalidate a form that staff have open.
 #[test]
 fn a_lookup_at_the_provider_keeps_the_version_of_its_order() {
-    let Desk { mut shop, .. } = Desk::new();
+    let BankModel { mut shop, .. } = BankModel::new();
     shop.done(Actor::Node, captured(1, "card", TOTAL));
     let version = shop.row(1).row.version;
     shop.done(Actor::Node, Action::PaymentLook(PaymentLook { order: oid(1), reason: None }));

@@ -35,17 +35,17 @@ const APART: &str = "ProductCreate VariantCreate SaleCreate SaleVariantAdd Featu
 /// These change only an order's payment, or how it is listed for staff.
 const OF_MONEY: &str = "PaymentLook RefundRetry SaleRefundRetry PaymentReview OrdersAcknowledge";
 
-/// Four entrants wait for two units.
+/// Returns a draw that has not opened, with four entrants for two units.
 fn collecting() -> Drop {
     Drop::collecting(Shop::empty(), 2, 4)
 }
 
-/// Two of them have to pay.
+/// Returns a finished draw with four entrants, whose two winners have not paid yet.
 fn drawn() -> Drop {
     collecting().throw()
 }
 
-/// The first has paid, and the parcel has left.
+/// Returns a draw whose first winner's order is paid and shipped, and that order's id.
 fn shipped() -> (Drop, OrderId) {
     let mut drop = drawn();
     let id = drop.won(0).id;
@@ -62,12 +62,14 @@ const fn adjust(adjustment: Adjustment, quantity: u64) -> Action {
     Action::StockAdjust(StockAdjust { pool: S, adjustment, quantity, note: None })
 }
 
+/// Builds an update of the sale with `change` applied.
 fn sale(drop: &Drop, change: impl FnOnce(&mut SaleUpdate)) -> Action {
     let mut update = no_update(SALE, drop.shop.sale().row.version);
     change(&mut update);
     Action::SaleUpdate(update)
 }
 
+/// Builds an update of the product with `change` applied.
 fn product(drop: &Drop, change: impl FnOnce(&mut ProductUpdate)) -> Action {
     let mut update =
         no_product_update(PRODUCT, drop.shop.memory.product(PRODUCT).unwrap().row.version);
@@ -75,12 +77,14 @@ fn product(drop: &Drop, change: impl FnOnce(&mut ProductUpdate)) -> Action {
     Action::ProductUpdate(update)
 }
 
+/// Builds an update of the settings with `change` applied.
 fn settings(drop: &Drop, change: impl FnOnce(&mut Settings)) -> SettingsUpdate {
     let mut settings = drop.shop.memory.settings();
     change(&mut settings);
     SettingsUpdate { if_version: settings.row.version, settings }
 }
 
+/// Builds a profile update with one shipping rule, and with withdrawal enabled.
 fn shipping(drop: &Drop, country: &str, fee: Money) -> Action {
     let shipping =
         vec![ShippingRule { countries: vec![CountryCode::new(country)], fee, free_from: None }];
@@ -93,7 +97,9 @@ fn shipping(drop: &Drop, country: &str, fee: Money) -> Action {
 struct Tried(BTreeSet<&'static str>);
 
 impl Tried {
-    /// `expected` is the kinds of its acts, `shown` for another intervention, or nothing. Staff are warned of both.
+    /// Runs a staff command, and asserts its effect on the draw. `expected` lists the kinds of its
+    /// acts, is `shown` for another intervention, or is empty. Staff must be warned of any
+    /// intervention.
     #[track_caller]
     fn is(&mut self, drop: &mut Drop, action: Action, expected: &str) {
         let acts = |drop: &Drop| {
@@ -109,13 +115,15 @@ impl Tried {
         assert_eq!(found.join(" "), expected, "{name}");
     }
 
-    /// The same for a command that depends on the rows.
+    /// Builds a staff command from the current rows, runs it, and asserts its `expected` effect on
+    /// the draw.
     #[track_caller]
     fn with(&mut self, drop: &mut Drop, action: impl FnOnce(&Drop) -> Action, expected: &str) {
         let action = action(drop);
         self.is(drop, action, expected);
     }
 
+    /// Checks which staff commands count as interventions before the draw opens.
     fn before_the_opening(&mut self) {
         let drop = &mut collecting();
         self.is(drop, pause(SALE), "");
@@ -191,6 +199,7 @@ impl Tried {
         );
     }
 
+    /// Checks which staff commands count as interventions while the winners' orders are unpaid.
     fn while_winners_pay(&mut self) {
         let drop = &mut drawn();
         let (first, second) = (drop.won(0), drop.won(1).id);
@@ -236,6 +245,7 @@ impl Tried {
         self.is(drop, close(SALE), "closing");
     }
 
+    /// Checks which transfers and staff-recorded withdrawals count as interventions.
     fn with_transfers_and_letters(&mut self) {
         let mut drop = collecting();
         drop.shop.done(ADMIN, shipping(&drop, "DE", won(0)));
@@ -269,6 +279,7 @@ impl Tried {
         assert_eq!(drop.outcome().count(PlaceStatus::RemovedByShop), 2);
     }
 
+    /// Checks which staff commands count as interventions after a winner's order has shipped.
     fn after_shipping(&mut self) {
         let (mut drop, id) = shipped();
         self.is(&mut drop, Action::OrderRefund(OrderRefund::whole(id)), "");

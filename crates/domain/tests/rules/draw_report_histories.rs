@@ -259,7 +259,8 @@ impl Witness {
         }
     }
 
-    /// Looks at a sale, its product and its orders as an entrant would.
+    /// Records the changes between `before` and `now` that an entrant would see as staff
+    /// influencing a draw.
     fn see_steering(&mut self, before: &Memory, now: &Memory, is_staff: bool) {
         for draw in before.all::<Draw>().filter(|it| it.entries > 0) {
             let (id, pool) = (draw.sale, PoolId::Sale(draw.sale));
@@ -309,6 +310,7 @@ impl Witness {
         }
     }
 
+    /// Checks whether staff were seen to influence this sale's draw.
     fn is_steered(&self, sale: SaleId) -> bool {
         self.steered.iter().any(|it| it.0 == sale)
     }
@@ -319,7 +321,8 @@ impl Witness {
         entrants.find(|(key, it)| key.0 == sale && it.orders.contains(&order)).map(|(key, _)| key.1)
     }
 
-    /// The fates that an entrant's story allows: two, where it depends on when staff blocked it.
+    /// Returns the fates that an entrant's story allows: two, where it depends on when staff
+    /// blocked it.
     fn fates(it: &Entrant, now: &Memory) -> Vec<PlaceStatus> {
         let order = it.orders.last().and_then(|id| now.order(*id));
         let own = match (order.as_ref().map(|it| it.status), it.entry.reason) {
@@ -343,6 +346,7 @@ impl Witness {
             .collect()
     }
 
+    /// Checks a draw report against the history that the test has observed.
     fn recount(&mut self, now: &Memory, outcome: &DrawReport) -> Verdict {
         let (sale, draw) = (outcome.sale, now.get::<Draw>(outcome.sale).unwrap());
         prop_assert_eq!(outcome.reached(), draw.cursor);

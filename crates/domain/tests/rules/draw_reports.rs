@@ -68,6 +68,7 @@ fn draw_of(id: SaleId, units: u64, opens_at: i64) -> Action {
 }
 
 impl Drop {
+    /// Creates a draw for `units` that has not opened, and enters this many customers.
     pub(crate) fn collecting(mut shop: Shop, units: u64, entrants: u8) -> Self {
         shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 10)));
         shop.done(STAFF, draw_of(SALE, units, MINUTE));
@@ -85,6 +86,7 @@ impl Drop {
         Self { shop, order: Vec::new() }
     }
 
+    /// Advances to the opening, performs the draw, and records the drawn order.
     pub(crate) fn throw(mut self) -> Self {
         self.shop.now = MINUTE;
         self.shop.done(Actor::Node, Action::DrawThrow(fixture::throw(SALE)));
@@ -128,6 +130,7 @@ impl Drop {
         self.warned(Action::SaleUpdate(update), &["changes"]);
     }
 
+    /// Returns the order of the winner at this place.
     pub(crate) fn won(&self, place: usize) -> Order {
         let entry = self.shop.memory.get::<WaitlistEntry>(WaitlistEntryId::new(self.order[place]));
         self.shop.row(entry.unwrap().order.unwrap().get())
@@ -142,6 +145,7 @@ impl Drop {
         (*self.shop.memory.get::<DrawReport>(SALE).unwrap()).clone()
     }
 
+    /// Asserts the status of each place, and the number of interventions in the report.
     #[track_caller]
     fn shows(&self, fates: &[PlaceStatus], count: u64) {
         let places: Vec<_> = self.shop.memory.all::<DrawPlace>().map(|it| it.fate).collect();

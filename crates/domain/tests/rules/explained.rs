@@ -43,6 +43,7 @@ impl Known {
         self
     }
 
+    /// Applies an event to this state, if it is about the order `of`.
     fn read(&mut self, event: &Event, of: &Order) {
         match event {
             Event::OrderCreated { order, lines, total, .. } if *order == of.id => {

@@ -31,6 +31,7 @@ fn acme(shop: &Shop) -> Acme {
     shop.memory.all::<Acme>().next().unwrap().clone()
 }
 
+/// Builds the report that a certificate with this validity was issued.
 fn issued(begins_at: i64, expires_at: i64) -> Action {
     let (begins_at, expires_at) = (Millis::new(begins_at), Millis::new(expires_at));
     let certificate =
@@ -81,7 +82,7 @@ fn a_revoked_invitation_admits_nobody_and_leaves_the_others() {
 }
 
 #[test]
-fn an_order_is_due_with_a_third_left_and_failures_double_the_wait() {
+fn a_certificate_renews_with_a_third_of_its_life_left_and_failures_double_the_backoff() {
     let mut shop = Shop::empty();
     shop.done(Actor::Node, issued(0, 90 * DAY));
     assert_eq!(acme(&shop).next_at.get(), 60 * DAY);

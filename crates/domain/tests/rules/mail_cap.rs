@@ -19,6 +19,7 @@ struct Buyer {
 }
 
 impl Buyer {
+    /// Creates a shop at this level, with one product and one buyer.
     fn at(level: Level) -> Self {
         let mut shop = Shop::at(level).and_product();
         shop.sign_up(1);
@@ -30,6 +31,7 @@ impl Buyer {
         self.shop.memory.all::<Effect>().filter(|it| it.priority().is_some()).count()
     }
 
+    /// Places an order for one unit, and returns its number.
     fn order(&mut self) -> u128 {
         self.orders += 1;
         self.shop.done(self.actor, order_of(self.orders, &[(P, 1)]));
@@ -49,7 +51,7 @@ impl Buyer {
 
 /// Story: a buyer who repeated one act 50 times got 50 mails, and could use up the relay's quota.
 #[test]
-fn a_buyer_causes_twenty_mails_in_any_day() {
+fn a_buyer_triggers_at_most_twenty_mails_a_day() {
     let mut buyer = Buyer::at(Level::FIFTH);
     assert_eq!(buyer.cancelled(5, buyer.actor), 5);
     buyer.shop.now += 23 * HOUR;

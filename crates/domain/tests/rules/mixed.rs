@@ -63,7 +63,8 @@ pub(crate) fn mixed() -> impl Strategy<Value = Mixed> {
 }
 
 impl Run {
-    /// The command for such an operation. Mostly it is for an order with which it can succeed.
+    /// Returns the command for such an operation. Mostly it is for an order with which it can
+    /// succeed.
     pub(crate) fn mixed(&self, mixed: &Mixed, step: &Step) -> (Actor, Action) {
         let suits = |order: &Order| match mixed {
             _ if step.order == 3 => true,

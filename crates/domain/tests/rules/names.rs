@@ -21,6 +21,7 @@ fn create(shop: &mut Shop, name: &str) {
     report(shop, NameReport::Created { name: name.into(), has_www: true });
 }
 
+/// Returns a shop whose list of domain names was created from `OLD`.
 fn listed() -> Shop {
     let mut shop = Shop::empty();
     create(&mut shop, OLD);

@@ -66,12 +66,14 @@ impl Pair {
         Self { shop, orders: 0, there: BTreeMap::new(), answers: Vec::new() }
     }
 
-    /// The number of the link that the buyer is shown.
+    /// Returns the number of the link that the buyer is shown.
     fn shown(&self, id: u128) -> Option<u32> {
         let external = self.shop.row(id).payment.extra.external?;
         external.offered().and(external.links.len().try_into().ok())
     }
 
+    /// Sends the order's next request to the simulated other shop, and returns the response.
+    /// Returns `None` if no request is pending.
     fn call(&mut self, id: u128) -> Option<LinkReport> {
         let order = self.shop.row(id);
         let (link, call) = order.payment.extra.external?.next_call()?;
@@ -99,6 +101,7 @@ impl Pair {
         }
     }
 
+    /// Runs one step on the order that is `back` places before the newest.
     fn make(&mut self, step: Move, back: u128) {
         if self.orders == 0 || matches!(step, Move::Order) {
             let id = self.orders + 1;
@@ -144,8 +147,8 @@ impl Pair {
         }
     }
 
-    /// The other shop answers every call, and says which orders have changed.
-    fn calm_down(&mut self) {
+    /// Lets pending payments arrive, and answers all requests, so that both shops converge.
+    fn converge(&mut self) {
         self.make(Move::Arrive, 0);
         for id in 1..=self.orders {
             let look = PaymentLook { order: oid(id), reason: None };
@@ -156,6 +159,7 @@ impl Pair {
         }
     }
 
+    /// Counts the other shop's orders for order `id` that match `is_meant`.
     fn count(&self, id: u128, is_meant: impl Fn(&Theirs) -> bool) -> usize {
         self.there.iter().filter(|((of, _), it)| *of == id && is_meant(it)).count()
     }
@@ -202,7 +206,7 @@ fn what_is_paid_there_and_not_flagged_is_sold_here_and_no_order_has_two_payable_
                 prop_assert!(payable <= 1, "order {id} has {payable} payable links");
             }
         }
-        pair.calm_down();
+        pair.converge();
         let mut shipped = 0;
         for id in 1..=pair.orders {
             let settled = pair.count(id, |it| it.state == LinkState::Paid && !it.is_flagged);

@@ -58,7 +58,7 @@ struct Pair {
     responses: Vec<LinkReport>,
 }
 
-/// The order by which the other shop knows the links of this one.
+/// Returns the order by which the other shop knows the links of this one.
 fn origin(order: &Order) -> OrderId {
     order.payment.extra.external.as_ref().and_then(|it| it.origin).unwrap_or(order.id)
 }
@@ -78,6 +78,8 @@ impl Pair {
         Self { shop, orders: 0, there: BTreeMap::new(), responses: Vec::new() }
     }
 
+    /// Sends the order's next request to the simulated other shop, and reports the response. If
+    /// `is_stale`, the response shows the previous state.
     fn call(&mut self, order: &Order, is_stale: bool) {
         let Some((link, call)) =
             order.payment.extra.external.as_ref().and_then(|it| it.next_call())
@@ -109,6 +111,8 @@ impl Pair {
         self.shop.done(Actor::Node, Action::LinkReport(report));
     }
 
+    /// Edits the other shop's order for one of this order's links. An `age` of 0 is the newest
+    /// link.
     fn change(&mut self, order: &Order, age: usize, change: impl FnOnce(&mut Theirs)) {
         let links = self.there.iter_mut().rev().filter(|((of, _), _)| *of == origin(order));
         if let Some((_, (now, before))) = links.take(age + 1).last() {
@@ -121,6 +125,7 @@ impl Pair {
         self.orders += u128::from(matches!(self.shop.ask(actor, action).outcome, Outcome::Done(_)));
     }
 
+    /// Runs one step on the order that is `back` places before the newest.
     fn make(&mut self, step: Move, back: u128) {
         let next = self.orders + 1;
         if self.orders == 0 || matches!(step, Move::Order) {
@@ -173,8 +178,8 @@ impl Pair {
         }
     }
 
-    /// Nothing changes there any more, and every call gets a true response.
-    fn calm_down(&mut self) {
+    /// Reads all links again, and answers every request truthfully, so that both shops converge.
+    fn converge(&mut self) {
         for back in 0..self.orders {
             self.make(Move::Look, back);
         }
@@ -190,7 +195,7 @@ impl Pair {
         }
     }
 
-    /// The order that a link belongs to now.
+    /// Returns the order that a link belongs to now.
     fn owner_of(&self, (first, link): (OrderId, u32)) -> Order {
         let has_link = |order: &Order| {
             let link = order.payment.extra.external.as_ref().and_then(|it| it.link(link));
@@ -210,7 +215,7 @@ impl Pair {
                     self.there.get_mut(&key).unwrap().0.state = LinkState::Closed;
                 }
             }
-            self.calm_down();
+            self.converge();
             for id in 1..=self.orders {
                 let order = self.shop.row(id);
                 if order.payment.extra.review.is_some() && order.status == Status::Confirmed {
@@ -220,7 +225,7 @@ impl Pair {
                     self.make(Move::StaffCancel, self.orders - id);
                 }
             }
-            self.calm_down();
+            self.converge();
         }
     }
 }
@@ -247,7 +252,7 @@ fn what_is_paid_there_is_sold_here_or_has_a_review() {
         for (step, back) in history {
             pair.make(step, back);
         }
-        pair.calm_down();
+        pair.converge();
         for order in (1..=pair.orders).map(|id| pair.shop.row(id)) {
             let links = pair.there.iter().filter(|(key, _)| pair.owner_of(**key).id == order.id);
             let taken: Vec<_> = links.map(|(_, it)| it.0).filter(|it| it.state.is_paid()).collect();

@@ -15,7 +15,8 @@ fn shop_with(provider: Provider) -> Shop {
     shop_at(Level::NEWEST, provider)
 }
 
-/// The tests of level 1 have their counterparts in `payment_facts`.
+/// Returns a shop at this level for tests of payments through `provider`. The tests of level 1 have
+/// their counterparts in `payment_facts`.
 fn shop_at(level: Level, provider: Provider) -> Shop {
     let mut shop = Shop::at(level).and_sale(2);
     shop.order(1, S, 1);

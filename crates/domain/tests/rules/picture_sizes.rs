@@ -38,7 +38,7 @@ fn sizes(shop: &Shop) -> ImageSizes {
 }
 
 #[test]
-fn a_picture_that_kills_its_leader_is_tried_once_more_and_not_at_once() {
+fn a_resize_that_crashes_the_leader_is_retried_once_after_a_delay() {
     let mut shop = with_picture();
     shop.refused(ADMIN, step(ResizeStep::Begin));
     for _attempt in 0..2 {
@@ -52,7 +52,7 @@ fn a_picture_that_kills_its_leader_is_tried_once_more_and_not_at_once() {
 }
 
 #[test]
-fn a_size_needs_its_chunks_keeps_them_and_goes_with_its_picture() {
+fn a_resized_file_needs_all_chunks_and_is_deleted_with_its_picture() {
     let mut shop = with_picture();
     shop.done(Actor::Node, step(ResizeStep::Begin));
     shop.refused(Actor::Node, step(ResizeStep::Finish(vec![FILE])));

@@ -23,7 +23,7 @@ use crate::properties::{enough, try_each};
 use crate::shop::*;
 use crate::told::finish_mailings;
 
-/// What a call-off made of the units that a paid order had of its sale.
+/// Returns what a call-off made of the units that a paid order had of its sale.
 fn fate(before: &Order, after: &Order, sale: PoolId) -> Option<&'static str> {
     let position = before.lines.iter().position(|line| line.pool == sale)?;
     let (old, new) = (&before.lines[position], &after.lines[position]);
@@ -42,6 +42,7 @@ fn fate(before: &Order, after: &Order, sale: PoolId) -> Option<&'static str> {
     }
 }
 
+/// Checks whether a mail about the sale's call-off is queued for the customer.
 fn is_told(memory: &Memory, customer: UserId, sale: PoolId) -> bool {
     memory.all::<Effect>().any(|effect| {
         let Work::Mail(Mail::Notice { user, notice: Notice::Mailing(mail) }) = effect.work else {

@@ -9,7 +9,7 @@ use firstcome_domain::kernel::version::Level;
 use firstcome_testing::memory::Memory;
 use firstcome_testing::script::Script;
 
-/// The path and the text of each script in a folder.
+/// Returns the path and the text of each script in a folder.
 fn scripts(folder: &str) -> Vec<(String, String)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scripts").join(folder);
     let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());

@@ -317,12 +317,13 @@ pub(crate) struct Shop {
 }
 
 impl Shop {
-    /// Nothing yet, at time 0, at the newest level. The settings are `Settings::default()`.
+    /// Creates an empty shop at time 0, at the newest level. The settings are
+    /// `Settings::default()`.
     pub(crate) fn empty() -> Self {
         Self::at(Level::NEWEST)
     }
 
-    /// The same for a test of old rules.
+    /// Creates an empty shop at this feature level.
     pub(crate) fn at(level: Level) -> Self {
         let mut shop = Self { memory: Memory::new(), now: 0 };
         for raise in fixture::raises(level) {

@@ -84,7 +84,8 @@ fn of_entry(before: &Memory, after: &Memory, entry: &WaitlistEntry) -> Option<&'
     }
 }
 
-/// From level 4 on: its item is another, its draw has fewer units, or it has no address and a higher fee.
+/// Checks whether an entry's offer got worse in a way that level 4 announces: its item changed, its
+/// draw has fewer units, or it has no address and a higher fee.
 fn has_got_worse(before: &Memory, after: &Memory, entry: &WaitlistEntry) -> bool {
     let PoolId::Sale(id) = entry.pool else { return false };
     let [old, new] = [before, after].map(|rows| {

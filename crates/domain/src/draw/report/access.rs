@@ -10,7 +10,7 @@ use crate::sale::row::Sale;
 use crate::view::View;
 
 impl DrawTerms {
-    /// The current terms of a sale.
+    /// Returns the current terms of a sale.
     pub(super) fn of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Self {
         let Sale { opens_at, price, per_customer_limit, pay_within_ms, .. } = *sale;
         let pay_within_ms = pay_within_ms.unwrap_or_else(|| draft.settings().pay_within_ms);
@@ -19,7 +19,7 @@ impl DrawTerms {
 }
 
 impl DrawReport {
-    /// The report of a sale's draw, if there is one.
+    /// Returns the report of a sale's draw, if there is one.
     pub(super) fn of<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) -> Option<Self> {
         draft.has(Feature::DrawReports).then(|| draft.get(sale))?.map(Arc::unwrap_or_clone)
     }

@@ -1,4 +1,5 @@
-//! The row of a draw's acts: interventions that no other field of its report shows.
+//! The stored acts of a draw. An act is a staff intervention that no other field of the draw's
+//! report shows.
 
 use serde::{Deserialize, Serialize};
 
@@ -83,11 +84,13 @@ impl DrawActs {
         Self { sale, acts: Vec::new(), was_public: false }
     }
 
-    /// How many interventions they are.
+    /// Returns the total number of staff interventions, summed over all acts.
     pub fn total(&self) -> u64 {
         self.acts.iter().map(|it| it.count).fold(0, u64::saturating_add)
     }
 
+    /// Appends an act. If the list is full, adds its count to the latest act of the same kind
+    /// instead, if there is one.
     pub(super) fn add(&mut self, act: Act) {
         let is_full = self.acts.len() >= ACTS_MAX;
         match self.acts.iter_mut().rfind(|it| is_full && it.kind == act.kind) {

@@ -11,7 +11,8 @@ use crate::sale::row::Sale;
 use crate::stock::row::{Pool, PoolId};
 use crate::view::View;
 
-/// Starts the row of a draw whose list is being frozen. A pause that lasts until now counts.
+/// Creates the record of staff interventions for a draw that is being frozen. If the sale is paused
+/// while entrants wait, records that pause.
 pub(super) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
     if sale.paused && draft.get::<Pool>(PoolId::Sale(sale.id)).is_some_and(|it| it.waiting > 0) {
         record(draft, sale.id, ActKind::Pause);
@@ -20,7 +21,8 @@ pub(super) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
     }
 }
 
-/// Records one act that no comparison would find.
+/// Records one staff intervention in a sale's draw, for cases that comparing the written rows would
+/// not detect.
 pub(super) fn record<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, kind: ActKind) {
     if draft.has(Feature::Acts) {
         let mut row = draft.get(sale).map_or(DrawActs::new(sale), Arc::unwrap_or_clone);
@@ -29,7 +31,7 @@ pub(super) fn record<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, kind: ActK
     }
 }
 
-/// The outcome shows this row, so it gets a new revision.
+/// Writes a draw's acts, and updates the revision of its report, which shows them.
 pub(super) fn store<V: View>(draft: &mut Draft<'_, V>, row: DrawActs) {
     if let Some(report) = DrawReport::of(draft, row.sale) {
         report.store(draft);

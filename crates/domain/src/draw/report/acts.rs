@@ -1,4 +1,4 @@
-//! Finds the acts of a staff command, in the rows that it wrote.
+//! Finds the acts (interventions in a draw) of a staff command, in the rows that it wrote.
 //!
 //! Each kind of row is compared whole, after the fields that are known to be harmless have been set
 //! aside. So a new command, or a new field, counts until somebody decides otherwise.
@@ -31,7 +31,7 @@ use crate::waitlist::queue;
 /// The acts of one command in one draw, each with its count.
 type Found = BTreeMap<ActKind, u64>;
 
-/// Records the acts of this decision, which staff asked for.
+/// Detects how this staff command has intervened in any draw, and records that in the draw's acts.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     if !draft.has(Feature::Acts) {
         return;
@@ -52,15 +52,17 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
         let is_waited_for = pool.waiting > 0 || base.get::<RemovedAhead>(id).is_some();
         if !is_shown(draft, id) {
             if !sale.closed || pool.balances.held > 0 {
-                of_orders(draft, &sale, is_waited_for, &mut found);
+                find_order_acts(draft, &sale, is_waited_for, &mut found);
                 found.extend(of_entrants.contains(&id).then_some((ActKind::Account, 1)));
             }
             if is_waited_for || pool.balances.held > 0 {
                 found.extend(
-                    of_offer(draft, &sale, &draw, is_waited_for).into_iter().map(|kind| (kind, 1)),
+                    offer_acts(draft, &sale, &draw, is_waited_for)
+                        .into_iter()
+                        .map(|kind| (kind, 1)),
                 );
             }
-            of_units(draft, &draw, is_waited_for, &mut found);
+            find_stock_acts(draft, &draw, is_waited_for, &mut found);
         }
         let is_hidden = draft.get::<Sale>(id).is_some_and(|it| it.disclosure != Disclosure::Exact);
         row.was_public |=
@@ -76,7 +78,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-/// The sales whose draw this decision may have affected, except through an account.
+/// Returns the sales whose draw this decision may have affected, except through an account.
 fn concerned<V: View>(draft: &Draft<'_, V>) -> Vec<SaleId> {
     let base = draft.base();
     if draft.has_written::<Shop>(())
@@ -100,7 +102,8 @@ fn concerned<V: View>(draft: &Draft<'_, V>) -> Vec<SaleId> {
     pools.filter_map(|pool| if let PoolId::Sale(id) = pool { Some(id) } else { None }).collect()
 }
 
-/// Whether the report shows this decision as an intervention, at once or at an entrant's turn.
+/// Returns whether the report shows this decision as an intervention, at once or at an entrant's
+/// turn.
 fn is_shown<V: View>(draft: &Draft<'_, V>, sale: SaleId) -> bool {
     let count = |it: &DrawReport| {
         (it.count(PlaceStatus::RemovedByShop), it.units.past_entrants, it.changes.len())
@@ -119,8 +122,10 @@ fn is_shown<V: View>(draft: &Draft<'_, V>, sale: SaleId) -> bool {
         })
 }
 
-/// Changes of what entrants were shown, and of all else in the sale, its product and the settings.
-fn of_offer<V: View>(
+/// Returns the kinds of intervention in a draw that this decision made by changing the sale, its
+/// product, the shipping rules or the settings. `is_waited_for` says whether entrants are still
+/// waiting.
+fn offer_acts<V: View>(
     draft: &Draft<'_, V>,
     old: &Sale,
     draw: &Draw,
@@ -151,8 +156,11 @@ fn of_offer<V: View>(
         (ActKind::Pause, is_waited_for && new.paused && !old.paused && draw.root.is_some()),
         // A call-off shows in the places whose orders it cancels.
         (ActKind::Closing, is_waited_for && closes && holds && new.extra.called_off_at.is_none()),
-        (ActKind::Terms, is_waited_for && rest_of_sale(old, &new) != *old),
-        (ActKind::Item, products.is_some_and(|(old, new)| rest_of_product(&old, &new) != *old)),
+        (ActKind::Terms, is_waited_for && mask_harmless_sale_fields(old, &new) != *old),
+        (
+            ActKind::Item,
+            products.is_some_and(|(old, new)| mask_harmless_product_fields(&old, &new) != *old),
+        ),
         (ActKind::Settings, has_worse_settings(base, &after, old)),
     ];
     let worse =
@@ -160,8 +168,9 @@ fn of_offer<V: View>(
     worse.chain(others.into_iter().filter(|it| it.1).map(|it| it.0)).collect()
 }
 
-/// The sale as it is now, with the old value of each field that is harmless or judged elsewhere.
-fn rest_of_sale(old: &Sale, new: &Sale) -> Sale {
+/// Returns `new` with the fields that are harmless or checked elsewhere reset to those of `old`.
+/// Any remaining difference is an intervention in the draw.
+fn mask_harmless_sale_fields(old: &Sale, new: &Sale) -> Sale {
     let Sale {
         opens_at,
         closes_at,
@@ -207,8 +216,9 @@ fn rest_of_sale(old: &Sale, new: &Sale) -> Sale {
     }
 }
 
-/// The same for its product.
-fn rest_of_product(old: &Product, new: &Product) -> Product {
+/// Returns `new` with the fields that are harmless or checked elsewhere reset to those of `old`.
+/// Any remaining difference is an intervention in the product's draws.
+fn mask_harmless_product_fields(old: &Product, new: &Product) -> Product {
     let Product {
         name,
         description,
@@ -267,6 +277,8 @@ fn rest_of_product(old: &Product, new: &Product) -> Product {
     }
 }
 
+/// Checks whether the settings changed from `base` to `after` in a way that may disadvantage the
+/// sale's entrants.
 fn has_worse_settings(base: &impl View, after: &impl View, sale: &Sale) -> bool {
     let (old, new) = (base.settings(), after.settings());
     let Settings {
@@ -333,8 +345,14 @@ fn has_worse_settings(base: &impl View, after: &impl View, sale: &Sale) -> bool 
         || (is_checkout_external && was.external_transfer_ms != external_transfer_ms)
 }
 
-/// Orders with which staff took units of any variant of the sale, and changes to the orders of winners.
-fn of_orders<V: View>(draft: &Draft<'_, V>, sale: &Sale, is_waited_for: bool, found: &mut Found) {
+/// Adds an intervention to `found` if staff ordered units of the sale ahead of its entrants, or
+/// changed a winner's order.
+fn find_order_acts<V: View>(
+    draft: &Draft<'_, V>,
+    sale: &Sale,
+    is_waited_for: bool,
+    found: &mut Found,
+) {
     let is_act = |(before, now): (Option<&Order>, &Order)| {
         let units = |order: &Order| -> u32 {
             let lines = order.lines.iter().filter(|it| it.whole_sale() == Some(sale.whole()));
@@ -362,12 +380,18 @@ fn of_orders<V: View>(draft: &Draft<'_, V>, sale: &Sale, is_waited_for: bool, fo
     found.extend(draft.written::<Order>().any(is_act).then_some((ActKind::Order, 1)));
 }
 
+/// Returns the line of the order that was won in this sale's draw, if any.
 fn won_line(order: &Order, sale: SaleId) -> Option<&Line> {
     order.lines.iter().find(|it| it.pool == PoolId::Sale(sale) && it.extra.draw_place.is_some())
 }
 
-/// Units that staff moved out of the draw, into it, or back from a winner.
-fn of_units<V: View>(draft: &Draft<'_, V>, draw: &Draw, is_waited_for: bool, found: &mut Found) {
+/// Adds to `found` the units that staff moved out of the draw, into it, or back from a winner.
+fn find_stock_acts<V: View>(
+    draft: &Draft<'_, V>,
+    draw: &Draw,
+    is_waited_for: bool,
+    found: &mut Found,
+) {
     let (base, sale) = (draft.base(), draw.sale);
     // Staff know the order, and could still close the sale without a trace.
     let units = base.get::<DrawReport>(sale).map(|it| it.units);
@@ -403,8 +427,8 @@ fn of_units<V: View>(draft: &Draft<'_, V>, draw: &Draw, is_waited_for: bool, fou
     }
 }
 
-/// The draws in which somebody waits or has to pay whose account staff have changed. A block shows in
-/// their place, if it costs them that.
+/// Returns the draws in which staff have just changed the account of a waiting entrant or an unpaid
+/// winner. Blocking is not counted here, because it shows in the entrant's place.
 fn changed_entrants<V: View>(draft: &mut Draft<'_, V>) -> BTreeSet<SaleId> {
     let is_changed = |old: &User, new: &User| {
         let is_block =

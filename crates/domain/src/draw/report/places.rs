@@ -16,8 +16,8 @@ use crate::stock::row::{PoolId, Reason};
 use crate::view::View;
 use crate::waitlist::row::{EntryEnd, WaitlistEntry};
 
-/// Whether the cursor should advance, given this many units: they are enough for an entry that it
-/// has not reached, even one that staff have removed.
+/// Checks whether `units` are enough for any entry that the draw's cursor has not reached, even one
+/// that staff have removed. If so, the cursor should advance.
 pub(crate) fn has_fitting<V: View>(draft: &mut Draft<'_, V>, draw: &Draw, units: u8) -> bool {
     let fits = |least: u32| least <= units.into() && draw.cursor < draw.entries;
     draw.has_fitting(units) || least_removed(draft, draw.sale).is_some_and(fits)
@@ -67,7 +67,7 @@ pub(crate) fn reach<V: View>(
     true
 }
 
-/// The place of an entry that the cursor has reached, if its draw has a report.
+/// Returns the place of an entry that the cursor has reached, if its draw has a report.
 pub(crate) fn of_entry<V: View>(
     draft: &mut Draft<'_, V>,
     entry: &WaitlistEntry,
@@ -115,7 +115,7 @@ pub(crate) fn lower<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, qu
 pub(crate) fn hold<V: View>(draft: &mut Draft<'_, V>, line: &Line) {
     if let Some(place) = of_line(draft, line) {
         if place.fate == PlaceStatus::RemovedByShop {
-            // The intervention was made good, and still happened.
+            // Staff have undone the removal, but it still counts as an intervention.
             act_writes::record(draft, place.sale, ActKind::Order);
         }
         let (quantity, fate) = (line.quantity, PlaceStatus::Holding);
@@ -130,7 +130,8 @@ pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, line: &Line, fate: Place
     }
 }
 
-/// Records that an order line released units. Once they have left the shop, the place keeps its status.
+/// Updates the status of the draw place behind an order line that released its units. If the units
+/// had already left the shop, the place keeps its status.
 pub(crate) fn release<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
@@ -222,6 +223,7 @@ fn note<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, fate: PlaceSta
     }
 }
 
+/// Adds `change` to the count of entries of this quantity that staff removed before their turn.
 fn count_removed<V: View>(draft: &mut Draft<'_, V>, early: &EarlyStatus, change: i32) {
     let sale = early.sale;
     let row = draft.get::<RemovedAhead>(sale);

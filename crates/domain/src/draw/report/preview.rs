@@ -21,8 +21,8 @@ use crate::waitlist::queue;
 
 const REMOVED: &str = PlaceStatus::RemovedByShop.as_str();
 
-/// The interventions that a command would add, at once or at an entrant's turn: each affected sale,
-/// with the field of its report that would grow.
+/// Returns the interventions that a command would add, at once or at an entrant's turn: each
+/// affected sale, with the field of its report that would grow.
 pub fn interventions(
     view: &impl View,
     command: &Command,

@@ -142,7 +142,7 @@ impl PlaceStatus {
         Self::RemovedByShop,
     ];
 
-    /// The name in the API. It is also hashed into the Merkle root of the places.
+    /// Returns the name in the API. It is also hashed into the Merkle root of the places.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Holding => "holding",
@@ -157,7 +157,7 @@ impl PlaceStatus {
 }
 
 impl DrawReport {
-    /// How many places have this status.
+    /// Returns how many places have this status.
     pub fn count(&self, fate: PlaceStatus) -> u32 {
         PlaceStatus::ALL.iter().zip(self.fates).find(|it| *it.0 == fate).map_or(0, |it| it.1)
     }

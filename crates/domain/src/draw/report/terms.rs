@@ -57,8 +57,8 @@ fn compare<V: View>(draft: &mut Draft<'_, V>, id: SaleId, has_new_shipping: bool
     }
 }
 
-/// Whether an entry of the draw was waiting before this decision. The decision itself may already
-/// have served it on the new terms.
+/// Returns whether an entry of the draw was waiting before this decision. The decision itself may
+/// already have served it on the new terms.
 fn had_entrants(view: &impl View, sale: SaleId) -> bool {
     let (pool, draw) = (PoolId::Sale(sale), view.get::<Draw>(sale));
     let last = (pool, REVISIONS.1, WaitlistEntryId::new(u128::MAX));

@@ -9,21 +9,23 @@ use super::{Model, ensure};
 type Verdict = Result<(), &'static str>;
 
 impl Sold {
-    /// Whether the shop still has the units of a line.
+    /// Returns whether the shop still has the units of a line.
     pub(super) fn is_here(&self, line: &Item) -> bool {
         self.status == Status::Paid
             || (self.status.is_sold() && line.no_shipping && !self.is_handed_over)
     }
 
+    /// Checks whether the order has an undecided withdrawal.
     pub(super) fn waits_for_staff(&self) -> bool {
         self.lines.iter().any(|line| line.withdrawn > 0)
     }
 
+    /// Returns the lines whose count in `units` is above 0.
     pub(super) fn of<'a>(&'a self, units: &'a [u64]) -> impl Iterator<Item = &'a Item> {
         self.lines.iter().zip(units).filter(|(_, units)| **units > 0).map(|(line, _)| line)
     }
 
-    /// What these units give back if they never left.
+    /// Returns the refund for these units if they were never shipped.
     fn worth(&self, units: &[u64]) -> i64 {
         if units == self.sold() { self.kept } else { self.price_of(units).min(self.kept) }
     }
@@ -80,6 +82,7 @@ impl Model {
         Ok(())
     }
 
+    /// Models the decision of staff about a withdrawal.
     pub(super) fn judge(&mut self, actor: Actor, ask: &WithdrawalDecide) -> Verdict {
         let at = self.find(ask.id)?;
         let order = &self.orders[at];
@@ -137,7 +140,8 @@ impl Model {
         }
     }
 
-    /// A parcel with other contents than were announced. Histories name one line.
+    /// Models receiving a returned parcel with other contents than were announced. Histories name
+    /// one line.
     pub(super) fn receive_less(&mut self, actor: Actor, at: usize, came: ReceivedLine) -> Verdict {
         let (before, units) = (self.orders[at].clone(), self.orders[at].named(&[came.units])?);
         ensure(

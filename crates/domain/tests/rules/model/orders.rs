@@ -405,6 +405,8 @@ impl Model {
         Ok(())
     }
 
+    /// Models an accepted return of the order at index `at`: refunds its units, and restocks or
+    /// scraps them.
     pub(super) fn take_back(&mut self, at: usize, restock: bool) {
         let order = &self.orders[at];
         let (units, amount) = (order.returning(), order.return_amount());
@@ -432,6 +434,7 @@ impl Model {
         }
     }
 
+    /// Returns the actor's refund limit, or `i64::MAX` if there is none.
     pub(super) fn limit_of(&self, actor: Actor) -> i64 {
         let is_limited = matches!(actor, Actor::User { role: Role::Support | Role::Operator, .. });
         self.settings.and_then(|it| it.refund_limit).filter(|_| is_limited).unwrap_or(i64::MAX)
