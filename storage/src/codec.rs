@@ -199,7 +199,7 @@ pub fn decode_command(bytes: &[u8]) -> Result<Command, DecodeError> {
     Ok(Command { actor, receipt, newcomer, if_version, action })
 }
 
-/// Whether the bytes begin like a command that this release knows; the rest is not checked.
+/// Returns whether the bytes begin like a command that this release knows; the rest is not checked.
 pub fn is_known_command(bytes: &[u8]) -> bool {
     command_head(bytes).is_ok_and(|(tag, version, _)| Action::knows(tag, version & !HAS_IF_VERSION))
 }

@@ -63,7 +63,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// The error for a required file: if it is absent, the directory is damaged, not new.
+    /// Returns the error for a required file: if it is absent, the directory is damaged, not new.
     pub(crate) fn missing(path: &Path, error: io::Error) -> Self {
         if error.kind() == io::ErrorKind::NotFound {
             Self::corrupt(path, "it is missing; a node never starts without it")
@@ -90,7 +90,7 @@ impl Error {
         Self::Corrupt { path: path.to_owned(), detail: detail.into() }
     }
 
-    /// A copy of the error, which a poisoned store returns from every later call.
+    /// Returns a copy of the error, which a poisoned store returns from every later call.
     pub(crate) fn duplicate(&self) -> Self {
         match self {
             Self::Io { path, source } => {

@@ -30,7 +30,7 @@ impl Admission {
         (before < self.limit).then_some(permit)
     }
 
-    /// Commands admitted here and not answered yet.
+    /// Returns the number of commands that this node has admitted and not yet answered.
     pub(crate) fn in_flight(&self) -> usize {
         self.in_flight.load(Ordering::Relaxed)
     }

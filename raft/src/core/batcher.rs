@@ -51,7 +51,7 @@ impl IdleThreads {
         self.parked.notify_waiters();
     }
 
-    /// A thread has work again.
+    /// Records that a request thread is no longer idle.
     pub fn unpark(&self) {
         self.count.fetch_sub(1, Ordering::SeqCst);
     }

@@ -21,9 +21,9 @@ impl CipherSlot {
         self.0.get_or_init(|| cipher);
     }
 
-    /// How files with these rows are encrypted. They are not encrypted at level 1, where the
-    /// previous release has to read them, or before there is a keyring, which is the first thing a
-    /// shop stores.
+    /// Returns how files with these rows are encrypted. They are not encrypted at level 1, where
+    /// the previous release has to read them, or before there is a keyring, which is the first
+    /// thing a shop stores.
     pub(crate) fn encryption(
         &self,
         rows: &impl View,

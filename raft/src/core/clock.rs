@@ -63,14 +63,14 @@ impl Clock {
         self.log_time_ahead_ms.load(Ordering::Relaxed)
     }
 
-    /// The machine's clock, whether or not it is trusted.
+    /// Returns the machine's clock, whether or not it is trusted.
     pub(crate) fn wall(&self) -> i64 {
         wall_ms() + self.offset_ms + firstcome_fault::clock_offset_ms()
     }
 
-    /// The time reported to a voter that compares clocks. It is the machine's clock, without the
-    /// guard against jumps: the caller compares it with its own machine's clock, and clocks that
-    /// are all set at once must be seen to agree.
+    /// Returns the time reported to a voter that compares clocks. It is the machine's clock,
+    /// without the guard against jumps: the caller compares it with its own machine's clock, and
+    /// clocks that are all set at once must be seen to agree.
     pub(crate) fn time_for_peers(&self) -> i64 {
         self.wall()
     }
@@ -80,7 +80,7 @@ impl Clock {
         self.now_plus(self.ahead_ms.load(Ordering::Relaxed))
     }
 
-    /// The time to stamp with if the test clock is this far ahead.
+    /// Returns the time to stamp with if the test clock is this far ahead.
     pub(crate) fn now_plus(&self, ahead_ms: i64) -> Millis {
         let now = self.read(self.wall(), Instant::now());
         Millis::new(now.saturating_add(ahead_ms).max(0))
@@ -107,7 +107,8 @@ impl Clock {
         self.offset_from_median_ms.store(offset_ms, Ordering::Relaxed);
     }
 
-    /// Whether it is close enough to the voters' clocks to lead; false until they were compared.
+    /// Returns whether this node's clock is close enough to the voters' clocks to lead; false until
+    /// they were compared.
     pub(crate) fn is_fit(&self) -> bool {
         self.is_fit.load(Ordering::Relaxed)
     }

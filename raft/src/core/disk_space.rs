@@ -41,7 +41,7 @@ impl DiskSpace {
         self.is_low.load(Ordering::Relaxed)
     }
 
-    /// Whether the disks of a majority are almost full, as far as known here.
+    /// Returns whether the disks of a majority are almost full, as far as known here.
     pub(crate) fn is_low_for_majority(&self) -> bool {
         self.is_low_for_majority.load(Ordering::Relaxed)
     }

@@ -52,7 +52,8 @@ impl Health {
         }
     }
 
-    /// See [`crate::Member::conditions`].
+    /// Returns this node's current faults, as descriptions by name. See
+    /// [`crate::Member::conditions`].
     pub(crate) fn conditions(&self) -> BTreeMap<String, String> {
         self.conditions.lock().clone()
     }
@@ -66,16 +67,18 @@ impl Health {
         };
     }
 
+    /// Remembers the nonce of the probe that this node is about to send to its own address.
     pub(crate) fn set_probe_nonce(&self, nonce: u64) {
         self.probe_nonce.store(nonce, Ordering::Relaxed);
     }
 
-    /// Whether a caller with this nonce is this process. Other first contacts send 0.
+    /// Checks whether a probe with this nonce came from this very process. Other bootstrap requests
+    /// send 0.
     pub(crate) fn is_own_probe(&self, nonce: u64) -> bool {
         nonce != 0 && nonce == self.probe_nonce.load(Ordering::Relaxed)
     }
 
-    /// Whether to log a refused peer now.
+    /// Returns whether to log a refused peer now.
     pub(crate) fn may_log_refusal(&self) -> bool {
         let mut logged_at = self.refusal_logged_at.lock();
         let is_due = logged_at.is_none_or(|at| at.elapsed() >= REFUSAL_LOG_PERIOD);

@@ -89,12 +89,13 @@ impl InFlightGuard<'_> {
         self.is_repeat
     }
 
-    /// Marks the copy as proposed. If it ends without a decision, it still counts for `linger`.
+    /// Marks the command as proposed. If it ends without a decision, it still counts as in flight
+    /// for `linger`.
     pub(crate) const fn proposed(&mut self, linger: Duration) {
         self.completion = Completion::Abandoned(linger);
     }
 
-    /// Marks the copy as decided. It still counts for `linger`.
+    /// Marks the command as decided. It still counts as in flight for `linger`.
     pub(crate) const fn decided(&mut self, linger: Duration) {
         self.completion = Completion::Decided(linger);
     }

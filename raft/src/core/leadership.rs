@@ -95,8 +95,8 @@ impl Leadership {
         *self.lease_ended.lock() = Some(Instant::now());
     }
 
-    /// Whether a leader was heard recently, and after the lease was ended. openraft does not renew
-    /// an ended lease, so this substitutes for it.
+    /// Returns whether a leader was heard recently, and after the lease was ended. openraft does
+    /// not renew an ended lease, so this substitutes for it.
     pub(crate) fn has_leader_returned(&self) -> bool {
         let (lease_ended, heard) = (*self.lease_ended.lock(), *self.heard_leader.lock());
         lease_ended.zip(heard).is_some_and(|(lease_ended, heard)| {
@@ -104,7 +104,7 @@ impl Leadership {
         })
     }
 
-    /// Notes that the leader of this term hands over.
+    /// Records that the leader of this term has started a leadership transfer.
     pub(crate) fn record_transfer(&self, term: u64) {
         *self.transferred_term.lock() = Some(term);
     }
@@ -121,7 +121,7 @@ impl Leadership {
         }
     }
 
-    /// The latest changes of leader, the oldest first.
+    /// Returns the latest changes of leader, the oldest first.
     pub(crate) fn history(&self) -> Vec<LeaderChange> {
         self.history.lock().iter().cloned().collect()
     }
@@ -135,33 +135,40 @@ impl Leadership {
         }
     }
 
+    /// Checks whether this node is barred from leading because it may be a clone of another host.
     pub(crate) fn is_suspended(&self) -> bool {
         self.is_suspended.load(Ordering::Relaxed)
     }
 
+    /// Bars this node from leading while it may be a clone, or lifts that bar.
     pub(crate) fn set_suspended(&self, is_suspended: bool) {
         self.is_suspended.store(is_suspended, Ordering::Relaxed);
     }
 
+    /// Checks whether this node recently stepped down because of a fault, and so does not stand for
+    /// election.
     pub(crate) fn has_given_way(&self) -> bool {
         self.has_given_way.load(Ordering::Relaxed)
     }
 
+    /// Starts or ends the period after stepping down in which this node does not stand for
+    /// election.
     pub(crate) fn set_given_way(&self, has_given_way: bool) {
         self.has_given_way.store(has_given_way, Ordering::Relaxed);
     }
 
-    /// Whether this node has sound links to a majority. If so, a leader that is missing will soon be
-    /// elected, and is worth waiting for.
+    /// Returns whether this node has working links to a majority. If so, a leader that is missing
+    /// will soon be elected, and is worth waiting for.
     pub(crate) fn is_connected(&self) -> bool {
         self.is_connected.load(Ordering::Relaxed)
     }
 
+    /// Records whether this node has working links to a majority of the voters.
     pub(crate) fn set_connected(&self, is_connected: bool) {
         self.is_connected.store(is_connected, Ordering::Relaxed);
     }
 
-    /// Whether this node leads, and is the only voter.
+    /// Returns whether this node leads, and is the only voter.
     pub(crate) fn leads_alone(&self) -> bool {
         self.is_leader() && self.voters.load(Ordering::Relaxed) <= 1
     }
@@ -191,7 +198,8 @@ impl Leadership {
         heard.then_some(leader)
     }
 
-    /// Whether this node is the elected leader and is not suspended, with or without a majority.
+    /// Returns whether this node is the elected leader and is not suspended, with or without a
+    /// majority.
     pub(crate) fn is_leader(&self) -> bool {
         !self.is_suspended() && self.metrics.borrow_watched().current_leader == Some(self.id)
     }
@@ -201,8 +209,8 @@ impl Leadership {
         self.was_acked(&self.metrics.borrow_watched(), self.silence_max)
     }
 
-    /// How long ago this node last had evidence of a quorum: from the voters if it leads, otherwise
-    /// from the leader, which needs one. `None` if it has had none since it started.
+    /// Returns how long ago this node last had evidence of a quorum: from the voters if it leads,
+    /// otherwise from the leader, which needs one. `None` if it has had none since it started.
     pub(crate) fn since_quorum_contact(&self) -> Option<Duration> {
         if !self.is_leader() {
             return self.heard_leader.lock().map(|at| at.elapsed());
@@ -220,10 +228,12 @@ impl Leadership {
         *seen = (*seen).max(ago.and_then(|ago| Instant::now().checked_sub(ago)));
     }
 
-    /// Whether this node has had evidence of a quorum within `span`, in its present role or an earlier one.
+    /// Returns whether this node has had evidence of a quorum within `span`, in its present role or
+    /// an earlier one.
     ///
-    /// [`Self::since_quorum_contact`] is not enough, because it covers only the present role: a new leader has
-    /// no acknowledgements yet, and a former leader has not yet heard from its successor.
+    /// [`Self::since_quorum_contact`] is not enough, because it covers only the present role: a new
+    /// leader has no acknowledgements yet, and a former leader has not yet heard from its
+    /// successor.
     pub(crate) fn had_quorum_within(&self, span: Duration) -> bool {
         let is_recent =
             |at: &Mutex<Option<Instant>>| at.lock().is_some_and(|at| at.elapsed() < span);

@@ -14,14 +14,14 @@ const ROUND_TRIPS_KEPT: usize = 4;
 
 /// A persistent connection. Each is pinged separately, because one may work while the other fails.
 #[derive(Clone, Copy)]
-pub(crate) enum Line {
+pub(crate) enum PingChannel {
     Control,
     Forward,
 }
 
 #[derive(Default)]
 struct Peer {
-    /// By [`Line`].
+    /// Whether each connection is blocked, indexed by [`PingChannel`].
     is_blocked: [bool; 2],
     /// What the last probe found.
     probed: LinkState,
@@ -32,6 +32,8 @@ struct Peer {
 }
 
 impl Peer {
+    /// Returns `Blocked` if either connection to the peer is blocked, and otherwise the result of
+    /// the last probe.
     fn state(&self) -> LinkState {
         if self.is_blocked.contains(&true) { LinkState::Blocked } else { self.probed }
     }
@@ -45,6 +47,7 @@ pub(crate) struct Links {
 }
 
 impl Links {
+    /// Creates an empty table of links. A peer counts as silent after three quarters of `patience`.
     pub(crate) fn new(patience: Duration) -> Self {
         Self { silence_max: patience * 3 / 4, peers: Mutex::default() }
     }
@@ -54,7 +57,8 @@ impl Links {
         self.peers.lock().retain(|id, _| is_member(*id));
     }
 
-    /// Notes a ping or a response from a member, with the vitals that it carried.
+    /// Records that a member was just heard from, and stores the health report (`vitals`) that it
+    /// sent.
     pub(crate) fn record_contact(&self, id: u64, vitals: Option<Vitals>) {
         let (now, mut peers) = (Instant::now(), self.peers.lock());
         let peer = peers.entry(id).or_default();
@@ -64,9 +68,14 @@ impl Links {
     }
 
     /// Notes a ping that was answered. Returns the state of the link, if that has changed.
-    pub(crate) fn record_pong(&self, id: u64, line: Line, took: Duration) -> Option<LinkState> {
+    pub(crate) fn record_pong(
+        &self,
+        id: u64,
+        channel: PingChannel,
+        took: Duration,
+    ) -> Option<LinkState> {
         self.change(id, |peer| {
-            peer.is_blocked[line as usize] = false;
+            peer.is_blocked[channel as usize] = false;
             peer.round_trips.truncate(ROUND_TRIPS_KEPT - 1);
             peer.round_trips.push_front(took);
         })
@@ -74,9 +83,9 @@ impl Links {
 
     /// Notes that pings have failed for too long. Returns the state of the link, if that has
     /// changed.
-    pub(crate) fn record_blocked(&self, id: u64, line: Line) -> Option<LinkState> {
+    pub(crate) fn record_blocked(&self, id: u64, channel: PingChannel) -> Option<LinkState> {
         self.change(id, |peer| {
-            peer.is_blocked[line as usize] = true;
+            peer.is_blocked[channel as usize] = true;
             peer.probed = LinkState::Up;
         })
     }
@@ -90,6 +99,7 @@ impl Links {
         })
     }
 
+    /// Applies `change` to a peer's record. Returns the new state of the link if it changed.
     fn change(&self, id: u64, change: impl FnOnce(&mut Peer)) -> Option<LinkState> {
         let mut peers = self.peers.lock();
         let peer = peers.entry(id).or_default();
@@ -98,7 +108,7 @@ impl Links {
         Some(peer.state()).filter(|after| *after != before)
     }
 
-    /// The links from this node.
+    /// Returns the measured links from this node to the other members, by member id.
     pub(crate) fn own(&self) -> BTreeMap<u64, Link> {
         let link = |peer: &Peer| Link {
             state: peer.state(),
@@ -112,33 +122,37 @@ impl Links {
         peers.iter().filter(|(_, it)| measured(it)).map(|(id, peer)| (*id, link(peer))).collect()
     }
 
-    /// What a member has said lately.
+    /// Returns a member's latest health report, or `None` if it sent none or has fallen silent.
     pub(crate) fn vitals(&self, id: u64) -> Option<Vitals> {
-        self.lately(id, |peer| peer.vitals.clone())?
+        self.read_if_recent(id, |peer| peer.vitals.clone())?
     }
 
+    /// Checks whether this node's pings to a member have been failing.
     pub(crate) fn is_blocked(&self, id: u64) -> bool {
         self.peers.lock().get(&id).is_some_and(|peer| peer.state() == LinkState::Blocked)
     }
 
-    /// Whether a member was heard from lately.
+    /// Returns whether a member was heard from lately.
     pub(crate) fn is_heard(&self, id: u64) -> bool {
-        self.lately(id, |_| ()).is_some()
+        self.read_if_recent(id, |_| ()).is_some()
     }
 
-    fn lately<T>(&self, id: u64, read: impl FnOnce(&Peer) -> T) -> Option<T> {
+    /// Applies `read` to a peer's record if the peer was heard from recently. Returns `None`
+    /// otherwise.
+    fn read_if_recent<T>(&self, id: u64, read: impl FnOnce(&Peer) -> T) -> Option<T> {
         let peers = self.peers.lock();
         let peer = peers.get(&id)?;
         peer.heard.is_some_and(|(_, last)| last.elapsed() < self.silence_max).then(|| read(peer))
     }
 
-    /// The round trip to the most distant member that answers.
+    /// Returns the round trip to the most distant member that answers.
     pub(crate) fn longest_round_trip(&self) -> Duration {
         let links = self.own().into_values().filter(|link| link.state != LinkState::Blocked);
         links.filter_map(|link| link.round_trip).max().unwrap_or_default()
     }
 
-    /// Everything that node `own` knows of the links among all members.
+    /// Returns the state of all known links between members, from the measurements of this node
+    /// (`own`) and the reports of its peers.
     pub(crate) fn topology(&self, own: u64) -> Topology {
         let mut views = vec![(own, self.own())];
         let ids: Vec<u64> = self.peers.lock().keys().copied().collect();
@@ -154,12 +168,14 @@ impl Links {
 pub(crate) struct Topology(pub(crate) BTreeMap<(u64, u64), LinkState>);
 
 impl Topology {
+    /// Returns the state of the link from one member to another. An unreported link counts as up.
     pub(crate) fn state(&self, from: u64, to: u64) -> LinkState {
         self.0.get(&(from, to)).copied().unwrap_or_default()
     }
 
-    /// Whether a member has sound links, both ways, to a majority of the voters, leaving out
-    /// `without`. During a joint change, it needs a majority of both the old and the new voters.
+    /// Returns whether a member has working links, both ways, to a majority of the voters, leaving
+    /// out `without`. During a joint change, it needs a majority of both the old and the new
+    /// voters.
     pub(crate) fn has_majority(
         &self,
         id: u64,
@@ -200,8 +216,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_member_is_heard_only_while_its_contacts_go_on() {
         let links = Links::new(PATIENCE);
-        assert_eq!(links.record_blocked(2, Line::Forward), Some(LinkState::Blocked));
-        assert_eq!(links.record_pong(2, Line::Control, Duration::ZERO), None);
+        assert_eq!(links.record_blocked(2, PingChannel::Forward), Some(LinkState::Blocked));
+        assert_eq!(links.record_pong(2, PingChannel::Control, Duration::ZERO), None);
         let mut heard = Vec::new();
         for _ in 0..4 {
             links.record_contact(2, Some(Vitals::default()));

@@ -107,12 +107,12 @@ impl Core {
         Arc::clone(&self.leadership.metrics().borrow_watched().membership_config)
     }
 
-    /// Whether this node stands for election.
+    /// Returns whether this node stands for election.
     pub(crate) fn may_lead(&self) -> bool {
         self.clock.is_fit() && !self.leadership.has_given_way() && !self.leadership.is_suspended()
     }
 
-    /// Tells openraft what [`Self::may_lead`] says now.
+    /// Enables or disables this node's candidacy in openraft, according to [`Self::may_lead`].
     pub(crate) fn update_candidacy(&self) {
         self.raft.runtime_config().elect(self.may_lead());
     }
@@ -138,7 +138,8 @@ impl Core {
         self.or_fatal(meta_of(&self.state.applied()))
     }
 
-    /// A storage error ends the process, because no correct answer is possible.
+    /// Passes a successful read through. Records a storage error as fatal, which ends the process
+    /// because no correct answer is possible.
     fn or_fatal<T>(&self, read: Result<T, firstcome_storage::Error>) -> Result<T, Failure> {
         read.map_err(|error| {
             self.fatal.set_storage(&error);
@@ -165,8 +166,8 @@ impl Core {
         reached.map_err(|_| not_executed(FailureReason::RevisionNotReached))
     }
 
-    /// Like `wait_index`, for an index that a caller supplies. It fails at once for an index far
-    /// beyond this node's log, which no peer can have reached.
+    /// Waits up to `limit` until a client-supplied log index is applied here. It fails at once for
+    /// an index far beyond this node's log, which no peer can have reached.
     pub(crate) async fn wait_requested_index(
         &self,
         index: u64,

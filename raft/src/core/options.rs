@@ -35,12 +35,12 @@ impl StartupProgress {
         *self.reason.lock() = what.into();
     }
 
-    /// The reason in words; empty before startup has begun.
+    /// Returns a description of what startup is waiting for. It is empty before startup has begun.
     pub fn reason(&self) -> String {
         self.checking().unwrap_or_else(|| self.reason.lock().clone())
     }
 
-    /// The progress of the file check, while one runs. It runs in the background.
+    /// Returns the progress of the file check, while one runs. It runs in the background.
     pub(crate) fn checking(&self) -> Option<String> {
         let (read, all) = self.pages.progress()?;
         Some(format!("it has checked {} of {} MiB of its files", read >> 20, all >> 20))
@@ -219,8 +219,8 @@ impl Options {
         }
     }
 
-    /// How long a link may be silent, or a leader stalled, before that counts as a fault: longer
-    /// than TCP needs to recover from a lost packet between distant hosts.
+    /// Returns how long a link may be silent, or a leader stalled, before that counts as a fault:
+    /// longer than TCP needs to recover from a lost packet between distant hosts.
     pub(crate) fn patience(&self) -> Duration {
         (self.election_max * 5 / 2).max(Duration::from_secs(2))
     }

@@ -34,7 +34,8 @@ struct LastQuorum {
 }
 
 impl Outage {
-    /// The state at startup, from the `quorum` file or the last applied entry, whichever is later.
+    /// Creates the outage tracker. The time of the last quorum comes from the `quorum` file or the
+    /// last applied entry, whichever is later.
     pub(crate) fn new(file: QuorumFile, applied: Millis, wall_ms: i64) -> Self {
         let known = file.read().into_iter().chain([applied]).map(Millis::get).max().unwrap_or(0);
         let ago_ms = if known > 0 { wall_ms.saturating_sub(known) } else { 0 };
@@ -65,7 +66,7 @@ impl Outage {
         known.back.get_or_insert_with(Instant::now).elapsed() >= FOLLOWER_GRACE
     }
 
-    /// Whether it is time to save to disk again that there is a quorum.
+    /// Returns whether it is time to save to disk again that there is a quorum.
     pub(crate) fn is_save_due(&self) -> bool {
         let mut known = self.known.lock();
         let is_due = known.saved.is_none_or(|at| at.elapsed() >= SAVE_PERIOD);

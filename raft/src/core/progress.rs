@@ -24,14 +24,16 @@ const READY_LAG_MAX: u64 = 10_000;
 pub(crate) struct Stall(Mutex<(u64, Duration)>);
 
 impl Stall {
-    /// Records the index and its goal, one `period` after the last check.
+    /// Adds `period` to the stall time if `index` is below `goal` and has not moved since the last
+    /// check. Otherwise resets the stall time.
     pub(crate) fn observe(&self, index: u64, goal: u64, period: Duration) {
         let mut seen = self.0.lock();
         let stands_still = index < goal && index == seen.0;
         *seen = (index, if stands_still { seen.1 + period } else { Duration::ZERO });
     }
 
-    /// How long it has been stalled at `index`, which may be newer than the last check.
+    /// Returns how long progress has been stalled at `index`, or zero if the index has moved since
+    /// the last check.
     pub(crate) fn duration(&self, index: u64) -> Duration {
         let (seen, duration) = *self.0.lock();
         if seen == index { duration } else { Duration::ZERO }
@@ -50,28 +52,29 @@ pub(crate) struct Progress {
 }
 
 impl Core {
-    /// Whether this node has caught up since it started or was cut off.
+    /// Returns whether this node has caught up since it started or was cut off.
     pub(crate) fn is_in_sync(&self) -> bool {
         let at = *self.progress.in_sync_at.lock();
         at.is_some_and(|at| at.elapsed() < self.options.patience())
     }
 
-    /// How long this node has led without committing its entries.
+    /// Returns how long this node has led without committing its entries.
     pub(crate) fn commit_stall(&self) -> Duration {
         self.progress.commit.duration(self.indexes().committed)
     }
 
-    /// How long it has not applied what the leader has committed.
+    /// Returns how long this node's applied index has stood still although committed entries are
+    /// waiting.
     pub(crate) fn apply_stall(&self) -> Duration {
         self.progress.apply.duration(self.applied.get())
     }
 
-    /// Whether a stall has lasted so long that requests fail.
+    /// Returns whether a stall has lasted so long that requests fail.
     pub(crate) fn is_stuck(&self, stall: Duration) -> bool {
         stall >= self.options.admission_deadline.max(self.options.patience())
     }
 
-    /// Why this node cannot serve purchases and reads now; `None` if it can.
+    /// Returns why this node cannot serve purchases and reads now; `None` if it can.
     pub(crate) fn why_unready(&self) -> Option<String> {
         let behind = self.indexes().committed.saturating_sub(self.applied.get());
         if let Some(why) = self.why_leaderless() {
@@ -83,16 +86,18 @@ impl Core {
         }
     }
 
-    /// Like being ready, however far it lags under load.
+    /// Checks whether this node has caught up and reaches a leader that commits. Unlike readiness,
+    /// this ignores apply lag.
     pub(crate) fn can_sell(&self) -> bool {
         self.why_leaderless().is_none() && self.has_caught_up()
     }
 
+    /// Checks whether this node is in sync with the leader, or leads as the only voter.
     fn has_caught_up(&self) -> bool {
         self.is_in_sync() || self.leadership.leads_alone()
     }
 
-    /// Why this node reaches no leader that commits.
+    /// Returns why this node cannot reach a leader that commits, or `None` if it can.
     fn why_leaderless(&self) -> Option<&'static str> {
         let Some(leader) = self.leadership.leader() else { return Some("no leader is known") };
         if self.leadership.has_given_way() {
@@ -101,17 +106,19 @@ impl Core {
         } else if self.is_leader_stalled() {
             Some("the leader cannot commit")
         } else {
-            self.why_cut(leader)
+            self.leader_link_fault(leader)
         }
     }
 
-    /// Whether the leader, this node or another, has entries that it cannot commit.
+    /// Returns whether the leader, this node or another, has entries that it cannot commit.
     pub(crate) fn is_leader_stalled(&self) -> bool {
         let told = self.leadership.leader().and_then(|leader| self.links.vitals(leader));
         self.is_stuck(self.commit_stall()) || told.is_some_and(|leader| leader.is_stalled)
     }
 
-    fn why_cut(&self, leader: u64) -> Option<&'static str> {
+    /// Describes the network fault between this node and the leader. Returns `None` if no fault
+    /// keeps requests from getting through.
+    fn leader_link_fault(&self, leader: u64) -> Option<&'static str> {
         let topology = self.links.topology(self.id());
         let states = [topology.state(self.id(), leader), topology.state(leader, self.id())];
         if states[0] == LinkState::Blocked {
@@ -122,7 +129,8 @@ impl Core {
         }
     }
 
-    /// What this node tells the others.
+    /// Builds the health report that this node sends with its pings: readiness, log indexes and
+    /// link states.
     pub(crate) fn vitals(&self) -> Vitals {
         let Indexes { last, committed } = self.indexes();
         Vitals {
@@ -136,6 +144,7 @@ impl Core {
         }
     }
 
+    /// Returns this node's last log index and its commit index.
     pub(crate) fn indexes(&self) -> Indexes {
         let metrics = self.leadership.metrics().borrow_watched();
         Indexes {

@@ -73,8 +73,8 @@ impl ReadQueue {
         *fresh = (*fresh).max(Some(asked_at));
     }
 
-    /// When the newest confirmed and applied read index was requested. Rows read from now on are at
-    /// least that fresh.
+    /// Returns when the newest confirmed and applied read index was requested. Rows read from now
+    /// on are at least that fresh.
     pub(crate) fn fresh_since(&self) -> Option<Instant> {
         *self.fresh_since.lock()
     }

@@ -23,7 +23,7 @@ const HOLD_OFF: Duration = Duration::from_secs(10);
 
 /// Consecutive checks that must find the leader cut off: longer than it takes to learn that a link
 /// has recovered.
-const CUT_OFF_LOOKS: u32 = 3;
+const CUT_OFF_CHECKS: u32 = 3;
 
 /// The most round trips that a new leader needs for its first commit: two dials and two appends.
 const FIRST_COMMIT_ROUND_TRIPS: u32 = 8;
@@ -52,8 +52,9 @@ struct Situation<'s> {
 }
 
 impl Situation<'_> {
-    /// The fault, and the successor. `None` unless the other voters have a majority among
-    /// themselves.
+    /// Decides whether the leader should step down, and returns the fault and the successor's id.
+    /// Returns `None` if there is no fault, or no other voter could lead a majority without this
+    /// node.
     fn verdict(&self) -> Option<(Fault, u64)> {
         let own = self.vitals.get(&self.id)?;
         let candidates = self.vitals.iter().filter(|(id, it)| {
@@ -81,15 +82,18 @@ impl Situation<'_> {
     }
 }
 
-/// Watches this node while it leads.
+/// Periodically checks this node while it leads, and transfers leadership if it is cut off or
+/// stalled and another voter would do better.
 pub(crate) async fn run(core: Arc<Core>) {
-    let mut cut_off_looks = 0;
+    let mut cut_off_checks = 0;
     loop {
         core.next_period(PERIOD).await;
         let leads = core.leadership.is_leader();
-        cut_off_looks =
-            if leads && !core.leadership.is_connected() { cut_off_looks + 1 } else { 0 };
-        if leads && let Some((fault, successor)) = look(&core, cut_off_looks >= CUT_OFF_LOOKS) {
+        cut_off_checks =
+            if leads && !core.leadership.is_connected() { cut_off_checks + 1 } else { 0 };
+        if leads
+            && let Some((fault, successor)) = check_leader(&core, cut_off_checks >= CUT_OFF_CHECKS)
+        {
             tracing::warn!(
                 ?fault,
                 successor,
@@ -101,12 +105,14 @@ pub(crate) async fn run(core: Arc<Core>) {
             tokio::time::sleep(HOLD_OFF).await;
             core.leadership.set_given_way(false);
             core.update_candidacy();
-            cut_off_looks = 0;
+            cut_off_checks = 0;
         }
     }
 }
 
-fn look(core: &Core, is_cut_off: bool) -> Option<(Fault, u64)> {
+/// Gathers the voters' health reports, and returns the fault and the successor's id if this leader
+/// should step down.
+fn check_leader(core: &Core, is_cut_off: bool) -> Option<(Fault, u64)> {
     let (seen, patience) = (core.membership(), core.options.patience());
     let distance = core.links.longest_round_trip() * FIRST_COMMIT_ROUND_TRIPS;
     // For a release that sends no vitals, the last acknowledged index stands in for them.
@@ -133,6 +139,8 @@ fn look(core: &Core, is_cut_off: bool) -> Option<(Fault, u64)> {
     situation.verdict()
 }
 
+/// Transfers leadership to `successor`, and then asks it to take over even if it lacks uncommitted
+/// entries.
 async fn hand_over(core: &Core, fault: Fault, successor: u64) {
     let vote = core.leadership.metrics().borrow_watched().vote;
     // This stops writes and heartbeats. The successor takes over once it has the whole log.
@@ -151,8 +159,9 @@ mod tests {
     use super::*;
     use crate::interface::vitals::LinkState;
 
-    /// Node 1 leads, and has committed and applied 10 of its 12 entries. `lasts` are the last
-    /// indexes of the others.
+    /// Returns the step-down decision for a test cluster, after applying `change`. Node 1 leads,
+    /// and has committed and applied 10 of its 12 entries. `lasts` are the last indexes of the
+    /// others.
     fn verdict(lasts: &[u64], change: impl FnOnce(&mut Situation)) -> Option<(Fault, u64)> {
         let vitals =
             |last| Vitals { may_lead: true, last, committed: 10, applied: 10, ..Vitals::default() };
@@ -179,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn it_stays_if_another_leader_would_be_as_slow() {
+    fn the_leader_stays_if_another_would_be_as_slow() {
         assert_eq!(verdict(&[12, 10], |it| it.is_commit_stalled = true), None, "their disks");
         assert_eq!(verdict(&[12, 12], |it| it.is_apply_stalled = true), None, "a large entry");
         let own_disk = verdict(&[11, 12], |it| {
@@ -190,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn it_stays_unless_the_others_can_do_without_it() {
+    fn the_leader_stays_unless_the_others_have_a_quorum_and_a_candidate() {
         assert_eq!(verdict(&[10], |it| it.is_cut_off = true), None, "two voters");
         let third_is_down = verdict(&[10, 10], |it| {
             it.is_commit_stalled = true;

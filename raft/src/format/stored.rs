@@ -39,7 +39,7 @@ pub(crate) fn log_id(id: Option<&types::LogId>) -> Option<LogId> {
     id.map(LogId::from)
 }
 
-/// The inverse of [`log_id`].
+/// Converts a stored log id to openraft's type. This is the inverse of [`log_id`].
 pub(crate) fn raft_log_id(id: Option<LogId>) -> Option<types::LogId> {
     id.map(LogId::into_raft)
 }

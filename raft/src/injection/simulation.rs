@@ -112,7 +112,8 @@ impl TcpStream {
         Ok(())
     }
 
-    /// Only joining hosts need this, and the simulation has none.
+    /// Always fails with `Unsupported`: only joining hosts need the peer's address, and the
+    /// simulation has none.
     #[expect(clippy::unused_self, reason = "the real one has an address")]
     pub(crate) fn peer_addr(&self) -> io::Result<SocketAddr> {
         Err(io::ErrorKind::Unsupported.into())

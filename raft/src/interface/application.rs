@@ -33,7 +33,7 @@ pub trait Application: Send + Sync + 'static {
         clock: Option<Millis>,
     ) -> Option<EarlyAnswer>;
 
-    /// Whether a command adds rows. Such a command is refused while disks are almost full.
+    /// Returns whether a command adds rows. Such a command is refused while disks are almost full.
     fn adds_rows(&self, _command: &Command, _rows: &ReadView) -> bool {
         false
     }
@@ -55,8 +55,8 @@ pub trait Application: Send + Sync + 'static {
         None
     }
 
-    /// Whether nobody has claimed the cluster yet. An unclaimed cluster stops if it turns out to
-    /// have been formed in place of an existing one.
+    /// Returns whether nobody has claimed the cluster yet. An unclaimed cluster stops if it turns
+    /// out to have been formed in place of an existing one.
     fn is_unclaimed(&self, _rows: &ReadView) -> bool {
         false
     }

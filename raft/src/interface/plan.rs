@@ -197,9 +197,10 @@ mod tests {
     use crate::interface::status::{NodeReport, OrderArchiveStatus};
     use crate::interface::vitals::Vitals;
 
-    /// Members from id 1 on, which leads: `V` is a voter, `D` a drained one, `x` a dead one, `s` a
-    /// slow one; `L` is a learner, `b` one that is behind, `e` one without the order archive, `E` such a voter;
-    /// `U` is a voter that is not ready, `u` such a learner.
+    /// Asserts the `expected` result of planning `change`. `members` has one letter per member,
+    /// starting with the leader, id 1: `V` is a voter, `D` a drained one, `x` a dead one, `s` a
+    /// slow one; `L` is a learner, `b` one that is behind, `e` one without the order archive, `E`
+    /// such a voter; `U` is a voter that is not ready, `u` such a learner.
     #[track_caller]
     fn check(members: &str, change: MembershipChange, expected: &str) {
         let members = (1..).zip(members.chars()).map(|(id, kind)| Member {

@@ -60,7 +60,8 @@ impl Member {
         self.lag.is_some_and(|lag| lag > LAG_MAX)
     }
 
-    /// Whether it answers, but says that it reaches no leader that commits, or has not caught up.
+    /// Returns whether the member answers, but says that it reaches no leader that commits, or has
+    /// not caught up.
     pub fn is_unready(&self) -> bool {
         self.is_reachable() && self.vitals.as_ref().is_some_and(|vitals| !vitals.is_ready)
     }
@@ -131,7 +132,7 @@ pub struct TlsReport {
 }
 
 impl TlsReport {
-    /// The certificates with this usage.
+    /// Returns the certificates with this usage.
     pub fn of(&self, usage: CertificateUsage) -> impl Iterator<Item = &CertificateInfo> {
         self.certificates.iter().filter(move |it| it.usage == usage)
     }
@@ -167,7 +168,7 @@ pub enum CertificateUsage {
 }
 
 impl CertificateUsage {
-    /// Its name in responses and metrics.
+    /// Returns the usage's name in responses and metrics.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Node => "node",
@@ -260,8 +261,8 @@ pub struct ClusterStatus {
 }
 
 impl ClusterStatus {
-    /// Whether a member is not ready although others are. Without a leader that commits nobody is, and
-    /// that says nothing about the member.
+    /// Returns whether a member is not ready although others are. Without a leader that commits
+    /// nobody is, and that says nothing about the member.
     pub fn is_left_out(&self, member: &Member) -> bool {
         member.is_unready()
             && self
@@ -270,7 +271,8 @@ impl ClusterStatus {
                 .any(|it| it.vitals.as_ref().map_or(it.is_reachable(), |it| it.is_ready))
     }
 
-    /// Every link that is known: the caller, the member that it calls, and the state of the link.
+    /// Returns every known link as a tuple: the caller, the member that it calls, and the state of
+    /// the link.
     pub fn links(&self) -> impl Iterator<Item = (&Member, &Member, &Link)> + Clone {
         self.members.iter().flat_map(|from| {
             let link = |to: &Member| from.vitals.as_ref()?.links.get(&to.id);

@@ -1,4 +1,4 @@
-//! What members tell each other with every ping: how far they are, and whom they reach.
+//! The health report that members exchange with every ping: their log progress and link states.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -53,7 +53,7 @@ pub enum LinkState {
 }
 
 impl LinkState {
-    /// Its name in responses.
+    /// Returns the state's name in responses.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Up => "up",

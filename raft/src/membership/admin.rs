@@ -365,7 +365,7 @@ async fn try_each_member(
     Err(PeerError::NotLeader)
 }
 
-/// The last index that a member has acknowledged to this leader.
+/// Returns the last index that a member has acknowledged to this leader.
 pub(crate) fn matched(core: &Core, id: u64) -> Option<u64> {
     let metrics = core.leadership.metrics().borrow_watched();
     let replication = metrics.replication.as_ref()?;

@@ -221,7 +221,8 @@ pub(crate) async fn contact(
     contact_certified(options, peer, request).await.map(|(reply, _)| reply)
 }
 
-/// Like `contact`, but also returns the node id in the peer's certificate.
+/// Sends a bootstrap request to a peer, and returns its reply and the node id in the peer's
+/// certificate.
 pub(crate) async fn contact_certified(
     options: &Options,
     peer: &Peer,
@@ -394,8 +395,9 @@ async fn refuse_if_running(options: &Options) -> Result<DataDir, StartError> {
     }
 }
 
-/// Stops a cluster that nobody has claimed, when a member of another one calls. The caller has proved
-/// that it has this node's key or authority, and expects one of its own members at this address.
+/// Stops this node if it has bootstrapped a second cluster by mistake: its cluster has no admin
+/// yet, and a member of another cluster connects. The caller has proved that it has this node's key
+/// or authority, and expects one of its own members at this address.
 pub(crate) async fn stop_if_formed_twice(core: &Arc<Core>, hello: &Hello) {
     let own = &core.identity;
     // A cluster that was restored or recovered was made on purpose.

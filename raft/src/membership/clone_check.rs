@@ -24,8 +24,8 @@ const START_PERIOD: Duration = Duration::from_millis(5);
 /// How long [`cluster_at`] waits for each step of its call.
 const CALL_TIME: Duration = Duration::from_secs(3);
 
-/// Checks for as long as the node runs, or until it has found the original. The node's leadership is
-/// suspended at the start if it has data, and the first check lifts that.
+/// Periodically checks whether this node is a clone of a running host, and if so bars it from
+/// leading and returns. A node with data starts out barred, until the first check passes.
 pub(crate) async fn run(core: Arc<Core>) {
     while core.membership().nodes().next().is_none() && bootstrap::is_initialized(&core.log) {
         tokio::time::sleep(START_PERIOD).await;
@@ -51,7 +51,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// The recorded address of this node, if it is the only member and another process has its identity there.
+/// Probes this node's recorded peer address, if it is the only member. Returns that address if
+/// another process answers there with the same identity, which means that this node is a clone.
 async fn original(core: &Core) -> Option<String> {
     let seen = core.membership();
     let address = &seen.get_node(&core.id()).filter(|_| seen.nodes().count() == 1)?.peer;
@@ -66,7 +67,8 @@ async fn original(core: &Core) -> Option<String> {
     (cluster_uuid == core.identity.cluster_uuid && node_id == core.id()).then(|| address.clone())
 }
 
-/// The UUID of the cluster whose node answers at a peer address, if that node has one of these keys.
+/// Returns the UUID of the cluster whose node answers at a peer address, if that node has one of
+/// these keys.
 pub async fn cluster_at(address: &str, keys: &PeerKeys) -> Option<String> {
     match bootstrap::call(address, (keys, 0), CALL_TIME, &BootstrapRequest::Probe).await {
         Ok((BootstrapReply::Taken { cluster_uuid, .. }, _)) => Some(cluster_uuid),

@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use crate::core::Core;
-use crate::core::links::Line;
+use crate::core::links::PingChannel;
 use crate::interface::vitals::LinkState;
 use crate::network::protocol::{Request, Response};
 use crate::network::rpc::{CallError, RpcClient};
@@ -35,7 +35,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         for (&id, _) in seen.nodes().filter(|(id, _)| watched.insert(**id)) {
             let core = Arc::clone(&core);
             tasks.spawn(async move {
-                let (control, forward) = (Line::Control, Line::Forward);
+                let (control, forward) = (PingChannel::Control, PingChannel::Forward);
                 tokio::join!(
                     watch(&core, id, control),
                     watch(&core, id, forward),
@@ -50,28 +50,29 @@ pub(crate) async fn run(core: Arc<Core>) {
 }
 
 /// Pings a member on one persistent connection. Ends when it leaves the cluster.
-async fn watch(core: &Core, id: u64, line: Line) -> Option<()> {
+async fn watch(core: &Core, id: u64, channel: PingChannel) -> Option<()> {
     let patience = core.options.patience();
     let mut failing_since = None;
     loop {
         let address = core.leadership.address(id)?;
-        let client = match line {
-            Line::Control => core.pool.control(id, &address),
-            Line::Forward => core.pool.forward(id, || Some(address.clone()))?,
+        let client = match channel {
+            PingChannel::Control => core.pool.control(id, &address),
+            PingChannel::Forward => core.pool.forward(id, || Some(address.clone()))?,
         };
         let sent = Instant::now();
         if ping(core, id, &client, &[], patience).await {
             failing_since = None;
-            log(&address.name, core.links.record_pong(id, line, sent.elapsed()));
+            log(&address.name, core.links.record_pong(id, channel, sent.elapsed()));
         } else if failing_since.get_or_insert(sent).elapsed() + PING_PERIOD >= patience {
             // The silence began up to a period before the first lost ping.
-            log(&address.name, core.links.record_blocked(id, line));
+            log(&address.name, core.links.record_blocked(id, channel));
         }
         core.next_period(PING_PERIOD).await;
     }
 }
 
-/// Probes the link to a member. Ends when it leaves the cluster.
+/// Periodically tests whether new connections and large packets reach a member, and records the
+/// result. Returns when the member leaves the cluster.
 async fn probe(core: &Core, id: u64) -> Option<()> {
     let (brief, patience) = (core.options.rpc_timeout, core.options.patience());
     loop {
@@ -103,7 +104,8 @@ async fn probe(core: &Core, id: u64) -> Option<()> {
     }
 }
 
-/// Swaps vitals with a member, and returns whether it responded.
+/// Pings a member to exchange health reports, and returns whether it responded within `limit`.
+/// `padding` enlarges the request.
 pub(crate) async fn ping(
     core: &Core,
     id: u64,
@@ -122,6 +124,7 @@ pub(crate) async fn ping(
     true
 }
 
+/// Logs the new state of the link to a peer, if it has changed.
 fn log(peer: &str, changed: Option<LinkState>) {
     match changed {
         Some(LinkState::Up) => tracing::info!(peer, "the link to a member works again"),

@@ -15,7 +15,8 @@ pub(crate) const PERIOD: Duration = Duration::from_millis(250);
 /// Time between two checks while the node has not caught up.
 const CATCH_UP_PERIOD: Duration = Duration::from_millis(10);
 
-/// Follows the links and the stalls. A node stays in sync while it hears a quorum and applies what that commits.
+/// Periodically updates whether this node reaches a majority, whether commit or apply has stalled,
+/// and whether the node is still in sync.
 pub(crate) async fn run(core: Arc<Core>) {
     let progress = &core.progress;
     loop {
@@ -43,7 +44,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Finds out when this node has caught up: once it can serve a linearizable read.
+/// Runs forever, and marks this node as in sync whenever it is not and a linearizable read
+/// succeeds.
 pub(crate) async fn catch_up(core: Arc<Core>) {
     loop {
         if core.is_in_sync() {

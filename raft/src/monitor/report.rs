@@ -28,7 +28,7 @@ const SETTLE_PERIOD: Duration = Duration::from_millis(50);
 /// How long a member may take to read its certificates.
 const RELOAD_MAX: Duration = Duration::from_secs(3);
 
-/// This node's report. Does not wait for its disk.
+/// Builds this node's status report. Does not wait for its disk.
 pub(crate) fn local(core: &Core) -> NodeReport {
     let (term, last, heard) = {
         let metrics = core.leadership.metrics().borrow_watched();
@@ -65,7 +65,8 @@ pub(crate) fn local(core: &Core) -> NodeReport {
     }
 }
 
-/// The described settings of each member that answers, by its name.
+/// Asks all members for the settings that they should share. Returns the descriptions by member
+/// name and then by setting, omitting members that do not respond.
 pub(crate) async fn settings(core: &Core) -> BTreeMap<String, BTreeMap<String, String>> {
     let seen = core.membership();
     let asked = seen.nodes().map(async |(id, node)| {
@@ -83,7 +84,7 @@ pub(crate) async fn settings(core: &Core) -> BTreeMap<String, BTreeMap<String, S
     join_all(asked).await.into_iter().flatten().collect()
 }
 
-/// A member's report; `None` if it does not answer in time.
+/// Returns a member's report; `None` if it does not answer in time.
 pub(crate) async fn of_member(core: &Core, id: u64) -> Option<NodeReport> {
     if id == core.id() {
         return Some(local(core));
@@ -94,7 +95,8 @@ pub(crate) async fn of_member(core: &Core, id: u64) -> Option<NodeReport> {
     }
 }
 
-/// The conditions of a member: this node's own, or those of another if it `is_asked`.
+/// Returns the faults that a member reports about itself, by name. Another node is queried only if
+/// `is_asked`; without a response, the map is empty.
 async fn conditions(core: &Core, id: u64, is_asked: bool) -> BTreeMap<String, String> {
     if id == core.id() {
         return core.health.conditions();
@@ -108,11 +110,14 @@ async fn conditions(core: &Core, id: u64, is_asked: bool) -> BTreeMap<String, St
     BTreeMap::new()
 }
 
+/// Returns the timeout for a status request: a fixed time plus the longest round trip to any
+/// member.
 fn status_timeout(core: &Core) -> Duration {
     STATUS_MAX + core.links.longest_round_trip()
 }
 
-/// The vitals of a member: fetched now if `is_asked`, or else the latest that it sent.
+/// Returns the health report of a member: fetched now if `is_asked`, or else the latest that it
+/// sent.
 async fn vitals(core: &Core, id: u64, address: &Address, is_asked: bool) -> Option<Vitals> {
     if id == core.id() {
         return Some(core.vitals());
@@ -155,7 +160,8 @@ pub(crate) async fn status(core: &Core, is_local: bool) -> Result<ClusterStatus,
     Ok(poll_members(core, is_local).await)
 }
 
-/// The status to plan a change on. A member that was just added or started gets a moment to catch up.
+/// Returns the cluster status for planning a membership change, after waiting briefly for unready
+/// members to catch up.
 pub(crate) async fn settled(core: &Core) -> Result<ClusterStatus, Failure> {
     let end = tokio::time::Instant::now() + SETTLE_MAX;
     loop {
@@ -167,7 +173,8 @@ pub(crate) async fn settled(core: &Core) -> Result<ClusterStatus, Failure> {
     }
 }
 
-/// The cluster as this node sees it, with or without a leader.
+/// Returns the cluster as this node sees it, with or without a leader. With `is_local`, no other
+/// member is queried.
 pub(crate) async fn poll_members(core: &Core, is_local: bool) -> ClusterStatus {
     let seen = core.membership();
     let (leader_id, revision) = (core.leadership.leader(), core.applied.get());
@@ -227,7 +234,7 @@ fn ignored_ahead_ms(core: &Core) -> i64 {
     core.read(|rows| core.application.ahead_ms(rows)).unwrap_or(0)
 }
 
-/// What needs an operator's attention although this node works; empty if there is nothing.
+/// Returns what needs an operator's attention although this node works; empty if there is nothing.
 pub(crate) fn warnings(core: &Core) -> Vec<String> {
     let mut warnings: Vec<String> = core.options.starting.checking().into_iter().collect();
     let ahead_ms = core.clock.log_time_ahead_ms();
@@ -249,8 +256,8 @@ pub(crate) fn warnings(core: &Core) -> Vec<String> {
     warnings
 }
 
-/// How many voters may fail without losing the majority; during a joint change, that of both the
-/// old and the new voters.
+/// Returns how many voters may fail without losing the majority; during a joint change, that of
+/// both the old and the new voters.
 fn can_lose(halves: &[BTreeSet<u64>], reachable: &BTreeSet<u64>) -> u64 {
     let spare = |half: &BTreeSet<u64>| {
         half.intersection(reachable).count().saturating_sub(half.len() / 2 + 1) as u64

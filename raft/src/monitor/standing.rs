@@ -6,8 +6,8 @@ use futures_util::future::join_all;
 
 use crate::core::Core;
 
-/// Whether other members may be selling: one says that it is ready, or those that are silent could be
-/// a majority among themselves. A member that refuses connections is not running.
+/// Returns whether other members may be selling: one says that it is ready, or those that are
+/// silent could be a majority among themselves. A member that refuses connections is not running.
 pub(crate) async fn others_may_serve(core: &Core) -> bool {
     let seen = core.membership();
     let others = || seen.nodes().filter(|(id, _)| **id != core.id());

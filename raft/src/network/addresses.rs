@@ -45,7 +45,8 @@ impl Addresses {
         Self { known: Arc::default(), configured: Arc::new(named.collect()) }
     }
 
-    /// Another address to try for a member: this node's settings may be newer than the membership.
+    /// Returns another address to try for a member: this node's settings may be newer than the
+    /// membership.
     pub(crate) fn other(&self, name: &str, tried: &str) -> Option<&str> {
         let configured = self.configured.get(name)?;
         (configured != tried).then_some(configured)

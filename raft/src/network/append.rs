@@ -38,8 +38,8 @@ impl Pipeline {
         Self { idle: None, append_bytes: APPEND_BYTES_MIN, rpc_timeout }
     }
 
-    /// How long an append may take. An entry that is larger than a full append cannot be split, so
-    /// it gets the time that the narrowest link needs.
+    /// Returns how long an append may take. An entry that is larger than a full append cannot be
+    /// split, so it gets the time that the narrowest link needs.
     fn timeout(&self, bytes: usize) -> Duration {
         let excess = bytes.saturating_sub(self.append_bytes).div_ceil(APPEND_BYTES_MIN);
         self.rpc_timeout.saturating_mul(u32::try_from(excess + 1).unwrap_or(u32::MAX))
@@ -85,7 +85,8 @@ impl<'s, S: Stream<Item = AppendRequest> + Unpin> AppendStream<'s, S> {
         }
     }
 
-    /// The next response. The stream ends after an error or a refusal.
+    /// Sends pending appends, and returns the follower's next response, or `None` once the stream
+    /// has ended. It ends after an error or a refusal.
     pub(super) async fn next(&mut self) -> io::Result<Option<AppendResult>> {
         let next = self.exchange().await;
         if next.is_err() {
@@ -94,6 +95,8 @@ impl<'s, S: Stream<Item = AppendRequest> + Unpin> AppendStream<'s, S> {
         next
     }
 
+    /// Sends appends while the window has room, until a response arrives. Returns `None` when
+    /// nothing is left to send or await.
     async fn exchange(&mut self) -> io::Result<Option<AppendResult>> {
         let Some((mut reader, mut writer)) = self.connection.take() else { return Ok(None) };
         loop {

@@ -93,6 +93,8 @@ impl PeerNetwork {
         })
     }
 
+    /// Converts a failed call to openraft's error: a timeout if the response was lost, and
+    /// otherwise unreachable.
     fn failed(&self, error: CallError, action: RPCTypes) -> RpcError {
         match error {
             CallError::Lost => self.timeout(action),
@@ -107,7 +109,8 @@ impl PeerNetwork {
         control.call(request, self.rpc_timeout).await.map_err(|error| self.failed(error, action))
     }
 
-    /// `None`: the peer's release takes heartbeats only on an append connection.
+    /// Sends a heartbeat over the control connection. Returns `None` if the peer's release accepts
+    /// heartbeats only on an append connection.
     async fn heartbeat(&self, append: &AppendRequest) -> Option<Result<AppendResult, RpcError>> {
         let control = self.pool.control(self.target, &self.node);
         let request = Request::Heartbeat(AppendHeader::of(append));

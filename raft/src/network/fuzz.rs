@@ -76,7 +76,8 @@ fn put<T: Frame>(value: &T) -> Vec<u8> {
     body
 }
 
-/// The frames at the front of a stream of bytes, what is left of it, and the buffer capacity used.
+/// Returns the frames at the front of a stream of bytes, what is left of it, and the buffer
+/// capacity used.
 pub fn split(stream: &[u8]) -> io::Result<(Vec<Bytes>, usize, usize)> {
     let mut buffer = BytesMut::from(stream);
     let mut frames = Vec::new();

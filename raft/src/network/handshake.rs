@@ -58,17 +58,17 @@ pub(crate) struct Handshake<T> {
 }
 
 impl<T> Handshake<T> {
-    /// A handshake from this release.
+    /// Returns a handshake from this release.
     pub(crate) fn own(value: T) -> Self {
         Self { version: PeerVersion::own(), value: Some(value) }
     }
 
-    /// The newest protocol that both releases know.
+    /// Returns the newest protocol that both releases know.
     pub(crate) fn protocol(&self) -> u16 {
         self.version.newest.min(PROTOCOL)
     }
 
-    /// The payload if the two releases share a protocol; otherwise the incompatibility.
+    /// Returns the payload if the two releases share a protocol; otherwise the incompatibility.
     pub(crate) fn into_payload(self) -> Result<T, Incompatibility> {
         let own = PeerVersion::own();
         let version = self.version;
@@ -77,13 +77,13 @@ impl<T> Handshake<T> {
         })
     }
 
-    /// The handshake of a release that knows only the first protocol.
+    /// Returns the handshake of a release that knows only the first protocol.
     #[cfg(test)]
     pub(crate) fn of_first_protocol(value: T) -> Self {
         Self { value: Some(value), ..Self::foreign("0.3.0", 1) }
     }
 
-    /// The handshake of another release.
+    /// Returns the handshake of another release.
     #[cfg(test)]
     pub(crate) fn foreign(release: &str, protocol: u16) -> Self {
         let release = release.to_owned();

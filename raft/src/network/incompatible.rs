@@ -35,7 +35,7 @@ impl Incompatibility {
         error.get_ref()?.downcast_ref()
     }
 
-    /// The startup error of a first start that meets this peer.
+    /// Returns the startup error of a first start that meets this peer.
     pub(crate) fn start_error(&self, peer: &str) -> StartError {
         let why = format!("{peer}: {self}");
         match self {
@@ -85,8 +85,8 @@ impl IncompatiblePeers {
         })
     }
 
-    /// Whether a majority seems to have another master key. This is unauthenticated, so a man in
-    /// the middle could fake it.
+    /// Returns whether a majority seems to have another master key. This is unauthenticated, so a
+    /// man in the middle could fake it.
     pub(crate) fn have_other_key(&self) -> bool {
         self.0.has_other_key.load(Ordering::Relaxed)
     }

@@ -34,7 +34,7 @@ pub struct JoinCall {
     pub reply: oneshot::Sender<String>,
 }
 
-/// Hands a joining host's request over, and sends the reply.
+/// Reads a joining host's one-line request, passes it to `requests`, and writes the reply back.
 pub(super) async fn serve(
     mut stream: TlsStream<TcpStream>,
     key: [u8; 32],

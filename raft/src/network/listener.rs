@@ -72,7 +72,7 @@ impl Listener {
         self.socket.local_addr().expect("a bound port has an address").to_string()
     }
 
-    /// The next authenticated connection. Safe to cancel.
+    /// Waits for the next authenticated connection. Safe to cancel.
     pub(crate) async fn accept(&mut self) -> Connection {
         loop {
             tokio::select! {

@@ -33,19 +33,21 @@ impl ConnectionPool {
         Self { dialer, connections: Mutex::new(BTreeMap::new()), tasks: Mutex::new(Vec::new()) }
     }
 
-    /// For heartbeats, votes, read indexes, clocks and status.
+    /// Returns the shared connection to a member for heartbeats, votes, read indexes, clocks and
+    /// status.
     pub(crate) fn control(&self, id: u64, address: &Address) -> RpcClient {
         let mut connections = self.connections.lock();
         connections.entry(id).or_insert_with(|| self.open(id, address)).control.clone()
     }
 
-    /// For files of the order archive, which would hold up heartbeats.
+    /// Returns the separate connection to a member for files of the order archive, which would hold
+    /// up heartbeats.
     pub(crate) fn files(&self, id: u64, address: &Address) -> RpcClient {
         let mut connections = self.connections.lock();
         connections.entry(id).or_insert_with(|| self.open(id, address)).files.clone()
     }
 
-    /// A new control connection, which ends with its handle.
+    /// Creates a control connection outside the pool, which closes when its handle is dropped.
     pub(crate) fn unshared(&self, id: u64, address: &Address) -> RpcClient {
         client(self.dialer.clone(), id, address, Channel::Control)
     }

@@ -74,6 +74,8 @@ pub(crate) struct AppendHeader {
 }
 
 impl AppendHeader {
+    /// Extracts the header of an append request: the vote, the previous log id and the commit
+    /// position.
     pub(crate) fn of(append: &type_config::AppendRequest) -> Self {
         Self {
             vote: (&append.vote).into(),
@@ -82,6 +84,7 @@ impl AppendHeader {
         }
     }
 
+    /// Builds openraft's append request from this header and its entries.
     pub(crate) fn into_raft(self, entries: Vec<Entry>) -> type_config::AppendRequest {
         type_config::AppendRequest {
             vote: self.vote.into_raft(),
@@ -215,7 +218,7 @@ pub(crate) enum Request {
 }
 
 impl Request {
-    /// The first protocol that has it.
+    /// Returns the lowest peer protocol version that supports this request.
     pub(crate) const fn protocol(&self) -> u16 {
         match self {
             Self::Conditions => 3,

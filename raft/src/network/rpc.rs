@@ -120,7 +120,8 @@ impl ConnectionTask {
         }
     }
 
-    /// Reads and writes concurrently: two ends that only wrote would deadlock.
+    /// Sends queued requests, starting with `first`, and dispatches their responses on one
+    /// connection. Reads and writes concurrently, because two ends that only wrote would deadlock.
     async fn exchange(
         &mut self,
         mut reader: FrameReader,

@@ -186,6 +186,8 @@ async fn an_entry_that_takes_longer_than_a_call_gets_more_time() {
     send_through_narrow_link(1, 600 << 10).await;
 }
 
+/// Asserts that `entries` log entries of `bytes` each reach a follower over a slow link within ten
+/// attempts.
 async fn send_through_narrow_link(entries: u64, bytes: usize) {
     let listener = stub::listener().await;
     let mut network = network_within(Duration::from_millis(200), listener.address()).await;

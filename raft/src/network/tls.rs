@@ -73,17 +73,18 @@ pub struct MemberKey {
 pub struct InvitationKey(Arc<CertifiedKey>);
 
 impl InvitationKey {
-    /// The pair of 32 secret bytes.
+    /// Derives the Ed25519 key pair from a 32-byte secret.
     pub fn new(secret: &[u8; 32]) -> Self {
         Self(key_pair(secret))
     }
 
-    /// Its public half.
+    /// Returns the Ed25519 public key.
     pub fn public(&self) -> [u8; 32] {
         public_key(&self.0.cert).expect("the pair is Ed25519")
     }
 
-    /// Authenticates a member, and shows it this key.
+    /// Performs the TLS handshake as a joining host: verifies the member's public key, and presents
+    /// this invitation key.
     pub(super) async fn connect(
         &self,
         socket: TcpStream,
@@ -102,7 +103,7 @@ impl InvitationKey {
 }
 
 impl Default for PeerKeys {
-    /// Empty keys, for a node without peers.
+    /// Returns empty keys, for a node without peers.
     fn default() -> Self {
         Self::new(&BTreeMap::new())
     }
@@ -142,7 +143,8 @@ impl PeerKeys {
         Self { join_calls: Some((config, requests)), ..self }
     }
 
-    /// The public key of one version.
+    /// Returns the public key that members present for a version of the master key, if this node
+    /// has that version.
     pub fn member_key(&self, version: u32) -> Option<MemberKey> {
         Some(MemberKey { version, public: public_key(&self.pairs.get(&version)?.cert)? })
     }
@@ -262,14 +264,18 @@ fn refusal(error: &io::Error) -> Option<&rustls::Error> {
     error.get_ref()?.downcast_ref()
 }
 
+/// Returns the TLS server name that selects a version of the master key.
 fn server_name(prefix: &str, version: u32) -> ServerName<'static> {
     ServerName::try_from(name(prefix, version)).expect("letters, a hyphen and digits are a name")
 }
 
+/// Formats the TLS server name for a version of the master key, such as `key-2`.
 fn name(prefix: &str, version: u32) -> String {
     format!("{prefix}key-{version}")
 }
 
+/// Extracts the raw Ed25519 public key that a TLS peer presented. Returns `None` for any other kind
+/// of key.
 fn public_key(shown: &[CertificateDer<'_>]) -> Option<[u8; 32]> {
     shown.first()?.strip_prefix(&PUBLIC_HEAD)?.try_into().ok()
 }
@@ -281,6 +287,8 @@ fn key_pair(secret: &[u8; 32]) -> Arc<CertifiedKey> {
     Arc::new(CertifiedKey::new(vec![CertificateDer::from(public)], key))
 }
 
+/// Builds a TLS 1.3 client configuration that presents `key` and accepts only the `expected` server
+/// keys.
 fn client(
     provider: &Arc<CryptoProvider>,
     key: &Arc<CertifiedKey>,
@@ -298,6 +306,8 @@ fn client(
     config
 }
 
+/// Builds a TLS 1.3 server configuration that picks its key by the server name. It accepts the
+/// client keys in `callers`, or any key if that is `None`.
 fn server(
     provider: &Arc<CryptoProvider>,
     keys: &BTreeMap<u32, Arc<CertifiedKey>>,
@@ -339,6 +349,7 @@ struct PinnedKeys {
 }
 
 impl PinnedKeys {
+    /// Creates a verifier that accepts only `keys`, or any key if that is `None`.
     fn new(provider: &Arc<CryptoProvider>, keys: Option<Vec<CertificateDer<'static>>>) -> Self {
         Self { keys, provider: Arc::clone(provider) }
     }

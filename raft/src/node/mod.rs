@@ -96,8 +96,10 @@ impl Node {
         Self::start_boxed(options, Arc::new(application))
     }
 
-    /// A future is compiled where it is boxed or awaited. Boxing it in a function that is not generic
-    /// keeps openraft and the peer network in this crate, instead of a copy in each caller.
+    /// Starts a node, returning a boxed future.
+    ///
+    /// A future is compiled where it is boxed or awaited. Boxing it in a function that is not
+    /// generic keeps openraft and the peer network in this crate, instead of a copy in each caller.
     fn start_boxed(
         options: Options,
         application: Arc<dyn Application>,
@@ -105,6 +107,7 @@ impl Node {
         Box::pin(Self::open(options, application))
     }
 
+    /// Opens or bootstraps the data directory, and starts Raft and the node's background tasks.
     async fn open(options: Options, application: Arc<dyn Application>) -> Result<Self, StartError> {
         let config = raft_config(&options)?;
         bootstrap::refuse_if_formed_twice(&options)?;
@@ -274,7 +277,8 @@ impl Node {
         self.propose_boxed(command.borrow()).await
     }
 
-    /// Boxed for the same reason as [`Self::start_boxed`].
+    /// Proposes a command through the leader. The future is boxed so that it is compiled only in
+    /// this crate, as in [`Self::start_boxed`].
     fn propose_boxed<'a>(&'a self, command: &'a Command) -> BoxFuture<'a, Result<Reply, Failure>> {
         Box::pin(propose::propose(&self.core, command))
     }
@@ -294,7 +298,7 @@ impl Node {
         Box::pin(read_index::linearize(&self.core))
     }
 
-    /// Whether reads here are known to see everything that was decided before `instant`.
+    /// Returns whether reads here are known to see everything that was decided before `instant`.
     pub fn is_current_since(&self, instant: std::time::Instant) -> bool {
         self.core.read_queue.fresh_since().is_some_and(|asked_at| asked_at > instant)
     }
@@ -305,8 +309,8 @@ impl Node {
         self.core.wait_requested_index(revision.get(), limit).await
     }
 
-    /// The pause of a loop that polls the rows for work. Waits for `period`; without work, it waits
-    /// until the rows change, for a second at most.
+    /// Pauses a loop that polls the rows for work. Waits for `period`; without work, it waits until
+    /// the rows change, for a second at most.
     pub async fn pause(&self, period: Duration, has_work: impl FnOnce(&ReadView) -> bool) {
         self.core.pause(period, has_work).await;
     }
@@ -316,7 +320,7 @@ impl Node {
         self.core.read(f)
     }
 
-    /// The feature level that this node has applied.
+    /// Returns the feature level that this node has applied.
     pub fn level(&self) -> Level {
         self.core.state.level()
     }
@@ -327,8 +331,8 @@ impl Node {
         Stamp { revision: applied.revision.unwrap_or_default(), now: applied.now }
     }
 
-    /// Log time as a leader would stamp now: never behind the last stamp. For countdowns. A node
-    /// whose clock is off returns the voters' median, because it is their time that decides.
+    /// Returns log time as a leader would stamp now: never behind the last stamp. For countdowns. A
+    /// node whose clock is off returns the voters' median, because it is their time that decides.
     pub fn log_time(&self) -> Millis {
         let core = &self.core;
         let now = if core.clock.is_fit() {
@@ -345,8 +349,8 @@ impl Node {
         report::status(&self.core, local).await
     }
 
-    /// The cluster status for planning a change: a member that is about to be ready gets a moment
-    /// to catch up.
+    /// Returns the cluster status for planning a change: a member that is about to be ready gets a
+    /// moment to catch up.
     pub async fn settled_cluster(&self) -> Result<ClusterStatus, Failure> {
         report::settled(&self.core).await
     }
@@ -379,7 +383,8 @@ impl Node {
         self.core.leadership.leader_within(span).is_some()
     }
 
-    /// Whether this node has had evidence of a quorum within `span`, even if it knows no leader right now.
+    /// Returns whether this node has had evidence of a quorum within `span`, even if it knows no
+    /// leader right now.
     pub fn had_quorum_within(&self, span: Duration) -> bool {
         self.core.leadership.had_quorum_within(span)
     }
@@ -440,19 +445,20 @@ impl Node {
         reasons
     }
 
-    /// Whether this node reaches a leader that commits, and has caught up since it started or was
-    /// cut off. Lag under load does not count.
+    /// Returns whether this node reaches a leader that commits, and has caught up since it started
+    /// or was cut off. Lag under load does not count.
     pub fn can_sell(&self) -> bool {
         self.core.can_sell()
     }
 
-    /// Whether other members may be serving. They are not if they refuse connections, or have no
-    /// leader either.
+    /// Returns whether other members may be serving. They are not if they refuse connections, or
+    /// have no leader either.
     pub fn others_may_serve(&self) -> BoxFuture<'_, bool> {
         Box::pin(standing::others_may_serve(&self.core))
     }
 
-    /// Describes a setting that all members should share, in words without secrets. `None` means unset.
+    /// Publishes this node's value of a setting that all members should share, so that they can be
+    /// compared. `description` must contain no secrets; `None` means that the setting is unset.
     pub fn describe_setting(&self, name: &str, description: Option<String>) {
         let mut all = self.core.health.settings.lock();
         match description {
@@ -461,7 +467,8 @@ impl Node {
         };
     }
 
-    /// What each member that answers has described, by its name.
+    /// Collects the settings that members published with `describe_setting`, by member name and
+    /// then by setting. Omits members that do not respond.
     pub fn poll_settings(&self) -> BoxFuture<'_, BTreeMap<String, BTreeMap<String, String>>> {
         Box::pin(report::settings(&self.core))
     }
@@ -472,7 +479,8 @@ impl Node {
         self.core.pool.incompatible_peers().have_other_key()
     }
 
-    /// What needs an operator's attention although this node works; empty if there is nothing.
+    /// Returns what needs an operator's attention although this node works; empty if there is
+    /// nothing.
     pub fn warnings(&self) -> Vec<String> {
         report::warnings(&self.core)
     }
@@ -514,13 +522,14 @@ impl Node {
         change(&mut self.core.health.notes.lock());
     }
 
-    /// Describes something that is wrong with this node, or ends it with `None`. Every member can then
-    /// see it in [`crate::Member::conditions`].
+    /// Records a named fault of this node, or clears it with `None`. Every member can then see it
+    /// in [`crate::Member::conditions`].
     pub fn set_condition(&self, name: &str, description: Option<String>) {
         self.core.health.set_condition(name, description);
     }
 
-    /// Whether this node is, or may still turn out to be, the copy of a member that runs elsewhere.
+    /// Returns whether this node is, or may still turn out to be, the copy of a member that runs
+    /// elsewhere.
     pub fn may_be_clone(&self) -> bool {
         self.core.leadership.is_suspended()
     }

@@ -343,6 +343,7 @@ fn dispatch_requests(
     });
 }
 
+/// Handles one RPC from the member `from`, and returns the response.
 async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Response {
     match request {
         Request::Heartbeat(head) => {

@@ -31,7 +31,7 @@ use crate::network::tls::PeerKeys;
 /// Longest wait for anything in tests of this crate; a healthy run needs a fraction of it.
 pub(crate) const DEADLINE: Duration = Duration::from_secs(30);
 
-/// An address that only this test uses: 127.pid.pid.n, which no outgoing connection takes.
+/// Returns an address that only this test uses: 127.pid.pid.n, which no outgoing connection takes.
 pub(crate) fn own_address() -> String {
     static NEXT: AtomicU8 = AtomicU8::new(1);
     let (pid, n) = (std::process::id(), NEXT.fetch_add(1, Ordering::Relaxed));
@@ -75,7 +75,8 @@ pub(crate) async fn run(name: &'static str, listener: Listener) {
     run_and_notify(name, listener, Arc::default()).await;
 }
 
-/// Like `run`, and notifies `transfer_requested` when it is asked to take over leadership.
+/// Serves connections as a stub peer, and notifies `transfer_requested` when it is asked to take
+/// over leadership.
 pub(crate) async fn run_and_notify(
     name: &'static str,
     mut listener: Listener,
@@ -160,7 +161,8 @@ pub(crate) async fn acknowledge(
     writer.write_within(&AppendReply::Matches(stored::log_id(last.as_ref())), DEADLINE).await
 }
 
-/// Only a peer whose name begins with `odd` reports a state hash, and a wrong one.
+/// Returns the stub peer's fixed response to a request. Only a peer whose name begins with `odd`
+/// reports a state hash, and a wrong one.
 fn respond(name: &str, request: Request) -> Response {
     match request {
         Request::Vote(vote) => {

@@ -35,10 +35,12 @@ const REVISIONS_PER_MS: u64 = 1_000;
 /// If the clock is behind the data, they rise by at least this much.
 const REVISION_JUMP_MIN: u64 = 1_000_000_000;
 
-/// The revision at which a new incarnation starts, if the data would have continued at `next`.
+/// Returns the revision at which a new incarnation starts, if the data would have continued at
+/// `next`.
 ///
-/// It always depends on the clock. Otherwise two restores of one backup would give the same revisions and
-/// order numbers to different orders, and a reader of events could not tell the two histories apart.
+/// It always depends on the clock. Otherwise two restores of one backup would give the same
+/// revisions and order numbers to different orders, and a reader of events could not tell the two
+/// histories apart.
 fn first_revision(next: u64, wall_ms: u64) -> u64 {
     let by_clock = wall_ms * REVISIONS_PER_MS;
     if by_clock > next.max(REVISION_JUMP_MIN) {

@@ -64,12 +64,15 @@ pub(crate) async fn distribute(core: &Core, number: u64, contents: Contents) -> 
     Some(id)
 }
 
+/// Sends a request over a member's file connection. Returns `None` if the member is unknown or the
+/// call fails.
 async fn call(core: &Core, member: u64, request: Request) -> Option<Response> {
     let address = core.leadership.address(member)?;
     core.pool.files(member, &address).call(request, REQUEST_TIMEOUT).await.ok()
 }
 
-/// Whether these members are a majority; during a joint change, of both the old and the new voters.
+/// Returns whether these members are a majority; during a joint change, of both the old and the new
+/// voters.
 fn is_majority(core: &Core, members: &BTreeSet<u64>) -> bool {
     let seen = core.membership();
     let halves = seen.membership().get_joint_config();

@@ -95,7 +95,7 @@ impl Restore {
         self.0.state.applied()
     }
 
-    /// The members that the cluster had at that point.
+    /// Returns the members that the cluster had at the restored point.
     pub fn former_members(&self) -> Result<Vec<Peer>, Error> {
         let membership = meta_of(&self.reached())?.stored_membership();
         let peer = |(_, it): (_, &Address)| Peer {

@@ -200,7 +200,7 @@ mod tests {
         Log::open(&dir, LogOptions { cache_bytes: 1 << 20, ..LogOptions::default() }).unwrap()
     }
 
-    /// The exit code and message of a node whose log holds this entry.
+    /// Returns the exit code and message of a node whose log holds this entry.
     async fn ends_with(entry: &'static [u8]) -> (i32, String) {
         let folder = tempfile::tempdir().unwrap();
         let log = log(&folder);

@@ -65,7 +65,8 @@ impl Stages {
         }
     }
 
-    /// The log gets a batch that ends with this index. Returns the callback for when it is durable.
+    /// Records, for the latency metrics, that a batch ending at index `last` was handed to the log.
+    /// Returns the callback for when it is durable.
     pub(crate) fn appended(&self, last: u64) -> impl FnOnce() + Send + 'static {
         let since = self.waiting_since.swap(0, Ordering::Relaxed);
         if since > 0 {

@@ -152,7 +152,8 @@ pub(crate) async fn propose_with_retries(
     }
 }
 
-/// One try, at the leader of the moment.
+/// Makes one attempt, within `left`, to have the current leader decide a command. A command with an
+/// idempotency key (`is_keyed`) stops waiting when the leader changes, so that it can be retried.
 async fn attempt(
     core: &Arc<Core>,
     command: Bytes,

@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use crate::cluster::{Cluster, eventually, insist, is_order, open_sale, order, revision};
 use crate::relay::{self, Fault};
 
-/// A cluster with a sale, its leader, and the two others.
+/// Returns a cluster with a sale, its leader, and the two others.
 async fn selling() -> (Cluster, usize, [usize; 2]) {
     let cluster = Cluster::start(3, |options| {
         relay::tune(options);

@@ -35,7 +35,7 @@ pub(crate) fn tune(options: &mut Options) {
     }
 }
 
-/// Sets the fault of the links from these nodes to those.
+/// Sets or clears the fault on every link from a node in `from` to a node in `to`.
 pub(crate) fn set(cluster: &Cluster, from: &[usize], to: &[usize], fault: Option<Fault>) {
     let mut faults = FAULTS.lock().expect("no panic");
     for (from, to) in from.iter().flat_map(|from| to.iter().map(move |to| (*from, *to))) {
@@ -47,6 +47,7 @@ pub(crate) fn set(cluster: &Cluster, from: &[usize], to: &[usize], fault: Option
     }
 }
 
+/// Accepts connections at `address`, and relays them to the second address of `link`.
 async fn listen(address: String, link: (String, String)) {
     // After a restart, the relay of the first start is still there.
     let Ok(listener) = TcpListener::bind(address).await else { return };
@@ -59,6 +60,7 @@ async fn listen(address: String, link: (String, String)) {
     }
 }
 
+/// Copies bytes in one direction, applying the link's current fault.
 async fn pass(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, link: (String, String)) {
     let mut packet = vec![0; 4096];
     while let Ok(bytes @ 1..) = from.read(&mut packet).await {

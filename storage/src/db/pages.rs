@@ -58,7 +58,7 @@ pub(super) fn other_version(bytes: &[u8; HEADER_BYTES]) -> Option<u8> {
     slots.map(|slot| slot[0]).find(|version| *version != FORMAT_VERSION)
 }
 
-/// The layout of a file, and the roots of its last commit.
+/// Returns the layout of a file, and the roots of its last commit.
 ///
 /// There are no roots unless that was a two-phase commit. After any other commit, redb verifies the
 /// whole file itself when it opens it.
@@ -78,7 +78,7 @@ pub(super) fn header(bytes: &[u8; HEADER_BYTES]) -> Option<(Layout, Vec<Page>)> 
 }
 
 impl Layout {
-    /// The bytes of a page. They may lie past the end of a damaged file.
+    /// Returns the byte range of a page in the file. It may lie past the end of a damaged file.
     pub(super) fn place(self, page: &Page) -> Range<u64> {
         const TWENTY_BITS: u64 = (1 << 20) - 1;
         let (order, region) = (page.number >> 59, (page.number >> 20) & TWENTY_BITS);

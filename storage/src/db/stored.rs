@@ -106,7 +106,7 @@ impl StateMeta {
 const APPLIED: Definition = Definition::new("applied");
 const APPLIED_KEY: &[u8] = b"applied";
 
-/// The metadata of a state file; that of an empty state if nothing was ever saved.
+/// Returns the metadata of a state file; that of an empty state if nothing was ever saved.
 pub(crate) fn load_meta(db: &Database, path: &Path) -> Result<StateMeta, Error> {
     let txn = db.begin_read().map_err(|error| redb_error(path, error))?;
     let table = match txn.open_table(APPLIED) {
@@ -167,7 +167,7 @@ pub(crate) fn begin_durable(db: &Database, path: &Path) -> Result<redb::WriteTra
     Ok(txn)
 }
 
-/// Whether a table holds metadata of the file: its identity or its applied position.
+/// Returns whether a table holds metadata of the file: its identity or its applied position.
 pub(crate) fn is_metadata_table(name: &str) -> bool {
     [file::IDENTITY, APPLIED].iter().any(|table| table.name() == name)
 }

@@ -170,8 +170,8 @@ impl DataDir {
         Self::is_vacant_on(&*disk::system(), path)
     }
 
-    /// Whether the directory has the data of a node that knows that it was removed from its cluster. It does
-    /// not take the lock.
+    /// Returns whether the directory has the data of a node that knows that it was removed from its
+    /// cluster. It does not take the lock.
     pub fn is_removed(path: &Path) -> bool {
         read_identity(&*disk::system(), path).is_ok_and(|it| it.state == IdentityState::Removed)
     }
@@ -234,8 +234,9 @@ impl DataDir {
         Self::open_lazy(disk, path, &PageCheck::default(), true)
     }
 
-    /// [`DataDir::open`] if `verify` is set. Otherwise the state uses its saved indexes, and checks
-    /// its pages in the background. `check` shows the progress.
+    /// Opens and locks a data directory, with the full checks of [`DataDir::open`] if `verify` is
+    /// set. Otherwise the state uses its saved indexes, and checks its pages in the background.
+    /// `check` shows the progress.
     pub fn open_lazy(
         disk: Arc<dyn Disk>,
         path: &Path,

@@ -181,8 +181,8 @@ impl SimDisk {
         Self::default()
     }
 
-    /// The same content on a disk for a long run: its journal holds only what is not durable, so
-    /// use [`SimDisk::crash_now`] on it, not [`SimDisk::crash_points`].
+    /// Returns the same content on a disk for a long run: its journal holds only what is not
+    /// durable, so use [`SimDisk::crash_now`] on it, not [`SimDisk::crash_points`].
     #[must_use]
     pub fn running(&self) -> Self {
         let copy = self.copy();

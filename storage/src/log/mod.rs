@@ -213,8 +213,8 @@ impl Log {
         self.shared().queue.lock().marks.vote.clone()
     }
 
-    /// The last saved committed mark (written with the next commit, so it may be behind after a
-    /// crash).
+    /// Returns the last saved committed mark (written with the next commit, so it may be behind
+    /// after a crash).
     pub fn committed(&self) -> Option<Bytes> {
         self.shared().queue.lock().marks.committed.clone()
     }

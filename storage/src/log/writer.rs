@@ -226,7 +226,7 @@ fn append(frame: &mut FrameBuilder, run: &mut Vec<Entry>, changes: &mut Vec<Inde
     }
 }
 
-/// Whether to sync a commit: always, unless a seeded bug is armed.
+/// Returns whether to sync a commit: always, unless a seeded bug is armed.
 fn syncs(ops: &[Op]) -> bool {
     let has = |wanted: fn(&Op) -> bool| ops.iter().any(wanted);
     seeded::log_syncs(has(|op| matches!(op, Op::Append(..))), has(|op| matches!(op, Op::Vote(..))))

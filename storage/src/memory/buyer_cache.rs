@@ -40,15 +40,17 @@ impl BuyerCache {
         self.0.read().get(&(Address::TABLE, Key::of(&owner)))
     }
 
+    /// Checks whether the cache has an entry for this key.
     pub(crate) fn has(&self, key: &RowKey) -> bool {
         self.0.read().get(key).is_some()
     }
 
+    /// Removes a row from the cache.
     pub(crate) fn forget(&self, key: &RowKey) {
         self.0.write().remove(key);
     }
 
-    /// Keeps a row as the youngest entry.
+    /// Inserts or replaces a row as the newest entry, evicting old entries if the cache is full.
     pub(crate) fn keep(&self, key: RowKey, row: CachedRow) {
         let mut entries = self.0.write();
         entries.remove(&key);

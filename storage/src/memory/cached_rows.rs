@@ -57,7 +57,8 @@ impl Entries {
         }
     }
 
-    /// A row that is there already keeps its age.
+    /// Inserts a row, and evicts the oldest rows to stay within `bytes_max`. Replacing a row does
+    /// not change its place in the eviction order.
     pub(super) fn insert(&mut self, key: RowKey, row: CachedRow, bytes_max: usize) {
         self.bytes += row.cost();
         if let Some((old, _)) = self.rows.get_mut(&key) {

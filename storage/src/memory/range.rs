@@ -19,7 +19,7 @@ pub enum Direction {
     Descending,
 }
 
-/// Whether the range is empty. A map must not be queried with such a range.
+/// Returns whether the range is empty. A map must not be queried with such a range.
 pub(crate) fn is_empty(low: &Bound<Key>, high: &Bound<Key>) -> bool {
     match (low, high) {
         (Bound::Included(low), Bound::Included(high)) => low > high,

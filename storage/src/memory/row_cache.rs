@@ -31,7 +31,8 @@ impl RowCache {
         if R::HOT { self.hot.read().get(&(R::TABLE, *key)) } else { self.buyers.get::<R>(key) }
     }
 
-    /// Only apply calls this, so a cached row is never older than the stored one.
+    /// Caches a row. The absence of a row is cached only for single-row tables. Only apply calls
+    /// this, so a cached row is never older than the stored one.
     pub(crate) fn insert(&self, table: TableId, key: Key, row: CachedRow) {
         if row.row.is_none() && key != Key::EMPTY {
             self.hot.write().remove(&(table, key));

@@ -97,8 +97,8 @@ impl BaseLayer {
         rows.range::<&[u8]>((low, high)).map(Some).map_err(|error| redb_error(&self.path, error))
     }
 
-    /// The key of the last row of the file at or before `low`: a packed row that begins there may
-    /// hold keys after `low`.
+    /// Returns the key of the last row of the file at or before `low`: a packed row that begins
+    /// there may hold keys after `low`.
     fn row_before(&self, table: TableId, low: &[u8]) -> Result<Option<Vec<u8>>, Error> {
         let Some(mut range) = self.range(table, Bound::Unbounded, Bound::Included(low))? else {
             return Ok(None);
@@ -122,7 +122,8 @@ pub(crate) enum RowBytes {
 }
 
 impl RowBytes {
-    /// The row for a value of the state file, which holds either the row or the name of its blob.
+    /// Returns the row for a value of the state file, which holds either the row or the name of its
+    /// blob.
     fn stored(blobs: &BlobReader, table: TableId, key: &Key, value: Guard) -> Result<Self, Error> {
         if table::has_blobs(table) {
             blobs.get(table, key.as_slice(), value.value()).map(Self::Memory)

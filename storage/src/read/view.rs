@@ -241,7 +241,8 @@ impl OpenViews {
         }
     }
 
-    /// The range of revisions that readers may ask for, given that new views begin at `published`.
+    /// Returns the range of revisions that readers may ask for, given that new views begin at
+    /// `published`.
     pub(crate) fn horizon(&self, published: u64) -> ReadHorizon {
         let oldest = self.0.lock().keys().next().copied();
         ReadHorizon { oldest: oldest.unwrap_or(published).min(published), newest: published }
@@ -258,7 +259,8 @@ pub struct ReadView {
 }
 
 impl ReadView {
-    /// The caller ensures that `applied` is still the published position.
+    /// Opens a read view at the position `applied`, and registers it as open. The caller ensures
+    /// that `applied` is still the published position.
     pub(crate) fn new(
         layers: Layers,
         cache: Arc<RowCache>,
@@ -273,7 +275,7 @@ impl ReadView {
         RowReader { layers: &self.layers, cache: &self.cache, revision: self.applied.index() }
     }
 
-    /// The applied position of the rows.
+    /// Returns the applied position of the rows.
     pub fn applied(&self) -> Applied {
         self.applied.clone()
     }

@@ -11,8 +11,8 @@ pub trait Cipher: Debug + Send + Sync {
     /// Encrypts one part of a file; `None` if the version is missing.
     fn seal(&self, place: Place<'_>, plain: &[u8]) -> Option<Vec<u8>>;
 
-    /// Decrypts it; `None` if the version is missing or has the wrong key, or the part was changed
-    /// or moved.
+    /// Decrypts one part of a file; `None` if the version is missing or has the wrong key, or the
+    /// part was changed or moved.
     fn open(&self, place: Place<'_>, sealed: &[u8]) -> Option<Vec<u8>>;
 }
 

@@ -136,8 +136,8 @@ impl Inspection {
         Ok(Self { identity, layers, meta, log, filled: Mutex::new(false), locked })
     }
 
-    /// The rows and indexes. Those in memory are made when they are first asked for: inspecting the
-    /// log must work even if rows cannot be decoded.
+    /// Returns the rows and indexes. Those in memory are made when they are first asked for:
+    /// inspecting the log must work even if rows cannot be decoded.
     fn layers(&self) -> Result<&Layers, Error> {
         let mut filled = self.filled.lock();
         if !*filled {

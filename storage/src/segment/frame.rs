@@ -274,8 +274,8 @@ pub(crate) fn open(bytes: &[u8], segment: u64) -> Result<&[u8], &'static str> {
     is_whole.then_some(payload).ok_or("a frame does not match its checksum")
 }
 
-/// Whether a sector of these bytes was never written. They are at `offset` of a file that held
-/// zeros.
+/// Returns whether a sector of these bytes was never written. They are at `offset` of a file that
+/// held zeros.
 fn is_torn(payload: &[u8], offset: usize) -> bool {
     // Skips the header's sector, which must have been written because the header was.
     let others = offset.next_multiple_of(SECTOR_BYTES) - offset;

@@ -84,8 +84,8 @@ impl Index {
         (oldest.number < needed).then(|| Arc::clone(oldest))
     }
 
-    /// The extents that hold `first..=last`, in order. Stops after `bytes_max`, but returns at
-    /// least one. A gap is damage.
+    /// Returns the extents that hold `first..=last`, in order. Stops after `bytes_max`, but returns
+    /// at least one. A gap is damage.
     pub(crate) fn find(
         &self,
         first: u64,

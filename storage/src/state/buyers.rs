@@ -22,6 +22,8 @@ pub(super) enum BuyerChange {
 }
 
 impl BuyerChange {
+    /// Returns how a row change affects the buyer cache, or `None` unless the row is a session, a
+    /// user or an address.
     pub(super) fn of(change: &Change) -> Option<Self> {
         Some(match change.after.as_ref().or(change.before.as_ref())? {
             AnyRow::Session(it) if change.after.is_some() => Self::SignedIn(it.id, it.user),

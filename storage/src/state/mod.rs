@@ -260,7 +260,7 @@ impl State {
         &self.guard.shared
     }
 
-    /// The applied position, including what is only in memory.
+    /// Returns the applied position, including what is only in memory.
     pub fn applied(&self) -> Applied {
         self.shared().published.read().applied.clone()
     }
@@ -270,7 +270,7 @@ impl State {
         self.shared().published.read().level
     }
 
-    /// The position of the last durable checkpoint.
+    /// Returns the position of the last durable checkpoint.
     pub fn checkpointed(&self) -> Applied {
         self.shared().checkpointed.lock().clone()
     }
@@ -339,7 +339,8 @@ impl State {
         Ok(answer.expect("a read that succeeds has called its function"))
     }
 
-    /// Not generic, because there are hundreds of reads, and each would get a copy.
+    /// Runs `f` on a read view, and poisons the state if a read fails or `f` panics. This is not
+    /// generic, because each of hundreds of callers would get a copy.
     fn read_once(&self, f: &mut dyn FnMut(&ReadView)) -> Result<(), Error> {
         let view = self.view()?;
         // As in apply, an error wins over a panic: rules rely on rows that it may have hidden.

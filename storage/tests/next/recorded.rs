@@ -33,7 +33,8 @@ pub(crate) fn updating() -> bool {
     std::env::var_os("UPDATE_GOLDENFILES").is_some()
 }
 
-/// What a recorded text file holds, or held before it was rewritten just now. Levels 1 to 4 are released.
+/// Returns what a recorded text file holds, or held before it was rewritten just now. Levels 1 to 4
+/// are released.
 pub(crate) fn recorded(name: &str, now: &str) -> String {
     if updating() && !["v1/", "v2/", "v3/", "v4/"].iter().any(|released| name.starts_with(released))
     {

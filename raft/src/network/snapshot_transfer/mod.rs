@@ -67,12 +67,12 @@ impl SnapshotTransfers {
         *attempts.entry((term, member)).or_default() += 1;
     }
 
-    /// Whether the snapshot transfer to a member keeps restarting in this term.
+    /// Returns whether the snapshot transfer to a member keeps restarting in this term.
     pub(crate) fn is_stuck(&self, term: u64, member: u64) -> bool {
         self.attempts.lock().get(&(term, member)).is_some_and(|count| *count > RESTARTS_MAX)
     }
 
-    /// How far the log may be purged: up to `upto`, but not what receivers still need.
+    /// Returns how far the log may be purged: up to `upto`, but not what receivers still need.
     ///
     /// `matched` returns up to where a member's log is known to equal this leader's, or `None` if
     /// it is not a member or this node does not lead. A receiver that has not come closer for

@@ -88,7 +88,7 @@ impl Survivor {
         })
     }
 
-    /// The survivor with the most advanced log, as an election would choose. The order of
+    /// Returns the survivor with the most advanced log, as an election would choose. The order of
     /// `survivors` does not matter, so that every machine chooses the same.
     pub fn choose(survivors: &[Self]) -> Result<&Self, Unrecoverable> {
         let best = survivors.iter().filter(|it| !it.voters.is_empty());

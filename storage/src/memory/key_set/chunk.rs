@@ -52,7 +52,7 @@ impl Chunk {
         Self { last: key, kept: ALL, bytes: key.as_slice().to_vec() }
     }
 
-    /// The fields of a chunk that holds this chunk's keys from position `at` on.
+    /// Returns the fields of a chunk that holds this chunk's keys from position `at` on.
     pub(super) fn parts_from(&self, at: usize) -> (&Key, Columns, &[u8]) {
         (&self.last, self.kept, &self.bytes[at * self.stride()..])
     }
@@ -96,8 +96,8 @@ impl Chunk {
         key_of(key)
     }
 
-    /// The number of its keys whose ordering against `bound` satisfies `is_before`. The bound may
-    /// have any width.
+    /// Returns the number of its keys whose ordering against `bound` satisfies `is_before`. The
+    /// bound may have any width.
     pub(super) fn partition_point(
         &self,
         bound: &Key,

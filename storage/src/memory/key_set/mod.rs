@@ -32,8 +32,8 @@ pub(crate) struct KeySet {
 /// last chunk.
 type Gap = (usize, usize);
 
-/// The first bytes of a key, padded with zeros. Keys with different prefixes sort as their prefixes
-/// do.
+/// Returns the first bytes of a key, padded with zeros. Keys with different prefixes sort as their
+/// prefixes do.
 fn prefix(key: &Key) -> u64 {
     let key = key.as_slice();
     let padded = || std::array::from_fn(|at| key.get(at).copied().unwrap_or(0));
@@ -60,7 +60,7 @@ impl KeySet {
         Self { width, chunks: VecDeque::new(), fences: VecDeque::new() }
     }
 
-    /// The keys after `key`, as the parts of chunks.
+    /// Returns the keys after `key`, as the parts of chunks.
     pub(crate) fn parts_after(
         &self,
         key: Option<&Key>,
@@ -81,7 +81,7 @@ impl KeySet {
         self.chunks.back().map_or((0, 0), |last| (self.chunks.len() - 1, last.len()))
     }
 
-    /// The gap after all keys whose ordering against `bound` satisfies `is_before`.
+    /// Returns the gap after all keys whose ordering against `bound` satisfies `is_before`.
     fn gap(&self, bound: &Key, is_before: impl Fn(Ordering) -> bool) -> Gap {
         let wanted = prefix(bound);
         let chunk_is_before = |at: usize| {

@@ -1,20 +1,22 @@
-//! What the rules say of a command before it is proposed. Every click asks.
+//! The checks that run on each command before it is proposed.
 //!
-//! The rules are generic over their view. These methods have them compiled in this crate, which a release
-//! optimises fully, and not in `services`, which it optimises less.
+//! The rules are generic over their view. These methods instantiate them in this crate, which a
+//! release build optimises fully, and not in `services`, which it optimises less.
 
 use firstcome_domain::{Command, Millis, Refusal, adds_rows, early_refusal};
 
 use super::ReadView;
 
 impl ReadView {
-    /// See [`early_refusal`].
+    /// Returns the refusal that the rules would certainly give this command, or `None` if it must
+    /// be proposed. See [`early_refusal`].
     #[inline(never)]
     pub fn early_refusal(&self, command: &Command, clock: Option<Millis>) -> Option<Refusal> {
         early_refusal(self, command, self.applied().now, clock)
     }
 
-    /// See [`adds_rows`].
+    /// Checks whether the command would add lasting rows, and so must wait while disks are almost
+    /// full. See [`adds_rows`].
     #[inline(never)]
     pub fn adds_rows(&self, command: &Command) -> bool {
         adds_rows(self, command, self.applied().now)

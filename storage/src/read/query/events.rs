@@ -10,8 +10,8 @@ use super::page::{EXAMINED_MAX, Page};
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// Entries with events from revision `from` on, oldest first. `next` is where to continue if
-    /// the call reached its limit.
+    /// Returns journal entries with events from revision `from` on, oldest first. `next` is where
+    /// to continue if the call reached its limit.
     pub fn events(&self, from: Revision, limit: usize) -> Page<Arc<Journal>, Revision> {
         let mut page = Page { items: Vec::new(), next: None };
         if limit == 0 {

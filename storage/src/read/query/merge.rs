@@ -29,7 +29,7 @@ impl IndexPrefix {
         Self { table: I::TABLE, prefix: Key::of(prefix) }
     }
 
-    /// The prefix, followed by a revision, or by a revision and an id.
+    /// Returns the prefix, followed by a revision, or by a revision and an id.
     fn key(&self, parts: &impl KeyPart) -> Key {
         let bytes = [self.prefix.as_slice(), Key::of(parts).as_slice()].concat();
         Key::from_slice(&bytes).expect("Source::of compared the widths")

@@ -13,7 +13,7 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// Messages by staff, by the entry that created them.
+    /// Returns a page of the messages that staff sent to customers, in order of creation.
     pub fn messages(
         &self,
         direction: Direction,

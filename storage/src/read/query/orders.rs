@@ -77,8 +77,8 @@ impl OrderFilter {
 }
 
 impl ReadView {
-    /// Orders by ticket, from the narrowest index the filter allows: concern, customer, pool, product
-    /// (through its pools, unless they are many), status, or all.
+    /// Returns a page of matching orders by ticket, from the narrowest index the filter allows:
+    /// concern, customer, pool, product (through its pools, unless they are many), status, or all.
     pub fn orders(
         &self,
         filter: OrderFilter,
@@ -105,8 +105,8 @@ impl ReadView {
         TicketRange { first: Revision::new(first), end }
     }
 
-    /// The lowest ticket from which all later orders were placed at a time that satisfies `fits`.
-    /// Log time never goes back along tickets, so a binary search finds it.
+    /// Returns the lowest ticket from which all later orders were placed at a time that satisfies
+    /// `fits`. Log time never goes back along tickets, so a binary search finds it.
     fn first_ticket(&self, fits: impl Fn(Millis) -> bool) -> Revision {
         let newest = self.applied().revision.map_or(0, Revision::get);
         let (mut low, mut high) = (0, newest.saturating_add(1));
@@ -126,7 +126,7 @@ impl ReadView {
         Revision::new(low)
     }
 
-    /// The index prefixes that cover every order the filter can match.
+    /// Returns the index prefixes that cover every order the filter can match.
     fn order_sources(&self, filter: &OrderFilter) -> Vec<IndexPrefix> {
         let of_pool = |pool: PoolId| match filter.status {
             None => vec![

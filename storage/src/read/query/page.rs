@@ -38,7 +38,8 @@ impl<T, K: Copy> PageBuilder<T, K> {
         Self { items: Vec::new(), limit, examined: 0, last: None, full: false }
     }
 
-    /// Examines the next row; `false` if the page ends before it.
+    /// Counts a row as examined, and adds its `item`, if any, to the page. Returns `false`, without
+    /// adding it, if the page is full or the scan limit is reached.
     pub(super) fn push(&mut self, key: K, item: Option<T>) -> bool {
         if self.items.len() == self.limit || self.examined == EXAMINED_MAX {
             self.full = true;

@@ -20,8 +20,9 @@ use crate::read::view::ReadView;
 const NAMES_MAX: usize = 1000;
 
 impl ReadView {
-    /// Products that `keep` accepts, by the entry that created them; `offered` leaves discontinued
-    /// ones out. `name` only narrows the candidates, so `keep` must still compare it.
+    /// Returns a page of the products that `keep` accepts, by the entry that created them;
+    /// `offered` leaves discontinued ones out. `name` only narrows the candidates, so `keep` must
+    /// still compare it.
     pub fn products(
         &self,
         offered: bool,

@@ -14,7 +14,8 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// The entries of these waitlists, by ticket; only one customer's if `customer` is given.
+    /// Returns the entries of these waitlists, by ticket; only one customer's if `customer` is
+    /// given.
     pub fn entries_of_pools(
         &self,
         pools: &[PoolId],
@@ -38,8 +39,8 @@ impl ReadView {
         builder.finish()
     }
 
-    /// A customer's waitlist entries, by the log entry that created them; only those that have
-    /// ended or only others if `ended` says so.
+    /// Returns a customer's waitlist entries, by the log entry that created them; only those that
+    /// have ended or only others if `ended` says so.
     pub fn waitlist_entries(
         &self,
         customer: UserId,

@@ -37,8 +37,9 @@ enum Stage {
 }
 
 impl BackupWriter {
-    /// A backup of these rows and archive files, which a node of this identity has. `keys` are the
-    /// versions that the rows and the encryption need. Only an encrypted backup gets the `attachment`.
+    /// Prepares a backup of these rows and archive files, for the node with this `identity`. `keys`
+    /// are the versions that the rows and the encryption need. Only an encrypted backup gets the
+    /// `attachment`.
     pub fn new(
         rows: SnapshotReader,
         (files, file_ids): (OrderFiles, Vec<FileId>),
@@ -123,7 +124,8 @@ impl BackupWriter {
     }
 }
 
-/// Seals an attachment. One that does not fit into the head is left out, because the rows matter more.
+/// Compresses, encrypts and hex-encodes a backup's attachment. Returns `None` if that fails or the
+/// result does not fit into the header; the backup then goes without it.
 fn seal(encryption: &Encryption, attachment: &[u8]) -> Option<String> {
     let packed = zstd::bulk::compress(attachment, ZSTD_LEVEL).ok()?;
     let text = hex::encode(encryption.seal(ATTACHMENT, 0, &packed).ok()?);

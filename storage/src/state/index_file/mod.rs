@@ -64,7 +64,8 @@ impl IndexFile {
         Self { dir: Arc::clone(dir), slice_bytes, current: None, next: None, pause: 0 }
     }
 
-    /// Like [`read`], and continues to append to that file.
+    /// Loads the in-memory indexes from their file, like [`read`], and keeps the file open for
+    /// appending. Returns `None` if they must be rebuilt.
     pub(crate) fn load(&mut self, meta: &StateMeta) -> Option<LiveIndexes> {
         batch::note_build();
         let mut file = BatchFile::new(self.dir.disk.open(&self.dir.file(INDEX_FILE)).ok()?);

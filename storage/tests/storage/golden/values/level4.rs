@@ -120,6 +120,7 @@ fn add_orders(all: &mut Values) {
     add_outcomes(all, "level4.", Vec::new(), refusals());
 }
 
+/// Adds the golden values for orders that are paid in the other shop.
 fn add_other_shop(all: &mut Values) {
     let (state, reference) = (LinkState::Closed, "238".into());
     let (number, shop) = (Some("W239".into()), Some("shop.example".into()));

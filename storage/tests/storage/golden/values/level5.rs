@@ -23,6 +23,7 @@ use firstcome_testing::samples::{
 
 use super::*;
 
+/// Adds the golden value of an order that was compared with the other shop.
 fn add_compared_order(all: &mut Values) {
     let (state, reference) = (LinkState::OnHold, "290".into());
     let seen = Counterpart { state, reference, number: None, total: Some(291), shop: None };
@@ -80,6 +81,7 @@ pub(crate) fn order_notices() -> Vec<OrderNotice> {
     vec![OrderNotice::BalanceChanged, OrderNotice::TransferReversed]
 }
 
+/// Adds the golden values for order handling, such as transfers, tax sums and the daily mail.
 fn add_order_desk(all: &mut Values) {
     let (zone, tax_sums, digest) = order_desk_rows();
     add_row(all, &zone);
