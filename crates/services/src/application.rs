@@ -26,12 +26,13 @@ pub struct Shop;
 
 const TICK: Command = Command::by_node(Action::Tick(Tick));
 
-/// Whether the cluster has an admin who is not blocked.
+/// Returns whether the cluster has an admin who is not blocked.
 pub fn has_admin(rows: &ReadView) -> bool {
     !rows.scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 1).is_empty()
 }
 
-/// See [`preview::interventions`]. It is here because it compiles all rules once more, and only staff ask.
+/// Returns the staff interventions in draws that a command would cause, as pairs of sale and kind.
+/// This wraps [`preview::interventions`], so that its copy of all rules is compiled in this crate.
 pub fn interventions(
     rows: &ReadView,
     command: &Command,
@@ -62,7 +63,7 @@ impl Application for Shop {
         rows.adds_rows(command)
     }
 
-    /// The commands that repairing a cluster needs: logging in, and changing members.
+    /// Returns whether the command is needed to repair a cluster: a login or a membership change.
     fn is_for_repair(&self, command: &Command) -> bool {
         matches!(
             command.action,
@@ -80,7 +81,8 @@ impl Application for Shop {
         Some(Command::by_node(action))
     }
 
-    /// A cluster is new if it has no keyring, which is the first thing that it stores.
+    /// Returns the command that raises a new cluster to feature level `to`, or `None` if the
+    /// cluster is not new. A new cluster has no keyring, which is the first thing that it stores.
     ///
     /// The actor is an admin, because earlier releases refuse the command from a node, and would go
     /// on at the old level instead of stopping.
@@ -92,6 +94,7 @@ impl Application for Shop {
         is_new.then_some(Command::new(actor, action))
     }
 
+    /// Returns whether the cluster has no active admin.
     fn is_unclaimed(&self, rows: &ReadView) -> bool {
         !has_admin(rows)
     }
@@ -113,7 +116,8 @@ impl Application for Shop {
         rows.get::<Restored>(()).map(|restored| restored.to)
     }
 
-    /// Extends payment deadlines, because nobody can pay while there is no quorum.
+    /// Returns the command that extends payment deadlines after a period without a quorum, in which
+    /// nobody could pay. Returns `None` if the outage was short, or no order is unpaid.
     fn after_outage(&self, rows: &ReadView, since: Millis, now: Millis) -> Option<Command> {
         let length_ms = now.get().saturating_sub(since.get());
         let matters = length_ms > rows.settings().outage_grace_min_ms && lazy::has_holds(rows);

@@ -24,7 +24,8 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// The country of a damaged address: a code that ISO 3166-1 assigns to no country.
 const UNKNOWN: &str = "ZZ";
 
-/// Fills in the countries while the node leads. Never returns.
+/// Backfills the country codes of stored addresses in batches, while this node is the leader. Never
+/// returns.
 pub async fn fill_countries(node: Node, keyring: KeyLoader) {
     loop {
         let is_ready = node.is_leader() && keyring.follow().is_ok();

@@ -25,7 +25,7 @@ const HOUR: i8 = 7;
 /// The most pages read of one list. Each page scans a bounded number of orders.
 const PAGES_MAX: usize = 20;
 
-/// Has the daily mail sent whenever this node leads. Never returns.
+/// Proposes the daily mail to admins each morning, while this node is the leader. Never returns.
 pub async fn mail_digests(node: Node, mailer: Arc<Mailer>) {
     // The latest morning on which this node has counted, even if nothing was waiting.
     let mut counted = None;
@@ -49,8 +49,8 @@ pub async fn mail_digests(node: Node, mailer: Arc<Mailer>) {
     }
 }
 
-/// The mail for the latest morning, unless that morning was handled already. The first mail comes on the
-/// morning after the cluster was created or upgraded.
+/// Returns the mail for the latest morning, unless that morning was handled already. The first mail
+/// comes on the morning after the cluster was created or upgraded.
 fn due(rows: &ReadView, now: Millis, counted: Option<Millis>) -> Option<Digest> {
     let zone = Zone::named(rows.shop().profile.time_zone.as_deref());
     let local = Timestamp::from_millisecond(now.get()).ok()?.to_zoned_datetime(zone.jiff().clone());
@@ -70,7 +70,7 @@ fn due(rows: &ReadView, now: Millis, counted: Option<Millis>) -> Option<Digest> 
     })
 }
 
-/// Counts the lists that the console shows on its start page.
+/// Counts the orders and payments that are waiting for staff, as on the console's start page.
 fn waiting(rows: &ReadView, today: Date) -> Waiting {
     let all = OrderFilter::default();
     let to_ship = OrderFilter {

@@ -82,7 +82,10 @@ impl DrawWorker {
                 stays
             });
             for draw in wanted {
-                running.insert(draw.clone(), tasks.spawn(Arc::clone(&worker).throw(draw)));
+                running.insert(
+                    draw.clone(),
+                    tasks.spawn(Arc::clone(&worker).propose_randomness(draw)),
+                );
             }
             while let Some(ended) = tasks.try_join_next() {
                 assert!(ended.is_err_and(|error| error.is_cancelled()), "a draw's task failed");
@@ -90,8 +93,9 @@ impl DrawWorker {
         }
     }
 
-    /// Proposes the randomness repeatedly. The task is stopped once the rows have it.
-    async fn throw(self: Arc<Self>, draw: Awaited) {
+    /// Waits for a draw's randomness, and proposes it repeatedly with backoff. Never returns: the
+    /// caller stops the task once the randomness is stored.
+    async fn propose_randomness(self: Arc<Self>, draw: Awaited) {
         while self.node.log_time() < draw.due {
             sleep(PERIOD).await;
         }
@@ -122,8 +126,8 @@ impl DrawWorker {
     }
 }
 
-/// The sales that wait for randomness, longest wait first. A closed sale does not wait for a
-/// beacon, so closing it is the way out if the beacon is gone for good.
+/// Returns the sales that wait for randomness, longest wait first. A closed sale does not wait for
+/// a beacon, so closing it is the way out if the beacon is gone for good.
 fn awaited(rows: &ReadView, now: Millis) -> BTreeSet<Awaited> {
     let lines = rows.scan::<DrawsAwaited>(SaleId::new(0), SaleId::new(u128::MAX), usize::MAX);
     let of_line = |id: SaleId| {

@@ -21,7 +21,8 @@ pub(crate) const PAUSE_PER_MAIL: Duration = Duration::from_millis(4);
 /// How long a step may take from its proposal until this node has applied it.
 const STEP_TIME: Duration = Duration::from_secs(10);
 
-/// Takes steps while the node leads. `per_day` is `mail.notices_per_day`. Never returns.
+/// Advances the running mailings step by step while this node is the leader. `per_day` returns
+/// `mail.notices_per_day`. Never returns.
 pub(crate) async fn walk_mailings(node: Node, per_day: impl Fn() -> Option<u32>) {
     loop {
         let per_day = per_day();

@@ -32,7 +32,7 @@ const REPORT_TIME: Duration = Duration::from_secs(30);
 #[cfg(target_os = "linux")]
 const NICENESS: i32 = 10;
 
-/// Makes sizes while the node leads. Never returns.
+/// Generates the smaller sizes of uploaded pictures while this node is the leader. Never returns.
 pub async fn make_picture_sizes(node: Node) {
     let (mut from, mut rescan_at) = (Revision::default(), None);
     loop {
@@ -51,7 +51,7 @@ pub async fn make_picture_sizes(node: Node) {
         }
         // A log entry adds at most one picture, so its revision is enough to continue from.
         for (revision, id) in batch.into_iter().take_while(|_| may_work()) {
-            if !settle(&node, id).await {
+            if !resize_if_due(&node, id).await {
                 rescan_at.get_or_insert(Instant::now() + RESCAN_PERIOD);
             }
             from = Revision::new(revision.get() + 1);
@@ -61,7 +61,7 @@ pub async fn make_picture_sizes(node: Node) {
 }
 
 /// Makes the sizes of one picture if an attempt is due. Returns whether nothing is left to do for it.
-async fn settle(node: &Node, id: ImageId) -> bool {
+async fn resize_if_due(node: &Node, id: ImageId) -> bool {
     let read = node.read(|rows| {
         let image = rows.get::<Image>(id).filter(|_| full_sizes(rows, id) == 0);
         image.map(|image| (image, rows.get::<ImageSizes>(id)))
@@ -72,12 +72,13 @@ async fn settle(node: &Node, id: ImageId) -> bool {
         Ok(Some((_, Some(sizes)))) if !sizes.may_retry(node.log_time()) => {
             !sizes.is_pending(node.log_time())
         }
-        Ok(Some((image, _))) => attempt(node, image).await.is_some(),
+        Ok(Some((image, _))) => resize(node, image).await.is_some(),
     }
 }
 
+/// Resizes one picture on a low-priority thread, and stores the results through the log. Returns
 /// `None` if the attempt was not recorded as finished.
-async fn attempt(node: &Node, image: Arc<Image>) -> Option<()> {
+async fn resize(node: &Node, image: Arc<Image>) -> Option<()> {
     let id = image.id;
     report(node, id, ResizeStep::Begin).await?;
     let (done, mut result) = oneshot::channel();
@@ -109,7 +110,8 @@ async fn attempt(node: &Node, image: Arc<Image>) -> Option<()> {
     report(node, id, ResizeStep::Finish(files)).await
 }
 
-/// Stores the chunks of one size, one log entry after the other.
+/// Stores one resized copy of a picture in chunks, one per log entry, and returns its metadata.
+/// Returns `None` if a chunk was not accepted.
 async fn store(node: &Node, picture: ImageId, made: Made) -> Option<SizeFile> {
     let Made { size, format, width, height, file } = made;
     let hash = Sha256::new_with_prefix(picture.to_string()).chain_update(&file).finalize();
@@ -121,7 +123,8 @@ async fn store(node: &Node, picture: ImageId, made: Made) -> Option<SizeFile> {
     Some(SizeFile { size, id, format, bytes: file.len().try_into().ok()?, width, height })
 }
 
-/// Proposes a step, and repeats it through a change of leader. `None` if it was not accepted.
+/// Proposes a step of resizing a picture, with retries across a change of leader. Returns `None` if
+/// the step was not accepted.
 async fn report(node: &Node, id: ImageId, step: ResizeStep) -> Option<()> {
     let action = Action::ImageResize(ImageResize { id, step });
     let command = Command::by_node(action);

@@ -38,7 +38,8 @@ struct Limits {
     gap: Duration,
 }
 
-/// Takes steps while the node leads. Never returns.
+/// Queues the due reminder mails of sales in batches while this node is the leader, and reports
+/// when they will be late. Never returns.
 pub(crate) async fn walk_reminders(node: &Node, mailer: &Mailer) {
     loop {
         let limits = Limits {
@@ -67,7 +68,8 @@ pub(crate) async fn walk_reminders(node: &Node, mailer: &Mailer) {
     }
 }
 
-/// Returns the list to take a step in now, and a warning about the first sale whose reminders do not fit.
+/// Returns the reminder list to process next, if one is ready, and a warning about the first sale
+/// whose reminders cannot all be mailed in time.
 fn plan(rows: &ReadView, now: Millis, limits: Limits) -> (Option<ReminderList>, Option<String>) {
     let mut lists = ReminderList::unfinished(rows);
     lists.sort_by_key(|list| list.opens_at);
@@ -89,13 +91,14 @@ fn plan(rows: &ReadView, now: Millis, limits: Limits) -> (Option<ReminderList>, 
     (ready.map(|it| it.0), warning)
 }
 
-/// The reminders that are still to be mailed for sales that open within this range.
+/// Counts the unsent reminders of the sales that open from `first` to `last`.
 fn pending_between(all: &[ReminderList], first: Millis, last: Millis) -> u32 {
     let sharing = all.iter().filter(|it| (first..=last).contains(&it.opens_at));
     sharing.map(|it| it.pending).fold(0, u32::saturating_add)
 }
 
-/// When the next mails of a list must leave: an hour before the opening, and a day before it at the earliest.
+/// Returns when to start mailing a sale's reminders: an hour before the opening, or up to a day
+/// before it if the relay is slow. `gap` is the time per mail.
 fn mail_from(list: &ReminderList, all: &[ReminderList], gap: Duration) -> Millis {
     // Sales that open shortly before or after this one need the relay at the same time.
     let pending = pending_between(all, list.opens_at.plus(-DAY_MS), list.opens_at.plus(LEAD_MS));
@@ -104,7 +107,7 @@ fn mail_from(list: &ReminderList, all: &[ReminderList], gap: Duration) -> Millis
     list.opens_at.plus(-lead_ms)
 }
 
-/// How many reminders of a list cannot be mailed in time, and why.
+/// Returns how many reminders of a list cannot be mailed in time, and why; `None` if all can.
 fn shortfall(
     list: &ReminderList,
     all: &[ReminderList],

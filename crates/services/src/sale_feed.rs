@@ -18,8 +18,8 @@ use tokio::sync::watch;
 /// How often watched sales are read. Changes in between are sent as one.
 const PERIOD: Duration = Duration::from_millis(250);
 
-/// With many watchers, stock updates are sent less often, to leave the CPU to buyers: a thousand
-/// events a second in total, but one for each watcher at least every five seconds.
+/// Returns the interval between stock updates. It grows with the number of watchers, to leave the
+/// CPU to buyers: a thousand events a second in total, but at most five seconds.
 fn stock_period(watchers: usize) -> Duration {
     Duration::from_millis(watchers.min(5000) as u64)
 }

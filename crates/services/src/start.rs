@@ -69,8 +69,8 @@ impl Services {
         workers
     }
 
-    /// Starts all other workers. Call it on the runtime of the API, whose lag one of them measures.
-    /// Returns the connections, which providers, mailer and backups use from now on.
+    /// Starts the background workers that need a running node, and returns the node's connections.
+    /// Call it on the API's runtime, because one worker measures that runtime's lag.
     pub fn start(
         self,
         workers: &mut Workers,

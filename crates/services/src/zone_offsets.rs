@@ -12,7 +12,8 @@ use jiff::Timestamp;
 const PERIOD: Duration = Duration::from_secs(1);
 const YEAR_MS: i64 = 365 * 24 * 3_600_000;
 
-/// Stores the offsets whenever this node leads and they are missing or out of date. Never returns.
+/// Keeps the stored UTC offsets of the shop's time zone up to date while this node is the leader.
+/// Never returns.
 pub(crate) async fn keep(node: Node) {
     loop {
         if node.is_leader() {
@@ -22,7 +23,8 @@ pub(crate) async fn keep(node: Node) {
     }
 }
 
-/// Stores the offsets of the shop's zone, unless the stored ones are the same. UTC needs none.
+/// Proposes the UTC offsets of the shop's time zone, unless the stored ones are the same. Does
+/// nothing if the shop has no time zone.
 pub async fn store(node: &Node) {
     let Ok((shop, stored)) = node.read(|rows| (rows.shop(), rows.get::<ZoneOffsets>(()))) else {
         return;
@@ -39,7 +41,8 @@ pub async fn store(node: &Node) {
     }
 }
 
-/// The offsets from at least a year ago on. The start moves once a year, so the row rarely changes.
+/// Returns a time zone's UTC offsets and their start times, beginning at least a year before `now`.
+/// The beginning moves once a year, so the stored row rarely changes.
 fn offsets_of(name: &str, now: Millis) -> Option<ZoneOffsets> {
     let zone = Zone::named(Some(name));
     let start = Timestamp::from_millisecond((now.get().div_euclid(YEAR_MS) - 1) * YEAR_MS).ok()?;

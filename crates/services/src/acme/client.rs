@@ -1,4 +1,4 @@
-//! The calls to the authority: `instant-acme`, over our own HTTP client.
+//! The ACME client: `instant-acme`, over our own HTTP client.
 
 use std::error::Error as StdError;
 use std::time::{Duration, SystemTime};
@@ -20,7 +20,8 @@ use crate::outbound::{self, Connection, WebUrl};
 
 const REQUEST_TIME: Duration = Duration::from_secs(20);
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
-/// A validation may try a silent address first.
+/// How an order's status is polled. The timeout is long, because the certificate authority may
+/// first try an address that does not respond.
 const POLLING: RetryPolicy = RetryPolicy::new().backoff(1.3).timeout(Duration::from_secs(90));
 
 /// An authority that is busy is called again within the same order, if it asks for at most this wait.
@@ -66,17 +67,18 @@ impl From<String> for OrderError {
     }
 }
 
-/// The last part of a problem's type, such as `rateLimited`.
+/// Returns the last part of a problem's type, such as `rateLimited`.
 fn kind_of(problem: &Problem) -> &str {
     problem.r#type.as_deref().and_then(|it| it.rsplit(':').next()).unwrap_or_default()
 }
 
+/// Formats an ACME problem document as an error message.
 fn describe(problem: &Problem) -> String {
     let detail = problem.detail.as_deref().unwrap_or_default();
     format!("the authority says: {detail} ({})", kind_of(problem))
 }
 
-/// Talks to an authority.
+/// A client of an ACME certificate authority.
 #[derive(Clone)]
 pub(super) struct Client(pub(super) TlsConnector);
 
@@ -125,14 +127,14 @@ impl Client {
         }
         match order.poll_ready(&POLLING).await {
             Ok(OrderStatus::Ready) => {}
-            Err(error @ Error::Other(_)) => return Err(later(error)),
+            Err(error @ Error::Other(_)) => return Err(error_after_challenge(error)),
             other => {
                 let general = other.err().unwrap_or(Error::Str("the order is invalid"));
-                return Err(failed_challenge(&mut order).await.unwrap_or(general).into());
+                return Err(challenge_error(&mut order).await.unwrap_or(general).into());
             }
         }
-        let key = Zeroizing::new(order.finalize().await.map_err(later)?);
-        let chain = order.poll_certificate(&POLLING).await.map_err(later)?;
+        let key = Zeroizing::new(order.finalize().await.map_err(error_after_challenge)?);
+        let chain = order.poll_certificate(&POLLING).await.map_err(error_after_challenge)?;
         Ok(format!("{chain}\n{}", *key).into())
     }
 
@@ -140,8 +142,8 @@ impl Client {
         Account::builder_with_http(Box::new(self.clone()))
     }
 
-    /// Sends a request, and repeats it if the authority is busy for a moment. It may then refuse the old
-    /// nonce, and `instant-acme` repeats the request with a new one.
+    /// Sends a request, and retries a 429 or 5xx response whose `Retry-After` is short. If the
+    /// authority then rejects the old nonce, `instant-acme` repeats the request with a new one.
     async fn call(
         self,
         request: Request<BodyWrapper<Bytes>>,
@@ -183,6 +185,7 @@ impl Client {
         }
     }
 
+    /// Sends one HTTPS request on a new connection, and reads the whole response.
     async fn exchange(
         &self,
         request: Request<Full<Bytes>>,
@@ -199,14 +202,14 @@ impl Client {
 
 /// Converts the error of a call that was made after the challenge had started. Even if that call was lost,
 /// the order may have counted against the authority's limits, so it must not be repeated within seconds.
-fn later(error: Error) -> OrderError {
+fn error_after_challenge(error: Error) -> OrderError {
     let error = OrderError::from(error);
     let cause =
         if error.cause == FailureCause::NotConnected { FailureCause::Refused } else { error.cause };
     OrderError { cause, ..error }
 }
 
-/// The wait in `Retry-After`, which is a number of seconds or a date.
+/// Returns the wait in `Retry-After`, which is a number of seconds or a date.
 fn requested_wait(headers: &HeaderMap) -> Option<Duration> {
     outbound::retry_after(headers).or_else(|| {
         let date = httpdate::parse_http_date(headers.get(RETRY_AFTER)?.to_str().ok()?).ok()?;
@@ -214,8 +217,9 @@ fn requested_wait(headers: &HeaderMap) -> Option<Duration> {
     })
 }
 
-/// What the authority saw when it asked for the answer. The order itself may not say.
-async fn failed_challenge(order: &mut Order) -> Option<Error> {
+/// Fetches the error of the order's failed challenge, which the order itself may not include.
+/// Returns `None` if there is no such error, or it cannot be fetched.
+async fn challenge_error(order: &mut Order) -> Option<Error> {
     let mut authorizations = order.authorizations();
     let mut authorization = authorizations.next().await?.ok()?;
     let challenges = &authorization.refresh().await.ok()?.challenges;

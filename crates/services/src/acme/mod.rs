@@ -26,7 +26,7 @@ pub(crate) use self::worker::keep_certificates;
 const FAILURES_MIN: u32 = 3;
 const HOUR_MS: i64 = 3_600_000;
 
-/// The state of one name's certificate.
+/// Returns the state of one name's certificate.
 pub fn status(rows: &ReadView, entry: &ListedName, now: Millis) -> AcmeBody {
     let is_paused = rows.get::<Acme>(()).is_some_and(|it| it.is_paused);
     let is_ordering = !is_paused && (entry.next_at <= now || entry.unfinished > 0);
@@ -41,22 +41,23 @@ pub fn status(rows: &ReadView, entry: &ListedName, now: Millis) -> AcmeBody {
     }
 }
 
-/// The alarm's text, if a certificate's renewal has failed for long enough that an operator must know.
+/// Returns the alarm's text, if a certificate's renewal has failed for long enough that an operator
+/// must know.
 pub(crate) fn alarm(rows: &ReadView, now: Millis) -> Option<String> {
     let row = rows.get::<Acme>(()).unwrap_or_default();
     let Some(names) = rows.get::<ShopNames>(()) else {
         let name = row.certificate.as_ref().map_or("", |it| &it.name);
-        return trouble(ShopNames::of_single(&row, name).all.first()?, row.is_paused, now);
+        return renewal_problem(ShopNames::of_single(&row, name).all.first()?, row.is_paused, now);
     };
     names.all.iter().find_map(|entry| {
-        let what = trouble(entry, row.is_paused, now)?;
+        let what = renewal_problem(entry, row.is_paused, now)?;
         Some(if names.all.len() == 1 { what } else { format!("{}: {what}", entry.name) })
     })
 }
 
 /// Describes the renewal problem of one name, if it deserves an alarm. One failure is enough if there is no
 /// certificate, or it expires within a day.
-fn trouble(entry: &ListedName, is_paused: bool, now: Millis) -> Option<String> {
+fn renewal_problem(entry: &ListedName, is_paused: bool, now: Millis) -> Option<String> {
     let certificate = entry.certificate.as_ref();
     let end = certificate.map_or_else(
         || "there is no certificate".to_owned(),

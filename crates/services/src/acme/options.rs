@@ -30,7 +30,8 @@ impl Default for AcmeOptions {
 }
 
 impl AcmeOptions {
-    /// Which setting is wrong or has no effect, and why.
+    /// Returns the key of a setting that is invalid or has no effect, and the reason. Returns
+    /// `None` if the settings are consistent.
     pub fn contradiction(&self) -> Option<(&'static str, &'static str)> {
         let Self { name, url, ca_file } = self;
         if name.is_empty() {
@@ -46,7 +47,8 @@ impl AcmeOptions {
         (!is_encrypted).then_some(("tls.acme.url", "use the https URL of an ACME directory"))
     }
 
-    /// Reads what calls to the authority need; `None` if ACME is off.
+    /// Loads the trusted root certificates, and returns the ACME authority to order from; `None` if
+    /// ACME is off.
     pub fn authority(&self) -> Result<Option<Authority>, String> {
         if self.name.is_empty() {
             return Ok(None);
@@ -54,6 +56,7 @@ impl AcmeOptions {
         Ok(Some(Authority { directory: self.url.clone(), tls: self.connector()? }))
     }
 
+    /// Builds a TLS connector that trusts `ca_file`, or the system's roots if that is empty.
     fn connector(&self) -> Result<TlsConnector, String> {
         if self.ca_file.is_empty() {
             let missing =
@@ -68,7 +71,7 @@ impl AcmeOptions {
     }
 }
 
-/// The settings, ready for use.
+/// An ACME certificate authority: its directory URL, and the TLS connector for calling it.
 #[derive(Clone)]
 pub struct Authority {
     pub(super) directory: String,

@@ -67,7 +67,7 @@ impl Orders<'_> {
                 let before = std::mem::take(&mut waiting);
                 for ListedName { name, .. } in self.names().all.iter().take(count) {
                     let since = before.get(name).copied().unwrap_or_else(Instant::now);
-                    if self.attend_to(name, since.elapsed()).await == Progress::Waiting {
+                    if self.order_if_due(name, since.elapsed()).await == Progress::Waiting {
                         waiting.insert(name.clone(), since);
                     }
                 }
@@ -75,14 +75,18 @@ impl Orders<'_> {
         }
     }
 
+    /// Reads the stored ACME state, or returns the default if there is none.
     fn acme(&self) -> Arc<Acme> {
         self.node.read(|rows| rows.get::<Acme>(())).ok().flatten().unwrap_or_default()
     }
 
+    /// Reads the shop's DNS names, or returns an empty list if there are none.
     fn names(&self) -> Arc<ShopNames> {
         self.node.read(|rows| self.site.names(rows)).ok().flatten().unwrap_or_default()
     }
 
+    /// Returns whether a certificate should be ordered for the name now: its scheduled time has
+    /// come, or the configured authority has changed and has not been tried yet.
     fn is_due(&self, entry: &ListedName) -> bool {
         let is_of_other_authority =
             entry.certificate.as_ref().is_some_and(|it| it.directory != self.directory);
@@ -90,7 +94,8 @@ impl Orders<'_> {
         entry.next_at <= self.node.log_time() || (is_of_other_authority && is_untried)
     }
 
-    /// The entry of a name, if its order is due, or would be as soon as its addresses answer.
+    /// Returns the name's entry if its certificate order is due, or only waits for its addresses to
+    /// answer. Returns `None` on a follower, and while ordering is paused.
     fn pending(&self, name: &str) -> Option<ListedName> {
         let entry = self
             .names()
@@ -103,7 +108,7 @@ impl Orders<'_> {
 
     /// Orders the certificate of a name if it is due. `waited` is how long the order has already waited for
     /// the name's addresses to answer.
-    async fn attend_to(&self, name: &str, waited: Duration) -> Progress {
+    async fn order_if_due(&self, name: &str, waited: Duration) -> Progress {
         // A new leader may not have applied the last result yet.
         if self.pending(name).is_none()
             || self.node.linearize().await.is_err()
@@ -131,7 +136,7 @@ impl Orders<'_> {
                 sleep(RENEWAL_WAIT).await;
                 return Progress::Idle;
             }
-            if waited <= self.patience(&entry, &probe) {
+            if waited <= self.probe_wait_limit(&entry, &probe) {
                 // The nodes need a moment to apply a new account, and that is not worth a report.
                 if waited > RENEWAL_WAIT && entry.problem.as_ref() != Some(problem) {
                     tracing::warn!("the certificate for {name} is not ordered yet: {problem}");
@@ -154,8 +159,9 @@ impl Orders<'_> {
         self.finish(name, result).await
     }
 
-    /// How long an order waits for a probe that fails.
-    fn patience(&self, entry: &ListedName, probe: &NameProbe) -> Duration {
+    /// Returns how long to wait for a failing probe to succeed before ordering the certificate
+    /// anyway.
+    fn probe_wait_limit(&self, entry: &ListedName, probe: &NameProbe) -> Duration {
         let names = self.names();
         // If an earlier order has succeeded, the authority can reach addresses that this node cannot.
         let is_blind = names.all.iter().any(|it| it.certificate.is_some())
@@ -167,6 +173,8 @@ impl Orders<'_> {
         }
     }
 
+    /// Orders a certificate for the name, and seals it for storage. If the authority no longer
+    /// accepts the account, registers a new one and tries once more.
     async fn order(
         &self,
         name: &str,
@@ -208,7 +216,8 @@ impl Orders<'_> {
         }
     }
 
-    /// Stores the result of an order.
+    /// Logs the result of a certificate order, and proposes it to the cluster with retries. Always
+    /// returns `Progress::Idle`.
     async fn finish(&self, name: &str, result: Result<AcmeCertificate, OrderError>) -> Progress {
         let step = match result {
             Ok(certificate) => {
@@ -230,7 +239,8 @@ impl Orders<'_> {
         Progress::Idle
     }
 
-    /// Proposes a step, and returns whether it was accepted; `None` if it was not decided.
+    /// Proposes a step of the name's certificate order to the cluster. Returns whether the step was
+    /// accepted, or `None` if the proposal failed.
     async fn record(&self, name: &str, step: OrderStep) -> Option<bool> {
         if self.node.read(|rows| rows.get::<ShopNames>(())).ok()?.is_some() {
             return propose(

@@ -37,6 +37,8 @@ pub(crate) fn keep_certificates(
     }
 }
 
+/// Keeps the names and certificates that this node serves in sync with the replicated state. Never
+/// returns.
 async fn follow(node: &Node, keyring: &KeyLoader, site: &Site, certificates: &Certificates) {
     let mut served: Vec<AcmeCertificate> = Vec::new();
     loop {
@@ -51,7 +53,8 @@ async fn follow(node: &Node, keyring: &KeyLoader, site: &Site, certificates: &Ce
     }
 }
 
-/// Lets the node's ports use the names and the account that the rows hold now, and returns those names.
+/// Updates `site` with the stored DNS names and ACME account thumbprint, and returns the names.
+/// Returns `None` if there are none, or they cannot be read.
 fn follow_names(node: &Node, site: &Site) -> Option<Arc<ShopNames>> {
     let (names, acme) = node.read(|rows| (site.names(rows), rows.get::<Acme>(()))).ok()?;
     let thumbprint = acme.and_then(|it| Some(it.account.as_ref()?.thumbprint.clone()));
@@ -60,6 +63,8 @@ fn follow_names(node: &Node, site: &Site) -> Option<Arc<ShopNames>> {
     names.inspect(|names| site.serve(names, thumbprint.unwrap_or_else(of_cluster)))
 }
 
+/// Decrypts the stored certificates, and installs them for new browser connections. Unusable
+/// certificates are logged and skipped.
 fn serve(stored: &[AcmeCertificate], keys: &Keys, certificates: &Certificates) {
     let log = |why: &String| tracing::error!("a stored certificate cannot be used: {why}");
     let open = |it: &AcmeCertificate| {

@@ -22,7 +22,7 @@ use crate::backup::Backups;
 use crate::mail::{self, MailOptions, MailTransport, Sender};
 use crate::payment::Providers;
 
-/// The most sales that are not closed whose time to pay is looked at.
+/// The maximum number of unclosed sales whose payment period is checked.
 const SALES_MAX: usize = 500;
 
 /// What the checklist needs to know besides the rows.
@@ -74,7 +74,9 @@ pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
 /// The members of the European Union.
 const EU: &str = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK";
 
-/// An item only for a shop that is in the EU, or has a shipping rule that covers a part of it.
+/// Returns the name and findings of the checklist item for the EU's withdrawal function. Returns
+/// `None` if the shop is not in the EU and has no shipping rule for it, or if the cluster's level
+/// lacks the feature.
 fn withdrawal(rows: &ReadView, profile: &Profile) -> Option<(&'static str, Vec<ChecklistFinding>)> {
     let mut members = EU.split(' ').filter_map(CountryCode::new);
     let is_due =
@@ -85,6 +87,7 @@ fn withdrawal(rows: &ReadView, profile: &Profile) -> Option<(&'static str, Vec<C
     (is_due && rows.level().has(Feature::Withdrawals)).then_some(("withdrawal", missing))
 }
 
+/// Returns a finding if the shop offers bank transfers, but gives buyers under a day to pay.
 fn transfer_time(rows: &ReadView, profile: &Profile) -> Vec<ChecklistFinding> {
     let (first, last) =
         ((false, REVISIONS.0, SaleId::new(0)), (false, REVISIONS.1, SaleId::new(u128::MAX)));
@@ -112,6 +115,8 @@ fn finding(code: &'static str, advice: impl Into<String>) -> ChecklistFinding {
     ChecklistFinding { code: code.into(), advice: advice.into() }
 }
 
+/// Returns findings about payments: no way to pay, an enabled sandbox, a missing client key, or
+/// test keys.
 fn payments(providers: &Providers, profile: &Profile) -> Vec<ChecklistFinding> {
     let mut found = Vec::new();
     let has_provider = [Provider::Toss, Provider::Stripe, Provider::External]
@@ -168,6 +173,7 @@ fn relay(options: &MailOptions, held: Option<String>) -> Vec<ChecklistFinding> {
     sender.into_iter().chain(held).chain(cap).collect()
 }
 
+/// Returns a finding if no backups are scheduled, or if they never leave the hosts.
 fn backups(cluster: &ClusterStatus, own: &Backups) -> Vec<ChecklistFinding> {
     let mut reports = cluster.members.iter().filter_map(|member| member.report.as_ref());
     if !reports.any(|report| report.notes.backup_stale_at.is_some()) {
@@ -193,6 +199,7 @@ fn address_and_zone(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
     unset.map(advise).collect()
 }
 
+/// Returns a finding if the shop has no tax rate. `run` precedes the command in the advice.
 fn tax(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
     let advice = format!(
         "The shop has no tax rate, so orders show no tax. {run} `firstcome shop set --tax PERCENT`, \
@@ -201,6 +208,7 @@ fn tax(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
     Vec::from_iter(profile.tax_basis_points.is_none().then(|| finding("tax_basis_points", advice)))
 }
 
+/// Returns a finding if the shop has no shipping rules. `run` precedes the command in the advice.
 fn shipping(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
     let advice = format!(
         "The shop has no shipping rules, so it ships to every country for free. {run} \

@@ -29,8 +29,9 @@ pub use self::revocations::{Revocations, Revoked};
 /// How many rows are looked at in one step.
 const STEP_ROWS: usize = 256;
 
-/// The command that makes a name the address of a restored shop. Returns `None` if it already is the
-/// address, or if the shop has no list of names and takes its address from the settings.
+/// Returns the command that makes a name the address of a restored shop. Returns `None` if it
+/// already is the address, or if the shop has no list of names and takes its address from the
+/// settings.
 pub fn use_name(rows: &ReadView, name: &str) -> Option<Command> {
     let is_needed = rows.get::<ShopNames>(())?.all.first()?.name != name;
     let change = NameChange { kind: ChangeKind::Use, name: name.to_owned(), default_url: None };
@@ -65,14 +66,15 @@ impl Default for Next {
 }
 
 impl Next {
-    /// Continues after the last row of a batch, or ends if there is none.
+    /// Moves the cursor past `last`, the id of a batch's last row. `None` ends the scan.
     fn after(&mut self, last: Option<u128>) {
         self.0 = last.and_then(|id| id.checked_add(1));
     }
 }
 
 impl AfterRestore {
-    /// For rows that came from this source. Only the real shop keeps its connections.
+    /// Starts the sequence of commands for a state that was restored from `source`. Connections are
+    /// kept only if `purpose` is the real shop.
     pub fn new(source: RestoreSource, purpose: RestorePurpose) -> Self {
         Self {
             hold: Some(EffectsHold { source }),
@@ -136,8 +138,9 @@ impl AfterRestore {
         Vec::new()
     }
 
-    /// The commands that drop the old invitations and ACME account, and record the restore's purpose.
-    /// Unless this is the real shop, they also drop connections; a rehearsal's webhooks are disabled too.
+    /// Returns the commands that drop the old invitations and ACME account, and record the
+    /// restore's purpose. Unless this is the real shop, they also drop connections; a rehearsal's
+    /// webhooks are disabled too.
     fn disconnect(&self, rows: &ReadView) -> Vec<Command> {
         let (purpose, level, mut commands) = (self.purpose, rows.level(), Vec::new());
         if level.has(Feature::Connections) {
@@ -174,7 +177,8 @@ pub(crate) fn is_on_hold(node: &Node) -> bool {
     !matches!(node.read(|rows| rows.get::<Restored>(())), Ok(None))
 }
 
-/// Whether admins may be mailed about alarms. On hold, only the real shop does that, and no copy.
+/// Returns whether admins may be mailed about alarms. While a restored shop is on hold, that is
+/// allowed only if it is the real shop and not a copy.
 pub(crate) fn may_mail_alarms(node: &Node) -> bool {
     let purpose = || node.read(|rows| rows.get::<RestorePurpose>(())).ok().flatten();
     !is_on_hold(node) || purpose().as_deref() == Some(&RestorePurpose::RealShop)

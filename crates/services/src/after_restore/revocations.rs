@@ -88,7 +88,8 @@ impl Revocations {
         ) || second_factors::user_of(action).is_some()
     }
 
-    /// Summarises the actions that were logged after these rows.
+    /// Collects the revocations among the actions that were logged after the restore point. `rows`
+    /// is the restored state.
     pub fn of(later: &LaterActions, rows: &impl View) -> Self {
         let mut all = Self::default();
         let done = later.done.iter().map(|action| (action, true));
@@ -132,7 +133,7 @@ impl Revocations {
         self.doubtful.iter()
     }
 
-    /// The revocations that restoring these rows would undo.
+    /// Returns the revocations that restoring these rows would undo.
     pub fn missing_in(&self, rows: &impl View) -> Revoked {
         let user = |id: &UserId| rows.get::<User>(*id);
         let is_there = |id: &&UserId| user(id).is_some_and(|it| it.status != UserStatus::Erased);
@@ -168,7 +169,7 @@ impl Revocations {
         }
     }
 
-    /// The purposes of the cluster keys that must be rotated again.
+    /// Returns the purposes of the cluster keys that must be rotated again.
     pub fn rotated(&self) -> &[Purpose] {
         &self.rotated
     }

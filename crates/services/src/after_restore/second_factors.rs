@@ -22,8 +22,9 @@ struct State {
     confirmed: Option<Credentials>,
 }
 
-/// The user whose second factor an action changes, if it takes effect. A login with an app's code
-/// changes nothing that matters after a restore, and a wrong code changes nothing at all.
+/// Returns the user whose second factor an action changes, if it takes effect. A login with an
+/// app's code changes nothing that matters after a restore, and a wrong code changes nothing at
+/// all.
 pub(super) const fn user_of(action: &Action) -> Option<UserId> {
     let (user, code) = match action {
         Action::SecondFactorBegin(it) => return Some(it.user),
@@ -40,7 +41,8 @@ pub(super) const fn user_of(action: &Action) -> Option<UserId> {
 }
 
 impl SecondFactors {
-    /// Applies the next action that was logged after these rows.
+    /// Updates the tracked second factor of a user with one action that was logged after the
+    /// restore point. `rows` is the restored state.
     pub(super) fn follow(&mut self, action: &Action, rows: &impl View) {
         let Some(user) = user_of(action).and_then(|id| rows.get::<User>(id)) else { return };
         let state = self.0.entry(user.id).or_insert_with(|| State::of(&user));
@@ -64,7 +66,8 @@ impl SecondFactors {
         }
     }
 
-    /// The commands for the accounts whose second factor differs in these rows.
+    /// Returns a command for each account whose second factor in the restored `rows` differs from
+    /// its latest state.
     pub(super) fn missing_in(&self, rows: &impl View) -> Vec<SecondFactorRestore> {
         let differs = |(id, state): &(&UserId, &State)| {
             let user = rows.get::<User>(**id).filter(|user| user.account.is_some());

@@ -47,22 +47,23 @@ pub(super) struct Check {
     pub(super) mail_after: Duration,
 }
 
-/// Returns the detail if something is wrong at that time.
+/// The function or condition that detects an alarm. It yields the alarm's detail text if something
+/// is wrong.
 pub(super) enum Test {
     Cluster(fn(&ClusterStatus, Millis) -> Option<String>),
-    /// For each member that was asked.
+    /// Runs for each member that was polled.
     Member(fn(&ClusterStatus, &Member) -> Option<String>),
-    /// For each member that answered.
+    /// Runs on the report of each member that responded.
     Report(fn(&NodeReport, Millis) -> Option<String>),
-    /// For each member that reports the condition with this name.
+    /// Raises the alarm for each member that reports the condition with this name.
     Condition(&'static str),
-    /// On the rows of the node that is asked.
+    /// Runs on the replicated state of the local node.
     Rows(RowsTest),
 }
 
 pub(super) type RowsTest = fn(&ReadView, Millis) -> Option<String>;
 
-/// The most urgent first.
+/// All alarm checks, the most urgent first.
 pub(super) const CHECKS: &[Check] = &[
     Check {
         name: "cloned",
@@ -427,25 +428,26 @@ fn distrust(cluster: &ClusterStatus) -> Option<String> {
     })
 }
 
-/// Whether a member cannot verify its clock against those of the other voters. Such a member does not
-/// stand for election after a restart.
+/// Returns whether a member cannot verify its clock against those of the other voters. Such a
+/// member does not stand for election after a restart.
 fn have_undecided_clock(cluster: &ClusterStatus) -> bool {
     cluster.members.iter().any(|it| it.conditions.contains_key(CLOCK_UNDECIDED))
 }
 
+/// Returns whether any member reports that it runs on a cloned host.
 fn is_clone(cluster: &ClusterStatus) -> bool {
     cluster.members.iter().any(|it| it.conditions.contains_key(CLONED))
 }
 
-/// Says so if no node has made the last two backups. It needs the reports of all members, because the
-/// leader leaves backups to the followers.
+/// Returns an alarm text if no node has made the last two scheduled backups. The leader leaves
+/// backups to the followers, so this returns `None` if the other members were not polled.
 fn stale_backups(cluster: &ClusterStatus, now: Millis) -> Option<String> {
     let stale_at = reports(cluster).filter_map(|report| report.notes.backup_stale_at).max()?;
     let knows = !cluster.is_local || cluster.members.len() == 1;
     (knows && now > stale_at).then(|| "no node has made the last two backups".to_owned())
 }
 
-/// The error of a member whose latest backup has failed.
+/// Returns the error of a member whose latest backup has failed.
 fn backup_failure(cluster: &ClusterStatus) -> Option<String> {
     let mut members = cluster.members.iter();
     members.find_map(|it| Some(format!("{} {}", it.name, it.conditions.get(BACKUP_FAILED)?)))

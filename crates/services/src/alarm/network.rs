@@ -7,6 +7,7 @@ use firstcome_raft::{ClusterStatus, LinkState, Member};
 const ELECTIONS_MAX: usize = 3;
 const ELECTION_WINDOW_MS: i64 = 10 * 60_000;
 
+/// Returns an alarm text if no leader is known, or the leader cannot commit.
 pub(super) fn no_quorum(cluster: &ClusterStatus, _: Millis) -> Option<String> {
     let Some(leader) = cluster.members.iter().find(|it| Some(&it.name) == cluster.leader.as_ref())
     else {
@@ -15,6 +16,8 @@ pub(super) fn no_quorum(cluster: &ClusterStatus, _: Millis) -> Option<String> {
     leader.vitals.as_ref()?.is_stalled.then(|| format!("{} leads, but cannot commit", leader.name))
 }
 
+/// Returns an alarm text if the member is unreachable, unless it is known to be running behind a
+/// blocked link.
 pub(super) fn member_down(cluster: &ClusterStatus, member: &Member) -> Option<String> {
     let mut failing = failing(cluster, LinkState::Blocked);
     let is_cut = failing.any(|(from, to)| (from.id, to.id) == (cluster.node_id, member.id));
@@ -23,6 +26,7 @@ pub(super) fn member_down(cluster: &ClusterStatus, member: &Member) -> Option<St
         .then(|| format!("no response at {}{}", member.peer, why.unwrap_or_default()))
 }
 
+/// Returns an alarm text if the member is running, but other members cannot connect to it.
 pub(super) fn link_blocked(cluster: &ClusterStatus, member: &Member) -> Option<String> {
     let blocked = callers(cluster, member, LinkState::Blocked)
         .map(|from| format!("it runs, but {from} cannot call it at {}", member.peer));
@@ -34,11 +38,13 @@ pub(super) fn link_blocked(cluster: &ClusterStatus, member: &Member) -> Option<S
     Some(blocked.or_else(refusing)? + &why.unwrap_or_default())
 }
 
+/// Returns an alarm text if a link to the member drops large packets.
 pub(super) fn link_mtu(cluster: &ClusterStatus, member: &Member) -> Option<String> {
     let from = callers(cluster, member, LinkState::DropsLargePackets)?;
     Some(format!("small packets from {from} reach it, but large packets do not"))
 }
 
+/// Returns an alarm text if the member lags behind the leader's log.
 pub(super) fn member_behind(cluster: &ClusterStatus, member: &Member) -> Option<String> {
     let leader = cluster.members.iter().find(|it| Some(it.id) == cluster.leader_id);
     let committed = leader.and_then(|it| it.vitals.as_ref()).map_or(0, |it| it.committed);
@@ -50,20 +56,23 @@ pub(super) fn member_behind(cluster: &ClusterStatus, member: &Member) -> Option<
     member.is_behind().then(|| format!("{lag} entries behind"))
 }
 
+/// Returns an alarm text if there were too many elections in the last 10 minutes.
 pub(super) fn leader_changes(cluster: &ClusterStatus, now: Millis) -> Option<String> {
     let recent = cluster.leader_changes.iter().filter(|it| now < it.at.plus(ELECTION_WINDOW_MS));
     let elections = recent.filter(|it| !it.is_transfer).count();
     (elections >= ELECTIONS_MAX).then(|| format!("{elections} elections in 10 minutes"))
 }
 
-/// The links in this state whose target is running, which means that some member hears from it.
+/// Returns the `(from, to)` members of each link that is in `state` although its target is running,
+/// which means that some member hears from the target.
 fn failing(cluster: &ClusterStatus, state: LinkState) -> impl Iterator<Item = (&Member, &Member)> {
     let runs = |id| cluster.links().any(|(_, to, link)| to.id == id && link.is_heard);
     let failing = cluster.links().filter(move |(_, to, link)| link.state == state && runs(to.id));
     failing.map(|(from, to, _)| (from, to))
 }
 
-/// The names of the members whose links to `member` are in this state; `None` if there are none.
+/// Returns the names of the members whose links to `member` are in this state; `None` if there are
+/// none.
 fn callers(cluster: &ClusterStatus, member: &Member, state: LinkState) -> Option<String> {
     let to_member = failing(cluster, state).filter(|(_, to)| to.id == member.id);
     let names: Vec<&str> = to_member.map(|(from, _)| &*from.name).collect();
@@ -79,7 +88,7 @@ mod tests {
 
     const NOW: Millis = Millis::new(1_800_000_000_000);
 
-    /// Three healthy members, as n1 sees them. n2 leads.
+    /// Returns three healthy members, as n1 sees them. n2 leads.
     fn cluster() -> ClusterStatus {
         let link = Link { is_heard: true, ..Link::default() };
         let member = |id| Member {
@@ -107,6 +116,7 @@ mod tests {
         cluster.members[id - 1].vitals.as_mut().unwrap()
     }
 
+    /// Applies `change` to a healthy cluster, and returns the alarms that result.
     fn alarms(change: impl FnOnce(&mut ClusterStatus)) -> Vec<String> {
         let mut cluster = cluster();
         change(&mut cluster);
@@ -153,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn only_recent_elections_are_too_many() {
+    fn only_recent_elections_count_towards_the_alarm() {
         let with_first = |ago_ms: i64, is_transfer| {
             let change =
                 |at, is_transfer| LeaderChange { at, leader: String::new(), term: 0, is_transfer };

@@ -34,7 +34,8 @@ struct History {
     last_seen: BTreeMap<u64, Millis>,
 }
 
-/// Has alarms mailed whenever this node leads. Never returns.
+/// Polls the members while this node is the leader, and proposes the alarm and all-clear mails that
+/// are due. Never returns.
 pub(crate) async fn mail_alarms(node: Node, mailer: Arc<Mailer>) {
     let mut history = History::default();
     loop {
@@ -118,7 +119,7 @@ mod tests {
     }
 
     impl Leader {
-        /// The mails that are sent at this minute if n2 gives this report.
+        /// Returns the mails that are sent at this minute if n2 gives this report.
         fn at(&mut self, minute: i64, report: Option<NodeReport>) -> Vec<String> {
             let members = vec![Member { name: "n2".to_owned(), report, ..Member::default() }];
             let cluster = ClusterStatus {

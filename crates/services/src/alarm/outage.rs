@@ -26,7 +26,7 @@ const PERIOD: Duration = Duration::from_secs(1);
 /// The pause after an attempt that reached no admin.
 const RETRY_PAUSE: Duration = Duration::from_secs(30);
 
-/// Sends the mail of one node.
+/// The worker that mails the admins directly during an outage.
 pub(crate) struct OutageMail {
     node: Node,
     keyring: KeyLoader,
@@ -44,7 +44,8 @@ impl OutageMail {
         Self { node, keyring, mailer, file: data_dir.join(FILE) }
     }
 
-    /// Runs for as long as the node does. Never returns.
+    /// Watches for an outage that stops the outbox, and then mails the admins directly, at most
+    /// once a day. Never returns.
     pub(crate) async fn run(self) {
         let stored = tokio::fs::read_to_string(&self.file).await.unwrap_or_default();
         let mut mailed_at = stored.trim().parse().ok().map(Millis::new);
@@ -72,7 +73,8 @@ impl OutageMail {
         }
     }
 
-    /// Whether this node has a fault that no restart causes, and that keeps it from writing to the outbox.
+    /// Returns whether this node cannot write to the outbox because it is a clone, or a leader
+    /// whose state hash is disputed. An ordinary restart causes neither.
     fn is_outbox_stopped(&self, cluster: &ClusterStatus) -> bool {
         cluster.members.iter().filter(|it| it.id == cluster.node_id).any(|own| {
             let is_disputed = own.report.as_ref().is_some_and(|it| it.is_disputed);

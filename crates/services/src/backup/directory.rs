@@ -5,9 +5,10 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
-use super::{Chunks, apart};
+use super::{Chunks, run_blocking};
 
-/// Old backups give way this far above the reserve, so that other writes do not reach it first.
+/// Old backups are deleted when free space is within this distance of the reserve, so that other
+/// writes do not use up the reserve first.
 const HEADROOM_BYTES_MAX: u64 = 256 << 20;
 /// A new backup stops this far above the reserve, for the same reason.
 const MARGIN_BYTES_MAX: u64 = 4 << 20;
@@ -27,13 +28,14 @@ impl Directory {
         Self { path: path.into(), reserve }
     }
 
-    /// Writes a backup of a node, whole or not at all.
+    /// Writes a node's backup atomically to the file `name`. Fails if that would leave less free
+    /// space than the reserve.
     pub(super) async fn put(&self, node: &str, name: &str, backup: Chunks) -> io::Result<()> {
         let Self { path: dir, reserve } = self.clone();
         // Always the same name, so that a partial file left by a crash is overwritten.
         let part = dir.join(format!("{node}.part"));
         let whole = dir.join(name);
-        apart(move || {
+        run_blocking(move || {
             fs::create_dir_all(&dir)?;
             let write = || {
                 let mut options = File::options();
@@ -61,29 +63,31 @@ impl Directory {
     pub(super) async fn list(&self) -> io::Result<Vec<String>> {
         let dir = self.path.clone();
         let name = |entry: fs::DirEntry| entry.file_name().to_string_lossy().into_owned();
-        apart(move || fs::read_dir(dir)?.map(|entry| entry.map(name)).collect()).await
+        run_blocking(move || fs::read_dir(dir)?.map(|entry| entry.map(name)).collect()).await
     }
 
     pub(super) async fn remove(&self, name: &str) -> io::Result<()> {
         tokio::fs::remove_file(self.path.join(name)).await
     }
 
-    /// The size of a file; 0 if it is gone.
+    /// Returns the size of a file; 0 if it is gone.
     pub(super) async fn size_of(&self, name: &str) -> u64 {
         tokio::fs::metadata(self.path.join(name)).await.map_or(0, |it| it.len())
     }
 
-    /// Whether writing this many bytes would bring the disk close to the reserve.
+    /// Returns whether writing this many bytes would bring the disk close to the reserve.
     pub(super) async fn is_short_of(&self, bytes: u64) -> bool {
         let wanted = self.reserve.saturating_add(HEADROOM_BYTES_MAX.min(self.reserve));
         let dir = self.path.clone();
-        apart(move || free_bytes(&dir)).await.is_ok_and(|free| free.saturating_sub(bytes) < wanted)
+        run_blocking(move || free_bytes(&dir))
+            .await
+            .is_ok_and(|free| free.saturating_sub(bytes) < wanted)
     }
 
-    /// Whether the directory is on a network file system.
+    /// Returns whether the directory is on a network file system.
     pub(super) async fn is_remote(&self) -> bool {
         let dir = self.path.clone();
-        let kind = apart(move || Ok(rustix::fs::statfs(&dir)?.f_type)).await;
+        let kind = run_blocking(move || Ok(rustix::fs::statfs(&dir)?.f_type)).await;
         kind.is_ok_and(|kind| NETWORK_FILE_SYSTEMS.contains(&i128::from(kind)))
     }
 }

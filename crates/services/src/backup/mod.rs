@@ -75,7 +75,7 @@ pub struct Backups {
     configured: Option<Arc<Store>>,
     /// The bucket of the cluster's connection, unless the settings name a bucket.
     connected: watch::Sender<Option<Arc<Store>>>,
-    /// The state of each of those two, while it is served.
+    /// The progress of `configured` and of `connected`; `None` while a destination is unused.
     progress: Mutex<[Option<Progress>; 2]>,
 }
 
@@ -92,13 +92,13 @@ impl Backups {
 
     /// Makes a backup in each destination whenever it is time. Never returns.
     pub async fn run(&self, node: &Node) {
-        let configured = self.serve(node, 0, self.configured.clone());
+        let configured = self.run_schedule(node, 0, self.configured.clone());
         let connected = async {
             let mut stores = self.connected.subscribe();
             loop {
                 let store = stores.borrow_and_update().clone();
                 tokio::select! {
-                    () = self.serve(node, 1, store) => {}
+                    () = self.run_schedule(node, 1, store) => {}
                     _ = stores.changed() => {}
                 }
             }
@@ -107,7 +107,7 @@ impl Backups {
     }
 
     /// Runs the schedule of one destination, and reports its progress. Never returns.
-    async fn serve(&self, node: &Node, slot: usize, store: Option<Arc<Store>>) {
+    async fn run_schedule(&self, node: &Node, slot: usize, store: Option<Arc<Store>>) {
         let report = |progress| self.report(node, slot, progress);
         report(None);
         let Some(store) = store else { return std::future::pending().await };
@@ -129,18 +129,19 @@ impl Backups {
         node.set_condition(BACKUP_FAILED, served().find_map(|it| it.failure.clone()));
     }
 
-    /// Uses the cluster's bucket from now on, or none.
+    /// Sets or clears the backup bucket of the cluster's connection. The bucket is ignored if this
+    /// node's settings name their own.
     pub(crate) fn connect(&self, bucket: Option<Bucket>) {
         let store = bucket.filter(|_| !self.is_bucket_configured());
         self.connected.send_replace(store.map(|it| Arc::new(Store::Bucket(Box::new(it)))));
     }
 
-    /// Whether the settings name a bucket, which wins over the cluster's connection.
+    /// Returns whether the settings name a bucket, which wins over the cluster's connection.
     pub(crate) fn is_bucket_configured(&self) -> bool {
         matches!(self.configured.as_deref(), Some(Store::Bucket(_)))
     }
 
-    /// The store of the bucket that this node uses, and its index in `progress`.
+    /// Returns the store of the bucket that this node uses, and its index in `progress`.
     fn bucket(&self) -> Option<(Arc<Store>, usize)> {
         if self.is_bucket_configured() {
             return self.configured.clone().zip(Some(0));
@@ -148,12 +149,12 @@ impl Backups {
         self.connected.borrow().clone().zip(Some(1))
     }
 
-    /// The address of the bucket that this node uses.
+    /// Returns the address of the bucket that this node uses.
     pub(crate) fn bucket_summary(&self) -> Option<String> {
         self.bucket().map(|(store, _)| store.to_string())
     }
 
-    /// Why this node's latest backup did not reach the bucket.
+    /// Returns the error of this node's latest backup to its bucket, if that backup failed.
     pub(crate) fn bucket_failure(&self) -> Option<String> {
         let (_, slot) = self.bucket()?;
         self.progress.lock()[slot].as_ref()?.failure.clone()
@@ -166,8 +167,9 @@ impl Backups {
         Some(bucket.test().await)
     }
 
-    /// Whether the only backups are those that `init` and `join` turn on, on a disk of the host itself.
-    /// A `backup.dir` without `backup.retention` was chosen by hand, and may be copied elsewhere.
+    /// Returns whether the only backups are those that `init` and `join` turn on, on a disk of the
+    /// host itself. A `backup.dir` without `backup.retention` was chosen by hand, and may be copied
+    /// elsewhere.
     pub fn stay_on_host(&self) -> bool {
         let is_local = self.progress.lock()[0].as_ref().is_some_and(|it| !it.is_remote);
         is_local && !self.options.retention.is_zero() && self.bucket().is_none()
@@ -183,7 +185,7 @@ impl Backups {
 }
 
 /// Runs blocking I/O on another thread, because the disk may be remote and slow.
-async fn apart<T: Send + 'static>(
+async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
     tokio::task::spawn_blocking(work).await.map_err(io::Error::other)?

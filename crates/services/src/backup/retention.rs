@@ -21,8 +21,9 @@ pub(super) struct Policy {
     pub(super) expired_before: Option<Millis>,
 }
 
-/// The backups of one node to delete, the oldest first. `newest` stays, whatever times the others claim.
-/// So do those of later incarnations, which an old node that still runs must not touch.
+/// Returns the backups of one node that the policy does not keep, oldest first. `newest` is always
+/// kept, whatever the timestamps say. So are backups of later incarnations, which an old node that
+/// still runs must not delete.
 pub(super) fn surplus(mut all: Vec<BackupId>, newest: BackupId, policy: Policy) -> Vec<BackupId> {
     all.retain(|id| *id != newest && id.incarnation <= newest.incarnation);
     all.sort();
@@ -40,8 +41,9 @@ pub(super) fn surplus(mut all: Vec<BackupId>, newest: BackupId, policy: Policy) 
     all
 }
 
-/// Whether a file is an expired backup of a node that is no longer a member, so that nobody else would
-/// delete it. Only names such as `n3`, which `init` and `join` give, count: other files may be anybody's.
+/// Returns whether a file is an expired backup of a node that is no longer a member, so that nobody
+/// else would delete it. Only names such as `n3`, which `init` and `join` give, count: other files
+/// may be anybody's.
 pub(super) fn is_left_behind(
     file: &str,
     members: &[&str],

@@ -60,7 +60,7 @@ impl Schedule<'_> {
             if !is_saved
                 && self.is_due(&progress)
                 && Instant::now() >= retry_at
-                && self.is_own_turn().await
+                && self.may_back_up().await
             {
                 self.make_room(true).await;
                 match self.save(&progress, &report).await {
@@ -110,7 +110,8 @@ impl Schedule<'_> {
         saving.await
     }
 
-    /// The progress with a newest backup of this age. Without a backup, the next is due at once.
+    /// Computes when the next backup is due and when backups count as stale, from the `age` of the
+    /// newest backup. With `None`, a backup is due at once.
     fn progress(&self, age: Option<Duration>, is_remote: bool) -> Progress {
         let (every, now) = (self.options.every, self.node.log_time());
         let made_at = age.map(|age| now.plus(-millis(age)));
@@ -124,15 +125,17 @@ impl Schedule<'_> {
         Progress { made_at, stale_at, due_at, failure: None, is_remote }
     }
 
-    /// Whether a backup is due by the monotonic clock or by log time, which jumps when a machine wakes up.
+    /// Returns whether a backup is due by the monotonic clock or by log time, which jumps when a
+    /// machine wakes up.
     fn is_due(&self, progress: &Progress) -> bool {
         let is_old = |at: Millis| self.node.log_time() >= at.plus(millis(self.options.every));
         Instant::now() >= progress.due_at || progress.made_at.is_some_and(is_old)
     }
 
-    /// Whether this node should make the backup. A new member starts empty, and its backup would count
-    /// as fresh, and replace a real one; so would that of a clone. Without a leader, any state is saved.
-    async fn is_own_turn(&self) -> bool {
+    /// Returns whether this node may make a backup now. A leader with followers may not. Nor may a
+    /// clone, or a member that has not caught up, because its backup would count as fresh and
+    /// displace a good one. Without a leader, catching up is not required.
+    async fn may_back_up(&self) -> bool {
         let node = self.node;
         let leads_others =
             node.is_leader() && node.cluster(true).await.is_ok_and(|it| it.members.len() > 1);
@@ -150,7 +153,7 @@ impl Schedule<'_> {
         }
     }
 
-    /// Why no backup may be deleted now, if none may.
+    /// Returns the reason why no backup may be deleted now, or `None` if deleting is allowed.
     fn why_all_are_kept(&self) -> Option<&'static str> {
         if self.node.may_be_clone() {
             Some("this node is a copy")
@@ -172,6 +175,8 @@ impl Schedule<'_> {
         }
     }
 
+    /// Deletes this node's backups that the retention policy does not keep. If a backup was just
+    /// `saved`, also deletes the expired backups of former members.
     async fn remove_surplus(&self, saved: Option<BackupId>) -> io::Result<()> {
         let Self { node, store, options } = *self;
         let own = store.list(node.name()).await?;
@@ -193,7 +198,7 @@ impl Schedule<'_> {
         Ok(())
     }
 
-    /// The newest of these backups that is not from a later incarnation.
+    /// Returns the newest of these backups that is not from a later incarnation.
     fn newest(&self, all: &[BackupId]) -> Option<BackupId> {
         all.iter().copied().filter(|it| it.incarnation <= self.node.incarnation()).max()
     }

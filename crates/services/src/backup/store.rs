@@ -17,7 +17,7 @@ pub(super) enum Store {
 }
 
 impl Store {
-    /// Writes a backup, whole or not at all.
+    /// Writes a backup of the node atomically, and returns its id.
     pub(super) async fn save(&self, node: &Node) -> io::Result<BackupId> {
         let mut backup = node.backup().await.map_err(io::Error::other)?;
         let next = move || backup.next_part().map_err(io::Error::other).transpose();
@@ -34,7 +34,7 @@ impl Store {
         Ok(id)
     }
 
-    /// The names of all files, or at least of those that begin with `prefix`.
+    /// Returns the names of all files, or at least of those that begin with `prefix`.
     pub(super) async fn names(&self, prefix: &str) -> io::Result<Vec<String>> {
         match self {
             Self::Directory(directory) => directory.list().await,
@@ -42,7 +42,7 @@ impl Store {
         }
     }
 
-    /// A node's backups, of all incarnations.
+    /// Returns a node's backups, of all incarnations.
     pub(super) async fn list(&self, node: &str) -> io::Result<Vec<BackupId>> {
         Ok(self.names(node).await?.iter().filter_map(|name| BackupId::parse(node, name)).collect())
     }

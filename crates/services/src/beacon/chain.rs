@@ -28,7 +28,7 @@ pub fn quicknet() -> Chain {
     }
 }
 
-/// Whether this is the signature of a round.
+/// Returns whether `signature` is the beacon's valid BLS signature for `round`.
 ///
 /// A round has exactly one: the compressed point, in 48 bytes. The randomness is the hash of these
 /// bytes, so a second encoding of the same point would give a second, different draw.

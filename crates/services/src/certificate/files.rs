@@ -58,7 +58,8 @@ impl TlsFiles {
         Ok((certificate, infos(own, authorities)))
     }
 
-    /// For REST: TLS 1.2 and 1.3. Clients judge the node's certificate.
+    /// Loads the certificate for the REST API (TLS 1.2 and 1.3), and returns it with the details of
+    /// the loaded certificates. Verifying the node's certificate is left to clients.
     pub(super) fn for_clients(&self) -> Result<(ApiCertificate, Vec<CertificateInfo>), String> {
         let authorities = self.authorities(Usage::ClientCa)?;
         let (own, key) = self.own(Usage::Api, "tls.api.key")?;
@@ -72,8 +73,8 @@ impl TlsFiles {
         Ok((certificate, infos(own, authorities)))
     }
 
-    /// The authorities that are currently valid; fails if the file has none. rustls does not check
-    /// the dates of an authority.
+    /// Returns the authorities that are currently valid; fails if the file has none. rustls does
+    /// not check the dates of an authority.
     fn authorities(&self, usage: Usage) -> Result<Vec<Entry>, String> {
         let Some(path) = &self.ca else { return Ok(Vec::new()) };
         let (valid, others): (Vec<_>, Vec<_>) =
@@ -102,14 +103,14 @@ impl TlsFiles {
     }
 }
 
-/// What a node shows to its clients.
+/// The certificate that a node presents to API clients.
 #[derive(Debug)]
 pub(super) struct ApiCertificate {
     pub(super) config: Arc<ServerConfig>,
     der: CertificateDer<'static>,
 }
 
-/// The TLS settings of a port that serves HTTP.
+/// Returns the TLS settings of a port that serves HTTP.
 pub(super) fn server_config(
     certificates: Arc<dyn ResolvesServerCert>,
     clients: Arc<dyn ClientCertVerifier>,
@@ -135,7 +136,7 @@ pub(super) fn server_config(
     Ok(Arc::new(config))
 }
 
-/// Whether a client that asks for this name or IP address accepts the certificate.
+/// Returns whether a client that asks for this name or IP address accepts the certificate.
 fn covers(der: &CertificateDer<'_>, host: &str) -> bool {
     let (parsed, name) = (ParsedCertificate::try_from(der), ServerName::try_from(host));
     parsed
@@ -154,7 +155,7 @@ impl ApiCertificate {
         Ok(Self { config, der: own.der.clone() })
     }
 
-    /// Whether a client that asks for this name or IP address accepts it.
+    /// Returns whether the certificate covers this DNS name or IP address.
     pub(super) fn is_valid_for(&self, host: &str) -> bool {
         covers(&self.der, host)
     }
@@ -189,7 +190,7 @@ impl Issued {
         })
     }
 
-    /// The start and the end of its validity.
+    /// Returns the start and the end of the certificate's validity period.
     pub(crate) const fn validity(&self) -> (Millis, Millis) {
         (self.begins_at, self.info.expires_at)
     }
@@ -230,6 +231,7 @@ fn read(path: &Path, usage: Usage) -> Result<Vec<Entry>, String> {
     entries(text.as_bytes(), usage).map_err(|why| unreadable(&why))
 }
 
+/// Parses all X.509 certificates in a PEM text. Fails if there are none.
 fn entries(pem: &[u8], usage: Usage) -> Result<Vec<Entry>, String> {
     let mut entries = Vec::new();
     for der in CertificateDer::pem_slice_iter(pem) {

@@ -39,7 +39,7 @@ type ChangedAt = Vec<Option<(i64, i64)>>;
 pub struct Certificates {
     peers: Option<(TlsFiles, Arc<NodeCertificate>)>,
     api: Option<(TlsFiles, RwLock<ApiCertificate>)>,
-    /// What the cluster has ordered by ACME.
+    /// The certificates that the cluster has obtained by ACME.
     issued: RwLock<Option<BrowserCertificates>>,
     /// The host of this member's REST address.
     host: Option<String>,
@@ -78,20 +78,21 @@ impl Certificates {
         Self { host: host.map(|(host, _)| host.trim_matches(['[', ']']).to_owned()), ..self }
     }
 
-    /// This member's host, if its API certificate does not cover it, and whether that certificate
-    /// is the one that the nodes share.
+    /// Returns this member's host if its API certificate does not cover that host. The bool is true
+    /// if the certificate is the one that all nodes share.
     fn missing_host(&self) -> Option<(&str, bool)> {
         let (host, certificate) = (self.host.as_deref()?, self.api.as_ref()?.1.read());
         (!certificate.is_valid_for(host)).then(|| (host, certificate.is_valid_for(API_NAME)))
     }
 
+    /// Logs a warning if the API certificate does not cover this member's host.
     fn log_missing_host(&self) {
         if let Some((host, is_shared)) = self.missing_host() {
-            tracing::warn!("{}", lacks(host, is_shared));
+            tracing::warn!("{}", missing_host_message(host, is_shared));
         }
     }
 
-    /// The certificate shown to peers; `None` if peers authenticate with the master key.
+    /// Returns the certificate shown to peers; `None` if peers authenticate with the master key.
     pub fn of_node(&self) -> Option<Arc<NodeCertificate>> {
         self.peers.as_ref().map(|(_, own)| Arc::clone(own))
     }
@@ -101,12 +102,12 @@ impl Certificates {
         self.api.is_some()
     }
 
-    /// The TLS acceptor for the next client connection.
+    /// Returns the TLS acceptor for the next client connection.
     pub fn acceptor(&self) -> Option<TlsAcceptor> {
         self.api.as_ref().map(|(_, config)| Arc::clone(&config.read().config).into())
     }
 
-    /// The TLS acceptor for the next browser; `None` until there is a certificate.
+    /// Returns the TLS acceptor for the next browser; `None` until there is a certificate.
     pub fn browser_acceptor(&self) -> Option<TlsAcceptor> {
         let issued = self.issued.read().as_ref().map(|it| Arc::clone(&it.config));
         issued.map(Into::into).or_else(|| self.acceptor())
@@ -160,7 +161,7 @@ impl CertificateStore for Certificates {
         // Reported only for the shared certificate: any other may be meant for the shop's name
         // alone.
         if let Some((host, true)) = self.missing_host() {
-            report.errors.push(lacks(host, true));
+            report.errors.push(missing_host_message(host, true));
         }
         report
     }
@@ -200,7 +201,8 @@ impl CertificateStore for Certificates {
     }
 }
 
-fn lacks(host: &str, is_shared: bool) -> String {
+/// Formats the warning that the API certificate does not cover `host`, with a remedy.
+fn missing_host_message(host: &str, is_shared: bool) -> String {
     let remedy = if is_shared {
         format!("run `firstcome certs issue --api --host {host}`, and copy its files to this node")
     } else {

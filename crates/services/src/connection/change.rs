@@ -23,16 +23,16 @@ use crate::payment::connection::{ProviderKeys, find_orders, is_open, is_refundab
 const FIELD_BYTES_MAX: usize = 1024;
 const CA_BYTES_MAX: usize = 32 * 1024;
 
-/// Why a connection stays as it is.
+/// Why a change to a connection was refused.
 #[derive(Debug)]
 pub enum ChangeError {
-    /// A field cannot be right.
+    /// A field is invalid.
     Invalid(Invalid),
     /// The service did not pass its test.
     Failed(TestFailure),
     /// The new key does not find the newest payment.
     OtherAccount(PaymentId),
-    /// This many payments still need the provider; the newest of them.
+    /// Payments still need the provider. Holds their count and the newest one.
     PaymentsOpen(usize, PaymentId),
     /// The rows cannot be read.
     Node(Failure),
@@ -53,8 +53,9 @@ impl From<Failure> for ChangeError {
 }
 
 impl Connections {
-    /// Applies a change to the stored settings, and tests the result. For a new account, it also
-    /// returns how many payments stay behind in the old one.
+    /// Merges a change into a service's stored settings, tests the result, and returns the command
+    /// that stores it. If the provider account changes, also returns the number of refundable
+    /// payments in the old account. For SMTP, notifies the admins through the old relay.
     pub async fn prepare(
         &self,
         service: Service,
@@ -82,11 +83,12 @@ impl Connections {
         let plain = Zeroizing::new(plain.map_err(|_| ChangeError::Seal(SealError::Failed))?);
         let sealed = seal_credentials(&self.keyring.keys(), service.as_str(), &plain);
         let (sealed, is_new_account) = (sealed.map_err(ChangeError::Seal)?, left_behind.is_some());
-        let told = self.tell_through_old_relay(service).await;
+        let told = self.notify_through_old_relay(service).await;
         Ok((ConnectionSet { service, if_version, sealed, is_new_account, told }, left_behind))
     }
 
-    /// Checks that no payment needs a connection any more.
+    /// Returns the command that removes a connection, or fails if open payments still need it. For
+    /// SMTP, notifies the admins through the relay first.
     pub async fn prepare_removal(&self, service: Service) -> Result<ConnectionRemove, ChangeError> {
         let Some(row) = self.node.read(|rows| rows.get::<Connection>(service.number()))? else {
             return Ok(ConnectionRemove { service, told: Vec::new() });
@@ -98,10 +100,12 @@ impl Connections {
                 return Err(ChangeError::PaymentsOpen(count, newest.payment_id()));
             }
         }
-        Ok(ConnectionRemove { service, told: self.tell_through_old_relay(service).await })
+        Ok(ConnectionRemove { service, told: self.notify_through_old_relay(service).await })
     }
 
-    /// Payments do not record their account, so the newest one tells whether the keys belong to it.
+    /// Tests new provider keys, and checks that they belong to the current account by looking up
+    /// the newest payment with them. `may_differ` declares a new account: the result is then the
+    /// number of refundable payments that the new keys cannot reach. Otherwise it is `None`.
     async fn test_keys(
         &self,
         provider: Provider,
@@ -126,8 +130,10 @@ impl Connections {
         }
     }
 
-    /// The mail about a new relay must not depend on that relay, so it leaves before the change.
-    async fn tell_through_old_relay(&self, service: Service) -> Vec<UserId> {
+    /// Mails the admins through the current relay that the SMTP connection is changing, so that the
+    /// new relay cannot suppress the notice. Returns the admins who were mailed. Does nothing for
+    /// other services.
+    async fn notify_through_old_relay(&self, service: Service) -> Vec<UserId> {
         if service != Service::Smtp {
             return Vec::new();
         }
@@ -178,6 +184,7 @@ fn require_fields(service: Service, change: &ConnectionChange) -> Result<(), Inv
     if fits { Ok(()) } else { Err(Invalid::new("/ca", &"must be at most 32 KiB")) }
 }
 
+/// Returns `keys` with the fields of `change` validated and applied.
 fn changed_keys(
     provider: Provider,
     mut keys: ProviderKeys,
@@ -189,7 +196,8 @@ fn changed_keys(
         read => read.map(str::to_owned).map_err(|why| Invalid::new(pointer, &why)),
     };
     if provider == Provider::External {
-        // Another shop must not get the password of the old one, which has blanks.
+        // A different shop must not be sent the old shop's password. Such a password contains
+        // spaces, so it is not validated as a key.
         if change.api_url.as_ref().is_some_and(|url| url.trim() != keys.url) {
             keys.secret_key.clear();
         }
@@ -208,6 +216,7 @@ fn changed_keys(
     Ok(keys)
 }
 
+/// Returns the bucket's settings with the fields of `change` applied.
 fn changed_bucket(mut login: BucketLogin, change: &ConnectionChange) -> BucketLogin {
     set(&mut login.url, change.bucket_url.as_deref());
     set(&mut login.region, change.region.as_deref());
@@ -216,6 +225,8 @@ fn changed_bucket(mut login: BucketLogin, change: &ConnectionChange) -> BucketLo
     login
 }
 
+/// Returns the relay's settings with the fields of `change` applied. A new host first resets
+/// everything except the sender.
 fn changed_login(mut login: RelayLogin, change: &ConnectionChange) -> RelayLogin {
     // Another relay must not get the password of the old one.
     if change.host.as_ref().is_some_and(|host| host.trim() != login.host) {
@@ -239,6 +250,7 @@ fn changed_login(mut login: RelayLogin, change: &ConnectionChange) -> RelayLogin
     login
 }
 
+/// Overwrites `field` with the trimmed text of `change`, if there is one.
 fn set(field: &mut String, change: Option<&str>) {
     if let Some(text) = change {
         text.trim().clone_into(field);

@@ -30,7 +30,7 @@ use crate::mail::{self, Mailer, RelayLogin};
 pub use crate::outbound::check::{Invalid, TestFailure};
 use crate::payment::{self, Providers};
 
-/// The shortest time between two looks at the rows.
+/// The minimum time between two checks for changed connections.
 const PERIOD: Duration = Duration::from_millis(50);
 
 /// The connections of one node.
@@ -51,7 +51,7 @@ impl std::fmt::Debug for Connections {
 }
 
 impl Connections {
-    /// Starts to use what the rows hold now.
+    /// Creates the node's connections, and applies those that the cluster has stored.
     pub fn new(
         node: Node,
         keys: &Keys,
@@ -62,11 +62,11 @@ impl Connections {
         let keyring = KeyLoader::new(node.clone(), keys);
         let all = Self { node, keyring, providers, mailer, backups, followed: Mutex::default() };
         all.follow();
-        all.describe();
+        all.publish_sources();
         all
     }
 
-    /// Follows the rows for as long as the node runs. Never returns.
+    /// Applies changes to the stored connections for as long as the node runs. Never returns.
     pub async fn run(&self) {
         loop {
             self.node.pause(PERIOD, |_| false).await;
@@ -74,7 +74,8 @@ impl Connections {
         }
     }
 
-    /// Uses the connections that this node has applied. Calls under way end with the old ones.
+    /// Reconfigures each service whose stored connection has changed. In-flight calls finish with
+    /// the old settings.
     pub fn follow(&self) {
         if !matches!(self.keyring.follow(), Ok(true)) {
             return;
@@ -91,10 +92,11 @@ impl Connections {
                 tracing::error!("this node cannot use the connection {name}: {pointer} {what}");
             }
             *followed = row;
-            self.describe();
+            self.publish_sources();
         }
     }
 
+    /// Reconfigures a service with the settings in `row`, or disconnects it if `row` is `None`.
     fn switch(&self, service: Service, row: Option<&Connection>) -> Result<(), Invalid> {
         if let Some(provider) = service.provider() {
             let account = row.map(|row| self.providers.account_of(provider, &self.open(row)));
@@ -109,13 +111,14 @@ impl Connections {
         Ok(())
     }
 
-    /// The settings in a row; empty ones if it is damaged.
+    /// Decrypts and parses the settings of a connection. Returns the default if they are damaged.
     fn open<T: DeserializeOwned + Default>(&self, row: &Connection) -> T {
         let plain = open_credentials(&self.keyring.keys(), row.service.as_str(), &row.sealed);
         plain.and_then(|plain| serde_json::from_slice(&plain).ok()).unwrap_or_default()
     }
 
-    /// Where this node has its settings for a service from, and what of them is no secret.
+    /// Returns the source of this node's settings for a service, and a summary without secrets.
+    /// Returns `None` if the service is not configured.
     fn in_use(&self, service: Service) -> Option<(Source, String)> {
         let (is_in_file, summary) = match service.provider() {
             Some(it) => (self.providers.is_configured(it), self.providers.client_key(it)?),
@@ -127,8 +130,9 @@ impl Connections {
         Some((if is_in_file { Source::File } else { Source::Cluster }, summary))
     }
 
-    /// Lets other members compare their connections with those of this node.
-    fn describe(&self) {
+    /// Publishes where this node's settings for each service come from, so that members can detect
+    /// differences.
+    fn publish_sources(&self) {
         for service in Service::ALL {
             let text = self.in_use(service).map(|used| match used {
                 (Source::File, summary) => format!("cluster.toml ({summary})"),
@@ -138,7 +142,7 @@ impl Connections {
         }
     }
 
-    /// A connection as this node uses it.
+    /// Returns the status of a service's connection on this node, for the API.
     pub fn status(&self, rows: &ReadView, service: Service, now: Millis) -> ConnectionBody {
         let in_use = self.in_use(service);
         let problem = in_use.as_ref().and_then(|_| match service.provider() {
@@ -163,7 +167,7 @@ impl Connections {
         }
     }
 
-    /// Tests what this node uses.
+    /// Tests a service with the settings that this node currently uses.
     pub async fn test(&self, service: Service) -> Result<(), TestFailure> {
         let name = service.as_str();
         let detail = format!("{name} is not set: run `firstcome connection set {name}`");
@@ -195,7 +199,7 @@ impl Source {
     }
 }
 
-/// Advice for each service that the members reach in different ways.
+/// Polls the members, and returns advice for each service that they have configured differently.
 pub async fn differences(node: &Node) -> Vec<String> {
     let members = node.poll_settings().await;
     let advise = |service: Service| {

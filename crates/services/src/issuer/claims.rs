@@ -20,9 +20,9 @@ pub(super) const SUBJECT_BYTES_MAX: usize = 255;
 /// Why a token is refused.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Refusal {
-    /// It has expired.
+    /// The token has expired.
     Expired,
-    /// It was never valid; the sentence says why.
+    /// The token is invalid, for the given reason.
     Invalid(&'static str),
 }
 
@@ -166,9 +166,9 @@ impl Claims {
             .ok_or(Refusal::Invalid("exp, nbf and iat must be numbers: seconds since 1970."))
     }
 
-    /// The claim that identifies the person behind the account: text or a number. Placeholders for
-    /// unverified users, such as `null`, `false` or `""`, are ignored, or those users would all
-    /// count as one person.
+    /// Returns the claim that identifies the person behind the account: text or a number.
+    /// Placeholders for unverified users, such as `null`, `false` or `""`, are ignored, or those
+    /// users would all count as one person.
     pub(super) fn identity(&self, options: &IssuerOptions) -> Option<IdentityClaim> {
         let claim = |value: &str| IdentityClaim::new(&options.issuer, value);
         match self.0.get(options.identity_claim.as_ref()?)? {

@@ -135,7 +135,8 @@ impl IssuerKeys {
     }
 }
 
-/// The library knows an algorithm by one of its names.
+/// Rewrites the `alg` of a JWK to the name that the JWT library knows, such as `EdDSA` for
+/// `Ed25519`.
 fn with_known_name(mut key: Value) -> Value {
     if let Some(algorithm) = key["alg"].as_str().and_then(IssuerAlgorithm::of) {
         key["alg"] = algorithm.as_str().into();

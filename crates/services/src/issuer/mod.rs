@@ -149,7 +149,8 @@ impl Issuers {
         Ok(External { id: user_id(&issuer.options.issuer, subject), issued_at, claim })
     }
 
-    /// The user that a token names. The token must have been verified when its request came in.
+    /// Returns the issuer and subject of a token without verifying it, which the caller must have
+    /// done. Returns `None` if the token is malformed or its issuer is unknown.
     pub fn name_in(&self, token: &str) -> Option<ExternalName> {
         let claims = Claims(part(token.split('.').nth(1)?)?);
         let options = &self.named(claims.issuer()?)?.options;
@@ -157,7 +158,8 @@ impl Issuers {
         Some(ExternalName { issuer: options.issuer.clone(), subject })
     }
 
-    /// A shop's user by its subject. The error holds the invalid field and a message.
+    /// Validates the subject and issuer of an external user, and combines them. `issuer` may be
+    /// omitted unless several are configured. The error holds the invalid field and a message.
     pub fn customer(
         &self,
         issuer: Option<&str>,
@@ -188,7 +190,7 @@ impl Issuer {
         Self { options, ring: RwLock::new(Arc::new(ring)), unknown_key: Notify::new() }
     }
 
-    /// The current keys.
+    /// Returns the issuer's current verification keys.
     fn ring(&self) -> Arc<IssuerKeys> {
         Arc::clone(&self.ring.read().unwrap_or_else(PoisonError::into_inner))
     }
@@ -242,7 +244,8 @@ fn read_keys(options: &IssuerOptions, path: &Path) -> Result<IssuerKeys, IssuerE
     ring.map_err(|error| IssuerError::Keys { path: path.to_owned(), reason: error.to_string() })
 }
 
-/// A key set in UTF-8. Stops reading as soon as the file is known to be too large.
+/// Reads a JWKS file, and converts it to UTF-8. An oversized file is returned unconverted, cut off
+/// one byte past the limit.
 fn read_key_set(path: &Path) -> std::io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     let most = u64::try_from(JWKS_BYTES_MAX).unwrap_or(u64::MAX).saturating_add(1);

@@ -78,7 +78,8 @@ impl IssuerAlgorithm {
         }
     }
 
-    /// The algorithm with this `alg`. RFC 9864 calls `EdDSA` on our one curve `Ed25519`.
+    /// Parses a JWT `alg` value; `None` if it is unsupported. `Ed25519` is accepted for `EdDSA`
+    /// (RFC 9864).
     pub fn of(word: &str) -> Option<Self> {
         let word = if word == "Ed25519" { "EdDSA" } else { word };
         Self::ALL.into_iter().find(|algorithm| algorithm.as_str() == word)

@@ -65,6 +65,9 @@ impl JoinServer {
         sender
     }
 
+    /// Handles the join request in `text`: checks the invitation and the host's ports, redeems the
+    /// invitation, and returns the master key and settings. A member that had the same address is
+    /// removed.
     async fn answer(
         &self,
         key: [u8; 32],
@@ -94,7 +97,7 @@ impl JoinServer {
         let action = Action::InvitationRedeem(redeem);
         match node.propose(Command::by_node(action)).await?.outcome {
             Outcome::Done(_) => node.linearize().await?,
-            Outcome::Refused(Refusal::IdInUse) => return Err(used()),
+            Outcome::Refused(Refusal::IdInUse) => return Err(token_used_error()),
             Outcome::Refused(_) => return Err(expired()),
         };
         let name = invited_host(node, &key, id)?.ok_or_else(expired)?.name();
@@ -119,6 +122,7 @@ impl JoinServer {
     }
 }
 
+/// Records the removal of a member in the log, and then removes it from the cluster.
 async fn remove(node: &Node, member: &Member) -> Result<(), JoinError> {
     let request = ClusterRequest::RemoveMember(member.id);
     let (actor, action) = (
@@ -129,7 +133,8 @@ async fn remove(node: &Node, member: &Member) -> Result<(), JoinError> {
     Ok(node.change(MembershipChange::Remove(member.id)).await?)
 }
 
-/// What the invitation says about this host; `None` if nobody has used it yet.
+/// Returns the host that has redeemed the invitation `key`, or `None` if it is unused. Fails if the
+/// invitation has expired, or was redeemed by a host other than `id`.
 fn invited_host(
     node: &Node,
     key: &[u8; 32],
@@ -137,13 +142,14 @@ fn invited_host(
 ) -> Result<Option<JoiningHost>, JoinError> {
     let all = node.read(|rows| rows.get::<Invitations>(()))?.unwrap_or_default();
     let host = all.find(key, node.log_time()).ok_or_else(expired)?.host;
-    if host.is_some_and(|it| it.id != id) { Err(used()) } else { Ok(host) }
+    if host.is_some_and(|it| it.id != id) { Err(token_used_error()) } else { Ok(host) }
 }
 
-fn used() -> JoinError {
+fn token_used_error() -> JoinError {
     JoinError::Refused(format!("another host has used this token: {NEW_TOKEN}"))
 }
 
+/// Returns the error for an invitation that has expired or was revoked.
 fn expired() -> JoinError {
     JoinError::Refused(format!(
         "this token has expired, as each does after an hour, or was revoked: {NEW_TOKEN}"
@@ -179,6 +185,7 @@ async fn check_ports(
     Ok(warnings)
 }
 
+/// Returns whether a TCP connection to `address` receives the text `echo` before the timeout.
 async fn echoes(address: SocketAddr, echo: &str) -> bool {
     let hear = async {
         let mut heard = vec![0; echo.len().max(1)];

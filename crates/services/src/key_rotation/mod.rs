@@ -93,7 +93,8 @@ impl KeyRotation {
         }
     }
 
-    /// Moves the next users; returns whether there may be more.
+    /// Re-encrypts the next batch of users with the current keys. Returns whether there may be
+    /// more.
     async fn move_users(&self, pass: &mut Pass) -> bool {
         let Some(ring) = self.keys.ring() else { return false };
         let found = self.node.read(|rows| {
@@ -127,8 +128,8 @@ impl KeyRotation {
         true
     }
 
-    /// A user's key-dependent values, recomputed with the current keys. `None` if the user is gone,
-    /// or if this node lacks the master key version that wraps their key.
+    /// Returns a user's key-dependent values, recomputed with the current keys. `None` if the user
+    /// is gone, or if this node lacks the master key version that wraps their key.
     fn rekeyed(&self, ring: &LoadedKeyring, id: UserId) -> Option<RekeyedUser> {
         let user = self.node.read(|rows| rows.get::<User>(id)).ok()??;
         let key = DataKey::of(&self.keys, Some(&user)).ok()??;
@@ -152,7 +153,7 @@ impl KeyRotation {
     }
 }
 
-/// The next users, starting at `from`, that depend on a key other than the current one.
+/// Returns the next users, starting at `from`, that depend on a key other than the current one.
 fn outdated<I: Index<Key = Cursor>>(rows: &impl View, current: u32, from: Cursor) -> Vec<Cursor> {
     let before = (current.saturating_sub(1), UserId::new(u128::MAX));
     let behind = (current.saturating_add(1), UserId::new(0));

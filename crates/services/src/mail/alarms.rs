@@ -33,8 +33,8 @@ pub fn held(rows: &ReadView, now: Millis) -> Option<String> {
     })
 }
 
-/// How long urgent mail has waited, if that is too long. A mail that the server deferred because of
-/// its recipient counts from its next attempt, so a mistyped address raises no alarm.
+/// Returns an alarm text if urgent mail has waited too long. A mail that the server deferred
+/// because of its recipient counts from its next attempt, so a mistyped address raises no alarm.
 pub(crate) fn delayed(rows: &ReadView, now: Millis) -> Option<String> {
     if is_on_hold(rows) {
         return None;
@@ -47,7 +47,8 @@ pub(crate) fn delayed(rows: &ReadView, now: Millis) -> Option<String> {
         .then(|| format!("a code or a waitlist mail has waited for {} s", waited_ms / 1000))
 }
 
-/// After a restore, mail waits on purpose, and the failures in its rows are those of the old hosts.
+/// Returns whether the shop is on hold after a restore. Mail then waits on purpose, and its
+/// recorded failures happened on the old hosts.
 fn is_on_hold(rows: &ReadView) -> bool {
     rows.get::<Restored>(()).is_some()
 }

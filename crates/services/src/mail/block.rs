@@ -19,7 +19,7 @@ pub(super) struct File {
 pub(super) enum Block {
     /// Paragraphs, separated by empty lines.
     Text(String),
-    /// Good news, large and in the shop's colour. It stands above the greeting.
+    /// A large headline for good news, shown above the greeting in the shop's colour.
     Banner(String),
     /// A file. It is not part of the text.
     Attachment(File),

@@ -1,4 +1,4 @@
-//! What sets mass mail apart: its own sender, and further headers.
+//! The settings of bulk mail: a separate sender, and extra headers.
 
 use std::fmt;
 use std::str::FromStr;
@@ -23,7 +23,7 @@ const RESERVED: [&str; 10] = [
     "mime-version",
 ];
 
-/// Who mass mail is from; empty for the sender of all other mail.
+/// The sender of bulk mail; `None` to use the sender of all other mail.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct BulkSender(pub(super) Option<Sender>);
 
@@ -41,7 +41,7 @@ impl fmt::Display for BulkSender {
     }
 }
 
-/// Names and values, written as one `Name: value` on each line.
+/// Extra headers of bulk mail, written as one `Name: value` on each line.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct BulkHeaders(pub(super) Vec<(String, String)>);
 

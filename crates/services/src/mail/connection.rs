@@ -32,7 +32,7 @@ const REPLY_CHARS_MAX: usize = 300;
 #[serde(default)]
 pub(crate) struct RelayLogin {
     pub(crate) host: String,
-    /// 0 for the usual one.
+    /// The port, or 0 for the default port of the TLS mode.
     pub(crate) port: u16,
     /// Empty for STARTTLS, or implicit TLS on port 465.
     pub(crate) tls: String,
@@ -43,14 +43,15 @@ pub(crate) struct RelayLogin {
     /// Authorities in PEM; empty for those of the operating system.
     pub(crate) ca: String,
     pub(crate) dns_checked: bool,
-    /// These three are 0 or empty for what `cluster.toml` says.
+    /// This field and the next two fall back to `cluster.toml` if they are 0 or empty.
     pub(crate) notices_per_day: u32,
     pub(crate) bulk_from: String,
     pub(crate) bulk_headers: String,
 }
 
 impl RelayLogin {
-    /// The way to this relay. `file` has the settings that are not part of a connection.
+    /// Validates the relay's settings, and builds the SMTP route that uses them. `file` supplies
+    /// the settings that are not part of a connection.
     pub(crate) fn route(&self, file: &MailOptions) -> Result<Route, Invalid> {
         let options = self.options(file)?;
         if let Some((key, what)) = options.contradiction() {
@@ -71,6 +72,8 @@ impl RelayLogin {
         Ok(Route { options, transport: Transport::Smtp(server.into()) })
     }
 
+    /// Validates the relay's settings, and merges them over `file`, the options from
+    /// `cluster.toml`.
     fn options(&self, file: &MailOptions) -> Result<MailOptions, Invalid> {
         if self.host.is_empty() {
             return Err(Invalid::required("/host"));
@@ -105,6 +108,7 @@ impl RelayLogin {
     }
 }
 
+/// Parses `text`, or returns `unset` if it is empty. `pointer` names the field in the error.
 fn parsed_or<T: FromStr<Err = InvalidText> + Clone>(
     pointer: &'static str,
     text: &str,
@@ -118,13 +122,13 @@ fn parsed_or<T: FromStr<Err = InvalidText> + Clone>(
 }
 
 impl Route {
-    /// The relay and the sender; `None` without a relay.
+    /// Returns the relay's address and the sender, for display; `None` without a relay.
     pub(crate) fn summary(&self) -> Option<String> {
         let Transport::Smtp(server) = &self.transport else { return None };
         Some(format!("{}, from {}", server.address(), self.options.from))
     }
 
-    /// Connects, logs in, and names the senders. No mail is sent.
+    /// Tests that the relay accepts a connection, the login and each sender. No mail is sent.
     pub(crate) async fn test(&self) -> Result<(), TestFailure> {
         let Transport::Smtp(server) = &self.transport else { return Ok(()) };
         let senders = [&self.options.from].into_iter().chain(&self.options.bulk_from.0);
@@ -148,7 +152,8 @@ impl Route {
         })
     }
 
-    /// Tells all admins of a change through this relay now, and returns those whose mail it has accepted.
+    /// Mails a notice to all admins through this relay, bypassing the outbox. Returns the admins
+    /// whose mail was accepted.
     pub(crate) async fn tell_admins(
         &self,
         node: &Node,

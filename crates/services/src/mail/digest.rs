@@ -9,6 +9,7 @@ use super::block::Block;
 use super::storefront::Page;
 use super::{Email, Storefront};
 
+/// Renders the daily mail to an admin, with the number of items waiting in each list.
 pub(super) fn render(
     recipient: String,
     language: Language,

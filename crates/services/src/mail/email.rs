@@ -18,7 +18,7 @@ pub struct Email {
     pub(super) text: String,
     pub(super) html: String,
     pub(super) attachments: Vec<File>,
-    /// Whether it is one of a mailing to many people.
+    /// Whether the mail is part of a mailing to many people.
     pub(super) is_bulk: bool,
 }
 
@@ -76,7 +76,8 @@ impl fmt::Debug for Email {
 fn brand(shop: &Storefront) -> String {
     let name = escape(&shop.name);
     let Some(url) = shop.logo_url() else { return name };
-    // A mail is white, and so may be the logo. Not every mail program draws the outline.
+    // A light logo would vanish on the mail's white background. It gets an outline, or for a dark
+    // theme a dark box, because not every mail client draws the outline.
     let ground = if shop.is_dark {
         "box-sizing:border-box;padding:6px 12px;border-radius:6px;background:#16181d;color:#fff"
     } else {

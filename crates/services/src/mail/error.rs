@@ -88,42 +88,43 @@ impl MailError {
         }
     }
 
-    /// The server or the network path to it failed.
+    /// Creates an error for a failure of the server, or of the network path to it.
     pub(super) const fn server(code: &'static str) -> Self {
         Self::new(Cause::Server, code)
     }
 
-    /// The server is overloaded.
+    /// Creates the error for an overloaded server.
     pub(super) fn busy() -> Self {
         Self { is_overload: true, ..Self::server("smtp_busy") }
     }
 
-    /// The server limits the rate of mails or logins.
+    /// Creates the error for a server that limits the rate of mails or logins.
     pub(super) fn rate_limit() -> Self {
         Self { is_limit: true, ..Self::busy() }
     }
 
-    /// The account has sent too much.
+    /// Creates the error for an account that has used up its sending quota.
     pub(super) fn quota() -> Self {
         Self { is_limit: true, ..Self::setup("smtp_quota") }
     }
 
-    /// The server has the whole mail, and did not say whether it accepts it.
+    /// Creates the error for a mail that was sent in full, but which the server did not
+    /// acknowledge.
     pub(super) const fn unconfirmed() -> Self {
         Self::server(UNCONFIRMED)
     }
 
-    /// An operator has to fix a setting or the account first.
+    /// Creates an error that lasts until an operator fixes a setting or the account.
     pub(super) const fn setup(code: &'static str) -> Self {
         Self::new(Cause::Setup, code)
     }
 
-    /// This mail was deferred.
+    /// Creates a temporary error that affects only this mail.
     pub(super) const fn delayed(code: &'static str) -> Self {
         Self::new(Cause::Mail, code)
     }
 
-    /// This mail will never be accepted.
+    /// Creates a permanent error that affects only this mail.
     pub(super) fn refused(code: &'static str) -> Self {
         Self { permanent: true, ..Self::new(Cause::Mail, code) }
     }
@@ -158,7 +159,8 @@ impl MailError {
         Self { scope: if is_final { Scope::FailsOne } else { Scope::DelaysOne }, ..self }
     }
 
-    /// This error, narrowed to the one mail; `None` if it cannot be specific to a mail.
+    /// Reclassifies a relay-wide error as a failure of this mail alone. Returns `None` if the error
+    /// does not hold all mail, or occurred at the connection level.
     pub(super) fn of_one_mail(&self) -> Option<Self> {
         let alone = match self.scope {
             _ if !self.is_hold() => return None,
@@ -169,14 +171,16 @@ impl MailError {
         Some(Self { reply: self.reply, ..alone })
     }
 
-    /// This refusal, if the server gives it to everybody.
+    /// Reclassifies a refusal as relay-wide: an account error if the reply was permanent, otherwise
+    /// a quota error.
     pub(super) fn of_everybody(self) -> Self {
         let is_final = self.is_final();
         let all = if is_final { Self::setup("smtp_account") } else { Self::quota() };
         Self { reply: self.reply, reply_text: self.reply_text, ..all }.final_for_one_mail(is_final)
     }
 
-    /// This refusal of a recipient, now that the server has answered for another one too.
+    /// Reclassifies a refused recipient after a known good recipient was tried. The error is
+    /// per-message if the server `accepts_other`, and relay-wide if not.
     pub(super) fn compared(self, accepts_other: bool) -> Self {
         if !accepts_other {
             return Self { scope: Scope::Connection, ..self.of_everybody() };
@@ -189,26 +193,29 @@ impl MailError {
         Self { reply: self.reply, reply_text: self.reply_text, ..alone }
     }
 
-    /// Marks a reply to a recipient or to the content, which may concern that mail or all.
+    /// Marks a refused recipient or content as ambiguous: it may affect only this mail, or all
+    /// mail. Limits and server failures are never ambiguous.
     pub(super) fn unclear(self) -> Self {
         Self { is_unclear: !self.is_limit && self.cause != Cause::Server, ..self }
     }
 
+    /// Returns whether it is still unknown if the refusal affects only this mail, or all mail.
     pub(super) const fn is_unclear(&self) -> bool {
         self.is_unclear
     }
 
-    /// The attempt does not count, and is repeated after this time.
+    /// Marks the attempt as not counting as a failure, and to be retried after `retry_in`.
     pub(super) fn without_verdict(self, retry_in: Duration) -> Self {
         Self { retry_in: Some(retry_in), ..self }
     }
 
-    /// Whether the server's reply was a permanent one.
+    /// Returns whether the server replied with a permanent error (5xx).
     pub(super) fn is_final(&self) -> bool {
         self.reply.is_some_and(|reply| reply >= 500)
     }
 
-    /// Whether the mail is held until the server or the account works again, without expiring.
+    /// Returns whether the mail is held until the server or the account works again, without
+    /// expiring.
     pub(crate) fn is_hold(&self) -> bool {
         MailBlocker::of(self.code).is_some()
     }
@@ -218,7 +225,7 @@ impl MailError {
         self.reply == Some(421) || self.code == "smtp_broken"
     }
 
-    /// Whether a retry may deliver a duplicate.
+    /// Returns whether a retry may deliver a duplicate.
     pub(crate) fn may_have_arrived(&self) -> bool {
         self.code == UNCONFIRMED
     }
@@ -240,7 +247,7 @@ impl MailError {
         Self { detail: Some(error.to_string()), ..self }
     }
 
-    /// What the error says about the transport's health.
+    /// Returns what the error says about the transport's health.
     pub(super) const fn verdict(&self) -> Verdict {
         match self.cause {
             Cause::Mail => Verdict::Works,

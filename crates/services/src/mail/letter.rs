@@ -50,7 +50,7 @@ pub enum Template {
     WithdrawalCode { code: String },
     /// Somebody asked for a sign-in code, but the account requires its password.
     UsePassword,
-    /// Something happened that every admin must know of.
+    /// A notice that goes to every admin.
     Admin(AdminNotice),
     /// One of the shop's names was added, made its address, or removed.
     NameChanged { kind: ChangeKind, name: String },

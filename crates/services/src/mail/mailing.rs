@@ -225,7 +225,8 @@ impl Writer<'_> {
         Some(Offer { name, product, sale })
     }
 
-    /// Says what a detail has become.
+    /// Returns the sentence that tells a buyer about a changed detail of an offer, such as its
+    /// price. Returns `None` if the detail has a notice of its own, or does not apply.
     fn change(&self, offer: &Offer, pool: PoolId, detail: Detail) -> Option<String> {
         let (l, name, product, sale) =
             (self.locale, offer.name.as_str(), &offer.product, offer.sale.as_deref());
@@ -253,12 +254,12 @@ impl Writer<'_> {
             Detail::Closing => text!(l, "mailing-changed-closing"),
             Detail::Parcel => text!(l, "mailing-changed-parcel"),
             Detail::Returnable | Detail::CancelUntil => text!(l, "mailing-changed-returns"),
-            // They have their own notices.
+            // These details have their own notices.
             Detail::ShipsFrom | Detail::Shipping | Detail::Offer => return None,
         })
     }
 
-    /// Where the shop ships now, and for how much.
+    /// Renders the shop's current shipping countries and fees as a list.
     fn fees(&self) -> Block {
         let l = self.locale;
         let line = |rule: &ShippingRule| {
@@ -334,7 +335,8 @@ impl Writer<'_> {
         Some(Block::Attachment(File { name, media_type: "application/json", content }))
     }
 
-    /// Why a sale is cancelled, and what becomes of this person's orders and money.
+    /// Renders the body of the mail about a cancelled sale: the reason, and what happens to each of
+    /// the recipient's orders and payments.
     fn undone(&self, mailing: &Mailing, reason: &str) -> Vec<Block> {
         let l = self.locale;
         let filter = OrderFilter {

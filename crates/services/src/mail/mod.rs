@@ -81,7 +81,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(15);
 
 /// Sends mail.
 pub struct Mailer {
-    /// What `cluster.toml` says. If it names a relay, it wins over the cluster's connection.
+    /// The route from `cluster.toml`. If it names a relay, it overrides the cluster's connection.
     configured: Arc<Route>,
     stored: RwLock<Option<Arc<Route>>>,
     breaker: Mutex<Breaker>,
@@ -97,7 +97,7 @@ pub(crate) enum Capacity {
     Connections(usize),
     /// One, to see whether a hold can end.
     Probe,
-    /// The same, after the server has reported a limit.
+    /// Like `Probe`, after the server has reported a rate limit or a quota.
     ProbeOfLimit,
     /// None: all mail is held.
     Held,
@@ -153,39 +153,42 @@ impl Mailer {
         })
     }
 
-    /// Uses the cluster's connection from now on, or none. Mail that the old relay held leaves at once.
+    /// Sets or clears the relay of the cluster's connection. Resets the circuit breaker and the
+    /// pacing, so that held mail is retried at once.
     pub(crate) fn connect(&self, route: Option<Route>) {
         *self.stored.write() = route.map(Arc::new);
         self.breaker.lock().reset();
         (*self.poison.lock(), *self.pacer.lock()) = Default::default();
     }
 
-    /// The settings of `cluster.toml`.
+    /// Returns the settings of `cluster.toml`.
     pub(crate) fn configured(&self) -> &MailOptions {
         &self.configured.options
     }
 
-    /// Whether those name a relay.
+    /// Returns whether `cluster.toml` names an SMTP relay.
     pub(crate) fn is_configured(&self) -> bool {
         matches!(self.configured.transport, Transport::Smtp(_))
     }
 
-    /// Whether mail has somewhere to go: a relay, or files.
+    /// Returns whether mail has somewhere to go: a relay, or files.
     pub(crate) fn has_transport(&self) -> bool {
         !matches!(self.route().transport, Transport::None)
     }
 
+    /// Returns the route in use: the cluster's connection, unless there is none or `cluster.toml`
+    /// names a relay.
     pub(crate) fn route(&self) -> Arc<Route> {
         let stored = self.stored.read().clone().filter(|_| !self.is_configured());
         stored.unwrap_or_else(|| Arc::clone(&self.configured))
     }
 
-    /// The settings that are in use.
+    /// Returns the settings that are in use.
     pub fn options(&self) -> MailOptions {
         self.route().options.clone()
     }
 
-    /// How much may be sent now. The caller must respect this limit.
+    /// Returns how much may be sent now. The caller must respect this limit.
     pub(crate) fn capacity(&self) -> Capacity {
         if !self.has_transport() {
             return Capacity::Held;
@@ -205,24 +208,25 @@ impl Mailer {
         }
     }
 
-    /// The most mass mails in 24 hours, if there is a limit.
+    /// Returns the maximum number of bulk mails in 24 hours, or `None` if there is no limit.
     pub(crate) fn notices_per_day(&self) -> Option<u32> {
         u32::try_from(self.route().options.notices_per_day).ok().filter(|most| *most > 0)
     }
 
-    /// The expected time between two mass mails, from how fast the relay has been.
+    /// Returns the expected time between two mass mails, from how fast the relay has been.
     pub(crate) fn bulk_gap(&self) -> Duration {
         // One connection is kept free for codes.
         let connections = self.throttle.lock().allowed(Instant::now()).saturating_sub(1).max(1);
         self.pacer.lock().expected_gap(u32::try_from(connections).unwrap_or(u32::MAX))
     }
 
-    /// How many of `wanted` mass mails may start now.
+    /// Takes rate limit slots for up to `wanted` bulk mails, and returns how many may start now.
     pub(crate) fn room_for_bulk(&self, wanted: usize) -> usize {
         self.pacer.lock().take(wanted, Instant::now())
     }
 
-    /// Sends the mail of an effect, or says why not. A retry has the same `Message-ID`.
+    /// Sends the mail of the outbox entry `effect`, and feeds the result to the circuit breaker and
+    /// the rate limits. A retry has the same `Message-ID`.
     pub async fn send(&self, effect: &str, email: &Email) -> Result<(), MailError> {
         let route = self.route();
         let message = route.message(effect, email)?;

@@ -37,9 +37,9 @@ pub struct MailOptions {
     pub dns_checked: bool,
     /// The most notices and messages to many people that are queued in 24 hours; 0: any number.
     pub notices_per_day: u64,
-    /// Who those are from.
+    /// The sender of bulk mail.
     pub bulk_from: BulkSender,
-    /// Their further headers.
+    /// Extra headers for bulk mail.
     pub bulk_headers: BulkHeaders,
 }
 
@@ -189,7 +189,7 @@ pub enum SmtpTls {
 }
 
 impl SmtpTls {
-    /// The default port for this mode.
+    /// Returns the default port for this mode.
     pub(super) const fn port(self) -> u16 {
         match self {
             Self::StartTls | Self::None => 587,

@@ -15,12 +15,12 @@ const HISTORY_MAX: usize = 4096;
 const ASSUMED_QUOTA: u32 = 50;
 /// The time that a relay is assumed to take for one mail, until it has taken one.
 const ASSUMED_SEND_TIME: Duration = Duration::from_millis(500);
-/// Unused turns lapse after this time.
+/// Unused send slots expire after this time.
 const BURST: Duration = Duration::from_millis(250);
 /// A shorter gap between two mails limits nothing.
 const GAP_MIN: Duration = Duration::from_millis(1);
 
-/// The rate of mass mail.
+/// The adaptive rate limiter for bulk mail.
 #[derive(Default)]
 pub(super) struct Pacer {
     accepted: VecDeque<Instant>,
@@ -40,11 +40,12 @@ struct Pace {
 }
 
 impl Pacer {
-    /// Whether the relay has reported a limit, and accepted nothing since.
+    /// Returns whether the relay has reported a limit, and accepted nothing since.
     pub(super) const fn is_limited(&self) -> bool {
         self.limited_since.is_some()
     }
 
+    /// Records that the relay has reported a rate limit or a quota.
     pub(super) fn limited(&mut self, now: Instant) {
         self.limited_since.get_or_insert(now);
     }
@@ -67,13 +68,13 @@ impl Pacer {
         self.accepted.push_back(now);
     }
 
-    /// The expected time between two mass mails that are sent over this many connections.
+    /// Returns the expected time between two mass mails that are sent over this many connections.
     pub(super) fn expected_gap(&self, connections: u32) -> Duration {
         let unpaced = self.send_time.unwrap_or(ASSUMED_SEND_TIME) / connections.max(1);
         self.pace.map_or(unpaced, |pace| pace.gap.max(unpaced))
     }
 
-    /// How many of `wanted` mails may start now. They count as started.
+    /// Takes send slots for up to `wanted` bulk mails, and returns how many may start now.
     pub(super) fn take(&mut self, wanted: usize, now: Instant) -> usize {
         if let Some(pace) = &mut self.pace {
             while pace.gap >= GAP_MIN && pace.since + pace.period <= now {
@@ -96,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn after_a_limit_mass_mail_gets_half_of_the_quota_and_more_while_all_is_well() {
+    fn bulk_rate_drops_to_half_the_quota_after_a_limit_and_then_recovers() {
         let (mut pacer, start) = (Pacer::default(), Instant::now());
         let at = |seconds| start + Duration::from_secs(seconds);
         assert_eq!(pacer.take(64, at(0)), 64);

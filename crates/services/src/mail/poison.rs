@@ -1,4 +1,4 @@
-//! Tells a refusal of one mail from a refusal of all, by what happens to the others.
+//! Detects poison messages: decides whether a refusal is per-message or relay-wide.
 //!
 //! A refusal that seems to concern all is about one mail, if the server accepts another between two
 //! of its failures. Without this, one such mail would stop all others each time it is tried. And
@@ -50,7 +50,8 @@ impl PoisonDetector {
         self.doubted_since = None;
     }
 
-    /// Records a failure. Returns the error as the other mails make it look.
+    /// Records a failed delivery, and returns its error classified as per-message or relay-wide,
+    /// based on recent deliveries.
     pub(super) fn failed(
         &mut self,
         (effect, recipient): (&str, &str),
@@ -58,8 +59,8 @@ impl PoisonDetector {
         now: Instant,
     ) -> MailError {
         let is_unclear = error.is_unclear();
-        let is_everybody = is_unclear && self.is_everybody(recipient, &error);
-        let error = if is_everybody && !error.is_hold() { error.of_everybody() } else { error };
+        let is_relay_wide = is_unclear && self.is_relay_wide(recipient, &error);
+        let error = if is_relay_wide && !error.is_hold() { error.of_everybody() } else { error };
         let Some(alone) = error.of_one_mail() else { return error };
         let before = self.take(effect).filter(|it| self.accepted > Some(it.failed_at));
         let strikes = before.map_or(0, |it| it.strikes.saturating_add(1));
@@ -78,7 +79,9 @@ impl PoisonDetector {
         }
     }
 
-    fn is_everybody(&mut self, recipient: &str, error: &MailError) -> bool {
+    /// Records a refused recipient. Returns whether enough different recipients were refused in a
+    /// row to treat the failure as relay-wide.
+    fn is_relay_wide(&mut self, recipient: &str, error: &MailError) -> bool {
         let hash = xxh3_64(recipient.as_bytes());
         if self.refused.len() < REFUSED_MIN && !self.refused.contains(&hash) {
             self.refused.push(hash);
@@ -86,6 +89,7 @@ impl PoisonDetector {
         self.refused.len() >= if error.is_final() { REFUSED_MIN } else { DEFERRED_MIN }
     }
 
+    /// Removes and returns the failure record of a mail, if it has one.
     fn take(&mut self, effect: &str) -> Option<FailedMail> {
         let place = self.watched.iter().position(|it| it.effect == effect)?;
         self.watched.remove(place)
@@ -129,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn one_recipient_is_never_everybody_and_several_are_after_a_moment() {
+    fn refusals_become_relay_wide_only_after_several_recipients_and_a_delay() {
         let (mut poison, start) = (PoisonDetector::default(), Instant::now());
         let mut refuse = |recipient, seconds| {
             let error = classify(Step::Recipient, 450, "4.2.1 later").in_transaction();

@@ -71,7 +71,7 @@ pub(super) fn write(
     Some((subject, body.into_iter().flatten().collect()))
 }
 
-/// The picture, name and price of the chosen variant, or else of the whole sale.
+/// Renders the picture, name and price of the chosen variant, or else of the whole sale.
 fn item(
     rows: &ReadView,
     sale: &Sale,

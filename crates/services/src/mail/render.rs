@@ -114,6 +114,7 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
     (message(subject), body)
 }
 
+/// Returns the id of the mail text for this kind of change to the shop's DNS names.
 const fn name_change(kind: ChangeKind) -> &'static str {
     match kind {
         ChangeKind::Add => "mail-names-added",

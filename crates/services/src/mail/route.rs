@@ -1,4 +1,4 @@
-//! The way that mail takes: a transport, and the sender that goes with it.
+//! A mail route: a transport with its sender and settings.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -16,7 +16,7 @@ use super::smtp::SmtpTransport;
 /// The bytes of an encoded word that fits on a line of 76 characters, after the header's name.
 const WORD_BYTES_MAX: usize = 39;
 
-/// What `cluster.toml` says, or the cluster's connection.
+/// A mail transport with its settings, from `cluster.toml` or from the cluster's connection.
 pub(crate) struct Route {
     pub(super) options: MailOptions,
     pub(super) transport: Transport,
@@ -77,10 +77,10 @@ impl Route {
                 ));
             }
         };
-        if let Some(subject) = protected(&email.subject) {
+        if let Some(subject) = escape_encoded_words(&email.subject) {
             set("Subject", subject);
         }
-        if let Some(name) = from.name.as_deref().and_then(protected) {
+        if let Some(name) = from.name.as_deref().and_then(escape_encoded_words) {
             set("From", format!("{name}\r\n <{}>", from.email));
         }
         for (name, value) in self.options.bulk_headers.0.iter().filter(|_| email.is_bulk) {
@@ -103,9 +103,9 @@ impl Route {
     }
 }
 
-/// A text as encoded words (RFC 2047), if a reader would take a part of it for one, and decode that.
-/// lettre encodes only what is not ASCII.
-fn protected(text: &str) -> Option<String> {
+/// Encodes a header text as RFC 2047 encoded words if it contains `=?`, which a mail client might
+/// wrongly decode. Returns `None` otherwise. lettre itself encodes only non-ASCII text.
+fn escape_encoded_words(text: &str) -> Option<String> {
     if !text.contains("=?") {
         return None;
     }
@@ -129,7 +129,7 @@ fn searchable(text: &str) -> Body {
         .unwrap_or(body)
 }
 
-/// An address with its domain in ASCII, as every server takes it.
+/// Parses an e-mail address, and converts its domain to ASCII (IDNA); `None` if it is invalid.
 fn address(text: &str) -> Option<Address> {
     let (user, domain) = text.rsplit_once('@')?;
     Address::new(user, domain_to_ascii(domain).ok()?).ok()

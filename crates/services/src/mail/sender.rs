@@ -7,7 +7,7 @@ use lettre::message::Mailbox;
 
 use super::invalid::{InvalidText, invalid};
 
-/// `mail.from` unless it is set.
+/// The default of `mail.from`.
 const DEFAULT_SENDER: &str = "firstcome <no-reply@localhost>";
 
 /// Who mail is from: an address, with or without a name.
@@ -18,7 +18,8 @@ pub struct Sender {
 }
 
 impl Sender {
-    /// The mailbox for the `From` header, with the shop's name unless the settings give a name.
+    /// Returns the mailbox for the `From` header, with the shop's name unless the settings give a
+    /// name.
     pub(super) fn mailbox_of(&self, shop_name: Option<&str>) -> Mailbox {
         let is_named = self.mailbox.name.is_some() && self.text != DEFAULT_SENDER;
         // lettre reads the header back, so a name that it cannot parse would fail every mail.

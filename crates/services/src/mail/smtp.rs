@@ -49,7 +49,7 @@ pub(super) struct SmtpTransport {
     data_timeout: Duration,
     idle: Mutex<Vec<Idle>>,
     /// The recipient that the server accepted last, to compare a refused one with.
-    welcome: Mutex<Option<Address>>,
+    last_accepted: Mutex<Option<Address>>,
 }
 
 enum Encryption {
@@ -66,16 +66,16 @@ struct Idle {
 }
 
 impl SmtpTransport {
-    /// Reads the password and the authorities. `domain` is the name that the client sends in
-    /// `EHLO`.
+    /// Creates the transport, reading the password and the root certificates from their files.
+    /// `domain` is the name that the client sends in `EHLO`.
     pub(super) fn new(options: &SmtpOptions, domain: &str) -> Result<Self, MailSetupError> {
         let login = login(options)?;
         let file = Some(Path::new(&options.ca_file)).filter(|_| !options.ca_file.is_empty());
         Self::with(options, domain, login, file.map(read_authorities).transpose()?)
     }
 
-    /// Like `new`, with user and password, and with authorities unless those of the operating system
-    /// count.
+    /// Creates the transport with the given `(user, password)` and root certificates. Without
+    /// `authorities`, the system's roots are trusted.
     pub(super) fn with(
         options: &SmtpOptions,
         domain: &str,
@@ -98,16 +98,17 @@ impl SmtpTransport {
             timeout: options.timeout,
             data_timeout: options.data_timeout,
             idle: Mutex::default(),
-            welcome: Mutex::default(),
+            last_accepted: Mutex::default(),
         })
     }
 
-    /// `host:port`
+    /// Returns the server's `host:port`.
     pub(super) fn address(&self) -> String {
         format!("{}:{}", self.host, self.port)
     }
 
-    /// Connects, logs in and names each sender, and then leaves.
+    /// Tests the server by connecting, logging in and sending `MAIL FROM` for each sender. No mail
+    /// is sent.
     pub(super) async fn test(&self, senders: &[&Address]) -> Result<(), MailError> {
         let mut connection = self.open().await?;
         let named = self.within_timeout(async {
@@ -127,7 +128,7 @@ impl SmtpTransport {
 
     /// Hands a mail over to the server.
     pub(super) async fn send(&self, envelope: &Envelope, message: &[u8]) -> Result<(), MailError> {
-        if let Some(Idle { connection, mails, .. }) = self.wake().await {
+        if let Some(Idle { connection, mails, .. }) = self.take_idle().await {
             match self.send_over(connection, mails, envelope, message).await {
                 // The server is closing this connection, but a new one may work.
                 Err(error) if error.is_closing() => {}
@@ -154,11 +155,13 @@ impl SmtpTransport {
         join_all(old.into_iter().map(|idle| quit(idle.connection))).await;
     }
 
+    /// Opens a new connection and logs in, within the timeout.
     async fn open(&self) -> Result<AsyncSmtpConnection, MailError> {
         self.within_timeout(self.connect()).await.map_err(MailError::in_greeting)
     }
 
-    /// Sends a mail over a connection that has carried some, and then pools or closes it.
+    /// Sends a mail, and then pools or closes the connection. `mails` is the number of mails that
+    /// the connection has already carried.
     async fn send_over(
         &self,
         mut connection: AsyncSmtpConnection,
@@ -166,7 +169,7 @@ impl SmtpTransport {
         envelope: &Envelope,
         message: &[u8],
     ) -> Result<Response, MailError> {
-        let sent = match self.within_timeout(self.announce(&mut connection, envelope)).await {
+        let sent = match self.within_timeout(self.send_envelope(&mut connection, envelope)).await {
             Ok(()) => self.transfer(&mut connection, message).await,
             Err(error) => Err(error),
         };
@@ -186,8 +189,8 @@ impl SmtpTransport {
         sent
     }
 
-    /// Names sender and recipient, and asks to send the content.
-    async fn announce(
+    /// Sends the commands `MAIL FROM`, `RCPT TO` and `DATA`, which precede a mail's content.
+    async fn send_envelope(
         &self,
         connection: &mut AsyncSmtpConnection,
         envelope: &Envelope,
@@ -206,25 +209,27 @@ impl SmtpTransport {
         for address in envelope.to() {
             if let Err(error) = connection.command(Rcpt::new(address.clone(), Vec::new())).await {
                 return Err(self
-                    .compare(connection, address, refusal(Step::Recipient, error))
+                    .classify_refusal(connection, address, refusal(Step::Recipient, error))
                     .await);
             }
             if address.user().is_ascii() {
-                *self.welcome.lock() = Some(address.clone());
+                *self.last_accepted.lock() = Some(address.clone());
             }
         }
         connection.command(Data).await.map(drop).map_err(|error| refusal(Step::Content, error))
     }
 
-    /// Finds out whether a refusal concerns this recipient or all, by naming one that the server has
-    /// accepted before. That one gets no mail: the transaction is given up.
-    async fn compare(
+    /// Classifies a refused recipient as per-message or relay-wide, by sending `RCPT TO` for an
+    /// address that the server has accepted before. That address gets no mail, because the
+    /// transaction is abandoned.
+    async fn classify_refusal(
         &self,
         connection: &mut AsyncSmtpConnection,
         refused: &Address,
         error: MailError,
     ) -> MailError {
-        let other = self.welcome.lock().clone().filter(|it| it != refused && error.is_unclear());
+        let other =
+            self.last_accepted.lock().clone().filter(|it| it != refused && error.is_unclear());
         let Some(other) = other else { return error };
         match connection.command(Rcpt::new(other, Vec::new())).await {
             Ok(_) => error.compared(true),
@@ -262,14 +267,14 @@ impl SmtpTransport {
     }
 
     /// Takes an idle connection that still works.
-    async fn wake(&self) -> Option<Idle> {
+    async fn take_idle(&self) -> Option<Idle> {
         let mut idle = self.idle.lock().pop()?;
         let works = idle.since.elapsed() < FRESH_TIME
             || matches!(timeout(WAKE_TIME, idle.connection.command(Noop)).await, Ok(Ok(_)));
         works.then_some(idle)
     }
 
-    /// A new connection, encrypted and logged in as the settings say.
+    /// Opens a new connection, with the encryption and the login that the settings ask for.
     async fn connect(&self) -> Result<AsyncSmtpConnection, MailError> {
         let greeting = |error: Error| classify(Step::Greeting, &error);
         let implicit = match &self.encryption {
@@ -287,6 +292,7 @@ impl SmtpTransport {
         Ok(connection)
     }
 
+    /// Upgrades the connection with STARTTLS and logs in, each if it is configured.
     async fn secure(&self, connection: &mut AsyncSmtpConnection) -> Result<(), MailError> {
         if let Encryption::StartTls(parameters) = &self.encryption {
             if !connection.can_starttls() {
@@ -310,7 +316,7 @@ async fn quit(mut connection: AsyncSmtpConnection) {
     drop(timeout(WAKE_TIME, Box::pin(connection.abort())).await);
 }
 
-/// What an error at this step is about.
+/// Converts an SMTP error into a `MailError`, based on the step at which it occurred.
 fn classify(step: Step, error: &Error) -> MailError {
     if let Some(code) = error.status().map(u16::from) {
         let text = error.source().map(ToString::to_string).unwrap_or_default();
@@ -333,7 +339,7 @@ fn classify(step: Step, error: &Error) -> MailError {
     }
 }
 
-/// The error of the operating system or the TLS library behind an error.
+/// Returns the error of the operating system or the TLS library behind an error.
 fn io_cause(error: &Error) -> Option<&std::io::Error> {
     let mut cause = error.source();
     while let Some(error) = cause {
@@ -345,6 +351,7 @@ fn io_cause(error: &Error) -> Option<&std::io::Error> {
     None
 }
 
+/// Returns the user name and the password from its file, or `None` if no user is configured.
 fn login(options: &SmtpOptions) -> Result<Option<(String, String)>, MailSetupError> {
     if options.user.is_empty() {
         return Ok(None);

@@ -30,7 +30,7 @@ impl Mailer {
         self.report_on(&Email::new(to.to_owned(), locale, &shop, subject, body)).await
     }
 
-    /// Like `send_test`, with the subject and the text of a message from staff.
+    /// Sends a test copy of a message from staff to one address, and reports the result.
     pub async fn test_message(
         &self,
         to: &str,

@@ -1,4 +1,4 @@
-//! How long a new code waits for the mail before it.
+//! Estimates how long a newly requested e-mail code will wait in the mail queue.
 //!
 //! Any node can tell from its rows: it counts the urgent mails, and how many of those that it counted
 //! last time have left since.
@@ -17,7 +17,7 @@ const PERIOD: Duration = Duration::from_secs(2);
 /// A shorter wait is not mentioned, and a longer one is rounded up to a multiple of this.
 const STEP_SECONDS: u64 = 20;
 
-/// The estimate of one node.
+/// A node's cached estimate of the queueing delay of e-mail codes.
 #[derive(Default)]
 pub struct CodeWait(Mutex<Option<(Instant, Estimate)>>);
 
@@ -40,7 +40,8 @@ struct Queue {
 }
 
 impl CodeWait {
-    /// The wait in seconds, unless it is short.
+    /// Returns the estimated seconds until a new e-mail code is sent, or `None` if the wait is too
+    /// short to mention.
     pub fn seconds(&self, node: &Node) -> Option<u32> {
         let mut kept = self.0.lock();
         if kept.is_none_or(|(at, _)| at.elapsed() >= PERIOD) {
@@ -54,6 +55,7 @@ impl CodeWait {
 }
 
 impl Queue {
+    /// Measures the queue of urgent mails. `before` is the time of the previous estimate.
     fn read(rows: &ReadView, before: Millis, now: Millis) -> Self {
         let due = |is_held, until, most| rows.due_mails(Priority::Urgent, is_held, until, most);
         let count = |is_held, until| due(is_held, until, usize::MAX).len() as u64;
@@ -69,6 +71,8 @@ impl Queue {
 }
 
 impl Estimate {
+    /// Returns the updated estimate of the wait, from the queue's length and how fast it has
+    /// drained.
     fn next(self, queue: Queue, now: Millis) -> Self {
         let elapsed_us = u64::try_from(now.get() - self.at.get()).unwrap_or(0).saturating_mul(1000);
         // If all of them have left, the relay may have been idle for part of the time.
@@ -91,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_wait_is_the_length_by_the_rate_or_the_age_of_a_queue_that_stands() {
+    fn wait_is_estimated_from_the_drain_rate_or_the_age_of_a_stalled_queue() {
         let mut estimate = Estimate::default();
         let waits = [
             (2, 10_000, 0, 2),

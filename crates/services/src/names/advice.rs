@@ -10,7 +10,8 @@ const NAME_SETTING: &str = "tls.acme.name";
 const URL_SETTING: &str = "setup.url";
 
 impl Site {
-    /// The names in this node's settings, by their keys, for other members to compare.
+    /// Returns the DNS names in this node's settings, by setting key, so that other members can
+    /// compare them.
     pub fn described_settings(&self) -> BTreeMap<String, String> {
         let Some(name) = &self.options.name else { return BTreeMap::new() };
         let both =

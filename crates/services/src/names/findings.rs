@@ -18,6 +18,7 @@ pub struct Findings {
 }
 
 impl Findings {
+    /// Sorts the failed probes of node `node` into an alarm and advice.
     pub(super) fn of(probes: &[NameProbe], names: &ShopNames, node: u64) -> Self {
         let sees_shop = names.reached.iter().any(|it| it.node == node)
             || probes.iter().flat_map(|it| &it.addresses).any(|it| it.best() == Reply::Shop);
@@ -49,8 +50,8 @@ impl Findings {
 }
 
 impl NameProbe {
-    /// Whether this node cannot tell if challenges would succeed: the only addresses that fail are silent,
-    /// and have never answered it.
+    /// Returns whether this node cannot tell if challenges would succeed: the only addresses that
+    /// fail are silent, and have never answered it.
     pub fn is_inconclusive(&self, names: &ShopNames, node: u64) -> bool {
         let is_unknown = |it: &AddressProbe| {
             it.best() == Reply::Silent && !names.was_reached(node, &it.ip.to_string())
@@ -68,8 +69,8 @@ mod tests {
     use super::Reply::{Other, Shop, Silent};
     use super::*;
 
-    /// The findings of node 1 if 203.0.113.1 gives these replies. `reached` lists which nodes have reached
-    /// which addresses before.
+    /// Returns the findings of node 1 if 203.0.113.1 gives these replies. `reached` lists which
+    /// nodes have reached which addresses before.
     fn judge(http: Reply, https: Reply, reached: &[(u64, &str)]) -> (Option<String>, usize) {
         let address = AddressProbe { ip: "203.0.113.1".parse().unwrap(), http, https: Some(https) };
         let probe =

@@ -1,4 +1,4 @@
-//! The addresses of a name, as the world sees them.
+//! Resolves a DNS name to its public IP addresses.
 //!
 //! Many systems map a host's own name to 127.0.1.1 in `/etc/hosts`, which hides its DNS records from
 //! programs on that host. A name with a final dot matches no line of that file, so it is looked up in DNS.
@@ -9,13 +9,13 @@ use std::time::Duration;
 
 const LOOKUP_TIME: Duration = Duration::from_secs(4);
 
-/// Whether the name stands for this machine by definition (RFC 6761).
+/// Returns whether the name is `localhost` or one of its subdomains (RFC 6761).
 pub fn is_local(name: &str) -> bool {
     name.rsplit('.').next() == Some("localhost")
 }
 
-/// The addresses of a name; none if it has no records, or DNS does not respond. `hosts` are the
-/// addresses of the shop's own hosts.
+/// Resolves a name, bypassing loopback entries in `/etc/hosts`. The result is empty if the name has
+/// no records, or DNS does not respond. `hosts` are the addresses of the shop's own hosts.
 pub async fn addresses_of(name: &str, hosts: &[IpAddr]) -> BTreeSet<IpAddr> {
     let found = resolve(name).await;
     if is_local(name) || !found.iter().any(IpAddr::is_loopback) {
@@ -34,7 +34,7 @@ async fn resolve(name: &str) -> BTreeSet<IpAddr> {
     found.into_iter().flatten().flatten().map(|it| it.ip()).collect()
 }
 
-/// The loopback addresses that a hosts file gives for a name.
+/// Returns the loopback addresses that a hosts file gives for a name.
 fn loopback_entries(file: &str, name: &str) -> BTreeSet<IpAddr> {
     let entry = |line: &str| {
         let mut words = line.split('#').next()?.split_whitespace();

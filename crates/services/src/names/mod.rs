@@ -29,7 +29,8 @@ pub use self::typed::parse_name;
 /// The name of the alarm about addresses that fail.
 pub const NAME_UNREACHABLE: &str = "name_unreachable";
 
-/// The stored fault of the names' addresses, if its `is_confirmed` equals the argument.
+/// Returns the text of the stored fault about unreachable DNS names, if the fault's `is_confirmed`
+/// equals the argument.
 pub(crate) fn fault(rows: &ReadView, is_confirmed: bool) -> Option<String> {
     let fault = rows.get::<ShopNames>(())?.fault.clone()?;
     (fault.is_confirmed == is_confirmed).then_some(fault.problem)

@@ -36,7 +36,8 @@ const REPORT_TIME: Duration = Duration::from_secs(1);
 const REUSE_TIME: Duration = Duration::from_millis(250);
 
 impl Site {
-    /// Probes one name, which need not be listed.
+    /// Resolves a DNS name, and checks whether each of its addresses answers as this shop. The name
+    /// need not be one of the shop's names.
     pub async fn probe(&self, node: &Node, name: &str) -> NameProbe {
         let names = node.read(|rows| rows.get::<ShopNames>(())).ok().flatten().unwrap_or_default();
         let ports = self.options.ports;
@@ -53,7 +54,7 @@ impl Site {
         prober.probe(name, addresses_of(name, &member_addresses(node).await).await).await
     }
 
-    /// Whether `www.` and this name have addresses, and every address of the former is one of the latter.
+    /// Returns whether `www.NAME` resolves, and only to addresses that `name` also has.
     pub(super) async fn shares_hosts_with_www(node: &Node, name: &str) -> bool {
         let (hosts, www) = (member_addresses(node).await, format!("www.{name}"));
         let (own, of_www) = tokio::join!(addresses_of(name, &hosts), addresses_of(&www, &hosts));
@@ -92,8 +93,8 @@ pub async fn probe_all(site: &Site, node: &Node, names: &ShopNames) -> Vec<NameP
     probes
 }
 
-/// Probes all names for `doctor`. A new fault is stored, so that the leader looks into it at once. `None` if
-/// this node has no names to probe, or that takes too long.
+/// Probes all of the shop's DNS names for `doctor`, and stores a new fault so that the leader
+/// rechecks it at once. Returns `None` if there is nothing to probe, or on a timeout.
 pub async fn check_now(site: &Site, node: &Node) -> Option<Findings> {
     let names =
         node.read(|rows| site.names(rows)).ok().flatten().filter(|_| is_active(site, node))?;
@@ -119,8 +120,8 @@ pub async fn check_now(site: &Site, node: &Node) -> Option<Findings> {
     Some(findings)
 }
 
-/// Whether this node should probe the names. A restored copy does not, because its names lead to the real
-/// shop.
+/// Returns whether this node should probe the names. A restored copy does not, because its names
+/// lead to the real shop.
 fn is_active(site: &Site, node: &Node) -> bool {
     let is_paused = node.read(|rows| rows.get::<Acme>(()).is_some_and(|it| it.is_paused));
     site.thumbprint().is_some() && is_paused.is_ok_and(|it| !it)
@@ -171,6 +172,8 @@ pub(crate) async fn watch_names(site: Arc<Site>, node: Node) {
     }
 }
 
+/// Polls the members, and returns whether each is ready, is not drained, and has its HTTPS port
+/// open.
 async fn all_members_serve(node: &Node) -> bool {
     let serves = |it: &Member| {
         it.report.as_ref().is_some_and(|report| !report.is_drained)
@@ -193,11 +196,14 @@ pub(crate) async fn record_reached(node: &Node, probes: &[NameProbe]) {
     }
 }
 
+/// Proposes a report about the shop's names. Returns whether it was accepted, or `None` if the
+/// proposal failed.
 async fn report(node: &Node, report: NameReport) -> Option<bool> {
     propose(node, Action::NameReport(report)).await
 }
 
-/// Proposes a report of this node, and returns whether the rules accepted it. `None` if it was not decided.
+/// Proposes an action as this node. Returns whether it was accepted, or `None` if the proposal
+/// failed.
 pub(crate) async fn propose(node: &Node, action: Action) -> Option<bool> {
     Some(matches!(node.propose(Command::by_node(action)).await.ok()?.outcome, Outcome::Done(_)))
 }

@@ -68,6 +68,7 @@ pub(super) struct Prober {
 }
 
 impl Prober {
+    /// Requests a test ACME challenge for `name` from each address, and classifies the responses.
     pub(super) async fn probe(&self, name: &str, addresses: BTreeSet<IpAddr>) -> NameProbe {
         let ports = if lookup::is_local(name) { self.own_ports } else { self.public_ports };
         let expected = &format!("{TOKEN}.{}", self.thumbprint);
@@ -105,6 +106,7 @@ impl Prober {
     }
 }
 
+/// Classifies each response against the `expected` body, and returns the best result.
 fn best_reply(responses: &[Response<String>], expected: &str) -> Reply {
     let reply = |it: &Response<String>| match it.body() == expected {
         true => Reply::Shop,
@@ -115,14 +117,14 @@ fn best_reply(responses: &[Response<String>], expected: &str) -> Reply {
 }
 
 impl AddressProbe {
-    /// The better of the HTTP reply and the HTTPS reply.
+    /// Returns the better of the HTTP reply and the HTTPS reply.
     pub(super) fn best(&self) -> Reply {
         self.https.map_or(self.http, |it| it.max(self.http))
     }
 }
 
 impl NameProbe {
-    /// What is wrong with one of its addresses, if anything.
+    /// Describes how the probe of one address failed; `None` if it succeeded.
     pub(super) fn failure_of(&self, address: &AddressProbe) -> Option<String> {
         let (ip, [http, https]) = (address.ip, self.ports);
         let describe = |reply: Reply, ports: String| match reply {
@@ -137,12 +139,13 @@ impl NameProbe {
             .or_else(|| describe(address.https?, https.to_string()))
     }
 
-    /// What is wrong with its addresses, on either port.
+    /// Describes the failures of the name's addresses on both ports; `None` if there are none.
     pub fn problem(&self) -> Option<String> {
         self.describe(|_| true)
     }
 
-    /// What could make the authority's challenge fail, with the remedy.
+    /// Describes the failures that could break an ACME challenge, with a remedy; `None` if there
+    /// are none.
     pub fn challenge_problem(&self) -> Option<String> {
         let for_challenges = |it: &AddressProbe| AddressProbe { https: None, ..it.clone() };
         let addresses = self.addresses.iter().map(for_challenges).collect();
@@ -156,7 +159,8 @@ impl NameProbe {
         })
     }
 
-    /// What is wrong with the addresses that `is_wanted` picks, or that the name has none.
+    /// Describes the failures of the addresses that `is_wanted` selects, or says that the name does
+    /// not resolve. Returns `None` if nothing failed.
     pub(super) fn describe(&self, is_wanted: impl Fn(&AddressProbe) -> bool) -> Option<String> {
         if self.addresses.is_empty() {
             return Some(format!("{} has no address", self.name));
@@ -167,7 +171,8 @@ impl NameProbe {
     }
 }
 
-/// Whether a node with the account of this thumbprint answers challenges for a name at an address.
+/// Returns whether a node with the account of this thumbprint answers challenges for a name at an
+/// address.
 pub async fn answers_challenges(name: &str, address: SocketAddr, thumbprint: &str) -> bool {
     let response = get(&format!("http://{name}{CHALLENGE_PATH}{TOKEN}"), address).await;
     response.is_some_and(|it| *it.body() == format!("{TOKEN}.{thumbprint}"))
@@ -191,6 +196,7 @@ pub async fn is_ready_at(name: &str, address: SocketAddr) -> Option<bool> {
     }
 }
 
+/// Sends a `GET` for the URL to `address`; `None` on an error or a timeout.
 async fn get(url: &str, address: SocketAddr) -> Option<Response<String>> {
     tokio::time::timeout(ANSWER_TIME, exchange(url, address)).await.ok()?.ok()
 }

@@ -53,13 +53,14 @@ struct Served {
 }
 
 impl Site {
-    /// A site that knows only its settings, until the node has started.
+    /// Creates a site from the node's settings. The stored names are added once the node has
+    /// started.
     pub fn new(options: SiteOptions) -> Self {
         Self { options, ..Self::default() }
     }
 
-    /// The shop's names in these rows. Before the list exists, they follow from the settings. `None` if
-    /// this node orders no certificates.
+    /// Returns the shop's names in these rows. Before the list exists, they follow from the
+    /// settings. `None` if this node orders no certificates.
     pub fn names(&self, rows: &ReadView) -> Option<Arc<ShopNames>> {
         let configured = self.options.name.as_ref()?;
         let single = || ShopNames::of_single(&rows.get::<Acme>(()).unwrap_or_default(), configured);
@@ -74,23 +75,24 @@ impl Site {
         *self.served.write() = Served { address, others, thumbprint: Some(thumbprint) };
     }
 
-    /// The name that browsers use; `None` if this node orders no certificates.
+    /// Returns the shop's primary DNS name; `None` if this node orders no certificates.
     pub fn address(&self) -> Option<String> {
         self.served.read().address.clone().or_else(|| self.options.name.clone())
     }
 
-    /// The shop's URL, without a slash at the end. The settings decide until the shop is renamed.
+    /// Returns the shop's URL, without a slash at the end. The settings decide until the shop is
+    /// renamed.
     pub fn url(&self) -> Option<String> {
         let renamed = self.address().filter(|it| Some(it) != self.options.name.as_ref());
         renamed.map(|name| self.url_of(&name)).or_else(|| self.options.url.clone())
     }
 
-    /// The port in the shop's URLs.
+    /// Returns the port in the shop's URLs.
     pub fn port(&self) -> u16 {
         self.options.url_port.unwrap_or(443)
     }
 
-    /// The shop's URL under this name.
+    /// Returns the shop's URL under this name.
     pub fn url_of(&self, name: &str) -> String {
         match self.port() {
             443 => format!("https://{name}"),
@@ -98,7 +100,8 @@ impl Site {
         }
     }
 
-    /// The URL of the shop's address, if this `Host` header has one of its other names.
+    /// Returns the shop's primary URL to redirect to, if the `Host` header is one of its secondary
+    /// names.
     pub fn redirect_from(&self, host: &str) -> Option<String> {
         let served = self.served.read();
         let name = host.split(':').next()?.trim_end_matches('.');
@@ -106,13 +109,13 @@ impl Site {
         served.address.as_deref().filter(|_| is_other).map(|it| self.url_of(it))
     }
 
-    /// The thumbprint of the ACME account, which ends each answer to a challenge. It is `None` while the
-    /// node is starting, and without ACME.
+    /// Returns the thumbprint of the ACME account, which ends each answer to a challenge. It is
+    /// `None` while the node is starting, and without ACME.
     pub fn thumbprint(&self) -> Option<String> {
         self.served.read().thumbprint.clone()
     }
 
-    /// Whether the settings ask for certificates from ACME.
+    /// Returns whether the settings ask for certificates from ACME.
     pub const fn orders_certificates(&self) -> bool {
         self.options.name.is_some()
     }

@@ -32,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_tidied_and_anything_else_is_refused() {
+    fn dns_names_are_normalized_and_other_input_is_rejected() {
         for typed in
             ["shop.example", " Shop.Example. ", "https://shop.example/", "HTTP://shop.example:443"]
         {

@@ -33,7 +33,8 @@ fn is_public_v4(address: Ipv4Addr) -> bool {
     !inside
 }
 
-/// Only `2000::/3` is public, except for its special-purpose ranges.
+/// Returns whether an IPv6 address is public: within `2000::/3`, and in no special-purpose range.
+/// An embedded IPv4 address is checked as IPv4.
 fn is_public_v6(address: Ipv6Addr) -> bool {
     let v4 = |high: u16, low: u16| {
         is_public_v4(Ipv4Addr::from_bits(u32::from(high) << 16 | u32::from(low)))

@@ -96,8 +96,8 @@ impl Breaker {
         Self::pausing_between(pause_min, PAUSE_MAX)
     }
 
-    /// A closed breaker with this first and this longest pause. Jitter adds up to a quarter to
-    /// each.
+    /// Creates a closed circuit breaker whose pauses grow from `pause_min` to `pause_max`. Jitter
+    /// adds up to a quarter to each.
     pub(crate) const fn pausing_between(pause_min: Duration, pause_max: Duration) -> Self {
         Self { phase: Phase::Closed, failures: 0, openings: 0, round: 0, pause_min, pause_max }
     }
@@ -142,7 +142,8 @@ impl Breaker {
         }
     }
 
-    /// Forgets all failures: the service is reached in another way now.
+    /// Closes the breaker and clears its failures, for use after the service's settings have
+    /// changed.
     pub(crate) fn reset(&mut self) {
         (self.failures, self.openings) = (0, 0);
         self.enter(Phase::Closed);
@@ -204,8 +205,8 @@ impl Drop for Attempt<'_> {
     }
 }
 
-/// Exponential backoff after this many failed attempts. A quarter of it is random, so that attempts
-/// that failed together are not retried together.
+/// Returns exponential backoff after this many failed attempts. A quarter of it is random, so that
+/// attempts that failed together are not retried together.
 pub fn wait_ms(attempts: u32) -> i64 {
     let wait = 1i64.checked_shl(attempts).and_then(|factor| factor.checked_mul(FIRST_WAIT_MS));
     let wait = wait.filter(|ms| (1..LONGEST_WAIT_MS).contains(ms)).unwrap_or(LONGEST_WAIT_MS);

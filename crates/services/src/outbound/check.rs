@@ -1,8 +1,8 @@
-//! Why the settings for a service outside are not taken.
+//! Errors from validating and testing the settings of an external service.
 
 use std::fmt::Display;
 
-/// A field that cannot be right. The message never repeats a secret.
+/// An invalid field. The message never repeats a secret.
 #[derive(Debug)]
 pub struct Invalid {
     /// The field of the request.
@@ -26,7 +26,7 @@ impl Invalid {
 /// The service did not pass a test.
 #[derive(Debug)]
 pub struct TestFailure {
-    /// Stable, for programs.
+    /// A stable, machine-readable error code.
     pub code: &'static str,
     /// What happened, and the remedy.
     pub detail: String,

@@ -98,18 +98,18 @@ impl WebUrl {
         &self.host
     }
 
-    /// With the query.
+    /// Returns the URL's path, including its query.
     pub(crate) fn path(&self) -> &str {
         &self.path
     }
 
-    /// Whether both have the same scheme, host and port.
+    /// Returns whether both URLs have the same scheme, host and port.
     pub(crate) fn has_server_of(&self, other: &Self) -> bool {
         (self.is_encrypted, self.port) == (other.is_encrypted, other.port)
             && self.host.eq_ignore_ascii_case(&other.host)
     }
 
-    /// Another path on the same server.
+    /// Returns a copy of the URL with another path.
     pub(crate) fn with_path(&self, path: &str) -> Self {
         Self { path: path.to_owned(), ..self.clone() }
     }
@@ -162,7 +162,7 @@ pub(crate) fn tls_trusting(
     Some(TlsConnector::from(Arc::new(config)))
 }
 
-/// The TLS side of a client that trusts the authorities of the operating system.
+/// Builds a TLS connector that trusts the system's root certificates; `None` if there are none.
 pub fn tls() -> Option<TlsConnector> {
     tls_trusting(rustls_native_certs::load_native_certs().certs)
 }
@@ -193,7 +193,8 @@ impl Connection {
         Self::open_at(&resolve(url, |_| true).await?, &WebUrl { host, ..url.clone() }, tls).await
     }
 
-    /// Connects to one of these addresses, and expects the host of the URL there.
+    /// Connects to one of `addresses`. For HTTPS, the certificate is verified against the URL's
+    /// host.
     pub(crate) async fn open_at(
         addresses: &[SocketAddr],
         url: &WebUrl,
@@ -240,7 +241,7 @@ impl Connection {
     }
 }
 
-/// The delay in a server's `Retry-After` header.
+/// Returns the delay in a server's `Retry-After` header.
 pub fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     headers.get(header::RETRY_AFTER)?.to_str().ok()?.parse().ok().map(Duration::from_secs)
 }

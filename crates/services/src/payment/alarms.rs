@@ -14,7 +14,7 @@ const UNAVAILABLE_MS: i64 = 60_000;
 /// The most payments that an alarm counts.
 const COUNTED_MAX: usize = 100;
 
-/// Staff have to decide about a payment.
+/// Returns an alarm text if any payment is waiting for a review by staff.
 pub fn review(rows: &ReadView, _: Millis) -> Option<String> {
     let page = rows.payments(Attention::Review, Direction::Ascending, None, COUNTED_MAX);
     let first = page.items.first()?;
@@ -26,12 +26,13 @@ pub fn review(rows: &ReadView, _: Millis) -> Option<String> {
     Some(format!("{payment} needs a decision ({review}){more}{remedy}"))
 }
 
-/// What staff can do in each shop about the review of a payment in the other shop, in English.
+/// Returns English advice on resolving the review of a payment in the seller's other shop. Returns
+/// `None` if the order has no review, or there is no advice for it.
 pub fn review_remedy(order: &Order) -> Option<String> {
     Locale::ENGLISH.lookup(&format!("word-remedy-{}", order.payment.extra.review?.as_str()), None)
 }
 
-/// A provider holds refunds for lack of balance.
+/// Returns an alarm text if a provider holds back refunds because the account's balance is too low.
 pub fn refund_held(rows: &ReadView, _: Millis) -> Option<String> {
     let filter = OrderFilter { concerns: Some(&[Concern::RefundHeld]), ..OrderFilter::default() };
     let page = rows.orders(filter, Direction::Ascending, None, COUNTED_MAX);
@@ -41,6 +42,7 @@ pub fn refund_held(rows: &ReadView, _: Millis) -> Option<String> {
     ))
 }
 
+/// Returns the suffix ", and N more" for the items after a page's first, or an empty string.
 fn others<T, K>(page: &Page<T, K>) -> String {
     match (page.items.len().saturating_sub(1), &page.next) {
         (0, _) => String::new(),
@@ -49,12 +51,13 @@ fn others<T, K>(page: &Page<T, K>) -> String {
     }
 }
 
-/// A provider refuses the account, or cannot be understood.
+/// Returns an alarm text if any payment provider has a current incident, such as a rejected key.
 pub fn provider(rows: &ReadView, now: Millis) -> Option<String> {
     of_provider(rows, None, now)
 }
 
-/// Like [`provider`], for one of them or for all.
+/// Returns an alarm text for the current incidents of the provider `only`, or of all providers if
+/// that is `None`.
 pub(crate) fn of_provider(rows: &ReadView, only: Option<Provider>, now: Millis) -> Option<String> {
     let mut all = current(rows, now);
     all.retain(|(_, it)| only.is_none_or(|only| it.provider == only));
@@ -62,7 +65,8 @@ pub(crate) fn of_provider(rows: &ReadView, only: Option<Provider>, now: Millis) 
     (!all.is_empty()).then(|| all.join("; "))
 }
 
-/// Whether a provider has just refused what every payment needs.
+/// Returns whether the provider has rejected the secret key, or the creation of payments, within
+/// the last minute.
 pub fn refuses_account(rows: &ReadView, provider: Provider, now: Millis) -> bool {
     current(rows, now).iter().any(|(at, it)| {
         it.provider == provider

@@ -49,7 +49,8 @@ pub enum Claim {
 }
 
 impl Claim {
-    /// Whether asking the provider about its payment `name` would add anything to the order.
+    /// Returns whether this claim about the provider's payment `name` is not yet reflected in the
+    /// order, so that the payment must be fetched from the provider.
     pub fn is_new(&self, order: &Order, provider: Provider, name: &str) -> bool {
         let payment = &order.payment;
         let is_confirming = payment.status == PaymentStatus::Confirming;

@@ -37,12 +37,13 @@ pub(crate) struct ProviderKeys {
     pub(crate) webhook_secret: String,
     /// For the other shop: its driver.
     pub(crate) kind: String,
-    /// Earlier webhook secrets, each after the time at which it ends.
+    /// Earlier webhook secrets, as `(expiry, secret)`.
     former_webhook_secrets: Vec<(Millis, String)>,
 }
 
 impl ProviderKeys {
-    /// Replaces the webhook secret. Events that were signed with the old one may still be on their way.
+    /// Replaces the webhook secret. The old one stays valid for three days, because events that
+    /// were signed with it may still arrive.
     pub(crate) fn set_webhook_secret(&mut self, secret: String, now: Millis) {
         let former = std::mem::replace(&mut self.webhook_secret, secret);
         let all = &mut self.former_webhook_secrets;
@@ -56,7 +57,7 @@ impl ProviderKeys {
 #[derive(Clone)]
 pub(crate) struct Account {
     pub(super) gateway: Arc<dyn Gateway>,
-    /// For the other shop: its driver and its address.
+    /// The public key for browsers. For the other shop, this holds its driver and its URL.
     pub(crate) client_key: String,
     pub(super) other_shop: Option<Arc<OtherShop>>,
 }
@@ -91,7 +92,7 @@ impl Providers {
         })
     }
 
-    /// Checks keys for the usual mix-ups.
+    /// Validates a provider's keys without calling it, and builds the account that uses them.
     pub(crate) fn account_of(
         &self,
         provider: Provider,
@@ -130,7 +131,8 @@ impl Providers {
         Ok(Account { gateway, client_key: client_key.clone(), other_shop: None })
     }
 
-    /// Asks the provider for a payment, or for none. Returns whether it has the payment.
+    /// Tests an account's keys by looking up `payment`, or a dummy id if that is `None`. Returns
+    /// whether the provider has the payment. The error includes a remedy.
     pub(crate) async fn test(
         &self,
         (provider, account): (Provider, &Account),
@@ -156,7 +158,7 @@ impl Providers {
     }
 }
 
-/// Names the field instead of the setting.
+/// Converts an error about a setting into a validation error for the matching request field.
 fn invalid(error: PaymentSetupError) -> Invalid {
     let (key, what) = match error {
         PaymentSetupError::Contradiction { key, what } => (key, what),
@@ -172,7 +174,8 @@ fn invalid(error: PaymentSetupError) -> Invalid {
     Invalid::new(pointer, &what)
 }
 
-/// The provider's name for a payment that it is certain to have.
+/// Returns the provider's id for the order's payment, if that id is known to be genuine: it belongs
+/// to a capture, or to an object that we created.
 pub(crate) fn reference(order: &Order, provider: Provider) -> Option<&str> {
     let capture = order.payment.captures.iter().rev().find(|it| it.provider == Some(provider));
     // Other references come from a browser, which may have made them up.
@@ -181,7 +184,7 @@ pub(crate) fn reference(order: &Order, provider: Provider) -> Option<&str> {
     capture.map(|it| it.provider_ref.as_str()).or_else(|| created?.reference.as_deref())
 }
 
-/// Whether a buyer is paying at the provider, or a call to it is still to be made.
+/// Returns whether a buyer is paying at the provider, or a call to it is still to be made.
 pub(crate) fn is_open(order: &Order, provider: Provider) -> bool {
     let payment = &order.payment;
     let is_chosen = payment.method.as_ref().is_some_and(|it| it.provider == provider);
@@ -189,7 +192,7 @@ pub(crate) fn is_open(order: &Order, provider: Provider) -> bool {
         || payment.next_call().and_then(|call| payment.provider_of(call)) == Some(provider)
 }
 
-/// Whether the provider holds money of the order that has not been refunded.
+/// Returns whether the provider holds money of the order that has not been refunded.
 pub(crate) fn is_refundable(order: &Order, provider: Provider) -> bool {
     let mut captures = (0..).zip(&order.payment.captures);
     captures.any(|(at, it)| {
@@ -197,7 +200,8 @@ pub(crate) fn is_refundable(order: &Order, provider: Provider) -> bool {
     })
 }
 
-/// The orders since a time that `is_wanted` picks, newest first, up to a limit.
+/// Scans the orders placed at or after `since`. Returns how many match `is_wanted`, up to `limit`,
+/// and the newest match.
 pub(crate) async fn find_orders(
     node: &Node,
     since: Millis,

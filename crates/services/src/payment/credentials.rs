@@ -43,6 +43,7 @@ pub(super) fn read_secrets(
     Ok(secrets)
 }
 
+/// Reads the secret file at `path`. `key` names its setting in the error.
 pub(super) fn read(key: &'static str, path: &str) -> Result<Zeroizing<String>, PaymentSetupError> {
     read_secret_file(Path::new(path)).map_err(|source| PaymentSetupError::File { key, source })
 }

@@ -30,15 +30,15 @@ pub(super) type CallbackResponse<'a> = BoxFuture<'a, Result<Option<Callback>, Ca
 
 /// A payment provider, as one shop uses it.
 pub(super) trait Gateway: Send + Sync {
-    /// Why the provider would refuse this total, according to its documentation.
+    /// Returns why the provider would refuse this total, according to its documentation.
     fn refusal(&self, _total: Money) -> Option<Unpayable> {
         None
     }
 
-    /// What the buyer's browser needs to pay.
+    /// Returns what the buyer's browser needs to pay.
     fn checkout(&self, order: &Order) -> Option<Checkout>;
 
-    /// Whether a callback comes from the provider, if it signs its callbacks.
+    /// Verifies a callback's signature. Returns `true` for a provider that does not sign callbacks.
     fn is_authentic(&self, _: &HeaderMap, _body: &[u8], _now: Millis) -> bool {
         true
     }
@@ -53,13 +53,13 @@ pub(super) trait Gateway: Send + Sync {
         None
     }
 
-    /// Whether this account has a payment. Without a name, it asks for one that nobody has, which
-    /// still tests the key.
+    /// Asks the provider whether this account has the payment with the given id. Without an id, it
+    /// looks up a dummy id, which still tests the key.
     fn has_payment<'a>(&'a self, _: &'a Permit<'a>, _name: Option<&'a str>) -> Response<'a, bool> {
         Box::pin(ready(Ok(false)))
     }
 
-    /// Whether the provider has canceled the object that [`Self::create`] made.
+    /// Asks the provider whether it has canceled the payment object that [`Self::create`] made.
     fn is_canceled<'a>(&'a self, _: &'a Permit<'a>, _name: &'a str) -> Response<'a, bool> {
         Box::pin(ready(Ok(false)))
     }
@@ -124,45 +124,52 @@ pub(super) const TIMED_OUT: &str = "authentication_expired";
 /// The code of a refund that was refused at level 1.
 pub(super) const REFUND_REFUSED: &str = "refund_refused";
 
-/// Whether a provider would replay the failure with this code for the same idempotency key.
+/// Returns whether a provider would replay the failure with this code for the same idempotency key.
 pub(super) fn is_replayed(code: &str) -> bool {
     matches!(code, "server_error" | "temporary_error" | NOT_EXECUTED | REFUND_REFUSED)
 }
 
-/// Whether the next try has a key of its own, derived from the number of attempts.
+/// Returns whether the next attempt needs a new idempotency key, because the provider would replay
+/// its last failure for the old key.
 pub(super) fn has_new_key(effect: &Effect) -> bool {
     effect.last_code.as_deref().is_some_and(is_replayed)
 }
 
 impl ProviderRequest<'_> {
-    /// The idempotency key of the current attempt to pay.
+    /// Returns the idempotency key of the current attempt to pay.
     pub(super) fn attempt_key(&self) -> String {
         self.key(format!("{}:{}", self.order.payment_id(), self.order.payment.attempt))
     }
 
-    /// The idempotency key of a refund.
+    /// Returns the idempotency key of a refund.
     pub(super) fn refund_key(&self, refund: &RefundEntry) -> String {
         self.key(refund.id.to_string())
     }
 
-    /// A key stays the same while a request with it may be running. Providers replay failures too,
-    /// so it changes once the provider has answered with a failure.
+    /// Returns the idempotency key for this attempt: `key`, with the number of attempts appended
+    /// after a failure that the provider would replay. The key must not change while a request with
+    /// it may be running.
     fn key(&self, key: String) -> String {
         if has_new_key(self.effect) { format!("{key}:{}", self.effect.attempts) } else { key }
     }
 
-    /// Whether an earlier try, by any leader, may have reached the provider.
+    /// Returns whether an earlier try, by any leader, may have reached the provider.
     pub(super) const fn was_tried(&self) -> bool {
         self.effect.attempts > 0
             || matches!(&self.effect.work, Work::Payment(call) if call.begun_at.is_some())
     }
 
-    /// How much of a refund must still be requested, given the refunds that the charge already has.
+    /// Returns how much of a refund must still be requested, given the refunds that the charge
+    /// already has.
     pub(super) fn left_of(&self, refund: &RefundEntry, charge: &Charge) -> i64 {
-        // Level 1 has one id for every try at a capture.
+        // At level 1, all attempts to refund a capture share one id, so a failed one does not count
+        // as made.
         let has_own_id = self.order.payment.extra.refunds.iter().any(|it| it.id == refund.id);
         let mut ours = charge.refunds.iter().filter(|it| it.id == Some(refund.id));
         let is_made = ours.any(|it| has_own_id || it.status != RefundStatus::Failed);
+        // If the provider already has this refund, as after a lost response, nothing more is sent.
+        // Otherwise the amount is capped at what the charge has left, because staff may have
+        // refunded some of it at the provider.
         if is_made { 0 } else { refund.amount.min(charge.kept()) }
     }
 }
@@ -277,8 +284,8 @@ impl fmt::Display for CallError {
     }
 }
 
-/// What an order is called on the provider's pages and receipts: at most 100 characters, which is
-/// the limit of Toss.
+/// Returns what an order is called on the provider's pages and receipts: at most 100 characters,
+/// which is the limit of Toss.
 pub fn description(order: &Order) -> String {
     let name = order
         .lines
@@ -293,7 +300,8 @@ pub fn description(order: &Order) -> String {
     }
 }
 
-/// A provider's name for something, as part of a path. Real names need no escaping.
+/// Returns a provider's object id if it is safe in a URL path without escaping, and fails
+/// otherwise.
 pub(super) fn name_in_path(name: &str) -> Result<&str, CallError> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'=');
     if !name.is_empty() && name.bytes().all(is_plain) {

@@ -79,10 +79,12 @@ impl<'a> Outgoing<'a> {
         }
     }
 
+    /// Sets the request's HTTP method.
     pub(super) fn by(self, method: Method) -> Self {
         Self { method, ..self }
     }
 
+    /// Sets extra headers for the request.
     pub(super) fn with(self, headers: HeaderMap) -> Self {
         Self { headers: Some(headers), ..self }
     }
@@ -119,15 +121,15 @@ pub(super) struct Reply {
 }
 
 impl Reply {
-    /// The error for a failure of the provider. The retry gets a new idempotency key only if the
-    /// provider would replay the failure: after a failed read, an earlier request with the old key
-    /// may still be running.
+    /// Returns the error for a failure of the provider. The retry gets a new idempotency key only
+    /// if the provider would replay the failure: after a failed read, an earlier request with the
+    /// old key may still be running.
     pub(super) const fn failure(&self) -> CallError {
         unknown(if self.was_keyed { "server_error" } else { "provider_error" })
     }
 
-    /// The code of a temporary refusal. Like `failure`, it depends on whether the request had a
-    /// key.
+    /// Returns the error code for a temporary refusal. The code differs if the request had an
+    /// idempotency key, because the retry then needs a new key.
     pub(super) const fn code_of_temporary_error(&self) -> &'static str {
         if self.was_keyed { "temporary_error" } else { "provider_error" }
     }
@@ -164,16 +166,17 @@ where
 }
 
 impl HttpClient {
-    /// A client that sends these headers with every request.
+    /// Creates a client that sends these headers with every request.
     pub(super) fn new(url: &ProviderUrl, headers: HeaderMap) -> Result<Self, PaymentSetupError> {
         Self::at(&url.0, headers)
     }
 
-    /// Reaches only the addresses that webhooks may have.
+    /// Restricts the client to the IP addresses that `policy` allows for webhooks.
     pub(super) fn within(self, policy: WebhookSender) -> Self {
         Self { policy: Some(policy.into()), ..self }
     }
 
+    /// Creates a client for the server of `url` that sends these headers with every request.
     pub(super) fn at(url: &WebUrl, mut headers: HeaderMap) -> Result<Self, PaymentSetupError> {
         headers.values_mut().for_each(|value| value.set_sensitive(true));
         let tls = outbound::tls();
@@ -187,7 +190,8 @@ impl HttpClient {
         &self.url
     }
 
-    /// A client for any server that this one's policy allows. It sends no key, and notes nothing here.
+    /// Returns a client for another URL, with the same address restrictions but without
+    /// credentials. Its failures are not reported as incidents.
     pub(super) fn anonymous_at(&self, url: &WebUrl) -> Self {
         let (tls, policy) = (self.tls.clone(), self.policy.clone());
         Self { url: url.clone(), tls, headers: HeaderMap::new(), policy, notes: Notes::default() }

@@ -41,17 +41,19 @@ const HOUR_MS: i64 = 3_600_000;
 pub(super) struct Notes(Mutex<BTreeMap<&'static str, Option<String>>>);
 
 impl Notes {
+    /// Records a failure with this code as the latest result for `subject`.
     pub(super) fn failed(&self, subject: &'static str, code: &str) {
         self.0.lock().insert(subject, Some(plain_code(code)));
     }
 
+    /// Records a success as the latest result for `subject`, which will end its incident.
     pub(super) fn worked(&self, subject: &'static str) {
         self.0.lock().insert(subject, None);
     }
 }
 
-/// The incidents that are still current. Those about an unexpected event or status expire sooner,
-/// because nothing signals their end.
+/// Returns the incidents that are still current. Those about an unexpected event or status expire
+/// sooner, because nothing signals their end.
 pub(super) fn current(rows: &ReadView, now: Millis) -> Vec<(Millis, IncidentReport)> {
     let mut all = rows.get::<Incidents>(()).map(|all| all.0.clone()).unwrap_or_default();
     all.retain(|(at, it)| {
@@ -65,7 +67,8 @@ pub(super) fn current(rows: &ReadView, now: Millis) -> Vec<(Millis, IncidentRepo
     all
 }
 
-/// Records the notes of this node for as long as it runs.
+/// Proposes this node's noted provider failures and recoveries as incidents, once a second. Never
+/// returns.
 pub(super) async fn record_notes(node: &Node, providers: &Providers) {
     loop {
         tokio::time::sleep(PERIOD).await;
@@ -103,7 +106,7 @@ async fn record(node: &Node, report: IncidentReport) -> Option<()> {
     Some(())
 }
 
-/// An incident in words, for the log and the alarm.
+/// Formats an incident as a sentence for the log and the alarm.
 pub(super) fn sentence(IncidentReport { provider, subject, code }: &IncidentReport) -> String {
     let (name, code) = (provider.as_str(), code.as_deref().unwrap_or_default());
     match subject.as_str() {
@@ -132,7 +135,7 @@ pub(super) fn sentence(IncidentReport { provider, subject, code }: &IncidentRepo
     }
 }
 
-/// A provider's code in a form that is safe to store and to log.
+/// Returns a provider's code in a form that is safe to store and to log.
 pub(super) fn plain_code(code: &str) -> String {
     let plain = code.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '_');
     let plain: String = plain.take(64).collect();

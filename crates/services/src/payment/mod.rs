@@ -82,7 +82,7 @@ pub struct Providers {
 
 /// One provider, and the state of this node's calls to it.
 struct Channel {
-    /// What `cluster.toml` names. It wins over the cluster's connection.
+    /// The account from `cluster.toml`, which overrides the cluster's connection.
     configured: Option<Account>,
     stored: RwLock<Option<Account>>,
     limiter: Limiter,
@@ -110,6 +110,7 @@ impl Channel {
         Self::new(Some(Sandbox), "", Limiter::new(ProviderLimits::UNPUBLISHED, Duration::ZERO))
     }
 
+    /// Returns the account from `cluster.toml`, or else that of the cluster's connection.
     fn account(&self) -> Option<Account> {
         self.configured.clone().or_else(|| self.stored.read().clone())
     }
@@ -165,7 +166,8 @@ impl Providers {
         Self { options: options.clone(), links: [Channel::sandbox(), toss, stripe, external] }
     }
 
-    /// Uses the cluster's connection from now on, or none. Failures with the old keys no longer count.
+    /// Sets or clears a provider's account from the cluster's connection, and resets its circuit
+    /// breakers.
     pub(crate) fn connect(&self, provider: Provider, account: Option<Account>) {
         let link = self.link(provider);
         *link.stored.write() = account;
@@ -176,17 +178,17 @@ impl Providers {
         self.link(provider).account()
     }
 
-    /// Whether `cluster.toml` has the keys of a provider.
+    /// Returns whether `cluster.toml` has the keys of a provider.
     pub(crate) fn is_configured(&self, provider: Provider) -> bool {
         self.link(provider).configured.is_some()
     }
 
-    /// The public key for browsers, if the provider is set.
+    /// Returns the public key for browsers, if the provider is set.
     pub(crate) fn client_key(&self, provider: Provider) -> Option<String> {
         self.account(provider).map(|it| it.client_key)
     }
 
-    /// The settings of this node.
+    /// Returns the settings of this node.
     pub const fn options(&self) -> &PaymentOptions {
         &self.options
     }
@@ -219,7 +221,8 @@ impl Providers {
         self.link(provider).gateway().ok()
     }
 
-    /// The breaker state of the provider's kind of call that has failed the most.
+    /// Returns the state of the provider's least healthy circuit breaker. There is one for each
+    /// kind of call.
     pub fn view(&self, provider: Provider) -> BreakerView {
         let link = self.link(provider);
         let views = CallKind::ALL.map(|kind| link.breaker(kind).lock().view(Instant::now()));
@@ -227,7 +230,8 @@ impl Providers {
         views.into_iter().max_by_key(badness).unwrap_or(views[0])
     }
 
-    /// Whether buyers can pay with this provider. Sandbox payments that have begun are finished either way.
+    /// Returns whether buyers can pay with this provider. Sandbox payments that have begun are
+    /// finished either way.
     pub fn offers(&self, provider: Provider) -> bool {
         self.gateway(provider).is_some() && (provider != Provider::Sandbox || self.options.sandbox)
     }
@@ -240,17 +244,18 @@ impl Providers {
         self.gateway(provider)?.refusal(total)
     }
 
-    /// Whether the provider creates an object for a payment before the buyer confirms it.
+    /// Returns whether the provider creates an object for a payment before the buyer confirms it.
     pub const fn is_two_phase(provider: Provider) -> bool {
         matches!(provider, Provider::Stripe)
     }
 
-    /// What the browser needs to pay for an order in the way that its buyer chose.
+    /// Returns what the browser needs to pay for an order in the way that its buyer chose.
     pub fn checkout(&self, order: &Order) -> Option<Checkout> {
         self.gateway(order.payment.method.as_ref()?.provider)?.checkout(order)
     }
 
-    /// Whether a callback comes from its provider, if the provider signs its callbacks.
+    /// Returns whether the provider is configured and the callback's signature is valid. A provider
+    /// that does not sign callbacks needs no signature.
     pub fn trusts(
         &self,
         provider: Provider,

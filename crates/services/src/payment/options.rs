@@ -73,7 +73,7 @@ impl Default for ExternalOptions {
     }
 }
 
-/// What is at the other end.
+/// The kind of integration with the other shop.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ExternalKind {
     /// The shop's REST API.
@@ -176,7 +176,7 @@ impl PaymentOptions {
     }
 }
 
-/// Whether a key of either provider must not be shown to buyers.
+/// Returns whether a Stripe or Toss key is a secret one, which must not be shown to buyers.
 pub(super) fn is_secret(key: &str) -> bool {
     is_kind(key, &["sk", "rk", "gsk", "whsec"])
 }

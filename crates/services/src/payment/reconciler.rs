@@ -296,8 +296,9 @@ impl Reconciler {
         link.gateway()?.charge_record(&link.limiter.permit(CallKind::Check), name).await
     }
 
-    /// Whether the order has a capture whose reference the provider does not know: staff may have
-    /// entered a different one. That is reported, and the provider's charge may be the same money.
+    /// Returns whether the order has a capture whose reference the provider does not know: staff
+    /// may have entered a different one. That is reported, and the provider's charge may be the
+    /// same money.
     async fn has_other_name(
         &self,
         provider: Provider,
@@ -340,8 +341,9 @@ fn log(provider: Provider, day: u32, report: &Report) {
     }
 }
 
-/// How an order differs from what a provider has under this name. A call to the provider that is
-/// still pending does not count as a difference.
+/// Compares an order with the amount that the provider has `kept` of its charge `name`, after
+/// refunds. Returns `None` if they agree, or if a pending call to the provider may explain the
+/// difference.
 fn difference(order: Option<&Order>, name: &str, kept: Option<Money>) -> Option<Difference> {
     let Some(order) = order else {
         return kept.filter(|kept| kept.amount > 0).map(|_| Difference::UnknownOrder);

@@ -3,9 +3,9 @@
 use firstcome_fault::{Bug, armed};
 use uuid::Uuid;
 
-/// [`Bug::DeposedLeaderActs`]: whether a provider is called before the log has recorded that the
-/// call begins.
-pub(crate) fn asks_without_leave() -> bool {
+/// Returns whether the seeded bug [`Bug::DeposedLeaderActs`] is armed, which calls a provider
+/// before the log has recorded that the call begins.
+pub(crate) fn calls_before_logging() -> bool {
     armed(Bug::DeposedLeaderActs)
 }
 
@@ -14,7 +14,8 @@ pub(crate) fn ignores_fence() -> bool {
     armed(Bug::FenceIgnored)
 }
 
-/// [`Bug::NewKeyOnRetry`]: the idempotency key of a call.
+/// Returns the idempotency key unchanged, or with a unique suffix if the seeded bug
+/// [`Bug::NewKeyOnRetry`] is armed.
 pub(crate) fn provider_key(key: String) -> String {
     if armed(Bug::NewKeyOnRetry) { format!("{key}_{}", Uuid::now_v7().simple()) } else { key }
 }

@@ -9,8 +9,8 @@ use firstcome_storage::query::ReadView;
 /// A server that is being deployed or restarted is back well within an hour.
 const FAILING_MS: i64 = 3_600_000;
 
-/// Names each webhook that has failed for an hour, or that its failures have disabled. URLs are left out,
-/// because they may contain a token.
+/// Returns an alarm text that lists each webhook which has failed for an hour, or was disabled for
+/// its failures. URLs are left out, because they may contain a token.
 pub(crate) fn failing(rows: &ReadView, now: Millis) -> Option<String> {
     let fault = |webhook: &Webhook| match webhook.disabled {
         Some(DisabledBy::Staff) => None,

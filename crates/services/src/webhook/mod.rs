@@ -121,7 +121,8 @@ impl WebhookSender {
         sender
     }
 
-    /// Why a webhook cannot have this URL, as far as that is known without resolving its host.
+    /// Returns why a URL is not allowed for a webhook, or `None` if it passes the checks that need
+    /// no DNS lookup.
     pub fn objection(&self, url: &str) -> Option<&'static str> {
         let Some(parsed) = WebUrl::parse(url).filter(|_| !url.contains('#')) else {
             return Some("must be a URL such as https://shop.example/events, without a password");
@@ -135,7 +136,8 @@ impl WebhookSender {
         )
     }
 
-    /// Whether an endpoint may be at this address. Without encryption, only in a private network.
+    /// Returns whether requests for the URL may go to this IP address: one in a configured private
+    /// network, or a public one over HTTPS.
     pub(crate) fn allows(&self, url: &WebUrl, address: IpAddr) -> bool {
         let address = address.to_canonical();
         self.private.iter().any(|network| network.contains(&address))
@@ -242,7 +244,7 @@ fn request(endpoint: &Endpoint, message: &Message) -> Request<Full<Bytes>> {
     request
 }
 
-/// Reads a short body to its end; returns whether it was short.
+/// Reads and discards a response body. Returns whether it ended within the size and time limits.
 async fn is_read(body: Incoming) -> bool {
     let whole = Limited::new(body, REPLY_BYTES_MAX).collect();
     matches!(tokio::time::timeout(REPLY_TIME_MAX, whole).await, Ok(Ok(_)))

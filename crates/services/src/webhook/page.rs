@@ -17,7 +17,7 @@ use super::Message;
 /// Log entries whose events are read at once.
 const ENTRIES: usize = 20;
 
-/// Something to send.
+/// An event or a notice to deliver to a webhook.
 pub(super) struct Item {
     pub(super) message: Message,
     pub(super) place: EventPosition,
@@ -38,8 +38,8 @@ pub(super) struct Page {
     pub(super) applied: Revision,
 }
 
-/// The events after a webhook's position that it subscribes to.
-/// `told_until` is the end of the last gap that the webhook was told of.
+/// Reads the next page of subscribed events after position `after`, preceded by notices about
+/// missed events. `told_until` is the end of the last gap that the webhook was notified of.
 pub(super) fn page(
     rows: &ReadView,
     webhook: &Webhook,
@@ -84,7 +84,8 @@ pub(super) fn page(
     Page { items, then, is_last, applied: stamp.revision }
 }
 
-/// The notice that events up to a revision have expired, or that a restore at `at` has lost some.
+/// Builds the `webhook.events_missed` notice for the gap from `after` to `until`. The events were
+/// lost in a restore if `is_restore`, and have expired otherwise.
 fn missed(
     webhook: &Webhook,
     after: EventPosition,

@@ -1,4 +1,4 @@
-//! Signatures as <https://www.standardwebhooks.com> has them.
+//! Webhook signatures, as specified by <https://www.standardwebhooks.com>.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -16,7 +16,7 @@ pub(super) const SECRET_PREFIX: &str = "whsec_";
 const SECRET_BYTES_MIN: usize = 24;
 const AGE_MAX_SECONDS: u64 = 300;
 
-/// The bytes of a secret that somebody else has made.
+/// Decodes a `whsec_` signing secret; `None` if it is malformed or shorter than 24 bytes.
 pub(crate) fn secret(text: &str) -> Option<Vec<u8>> {
     STANDARD
         .decode(text.trim().strip_prefix(SECRET_PREFIX)?)
@@ -24,7 +24,7 @@ pub(crate) fn secret(text: &str) -> Option<Vec<u8>> {
         .filter(|it| it.len() >= SECRET_BYTES_MIN)
 }
 
-/// The headers that sign a message with each secret.
+/// Builds a message's id, timestamp and signature headers, with one signature for each secret.
 pub(crate) fn headers<'s>(
     secrets: impl IntoIterator<Item = &'s [u8]>,
     id: String,
@@ -38,7 +38,8 @@ pub(crate) fn headers<'s>(
     headers.filter_map(|(name, value)| Some((name, HeaderValue::try_from(value).ok()?))).collect()
 }
 
-/// Whether a message was signed with the secret, about now by the log's clock or by this machine's.
+/// Verifies a message's signature, and that its timestamp is within five minutes of `now` or of the
+/// system time.
 pub(crate) fn is_valid(secret: &[u8], headers: &HeaderMap, body: &[u8], now: Millis) -> bool {
     let [id, timestamp, signatures] = [ID, TIMESTAMP, SIGNATURE]
         .map(|name| headers.get(name).and_then(|it| it.to_str().ok()).unwrap_or_default());
@@ -48,14 +49,18 @@ pub(crate) fn is_valid(secret: &[u8], headers: &HeaderMap, body: &[u8], now: Mil
         .is_ok_and(|at| clocks.iter().any(|now| at.abs_diff(*now) <= AGE_MAX_SECONDS));
     let mut given =
         signatures.split(' ').filter_map(|it| STANDARD.decode(it.strip_prefix("v1,")?).ok());
-    is_recent && given.any(|it| fed(secret, id, timestamp, body).verify_slice(&it).is_ok())
+    is_recent && given.any(|it| message_mac(secret, id, timestamp, body).verify_slice(&it).is_ok())
 }
 
 pub(super) fn signature(secret: &[u8], id: &str, timestamp: &str, body: &[u8]) -> String {
-    format!("v1,{}", STANDARD.encode(fed(secret, id, timestamp, body).finalize().into_bytes()))
+    format!(
+        "v1,{}",
+        STANDARD.encode(message_mac(secret, id, timestamp, body).finalize().into_bytes())
+    )
 }
 
-fn fed(secret: &[u8], id: &str, timestamp: &str, body: &[u8]) -> Mac {
+/// Returns the unfinalized HMAC of `id.timestamp.body`.
+fn message_mac(secret: &[u8], id: &str, timestamp: &str, body: &[u8]) -> Mac {
     let mut mac = mac(secret);
     for part in [id.as_bytes(), b".", timestamp.as_bytes(), b".", body] {
         mac.update(part);

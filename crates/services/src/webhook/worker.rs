@@ -91,7 +91,8 @@ impl WebhookWorker {
         }
     }
 
-    /// The webhooks that are ready for a delivery, including those with a round in progress.
+    /// Returns the webhooks that are ready for a delivery, including those with a round in
+    /// progress.
     fn due(&self) -> Vec<(Arc<Webhook>, Arc<WebhookProgress>)> {
         if !runs_effects(&self.node) || !matches!(self.keyring.follow(), Ok(true)) {
             return Vec::new();

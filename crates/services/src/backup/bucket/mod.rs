@@ -20,7 +20,7 @@ use rusty_s3::{Credentials, S3Action as _, UrlStyle};
 
 use self::client::Client;
 pub(crate) use self::connection::BucketLogin;
-use super::{Chunks, apart};
+use super::{Chunks, run_blocking};
 use crate::outbound::WebUrl;
 
 /// S3 takes 10 000 parts of at least 5 MiB, so 16 MiB allow a backup of 156 GiB.
@@ -96,7 +96,7 @@ impl Bucket {
         let mut parts = Parts { backup, unsent: Vec::new() };
         for number in 1..=PARTS_MAX {
             let part;
-            (part, parts) = apart(move || Ok((parts.next_part()?, parts))).await?;
+            (part, parts) = run_blocking(move || Ok((parts.next_part()?, parts))).await?;
             let Some(Part { bytes, md5 }) = part else {
                 return self.complete(name, id, &tags).await;
             };

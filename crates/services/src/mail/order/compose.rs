@@ -14,6 +14,8 @@ use super::{OrderFacts, Topic, refunds, stage, withdrawal};
 
 type Subject = &'static str;
 
+/// Writes the body of the order mail for `topic`. Returns the message id of its subject, or `None`
+/// if no mail should be sent, for example because it is out of date.
 pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Option<Subject> {
     let order = &facts.order;
     let subject = match topic {
@@ -47,7 +49,8 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
         Topic::Changed(OrderNotice::AddressWanted) if order.lacks_address() => {
             return placed(w, facts);
         }
-        // Another mail has taken the place of the first two, and the last needs none.
+        // No mail: the address is no longer missing, a return request has a notice of its own, and
+        // `Confirmed` needs none.
         Topic::Changed(OrderNotice::AddressWanted)
         | Topic::Entered(Status::ReturnRequested | Status::Confirmed) => return None,
         Topic::Changed(OrderNotice::TotalChanged) => {
@@ -123,6 +126,8 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
     Some(subject)
 }
 
+/// Writes the mail that asks a buyer to pay after winning a draw or being promoted from the
+/// waitlist. Returns `None` if the order no longer waits for payment.
 fn promoted(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     let (subject, intro) = if is_won(order) {
         ("mail-order-won-subject", "mail-order-won")
@@ -135,13 +140,14 @@ fn promoted(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     Some(subject)
 }
 
-/// Whether this order was won in a draw, as opposed to promoted for a buyer who joined the waitlist
-/// later.
+/// Returns whether this order was won in a draw, as opposed to promoted for a buyer who joined the
+/// waitlist later.
 fn is_won(order: &Order) -> bool {
     order.lines.iter().any(|line| line.extra.draw_place.is_some())
 }
 
-/// Only shops that accept bank transfers send this mail.
+/// Writes the mail about a new unpaid order or reservation, which shops that accept bank transfers
+/// send. Returns `None` if the order no longer waits for payment.
 fn placed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     let order = &facts.order;
     if order.awaits_commitment() {
@@ -155,9 +161,10 @@ fn placed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     Some("mail-order-free-subject")
 }
 
-/// The mail about a transfer that has not paid the order, because it is too small or the address is missing.
+/// Writes the mail about a transfer that has not paid the order, because it is too small or the
+/// address is missing. Returns `None` if the mail is out of date.
 fn part_received(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
-    // If staff have reversed the transfer meanwhile, the mail about that says what is true.
+    // If staff have reversed the transfer meanwhile, the mail about the reversal replaces this one.
     let order = Some(&facts.order).filter(|it| it.payment.deposit() > 0)?;
     say_balance(w, order);
     if order.extra.is_reservation && !order.extra.is_transfer_asked {
@@ -180,6 +187,8 @@ fn say_balance(w: &mut Writer<'_>, order: &Order) {
     }
 }
 
+/// Writes the mail about an extended payment deadline. Returns `None` if the order no longer waits
+/// for payment.
 fn extended(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     say_balance(w, order);
     w.say("mail-order-extended");
@@ -187,11 +196,14 @@ fn extended(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     Some(unless_reserved(order, "mail-order-extended-subject"))
 }
 
-/// A subject that speaks of paying, or else one for a reservation.
+/// Returns `subject`, or the subject for a reservation if the buyer has not committed to the order
+/// yet.
 fn unless_reserved(order: &Order, subject: Subject) -> Subject {
     if order.awaits_commitment() { "mail-order-reserved-subject" } else { subject }
 }
 
+/// Writes the mail about a new order that replaces an expired one. Returns `None` if the order no
+/// longer waits for payment.
 fn reinstated(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     let order = &facts.order;
     if order.payment.deposit() > 0 {
@@ -214,8 +226,9 @@ fn ask_for_payment(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<
     Some(())
 }
 
-/// Asks for payment, and also confirms the address, the delivery time and the legal texts. This is for the
-/// first mail after an order has become binding. Returns `None` once the order no longer waits for payment.
+/// Asks for payment, and also confirms the address, the delivery time and the legal texts. Any mail
+/// that confirms a binding but unpaid order uses this, so a buyer may get it more than once.
+/// Returns `None` if the order no longer waits for payment.
 fn confirm_unpaid(w: &mut Writer<'_>, facts: &OrderFacts, deadline: &str) -> Option<()> {
     let (order, profile) = (&facts.order, &facts.shop.profile);
     let link = say_next_step(w, order, deadline)?;
@@ -254,7 +267,8 @@ fn say_next_step(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<&'
     Some("mail-order-link-pay")
 }
 
-/// It is the customer's receipt, so it is sent whatever has become of the order.
+/// Writes the confirmation of a paid or free order. It is the customer's receipt, so it is sent
+/// whatever the order's status is by now.
 fn confirmation(w: &mut Writer<'_>, facts: &OrderFacts) -> Subject {
     let order = &facts.order;
     let (subject, intro) = if order.total == 0 && is_won(order) {
@@ -307,6 +321,8 @@ fn confirmation(w: &mut Writer<'_>, facts: &OrderFacts) -> Subject {
     subject
 }
 
+/// Writes the mail about a shipped order. Returns `None` if the order needs no shipping, or has
+/// ended.
 fn shipping(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     if !order.needs_shipping() || order.status.is_terminal() {
         return None;
@@ -323,6 +339,8 @@ fn shipping(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     Some("mail-order-shipping-subject")
 }
 
+/// Writes the mail about a delivered order, with its return deadline. Returns `None` if the order
+/// needs no shipping, or is no longer in that stage.
 fn delivered(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     let stage = stage(order);
     let is_news = order.needs_shipping() && stage.status == Status::Delivered;
@@ -347,15 +365,17 @@ fn delivered(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     Some(subject)
 }
 
+/// Returns how many units of an order line go into the parcel.
 const fn in_parcel(line: &Line) -> u32 {
     if line.extra.no_shipping { 0 } else { line.units_left() }
 }
 
-/// The units of a line that the customer has and cannot return.
+/// Returns the units of a line that the customer has and cannot return.
 const fn final_units(line: &Line) -> u32 {
     line.units_left() - line.returnable_units()
 }
 
+/// Writes the mail about an order that ended because its payment failed.
 fn payment_failed(w: &mut Writer<'_>, order: &Order) -> Subject {
     w.say("mail-order-payment-failed");
     w.items("mail-order-items", |line| line.quantity);
@@ -364,6 +384,7 @@ fn payment_failed(w: &mut Writer<'_>, order: &Order) -> Subject {
     "mail-order-payment-failed-subject"
 }
 
+/// Writes the mail about an expired order or reservation.
 fn expired(w: &mut Writer<'_>, order: &Order) -> Subject {
     w.say(match (order.is_uncommitted(), order.total) {
         (true, _) => "mail-order-reservation-expired",
@@ -380,6 +401,7 @@ fn expired(w: &mut Writer<'_>, order: &Order) -> Subject {
     }
 }
 
+/// Writes the mail about a canceled order and its refund.
 fn canceled(w: &mut Writer<'_>, order: &Order) -> Subject {
     let is_own = order.reason == Some(EndReason::ByCustomer);
     if order.is_canceled_after_reversal() {
@@ -396,7 +418,8 @@ fn canceled(w: &mut Writer<'_>, order: &Order) -> Subject {
     "mail-order-canceled-subject"
 }
 
-/// It does not say that a parcel came back: a timer or a refund ends an order this way too.
+/// Writes the mail about a returned order and its refund. The text does not claim that a parcel
+/// came back, because a timer or a refund can also end an order this way.
 fn returned(w: &mut Writer<'_>, order: &Order) -> Subject {
     w.say("mail-order-returned");
     w.items("mail-order-items", |line| line.quantity);
@@ -404,6 +427,8 @@ fn returned(w: &mut Writer<'_>, order: &Order) -> Subject {
     "mail-order-returned-subject"
 }
 
+/// Writes the mail about a changed delivery address. Returns `None` if the order has ended, or has
+/// no address.
 fn address_changed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     let address = facts.address.as_ref().filter(|_| !facts.order.status.is_terminal())?;
     w.say("mail-order-address-changed");
@@ -417,7 +442,8 @@ fn address_changed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     Some("mail-order-address-changed-subject")
 }
 
-/// Says why an order has other items, and lists them.
+/// Writes the message `why` about a change to an order's items, and lists the current items.
+/// Returns `None` if the order has ended without a sale.
 fn new_items(w: &mut Writer<'_>, order: &Order, why: &str) -> Option<()> {
     if !order.is_unshipped() && !order.status.is_sold() {
         return None;
@@ -427,6 +453,7 @@ fn new_items(w: &mut Writer<'_>, order: &Order, why: &str) -> Option<()> {
     Some(())
 }
 
+/// Writes the mail about changed tracking details. Returns `None` if the order has ended.
 fn tracking_changed(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     if order.status.is_terminal() {
         return None;
@@ -436,7 +463,8 @@ fn tracking_changed(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     Some("mail-order-tracking-changed-subject")
 }
 
-/// It is the customer's proof of the request, so it is sent whatever has become of the order.
+/// Writes the mail that acknowledges a return request. It is the customer's proof, so it is sent
+/// whatever the order's status is by now.
 fn return_requested(w: &mut Writer<'_>, order: &Order, at: Millis) -> Subject {
     const HEADING: &str = "mail-order-return-items";
     w.say_time("mail-order-return-requested", at);
@@ -461,6 +489,8 @@ fn return_requested(w: &mut Writer<'_>, order: &Order, at: Millis) -> Subject {
     "mail-order-return-requested-subject"
 }
 
+/// Writes the mail about a rejected return, with the reason. Returns `None` if the mail is out of
+/// date.
 fn return_rejected(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     let reason = order.extra.return_rejection.as_ref().filter(|_| order.status.is_sold())?;
     w.say("mail-order-return-rejected");

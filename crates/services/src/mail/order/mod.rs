@@ -31,7 +31,7 @@ use super::{Email, Storefront};
 /// What happened to an order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Topic {
-    /// It was created by a promotion from the waitlist.
+    /// The order was created by a promotion from the waitlist.
     Promoted,
     /// It entered this status.
     Entered(Status),
@@ -58,7 +58,7 @@ pub(super) struct OrderFacts {
     pub(super) order: Order,
     /// Decrypted by the caller, if the mail shows it.
     pub(super) address: Option<DeliveryAddress>,
-    /// The name in a statement of withdrawal, decrypted likewise.
+    /// The decrypted name of the person who declared a withdrawal.
     pub(super) signature: Option<String>,
     /// The name of the expired order that it reinstates.
     replaces: Option<String>,
@@ -103,12 +103,12 @@ impl OrderFacts {
     }
 }
 
-/// The order's number, or its id if it was placed at level 1.
+/// Returns the order's number, or its id if it was placed at level 1.
 pub(super) fn name_of(order: &Order) -> String {
     order.number().map_or_else(|| order.id.to_string(), |number| number.to_string())
 }
 
-/// The order's stage, ignoring a return that is only requested.
+/// Returns the order's stage, ignoring a return that is only requested.
 fn stage(order: &Order) -> BeforeReturn {
     let Order { status, entered_at, due_at, .. } = *order;
     let stage = BeforeReturn { status, entered_at, due_at, is_assumed: order.extra.is_assumed };

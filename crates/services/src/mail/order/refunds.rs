@@ -83,7 +83,8 @@ pub(super) fn write_final(w: &mut Writer<'_>, order: &Order) {
     }
 }
 
-/// Says that money which came by transfer goes back by hand.
+/// Adds a sentence that the refund will come by bank transfer, if the capture at this index was a
+/// transfer.
 pub(super) fn write_way_back(w: &mut Writer<'_>, order: &Order, capture: u32) {
     if order.payment.capture(capture).is_some_and(|it| it.provider.is_none()) {
         w.say("order-refund-by-transfer");

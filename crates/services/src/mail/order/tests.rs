@@ -30,8 +30,8 @@ fn line(name: &str, quantity: u32, amount: i64, extra: LineExtra) -> Line {
     Line { pool: PoolId::Product(product), product, name, unit_price, quantity, extra }
 }
 
-/// Order C00001: two lamps and a poster that cannot be returned, paid unless its status awaits
-/// payment.
+/// Returns order C00001: two lamps and a poster that cannot be returned, paid unless its status
+/// awaits payment.
 fn facts(status: Status) -> OrderFacts {
     let ships_from = Some(Date::of(NOW.plus(60 * DAY_MS)));
     let lines = vec![
@@ -121,7 +121,7 @@ impl OrderFacts {
     }
 }
 
-/// Every topic, with a status in which its mail is sent.
+/// Returns every topic, with a status in which its mail is sent.
 fn topics() -> Vec<(Topic, Status)> {
     use Status::{Canceled, Delivered, Expired, Paid, PaymentFailed, Returned, Shipping};
     let entered = [Paid, Shipping, Delivered, PaymentFailed, Expired, Canceled, Returned];

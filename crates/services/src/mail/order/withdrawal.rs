@@ -7,7 +7,8 @@ use firstcome_domain::order::{Line, Order, Status};
 use super::refunds;
 use super::writer::Writer;
 
-/// The buyer's proof of a statement: its content, its time, and what it did.
+/// Writes the mail that acknowledges a buyer's withdrawal: what was declared, when, and its effect
+/// on the order.
 pub(super) fn acknowledge(w: &mut Writer<'_>, order: &Order, statement: &Withdrawal, name: &str) {
     w.say_exact_time("mail-withdrawal-received", statement.at);
     w.say_with("mail-withdrawal-statement", "name", name);
@@ -33,7 +34,8 @@ pub(super) fn acknowledge(w: &mut Writer<'_>, order: &Order, statement: &Withdra
     }
 }
 
-/// `None` if a later statement has taken the place of the rejected one.
+/// Writes the mail about the withdrawal that staff rejected at time `at`. Returns `None` if a later
+/// withdrawal has replaced it.
 pub(super) fn reject(w: &mut Writer<'_>, order: &Order, at: Millis) -> Option<()> {
     let mut statements = order.extra.withdrawals.iter();
     let statement = statements.rfind(|it| it.verdict.as_ref().is_some_and(|it| it.at == at))?;
@@ -44,6 +46,7 @@ pub(super) fn reject(w: &mut Writer<'_>, order: &Order, at: Millis) -> Option<()
     Some(())
 }
 
+/// Returns how many units of an order line the withdrawal covers.
 fn units_in(statement: &Withdrawal, line: &Line) -> u32 {
     statement.units.iter().find(|it| it.0 == line.pool).map_or(0, |it| it.1)
 }

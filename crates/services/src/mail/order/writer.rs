@@ -57,7 +57,7 @@ impl<'a> Writer<'a> {
         self.say_with(id, "time", &self.locale.date_time(at.get(), &self.shop.zone));
     }
 
-    /// Like `say_time`, to the second.
+    /// Adds the message `id`, with the time `at` formatted to the second.
     pub(super) fn say_exact_time(&mut self, id: &str, at: Millis) {
         self.say_with(id, "time", &self.locale.exact_date_time(at.get(), &self.shop.zone));
     }
@@ -90,12 +90,13 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Whether its buyer may have sent a transfer.
+    /// Returns whether the buyer was asked for a bank transfer, and so may have sent one.
     pub(super) fn may_have_transferred(&self) -> bool {
         self.shop.has_asked_for_transfer(self.order)
     }
 
-    /// Warns that a parcel may follow a label from before the change.
+    /// Adds a warning that the parcel may still ship with an outdated label, if the order already
+    /// had a shipping label.
     pub(super) fn earlier_label(&mut self) {
         if self.order.extra.had_label {
             self.say("order-earlier-label");
@@ -181,7 +182,7 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Puts good news on top.
+    /// Inserts the message `id` as a banner at the top of the mail.
     pub(super) fn banner(&mut self, id: &str) {
         self.body.insert(0, Block::Banner(self.message(id, None)));
     }

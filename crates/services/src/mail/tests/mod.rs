@@ -81,7 +81,7 @@ async fn error_of(options: &MailOptions) -> MailError {
     error
 }
 
-/// Code, permanence and cause of an error.
+/// Returns an error's code, whether it is permanent, and its cause.
 fn facts(error: &MailError) -> (&'static str, bool, Cause) {
     (error.code, error.permanent, error.cause)
 }

@@ -90,6 +90,7 @@ impl MailWorker {
         tokio::join!(self.send(), self.close_idle(), mailings, reminders);
     }
 
+    /// Periodically closes idle SMTP connections. Never returns.
     async fn close_idle(&self) {
         loop {
             sleep(IDLE_PERIOD).await;
@@ -128,7 +129,7 @@ impl MailWorker {
         }
     }
 
-    /// The mails to start now, in addition to the `in_flight` ones that are being sent.
+    /// Returns the mails to start now, in addition to the `in_flight` ones that are being sent.
     fn due(
         &self,
         taken: &BTreeSet<EffectId>,
@@ -248,7 +249,8 @@ impl MailWorker {
         !matches!(self.mailer.capacity(), Capacity::Connections(_))
     }
 
-    /// Below feature level 2, any report of a failure abandons a mail whose deadline has passed.
+    /// Returns whether reporting a failure now could abandon the mail. Below feature level 2, any
+    /// such report abandons a mail whose deadline has passed.
     fn would_be_given_up(&self, effect: &Effect) -> bool {
         let reported_by = self.node.log_time().plus(SHORT_WAIT_MAX_MS);
         effect.give_up_at <= reported_by
@@ -310,7 +312,7 @@ fn retry(code: &str, wait_ms: i64) -> Next {
     Next::Report(Attempt::Retry { wait_ms, code: code.to_owned() })
 }
 
-/// The backoff of a mail that was deferred for a reason specific to it.
+/// Returns the backoff of a mail that was deferred for a reason specific to it.
 fn backoff_ms(effect: &Effect) -> i64 {
     let wait = wait_ms(effect.attempts);
     if effect.priority() == Some(Priority::Urgent) { wait.min(SHORT_WAIT_MAX_MS) } else { wait }

@@ -42,17 +42,22 @@ struct Response {
 }
 
 impl Bridge {
+    /// Creates a client of the bridge at `path`; `None` if `secret` is not a valid signing secret.
     pub(super) fn new(http: HttpClient, path: &str, secret: &str) -> Option<Self> {
         Some(Self { http, path: path.to_owned(), secret: signing::secret(secret)?.into() })
     }
 
+    /// Returns whether a callback has a valid and recent signature of this bridge.
     pub(super) fn has_signed(&self, headers: &HeaderMap, body: &[u8], now: Millis) -> bool {
         signing::is_valid(&self.secret, headers, body, now)
     }
 
+    /// Performs a call about a payment link at the bridge, and returns the state of its order.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
+        // The buyer may have chosen a bank transfer, whose money is still on its way. So the order
+        // is read first, and closed only if it is plainly open.
         if request.call == LinkCall::Close && request.spares_transfer {
-            let answer = self.act("read", request).await?;
+            let answer = self.send_action("read", request).await?;
             if answer.seen.state != LinkState::Open {
                 return Ok(answer);
             }
@@ -63,10 +68,15 @@ impl Bridge {
             LinkCall::Flag => "flag",
             LinkCall::Read(_) | LinkCall::LastRead | LinkCall::Poll | LinkCall::Release => "read",
         };
-        self.act(action, request).await
+        self.send_action(action, request).await
     }
 
-    async fn act(&self, action: &str, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
+    /// Sends one action about a payment link to the bridge, and parses the response.
+    async fn send_action(
+        &self,
+        action: &str,
+        request: &LinkRequest<'_>,
+    ) -> Result<Answer, CallError> {
         let LinkRequest { order, number, buyer, call, link, .. } = request;
         let ours = order.number().map(|it| it.to_string());
         let mut body = envelope(action, order.payment_id(), *number, ours.as_deref());
@@ -111,7 +121,7 @@ impl Bridge {
         })
     }
 
-    /// Reads a link that does not exist, which tests the address and the secret.
+    /// Tests the bridge's URL and secret, by requesting a payment link that does not exist.
     pub(super) async fn test_connection(&self, permit: &Permit<'_>) -> Result<(), CallError> {
         let reply =
             self.send(permit, &envelope("read", PaymentId::new(0), 1, Some("000000"))).await?;
@@ -122,7 +132,8 @@ impl Bridge {
         }
     }
 
-    /// What would keep buyers from paying for a sale. Only an order can show whether the bridge knows its SKUs.
+    /// Runs the checkout test, and reports what would keep buyers from paying for the sale. Only a
+    /// test order can show whether the bridge knows the SKUs.
     pub(super) async fn test_sale(
         &self,
         permit: &Permit<'_>,
@@ -142,7 +153,8 @@ impl Bridge {
         Ok(report)
     }
 
-    /// Opens a link, examines it, and closes it again.
+    /// Creates a test order through the bridge, and closes it again. Adds problems with its total
+    /// or its payment URL to `report`.
     async fn test_order(
         &self,
         permit: &Permit<'_>,
@@ -179,13 +191,14 @@ impl Bridge {
         Ok(())
     }
 
-    /// The code of a refusal.
+    /// Returns the sanitized error `code` from the body of a bridge's reply.
     fn code_of(&self, reply: &Reply) -> String {
         plain_code(
             self.http.json::<Value>(reply).unwrap_or_default()["code"].as_str().unwrap_or_default(),
         )
     }
 
+    /// Signs a JSON body, and posts it to the bridge.
     async fn send(&self, permit: &Permit<'_>, body: &Value) -> Result<Reply, CallError> {
         let id = format!("msg_{:032x}", rand::random::<u128>());
         let headers = signing::headers([self.secret.as_slice()], id, body.to_string().as_bytes());
@@ -198,6 +211,7 @@ impl Bridge {
     }
 }
 
+/// Builds the JSON fields that every request to a bridge has.
 fn envelope(action: &str, payment: PaymentId, link: u32, order_number: Option<&str>) -> Value {
     json!({ "action": action, "payment_id": payment.to_string(), "link": link, "order_number": order_number })
 }
@@ -219,10 +233,13 @@ fn add_order(body: &mut Value, cart: &Cart, buyer: &Buyer) {
     body["language"] = json!(buyer.language);
 }
 
+/// Returns the amount in minor units, or `None` if it is in another currency.
 fn amount_in(money: &MoneyBody, currency: Currency) -> Option<i64> {
     (money.currency == currency.as_str()).then_some(money.amount)
 }
 
+/// Returns the reply if its status is 200 or 201, and an error otherwise. A refusal is also
+/// recorded as an incident.
 fn require_success<'r>(http: &HttpClient, reply: &'r Reply) -> Result<&'r Reply, CallError> {
     match reply.status.as_u16() {
         200 | 201 => Ok(reply),

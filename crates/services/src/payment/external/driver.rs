@@ -1,4 +1,4 @@
-//! What the drivers are asked, and what they answer.
+//! The request and response types that the drivers for the other shop share.
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::checkout_test::CheckoutFinding;
@@ -16,13 +16,13 @@ use crate::payment::gateway::{CallError, Failure};
 use crate::payment::incidents::{Notes, REACH};
 use crate::payment::limiter::Permit;
 
-/// A small shop has one limit for all its routes.
+/// The rate limiter's name for all requests, because a small shop has one limit for all its routes.
 pub(super) const ENDPOINT: &str = "shop";
 pub(super) const KEY_REFUSED: &str = "secret_key_refused";
 /// The first version of WooCommerce that stores `created_via` and filters by it.
 pub(super) const WOOCOMMERCE_MIN: (u32, u32) = (9, 9);
 
-/// Notes whether the shop has answered.
+/// Records for the alarms whether a call reached the other shop, and returns `answer` unchanged.
 pub(in crate::payment) fn note_reach<T>(
     notes: &Notes,
     answer: Result<T, CallError>,
@@ -114,11 +114,13 @@ pub struct CheckoutReport {
 }
 
 impl CheckoutReport {
+    /// Adds a finding with this code, optionally about one SKU.
     pub(super) fn add(&mut self, code: &'static str, sku: Option<&str>) {
         self.findings.push(CheckoutFinding::of(code, sku));
     }
 
-    /// Adds a finding unless a buyer would be offered a link with this total.
+    /// Adds the finding `total_differs` if the other shop's total, `theirs`, is missing or outside
+    /// the range that is allowed for the sample cart.
     pub(super) fn compare_total(&mut self, sale: &SampleSale, theirs: Option<i64>) {
         let cart = &sale.cart;
         let amounts = cart.lines.len() + usize::from(cart.shipping.amount > 0);
@@ -132,7 +134,7 @@ impl CheckoutReport {
     }
 }
 
-/// One call about a link.
+/// A request to the other shop about one payment link.
 pub(in crate::payment) struct LinkRequest<'a> {
     pub(in crate::payment) permit: &'a Permit<'a>,
     pub(in crate::payment) call: LinkCall,
@@ -142,7 +144,7 @@ pub(in crate::payment) struct LinkRequest<'a> {
     pub(in crate::payment) link: &'a Link,
     /// Whether closing leaves the link open if its buyer has chosen a bank transfer.
     pub(in crate::payment) spares_transfer: bool,
-    /// Only filled in to make the link.
+    /// The buyer's details. They are empty unless the call creates the link.
     pub(in crate::payment) buyer: Buyer,
 }
 
@@ -153,14 +155,14 @@ pub(in crate::payment) struct Buyer {
     pub(in crate::payment) language: Option<String>,
 }
 
-/// What the other shop says of a link.
+/// The state and the payment URL of an order, as the other shop reports them.
 pub(in crate::payment) struct Answer {
     pub(in crate::payment) seen: Counterpart,
     pub(in crate::payment) url: Option<String>,
 }
 
 impl Answer {
-    /// For a link that it does not have, or refuses to make.
+    /// The answer for an order that the other shop does not have, or refuses to create.
     pub(super) const NONE: Self = Self {
         seen: Counterpart {
             state: LinkState::Closed,
@@ -173,7 +175,8 @@ impl Answer {
     };
 }
 
-/// The time by this machine's clock. The other shop does not follow a test that moves the log's clock.
+/// Returns the system time in milliseconds since 1970. Log time would not do, because the other
+/// shop does not follow the test clock.
 pub(super) fn now_ms() -> i64 {
     i64::try_from(access::now()).unwrap_or_default().saturating_mul(1_000)
 }

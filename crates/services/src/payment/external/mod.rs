@@ -1,4 +1,4 @@
-//! The seller's other shop, which takes the money and does all that follows.
+//! Payments through the seller's other shop, which takes the money and fulfils the order.
 //!
 //! - `woocommerce`, `bridge`: the two drivers
 //! - `driver`: what both are asked, and what they answer
@@ -39,7 +39,7 @@ use crate::webhook::WebhookSender;
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 const NOT_SUPPORTED: CallError = CallError::refused("not_supported");
 
-/// A driver with its keys.
+/// A client of the seller's other shop.
 pub(super) struct OtherShop {
     driver: Driver,
     pub(super) wrong_totals: WrongTotals,
@@ -92,6 +92,8 @@ impl OtherShop {
         }
     }
 
+    /// Returns the driver's record of recent failures and successes, from which incidents are
+    /// reported.
     pub(super) fn own_notes(&self) -> &Notes {
         match &self.driver {
             Driver::WooCommerce(it) => &it.client.http.notes,
@@ -99,7 +101,8 @@ impl OtherShop {
         }
     }
 
-    /// Makes a call, and notes whether the shop has answered.
+    /// Performs a call about a payment link in the other shop, and records whether the shop was
+    /// reachable.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
         let answer = match &self.driver {
             Driver::WooCommerce(it) => it.ask(request).await,
@@ -108,7 +111,8 @@ impl OtherShop {
         note_reach(self.own_notes(), answer)
     }
 
-    /// How long a link that can be paid waits between two looks. WooCommerce is also watched.
+    /// Returns the polling interval of an unpaid payment link. It is longer for `WooCommerce`,
+    /// whose list of changed orders is polled too.
     pub(super) const fn poll_ms(&self) -> i64 {
         if matches!(self.driver, Driver::Bridge(_)) { 15_000 } else { 60_000 }
     }
@@ -125,13 +129,15 @@ impl OtherShop {
         }
     }
 
-    /// What the seller can do about an error, as a sentence, if it comes from a mistake in the setup.
+    /// Returns advice for the seller about an error code, if the code indicates a mistake in the
+    /// setup.
     pub(super) fn remedy(&self, code: &str) -> Option<String> {
         Some(format!("The other shop {}", self.woocommerce()?.remedy(code)?))
     }
 }
 
-/// It is only asked about links, and never for money.
+/// The other shop moves the money itself, so confirming, inspecting and refunding are not
+/// supported.
 impl Gateway for OtherShop {
     fn checkout(&self, _: &Order) -> Option<Checkout> {
         None
@@ -153,6 +159,7 @@ impl Gateway for OtherShop {
         Some(self.own_notes())
     }
 
+    /// Tests the connection to the other shop. Looks up no payment, and returns `true` on success.
     fn has_payment<'a>(&'a self, permit: &'a Permit<'a>, _: Option<&'a str>) -> Response<'a, bool> {
         Box::pin(async {
             match &self.driver {

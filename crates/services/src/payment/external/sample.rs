@@ -12,8 +12,8 @@ use firstcome_domain::{SaleId, View};
 use super::driver::{Buyer, Cart, CartLine, SampleSale};
 
 impl SampleSale {
-    /// One unit of each variant, shipped to the seller's own country, or else to the first one that is
-    /// served. `None` if there is no such sale.
+    /// Builds a sample order with one unit of each variant of a sale. It ships to the seller's own
+    /// country, or else to the first one that is served. Returns `None` if there is no such sale.
     pub fn of(rows: &impl View, id: SaleId, makes_order: bool) -> Option<Self> {
         let (sale, shop) = (rows.get::<Sale>(id)?, rows.shop());
         let (profile, currency) = (&shop.profile, sale.price.currency);

@@ -18,7 +18,8 @@ const REMEMBERED_MS: i64 = 5 * 60_000;
 pub(in crate::payment) struct WrongTotals(Mutex<BTreeMap<String, (Millis, String)>>);
 
 impl WrongTotals {
-    /// Names everything that the other shop computes a total from.
+    /// Builds a cache key from the parts of an order and its destination that determine the total
+    /// in the other shop.
     pub(in crate::payment) fn key(order: &Order, buyer: &Buyer) -> String {
         let lines: Vec<_> = order
             .lines
@@ -30,13 +31,15 @@ impl WrongTotals {
         format!("{lines:?} {place:?} {adds_tax:?} {}", order.total)
     }
 
+    /// Records that the cart `key` got a wrong total, with the incident's code, and evicts expired
+    /// entries.
     pub(in crate::payment) fn remember(&self, key: String, now: Millis, code: String) {
         let mut all = self.0.lock();
         all.retain(|_, (at, _)| now < at.plus(REMEMBERED_MS));
         all.insert(key, (now, code));
     }
 
-    /// The code of the incident, if this kind of cart had a wrong total a short time ago.
+    /// Returns the code of the incident, if this kind of cart had a wrong total a short time ago.
     pub(in crate::payment) fn recall(&self, key: &str, now: Millis) -> Option<String> {
         let (at, code) = self.0.lock().get(key).cloned()?;
         (now < at.plus(REMEMBERED_MS)).then_some(code)

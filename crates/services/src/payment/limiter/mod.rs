@@ -100,7 +100,8 @@ impl Limiter {
         Permit { limiter: self, kind, is_unsent: AtomicBool::new(true) }
     }
 
-    /// Starts a call only if there is room.
+    /// Returns a permit for a call of this kind, or `None` if the limiter has no capacity for it
+    /// now.
     pub(super) fn try_permit(&self, kind: CallKind) -> Option<Permit<'_>> {
         (self.room(kind) > 0).then(|| self.permit(kind))
     }

@@ -140,8 +140,9 @@ impl Gateway for Stripe {
         })
     }
 
-    /// Sent without an idempotency key: if a reply gets lost, a second object does no harm, because
-    /// nobody ever sees the first one.
+    /// Creates a `PaymentIntent` for the order's total, with manual capture. It needs no
+    /// idempotency key: if a reply gets lost, a second intent does no harm, because nobody ever
+    /// sees the first.
     fn create<'a>(
         &'a self,
         request: &'a ProviderRequest<'a>,
@@ -271,6 +272,7 @@ impl Gateway for Stripe {
                 return Ok(RefundResult::Refused("not_found".into()));
             };
             let amount = request.left_of(refund, &charge);
+            // An earlier attempt has made this refund, or the charge has nothing left to refund.
             if amount <= 0 {
                 return Ok(RefundResult::Charge(charge));
             }
@@ -527,7 +529,8 @@ fn has_refunds(order: &Order) -> bool {
     !refunds::listed(order).is_empty()
 }
 
-/// The money that an intent took, without its refunds and its dispute.
+/// Returns the charge that an intent has captured, without its refunds and its dispute; `None` if
+/// nothing was captured.
 fn bare_charge(intent: &Intent) -> Option<Charge> {
     let (provider_ref, amount) = (intent.id.clone(), intent.taken()?);
     Some(Charge { provider_ref, amount, refunds: Vec::new(), dispute: None })

@@ -185,7 +185,8 @@ pub(super) struct Statuses {
 }
 
 impl Statuses {
-    /// The first status that Stripe's types do not list. Other code treats it as not finished.
+    /// Returns the first status in the response that this release does not know, as
+    /// `OBJECT_STATUS`. Other code treats such a status as not finished.
     pub(super) fn unknown(&self) -> Option<String> {
         let object = self.object.as_deref().unwrap_or_default();
         let known = match object {

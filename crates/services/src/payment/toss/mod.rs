@@ -162,6 +162,7 @@ impl Gateway for Toss {
                 return refused("not_found");
             };
             let amount = request.left_of(refund, &charge);
+            // An earlier attempt has made this refund, or the charge has nothing left to refund.
             if amount <= 0 {
                 return Ok(RefundResult::Charge(charge));
             }
@@ -176,6 +177,8 @@ impl Gateway for Toss {
                 // Toss counts the rest as taxed. A payment made without a tax-free part has none to give back.
                 let ours = request.order.refund_tax_free(refund.id).unwrap_or_default();
                 let tax_free = match found.tax_free_amount {
+                    // Neither the taxed nor the tax-free part of the refund may exceed what the
+                    // payment has left of that part.
                     Some(left) => ours.max(amount - (charge.kept() - left)).min(left),
                     None if request.order.tax() > 0 => ours,
                     None => 0,
@@ -369,8 +372,8 @@ fn in_currency_of<'p>(order: &Order, found: &'p Payment) -> Result<&'p Payment, 
     is_same.then_some(found).ok_or(CallError::refused("currency_differs"))
 }
 
-/// The path of one page of a period's transactions. Toss reads times without a zone as Korean time,
-/// and includes the end time.
+/// Returns the path of one page of a period's transactions. Toss reads times without a zone as
+/// Korean time, and includes the end time.
 fn transactions_path(period: &Range<Millis>, after: Option<&str>) -> String {
     let in_korea = |at: Millis| rfc3339::format(at.plus(KOREA_MS)).replace('Z', "");
     let mut query = Serializer::new(String::new());

@@ -70,7 +70,7 @@ pub(super) fn order_id(payment: PaymentId, attempt: u32) -> String {
     format!("{payment}-{attempt}")
 }
 
-/// The payment and attempt that a Toss order id stands for.
+/// Returns the payment and attempt that a Toss order id stands for.
 pub fn attempt_of(order_id: &str) -> Option<(PaymentId, u32)> {
     let (payment, attempt) = order_id.rsplit_once('-')?;
     Some((payment.parse().ok()?, attempt.parse().ok()?))
@@ -151,7 +151,8 @@ impl Transaction {
     }
 }
 
-/// What a callback says about a payment. A deposit's callback has no `data` around its fields.
+/// Parses a Toss callback; `None` if it is unreadable, or the payment is still in progress. A
+/// deposit's callback has no `data` around its fields.
 pub(super) fn parse_callback(body: &[u8]) -> Option<Callback> {
     let callback: Value = serde_json::from_slice(body).ok()?;
     let data = callback.get("data").unwrap_or(&callback);

@@ -56,7 +56,8 @@ pub const NOT_ATTEMPTED: &str = "not_attempted";
 pub(super) struct ProviderCall<'r> {
     pub(super) node: &'r Node,
     pub(super) keyring: &'r KeyLoader,
-    /// As it was when the call was admitted, whatever becomes of the connection.
+    /// The provider's gateway at the time the call was admitted. Later changes to the connection do
+    /// not affect it.
     pub(super) gateway: Result<Arc<dyn Gateway>, CallError>,
     pub(super) other_shop: Option<Arc<OtherShop>>,
     pub(super) provider: Provider,
@@ -141,6 +142,8 @@ impl ProviderCall<'_> {
     async fn confirm(&self) -> Result<Next, CallError> {
         let unknown = Next::Settle(Settlement::Unknown { attempt: self.order.payment.attempt });
         if !self.may_take_money() {
+            // The hold is about to end, or has ended. If an earlier request began, it may have
+            // taken the money, so a lookup must decide.
             return Ok(if self.wanted.begun_at.is_some() { unknown } else { self.give_up() });
         }
         for _ in 0..sandbox::callbacks(&self.order) {
@@ -157,15 +160,19 @@ impl ProviderCall<'_> {
         let (gateway, request) = (self.gateway()?, self.request());
         let statement = observed(gateway.inspect(&request)).await?;
         if let Some(charge) = self.unrecorded(&statement.charges) {
+            // The provider took the money, but its response did not reach us.
             return Ok(self.captured(charge.clone()));
         }
         Ok(match statement.attempt {
+            // The earlier request took no money, and the order still holds its units, so the
+            // confirmation is sent again.
             Progress::Authorized | Progress::Absent if self.may_take_money() => {
                 match self.begun(gateway.confirm(&request)).await? {
                     Some(progress) => self.outcome(progress).unwrap_or(Next::Retry(NOT_EXECUTED)),
                     None => Next::Nothing,
                 }
             }
+            // It is too late to take the money, and no earlier request can still take it.
             Progress::Authorized | Progress::Absent if !statement.is_open && self.is_over() => {
                 self.give_up()
             }
@@ -212,6 +219,7 @@ impl ProviderCall<'_> {
         let request = self.request();
         let voided = self.begun(self.gateway()?.void(&request)).await?;
         let Some(charge) = voided else { return Ok(Next::Nothing) };
+        // If the money was captured before it could be released, the capture is recorded.
         let charge = self.unrecorded(charge.as_slice()).cloned();
         Ok(charge.map_or(Next::Settle(Settlement::Voided), |charge| self.captured(charge)))
     }
@@ -234,6 +242,7 @@ impl ProviderCall<'_> {
             (RefundResult::Refused(code), false) => {
                 Next::Report(ProviderReport::RefundRefused { refund: refund.id, code })
             }
+            // Level 1 records only complete refunds, so it waits until none is pending.
             (RefundResult::Charge(charge), true) if charge.kept() <= 0 => {
                 if charge.refunds.iter().any(|it| it.status == RefundStatus::Pending) {
                     Next::Retry(OPEN)
@@ -245,14 +254,16 @@ impl ProviderCall<'_> {
         })
     }
 
-    /// Money is not asked for when the hold could end before the provider answers.
+    /// Returns whether the order holds its units for long enough to ask the provider for the money.
+    /// The hold must not end before the provider answers.
     fn may_take_money(&self) -> bool {
         let start_by = hold::answer_by(&self.order).map(|end| end.plus(-LAST_START_MS));
         let is_held = self.order.status == Status::PaymentPending;
         seeded::ignores_fence() || (is_held && Some(self.node.log_time()) <= start_by)
     }
 
-    /// Whether any request for the money must have finished or timed out by now.
+    /// Returns whether the response timeout has passed since the call began, so that any request to
+    /// take the money has finished or timed out. Also true if the call never began.
     fn is_over(&self) -> bool {
         let answer_ms =
             i64::try_from(self.permit.response_timeout().as_millis()).unwrap_or(i64::MAX);
@@ -276,7 +287,8 @@ impl ProviderCall<'_> {
         }
     }
 
-    /// What ends the attempt, if the provider has said so.
+    /// Returns what to record if the provider has captured or declined the payment; `None` while
+    /// the attempt is undecided.
     fn outcome(&self, progress: Progress) -> Option<Next> {
         let attempt = self.order.payment.attempt;
         match progress {
@@ -288,7 +300,7 @@ impl ProviderCall<'_> {
         }
     }
 
-    /// Money that the provider holds and the order does not know of.
+    /// Returns a charge with unrefunded money that the order has not recorded yet.
     fn unrecorded<'c>(&self, charges: &'c [Charge]) -> Option<&'c Charge> {
         let is_new =
             |charge: &&Charge| self.order.payment.position_of(&charge.provider_ref).is_none();
@@ -330,10 +342,10 @@ impl ProviderCall<'_> {
         }
     }
 
-    /// How long a refund waits for its next try, if the failure of this one must not be recorded.
-    /// Recording it would change the idempotency key, which is derived from the number of attempts,
-    /// while the old request may still be running. A provider could then make a partial refund
-    /// twice, because the balance allows it.
+    /// Returns how long a refund waits for its next try, if the failure of this one must not be
+    /// recorded. Recording it would change the idempotency key, which is derived from the number of
+    /// attempts, while the old request may still be running. A provider could then make a partial
+    /// refund twice, because the balance allows it.
     fn wait_to_keep_key(&self, error: &CallError) -> Option<Duration> {
         let is_refund = self.wanted.call.kind() == CallKind::Refund;
         let wait = match error.kind {
@@ -367,7 +379,7 @@ impl ProviderCall<'_> {
         let backoff_ms = match self.wanted.call.kind() {
             CallKind::Confirm | CallKind::Create => wait_ms(attempts).min(BUYER_WAIT_MAX_MS),
             CallKind::Lookup => wait_ms(attempts).min(LOOK_WAIT_MAX_MS),
-            // Units wait for a link to be closed.
+            // Units stay held until the link is closed, so the backoff is capped.
             CallKind::Void if self.provider == Provider::External => {
                 wait_ms(attempts).min(LOOK_WAIT_MAX_MS)
             }
@@ -390,9 +402,11 @@ impl ProviderCall<'_> {
         self.report_attempt(attempt).await;
     }
 
-    /// Makes a call once the log has decided that it begins; `None` if it has not.
+    /// Commits a log entry that the provider call begins, and then runs `call`. Returns `None`
+    /// without running it if the entry was not accepted, this node no longer leads, or another
+    /// refund is next.
     pub(super) async fn begun<T>(&self, call: Response<'_, T>) -> Result<Option<T>, CallError> {
-        if !seeded::asks_without_leave() {
+        if !seeded::calls_before_logging() {
             let begun = self.report_attempt(Attempt::Begun).await;
             let is_begun = matches!(begun, Some(Outcome::Done(Done::Accepted)));
             if !is_begun || !self.node.is_leader() || self.is_another_refund_next() {
@@ -413,7 +427,7 @@ impl ProviderCall<'_> {
         self.propose(Action::EffectReport(EffectReport { id, attempts, attempt })).await
     }
 
-    /// Whether the order, as it is now, needs this very call.
+    /// Returns whether the order, as it is now, needs this very call.
     fn is_wanted_by(&self, order: &Order) -> bool {
         order.payment.next_call() == Some(self.wanted.call)
             && refunds::next_to_send(order) == refunds::next_to_send(&self.order)
@@ -465,7 +479,7 @@ async fn observed<T>(call: Response<'_, T>) -> Result<T, CallError> {
     answer
 }
 
-/// What a result says about the provider. A decline is an answer like any other.
+/// Returns what a result says about the provider. A decline is an answer like any other.
 const fn verdict(result: &Result<Next, CallError>) -> Verdict {
     match result {
         Ok(Next::Nothing) | Err(CallError { kind: Failure::Busy(_), .. }) => Verdict::Unknown,

@@ -17,13 +17,15 @@ use crate::payment::external::wrong_totals::WrongTotals;
 use crate::payment::gateway::CallError;
 use crate::payment::incidents::{REFUSAL, TOTAL};
 
-/// A paid link is read less and less often, and at least this often.
+/// The longest polling interval of a paid link. The interval doubles until it reaches this.
 const POLL_MAX_MS: i64 = 6 * 3_600_000;
 const NUMBER_CHARS_MAX: usize = 64;
 const URL_BYTES_MAX: usize = 2_000;
 const NOT_READY: CallError = CallError::refused("not_ready");
 
 impl ProviderCall<'_> {
+    /// Performs `call` on the order's payment link `number` in the other shop, and returns what to
+    /// propose as its result.
     pub(super) async fn link(&self, number: u32, call: LinkCall) -> Result<Next, CallError> {
         let shop = self
             .other_shop
@@ -89,6 +91,8 @@ impl ProviderCall<'_> {
             } else {
                 external.accepts(self.order.total, seen.total)
             };
+            // The other shop would charge a total that we do not accept, for example because of
+            // another tax rate. The same cart would fail again, so it is remembered.
             if !fits {
                 let theirs =
                     seen.total.map_or_else(|| "another_currency".to_owned(), |it| it.to_string());
@@ -106,7 +110,8 @@ impl ProviderCall<'_> {
         ))
     }
 
-    /// Whether a report would change nothing, so that it needs no log entry of its own.
+    /// Returns whether the state `seen` in the other shop is already recorded for the link, so that
+    /// no log entry is needed.
     fn is_known(&self, link: &Link, seen: &Counterpart) -> bool {
         let has_same_total = link.seen.as_ref().is_some_and(|it| it.total == seen.total);
         // The review of an order from level 4 may be missing or out of date.
@@ -116,11 +121,13 @@ impl ProviderCall<'_> {
                 || (has_right_review && (has_same_total || seen.state == LinkState::Closed)))
     }
 
+    /// Returns whether the cluster's feature level has `Feature::ComparedStates`.
     pub(super) fn compares_states(&self) -> bool {
         self.node.read(View::level).is_ok_and(|level| level.has(Feature::ComparedStates))
     }
 
-    /// What the other shop is told of the buyer, and the key that their link is sealed with.
+    /// Returns the buyer's data key, which seals the payment URL, and their decrypted details for
+    /// the other shop. Returns `None` if they cannot be read.
     fn buyer(&self) -> Option<(DataKey, Buyer)> {
         self.keyring.follow().ok()?;
         let (keys, user) = (

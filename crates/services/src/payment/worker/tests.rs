@@ -129,7 +129,7 @@ async fn effect_retry_keeps_provider_key() {
 /// The sandbox simulates a provider that does not answer. Three such payments must not hold up
 /// everybody else's, as an open breaker would for up to four minutes.
 #[tokio::test]
-async fn a_payment_that_nobody_can_tell_holds_up_no_other() {
+async fn sandbox_payment_with_unknown_outcome_does_not_open_the_breaker() {
     let (_dir, runner) = confirmed("unknown").await;
     for _ in 0..5 {
         handle(&runner, effect(&runner)).await;

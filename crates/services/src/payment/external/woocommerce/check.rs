@@ -27,7 +27,8 @@ const PLACEHOLDER_MARKS: [&str; 3] =
     ["woo-coming-soon-page", "woocommerce-coming-soon", "coming soon"];
 
 impl WooCommerce {
-    /// Tests the address, the version and the key. It changes nothing.
+    /// Tests the shop's URL, its version and the key's read and write access, without changing
+    /// anything.
     pub(in crate::payment) async fn test_connection(
         &self,
         permit: &Permit<'_>,
@@ -37,7 +38,8 @@ impl WooCommerce {
         self.client.try_write(permit, (Method::POST, "/orders/batch"), json!({})).await.map(drop)
     }
 
-    /// What the seller can do about an error, if it comes from a mistake in the setup.
+    /// Returns advice for the seller about an error code, if the code indicates a mistake in the
+    /// setup.
     pub(in crate::payment) fn remedy(&self, code: &str) -> Option<String> {
         let (major, minor) = WOOCOMMERCE_MIN;
         Some(match (code, self.client.redirected_site()) {
@@ -86,6 +88,7 @@ impl WooCommerce {
         Ok(report)
     }
 
+    /// Checks that the key can read orders, and that `WooCommerce` is recent enough.
     async fn test_reading(&self, permit: &Permit<'_>) -> Result<(), CallError> {
         // No order has this marker, so any result shows that the filter is missing.
         self.find_marked(permit, ORIGIN).await?;
@@ -95,6 +98,8 @@ impl WooCommerce {
         if version.is_some_and(|it| it < WOOCOMMERCE_MIN) { Err(self.too_old()) } else { Ok(()) }
     }
 
+    /// Checks the shop's currency, tax and payment method settings against the sale, and adds
+    /// problems to `report`.
     async fn test_settings(
         &self,
         permit: &Permit<'_>,
@@ -130,7 +135,8 @@ impl WooCommerce {
         Ok(())
     }
 
-    /// Returns whether every SKU names one product that can be ordered.
+    /// Checks the product behind each SKU of the sale, and adds problems to `report`. Returns
+    /// whether every SKU names exactly one product that can be ordered.
     async fn test_products(
         &self,
         permit: &Permit<'_>,
@@ -178,7 +184,8 @@ impl WooCommerce {
         self.client.get(permit, &route, &[]).await.map(Some)
     }
 
-    /// Makes a real order, examines it, and deletes it again.
+    /// Creates a real order, checks its total and its payment page, and deletes it again. Adds
+    /// problems to `report`.
     async fn test_order(
         &self,
         permit: &Permit<'_>,
@@ -208,7 +215,8 @@ impl WooCommerce {
         Ok(())
     }
 
-    /// Opens the pay page as a buyer would, without the key.
+    /// Fetches an order's payment page without credentials, as a buyer would. Returns the code of a
+    /// finding, or `None` if the page shows the payment form.
     async fn fault_of_pay_page(
         &self,
         permit: &Permit<'_>,

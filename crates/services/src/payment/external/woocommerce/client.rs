@@ -41,13 +41,14 @@ pub(super) struct Response {
 }
 
 impl Response {
-    /// The code of a WordPress error.
+    /// Returns the code of a WordPress error.
     pub(super) fn code(&self) -> &str {
         self.body["code"].as_str().unwrap_or_default()
     }
 }
 
-/// The header for `USER:PASSWORD`. An application password has blanks.
+/// Builds the Basic `Authorization` header from `USER:PASSWORD`; `None` if `secret` has another
+/// form. The password may contain spaces.
 pub(in crate::payment) fn login(secret: &str) -> Option<HeaderMap> {
     let secret = Some(secret.trim()).filter(|it| !it.contains(char::is_control))?;
     secret.split_once(':').filter(|(user, password)| !user.is_empty() && !password.is_empty())?;
@@ -63,7 +64,8 @@ impl Client {
         Self { http, root: root.to_owned(), has_plain_permalinks, redirect }
     }
 
-    /// Reads something that must exist.
+    /// Sends a `GET` to an API route, and deserializes the response. Any status but a success is an
+    /// error.
     pub(super) async fn get<T: DeserializeOwned>(
         &self,
         permit: &Permit<'_>,
@@ -73,7 +75,7 @@ impl Client {
         self.success(self.read(permit, route, query).await?)
     }
 
-    /// Reads something that selling does not depend on. If the shop does not give it, the result is `null`.
+    /// Sends a `GET` to an API route, and returns its JSON body, or `null` on any failure.
     pub(super) async fn get_optional(
         &self,
         permit: &Permit<'_>,
@@ -84,7 +86,8 @@ impl Client {
         response.filter(|it| it.status.is_success()).map(|it| it.body).unwrap_or_default()
     }
 
-    /// Sends a `GET`. If it does not reach the API, the other form of the address is tried, and kept if it works.
+    /// Sends a `GET` to an API route. If the reply is not from the API, retries with the other URL
+    /// style (`/wp-json` or `?rest_route=`), and remembers the style that works.
     pub(super) async fn read(
         &self,
         permit: &Permit<'_>,
@@ -120,7 +123,8 @@ impl Client {
         self.response(&second)
     }
 
-    /// Changes something, and requires that to succeed.
+    /// Sends a write request to an API route, and deserializes the response. Any status but a
+    /// success is an error.
     pub(super) async fn write<T: DeserializeOwned>(
         &self,
         permit: &Permit<'_>,
@@ -130,7 +134,8 @@ impl Client {
         self.success(self.try_write(permit, (method, route), body).await?)
     }
 
-    /// Changes something. Only a refused key is an error here; other refusals are returned.
+    /// Sends a write request to an API route. A 401 or 403 is an error, but other 4xx responses of
+    /// the API are returned for the caller to inspect.
     pub(super) async fn try_write(
         &self,
         permit: &Permit<'_>,
@@ -157,7 +162,7 @@ impl Client {
         self.response(&reply)
     }
 
-    /// The typed body of a successful response.
+    /// Deserializes the body of a successful response. Otherwise records an incident, and fails.
     pub(super) fn success<T: DeserializeOwned>(&self, response: Response) -> Result<T, CallError> {
         if matches!(response.status.as_u16(), 401 | 403) {
             return Err(self.key_refused());
@@ -172,7 +177,8 @@ impl Client {
         })
     }
 
-    /// The address of the site that the last redirect led to, unless that is the site that was asked.
+    /// Returns the address of the site that the last redirect led to, unless that is the site that
+    /// was asked.
     pub(super) fn redirected_site(&self) -> Option<String> {
         let location = self.redirect.lock().clone()?;
         let target = WebUrl::parse(&location)?;
@@ -182,11 +188,14 @@ impl Client {
         (!is_same).then(|| site.chars().take(200).collect())
     }
 
+    /// Records an incident about a rejected key, and returns the matching error.
     fn key_refused(&self) -> CallError {
         self.http.notes.failed(KEY, KEY_REFUSED);
         CallError { code: KEY_REFUSED, kind: Failure::Misconfigured }
     }
 
+    /// Builds the path and query for an API route. `is_plain` selects `?rest_route=` over
+    /// `/wp-json`.
     fn target(&self, route: &str, query: &[(&str, &str)], is_plain: bool) -> String {
         let (root, route) = (&self.root, format!("/wc/v3{route}"));
         let mut pairs = form_urlencoded::Serializer::new(String::new());
@@ -202,7 +211,8 @@ impl Client {
         }
     }
 
-    /// Reads a reply of the API. A page, a redirect and a failure of the server are errors.
+    /// Parses an HTTP reply as an API response. A body without JSON, a redirect and a 5xx are
+    /// errors.
     fn response(&self, reply: &Reply) -> Result<Response, CallError> {
         let (status, notes) = (reply.status, &self.http.notes);
         if status.is_server_error() {
@@ -224,7 +234,7 @@ impl Client {
     }
 }
 
-/// The JSON in a body to which a plugin may have added a byte order mark or PHP warnings.
+/// Returns the JSON in a body to which a plugin may have added a byte order mark or PHP warnings.
 ///
 /// A warning can contain brackets too. So JSON that follows other text must reach to the end of the body,
 /// and nothing is taken from inside a document that was cut short.

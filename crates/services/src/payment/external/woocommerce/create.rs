@@ -33,20 +33,23 @@ pub(super) struct Product {
 }
 
 impl Product {
-    /// Whether this variation leaves one of its parent's options at "Any", which WooCommerce then omits.
+    /// Returns whether this variation leaves one of its parent's options at "Any", which
+    /// WooCommerce then omits.
     pub(super) fn lacks_option_of(&self, parent: &Self) -> bool {
         self.attributes.len()
             < parent.attributes.iter().filter(|it| it["variation"] == true).count()
     }
 
-    /// Whether it only groups other products. An order for it would be accepted, without a size.
+    /// Returns whether the product only groups other products. `WooCommerce` would accept an order
+    /// for it, but without a variant.
     pub(super) fn is_parent(&self) -> bool {
         self.kind.starts_with("variable") || self.kind == "grouped"
     }
 }
 
 impl WooCommerce {
-    /// `marker` is stored as `created_via`, by which the order is found again.
+    /// Creates a pending `WooCommerce` order for a cart. `marker` is stored as `created_via`, by
+    /// which the order is found again.
     pub(super) async fn create(
         &self,
         permit: &Permit<'_>,
@@ -62,6 +65,8 @@ impl WooCommerce {
             body["shipping"] = self.address(permit, address).await;
             body["billing"] = body["shipping"].clone();
         }
+        // Our fee includes tax, and WooCommerce adds tax to what it is sent. So the fee is sent net
+        // of the rate that WooCommerce will apply, and the buyer pays our gross fee.
         if cart.shipping.amount > 0 {
             let total =
                 net(cart.currency, cart.shipping.amount, self.shipping_rate(permit, cart).await);
@@ -83,7 +88,8 @@ impl WooCommerce {
         self.client.success(post(body).await?)
     }
 
-    /// The rate at which WooCommerce will tax the shipping fee. By default that is the rate of the goods.
+    /// Returns the rate at which WooCommerce will tax the shipping fee. By default that is the rate
+    /// of the goods.
     async fn shipping_rate(&self, permit: &Permit<'_>, cart: &Cart) -> u16 {
         let own = cart.shipping.tax_basis_points;
         let of_goods = cart.lines.iter().map(|it| it.tax_basis_points).max().unwrap_or(own);
@@ -95,6 +101,8 @@ impl WooCommerce {
         if class["value"] == "inherit" { of_goods } else { own }
     }
 
+    /// Builds the order's `line_items`, with product ids and net prices. Fails unless each SKU
+    /// names exactly one product that can be ordered.
     async fn line_items(&self, permit: &Permit<'_>, cart: &Cart) -> Result<Vec<Value>, CallError> {
         let mut items = Vec::new();
         for line in &cart.lines {
@@ -119,6 +127,7 @@ impl WooCommerce {
         Ok(items)
     }
 
+    /// Converts a delivery address to the JSON form that `WooCommerce` uses.
     async fn address(&self, permit: &Permit<'_>, it: &DeliveryAddress) -> Value {
         let (first, last) = it.recipient.rsplit_once(' ').unwrap_or((&it.recipient, ""));
         let text = |field: &Option<String>| field.clone().unwrap_or_default();
@@ -131,7 +140,8 @@ impl WooCommerce {
         })
     }
 
-    /// WooCommerce's code for a region that a buyer has typed. It finds tax rates only by that code.
+    /// Returns wooCommerce's code for a region that a buyer has typed. It finds tax rates only by
+    /// that code.
     async fn state_code(&self, permit: &Permit<'_>, country: &str, region: &str) -> Option<String> {
         let is_code = country.len() == 2 && country.bytes().all(|it| it.is_ascii_alphabetic());
         if region.is_empty() || !is_code {
@@ -149,7 +159,8 @@ impl WooCommerce {
         Some(self.states.lock().get(country)?.iter().find(is_it)?["code"].as_str()?.to_owned())
     }
 
-    /// The products and variations with a SKU, as they were at most so long ago.
+    /// Returns the products and variations with a SKU. A cached result is used if it is younger
+    /// than `age_max`.
     pub(super) async fn products(
         &self,
         permit: &Permit<'_>,
@@ -168,8 +179,8 @@ impl WooCommerce {
     }
 }
 
-/// An amount without our tax. WooCommerce adds its own, and with fewer than six decimals it would
-/// often be a cent off.
+/// Removes the tax from a gross amount in minor units, and formats the result with six decimals.
+/// `WooCommerce` adds its own tax, and with fewer decimals the total would often be a cent off.
 fn net(currency: Currency, gross: i64, basis_points: u16) -> String {
     let minor = 10_i128.pow(exponent(currency.as_str()).unwrap_or(2).into());
     let divisor = (10_000 + i128::from(basis_points)) * minor;

@@ -53,13 +53,18 @@ impl WooCommerce {
         }
     }
 
+    /// Creates, reads, cancels, holds or releases the `WooCommerce` order of a payment link, as the
+    /// request says. Returns the order's resulting state.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
         let LinkRequest { permit, call, order, link, .. } = *request;
         let found = match (self.find(request).await?, call) {
             (Some(found), LinkCall::Close) => self.close(request, found).await?,
+            // The buyer has paid, but we have sold no units for that money. The order must not ship
+            // until staff refund it or decide otherwise.
             (Some(found), LinkCall::Flag) if found.state(false) != LinkState::Closed => {
                 self.flag(permit, &found).await?
             }
+            // The units were sold after all, so the seller keeps the money and may ship.
             (Some(found), LinkCall::Release) if found.status == "on-hold" => {
                 self.add_note(permit, found.id, RELEASE_NOTE).await?;
                 self.set_status(permit, found.id, found.status_before_flag()).await?
@@ -121,6 +126,8 @@ impl WooCommerce {
         Ok(all.into_iter().min_by_key(|it| it.id))
     }
 
+    /// Creates the `WooCommerce` order of a payment link. If the shop is too old to store our
+    /// marker, cancels the order again and fails.
     async fn open(&self, request: &LinkRequest<'_>) -> Result<WooOrder, CallError> {
         let (permit, marker, cart) = (request.permit, marker(request), Cart::of(request.order));
         let made = self.create(permit, &marker, (&cart, &request.buyer)).await?;
@@ -143,6 +150,7 @@ impl WooCommerce {
         let LinkRequest { permit, link, spares_transfer, .. } = *request;
         let (canceled, was_finished_meanwhile) = match found.state(false) {
             LinkState::Paid | LinkState::Fulfilled => return Ok(found),
+            // The buyer has chosen a bank transfer, whose money may be on its way.
             LinkState::OnHold if spares_transfer => return Ok(found),
             LinkState::Open | LinkState::OnHold => {
                 let canceled = self.set_status(permit, found.id, "cancelled").await?;
@@ -153,6 +161,8 @@ impl WooCommerce {
                 (found, matches!(link.state(), None | Some(LinkState::Open | LinkState::OnHold)))
             }
         };
+        // If the buyer paid just before the cancellation, the shop has their money, so the
+        // cancellation is undone.
         let before = canceled.status_before_cancellation().filter(|_| was_finished_meanwhile);
         match before.filter(|status| *status != "on-hold" || spares_transfer) {
             Some(status) => self.set_status(permit, canceled.id, status).await,
@@ -189,14 +199,15 @@ impl WooCommerce {
         written.await.map(drop)
     }
 
-    /// Versions before 9.9 neither store `created_via` nor filter by it. Payments would go unseen.
+    /// Records an incident about a `WooCommerce` older than 9.9, and returns the matching error.
+    /// Such versions neither store `created_via` nor filter by it, so payments would go unseen.
     fn too_old(&self) -> CallError {
         self.client.http.notes.failed(VERSION, TOO_OLD.code);
         TOO_OLD
     }
 }
 
-/// The `created_via` of a link.
+/// Returns the `created_via` value that identifies a payment link's order in `WooCommerce`.
 fn marker(request: &LinkRequest<'_>) -> String {
     format!("{ORIGIN}{}:{}", request.order.payment_id(), request.number)
 }

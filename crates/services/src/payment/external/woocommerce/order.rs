@@ -32,7 +32,8 @@ pub(super) struct WooOrder {
 }
 
 impl WooOrder {
-    /// `is_flagged` means that we have put it on hold, so its payment does not count.
+    /// Maps the order's `WooCommerce` status to a link state. `is_flagged` means that we have put
+    /// the order on hold, so `on-hold` does not count as paid even if it has a payment date.
     pub(super) fn state(&self, is_flagged: bool) -> LinkState {
         match self.status.as_str() {
             "processing" => LinkState::Paid,
@@ -45,19 +46,20 @@ impl WooOrder {
         }
     }
 
-    /// Whether a plugin has given it a status that does not say whether it is paid.
+    /// Returns whether the order has a custom status that does not show if it is paid.
     pub(super) fn has_unclear_status(&self) -> bool {
         self.state(false) == LinkState::Open && !matches!(&*self.status, "pending" | "failed")
     }
 
-    /// Its total in minor units, if it is in this currency.
+    /// Returns the order's total in minor units; `None` if it is unreadable or in another currency.
     pub(super) fn total_in(&self, currency: Currency) -> Option<i64> {
         let total = self.total.as_ref().filter(|_| self.currency == currency.as_str())?;
         price::read_plain(total, Some(currency)).ok().map(|it| it.amount)
     }
 
-    /// The status to restore when we take an order off hold: the one that was saved when we put it on hold,
-    /// or else `processing`. Restoring `completed` keeps the order from being shipped twice.
+    /// Returns the status to restore when we take an order off hold: the one that was saved when we
+    /// put it on hold, or else `processing`. Restoring `completed` keeps the order from being
+    /// shipped twice.
     pub(super) fn status_before_flag(&self) -> &str {
         let mut fields = self.meta_data.as_array().into_iter().flatten();
         let kept =
@@ -65,13 +67,14 @@ impl WooOrder {
         kept.filter(|it| !matches!(*it, "pending" | "failed")).unwrap_or("processing")
     }
 
-    /// The fields that change when a buyer finishes the pay page.
+    /// Returns the payment method and the payment date, which change when a buyer completes the
+    /// payment page.
     pub(super) fn payment(&self) -> (Option<&str>, Option<&str>) {
         (self.payment_method.as_deref(), self.date_paid.as_deref())
     }
 
-    /// The status that a canceled order had, if its buyer had already finished the pay page. Cash on
-    /// delivery and transfers set no `date_paid`.
+    /// Returns the status that a canceled order had, if its buyer had already finished the pay
+    /// page. Cash on delivery and transfers set no `date_paid`.
     pub(super) fn status_before_cancellation(&self) -> Option<&'static str> {
         match self.payment_method.as_deref().unwrap_or_default() {
             _ if self.status != "cancelled" => None,
@@ -81,7 +84,8 @@ impl WooOrder {
     }
 }
 
-/// The page that shows an order to its buyer, given its pay page. A bridge has one page for both.
+/// Returns the page that shows an order to its buyer, given its pay page. A bridge has one page for
+/// both.
 pub fn order_page(pay_page: &str) -> String {
     if !pay_page.contains("pay_for_order=true&") {
         return pay_page.to_owned();

@@ -41,7 +41,8 @@ const OWN_STATUSES: [&str; 8] = [
 ];
 const FIELDS: &str = "id,status,created_via,date_paid,date_modified_gmt,total,currency";
 
-/// Watches for as long as the node runs. `shop` returns the connected shop, if that is WooCommerce.
+/// Polls `WooCommerce` for changed orders while this node is the leader. `shop` returns the
+/// connected shop, if that is `WooCommerce`. Never returns.
 pub(in crate::payment) async fn run(
     node: &Node,
     limiter: &Limiter,
@@ -55,14 +56,15 @@ pub(in crate::payment) async fn run(
             continue;
         };
         let since = *cursor.get_or_insert_with(|| now_ms() - LOOK_BACK_MS);
-        let passed = pass(node, &shop, &limiter.permit(CallKind::Lookup), since).await;
+        let passed = poll_changes(node, &shop, &limiter.permit(CallKind::Lookup), since).await;
         cursor = note_reach(&shop.client.http.notes, passed).ok().or(cursor);
     }
 }
 
-/// Compares the orders that changed since a time, and returns the next such time. That stays before every
-/// order that differs, so such an order is compared again until a read has recorded it.
-async fn pass(
+/// Compares the `WooCommerce` orders that were modified after `since` with our records, and returns
+/// the `since` for the next poll. That time stays before every order that differs, so such an order
+/// is compared again until its change is recorded.
+async fn poll_changes(
     node: &Node,
     shop: &WooCommerce,
     permit: &Permit<'_>,
@@ -105,22 +107,24 @@ async fn pass(
     Ok(since.max(newest.min(began).min(first_open) - OVERLAP_MS))
 }
 
-/// All statuses of the shop, if a plugin has added one. A list may leave such orders out unless their
-/// status is named.
+/// Returns all order statuses of the shop, separated by commas, or `None` if no plugin has added
+/// one. A list may omit orders with a custom status unless that status is requested.
 async fn statuses_to_name(shop: &WooCommerce, permit: &Permit<'_>) -> Option<String> {
     let all = shop.client.get_optional(permit, "/orders/statuses", &[]).await;
     let all: Vec<_> = all.as_array()?.iter().filter_map(|it| it["slug"].as_str()).collect();
     all.iter().any(|it| !OWN_STATUSES.contains(it)).then(|| all.join(","))
 }
 
-/// Has the link of an order read if it differs. Returns whether it agrees with what is recorded here.
+/// Compares a `WooCommerce` order with its payment link, and schedules a lookup if they differ. A
+/// duplicate order is canceled, or put on hold if it is paid. Returns `false` if the order must be
+/// compared again.
 async fn compare(
     node: &Node,
     shop: &WooCommerce,
     permit: &Permit<'_>,
     theirs: &WooOrder,
 ) -> Result<bool, CallError> {
-    let Some((order, link)) = ours(node, &theirs.created_via) else { return Ok(true) };
+    let Some((order, link)) = find_link(node, &theirs.created_via) else { return Ok(true) };
     let Some(seen) = link.seen.as_ref().filter(|_| link.news.is_none()) else { return Ok(false) };
     if !seen.reference.is_empty() && seen.reference != theirs.id.to_string() {
         // A create request that timed out has made a duplicate order after all. No units are held for it.
@@ -141,8 +145,9 @@ async fn compare(
     Ok(false)
 }
 
-/// The link that a `created_via` names, and the order that has it now.
-fn ours(node: &Node, created_via: &str) -> Option<(Arc<Order>, Link)> {
+/// Finds our order and payment link for a `created_via` marker, following reinstatements. Returns
+/// `None` if the marker is not ours.
+fn find_link(node: &Node, created_via: &str) -> Option<(Arc<Order>, Link)> {
     let (payment, number) = created_via.strip_prefix(ORIGIN)?.split_once(':')?;
     let (mut id, number) = (payment.parse::<PaymentId>().ok()?.order(), number.parse().ok()?);
     loop {
