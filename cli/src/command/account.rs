@@ -36,10 +36,10 @@ enum Verb {
         /// 1 to 50 characters.
         #[arg(long, group = "change")]
         name: Option<String>,
-        /// As people write it.
+        /// Your phone number, in any common format.
         #[arg(long, group = "change")]
         phone: Option<String>,
-        /// Of your mails: one of the shop's languages, such as en.
+        /// Language of your mails: one of the shop's languages, such as en.
         #[arg(long, group = "change")]
         language: Option<String>,
     },

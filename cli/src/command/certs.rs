@@ -114,6 +114,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
+/// Requests new ACME certificates, waits for the orders, and prints their results.
 async fn renew(remote: &Remote, format: Format) -> anyhow::Result<Exit> {
     let client = || remote.operator_client();
     client()?.send_ok(op::renew_certificate()).await?;
@@ -173,6 +174,7 @@ pub(super) async fn await_order(
         .into())
 }
 
+/// Formats the status of an ACME certificate: its expiry, its next order and any problem.
 fn own_certificate(
     AcmeBody { name, expires_at, ordering, next_order_at, problem, .. }: &AcmeBody,
 ) -> String {

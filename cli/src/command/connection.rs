@@ -69,34 +69,36 @@ struct Which {
 
 #[derive(clap::Args, Default, PartialEq)]
 struct Options {
-    /// Its public key for the browser.
+    /// The provider's public key for the browser.
     #[arg(long, value_name = "KEY", help_heading = "Provider")]
     client_key: Option<String>,
-    /// File with its secret key, or with the secret of a bucket's access key; - is standard input.
+    /// File with the provider's secret key, or with the secret of a bucket's access key; - is
+    /// standard input.
     #[arg(long, value_name = "FILE", help_heading = "Provider")]
     secret_file: Option<PathBuf>,
     /// File with the signing secret of Stripe's webhook. The previous one lasts three days.
     #[arg(long, value_name = "FILE", help_heading = "Provider")]
     webhook_secret_file: Option<PathBuf>,
-    /// Where its API is, if not at the usual address.
+    /// URL of the provider's API, if it is not the default. For external: the URL of the shop or
+    /// bridge.
     #[arg(long, value_name = "URL", help_heading = "Provider")]
     api_url: Option<String>,
-    /// For external: what is at --api-url.
+    /// For external: the kind of service at --api-url.
     #[arg(long, value_parser = ["woocommerce", "bridge"], help_heading = "Provider")]
     kind: Option<String>,
     /// Accept a key of another account. Earlier payments can then no longer be refunded here.
     #[arg(long, help_heading = "Provider")]
     new_account: bool,
-    /// The relay. Another one keeps no setting but the sender.
+    /// Host name of the mail relay. Changing it resets all relay settings except the sender.
     #[arg(long, help_heading = "Relay")]
     host: Option<String>,
-    /// Its port [default: 587, or 465 for implicit TLS].
+    /// Port of the relay [default: 587, or 465 for implicit TLS].
     #[arg(long, help_heading = "Relay")]
     port: Option<u16>,
-    /// Its encryption; none is for a relay on each node's own machine.
+    /// Encryption of the connection; use none only for a relay on each node's own machine.
     #[arg(long, value_name = "MODE", value_parser = ["starttls", "implicit", "none"], help_heading = "Relay")]
     tls: Option<String>,
-    /// Who logs in there.
+    /// User name for the relay.
     #[arg(long, help_heading = "Relay")]
     user: Option<String>,
     /// File with that user's password; - is standard input.
@@ -108,22 +110,22 @@ struct Options {
     /// File with the authority of the relay's certificate, if that is not a public one.
     #[arg(long, value_name = "FILE", help_heading = "Relay")]
     relay_ca_file: Option<PathBuf>,
-    /// A mail of the shop has passed SPF, DKIM and DMARC.
+    /// Confirm that a mail from the shop has passed SPF, DKIM and DMARC.
     #[arg(long, help_heading = "Relay")]
     dns_checked: bool,
-    /// The most mails to many people in 24 hours. Leave room in the relay's quota for codes.
+    /// Maximum number of bulk mails in 24 hours. Leave room in the relay's quota for codes.
     #[arg(long, value_name = "COUNT", help_heading = "Relay")]
     notices_per_day: Option<u32>,
-    /// Another sender for mails to many people; "" for none.
+    /// Separate sender for bulk mail; "" for none.
     #[arg(long, value_name = "ADDRESS", help_heading = "Relay")]
     bulk_from: Option<String>,
-    /// A further header of those mails, as "Name: value". Repeat it for more; "" for none.
+    /// Extra header for bulk mail, as "Name: value". Repeat it for more; "" for none.
     #[arg(long, value_name = "HEADER", help_heading = "Relay")]
     bulk_header: Option<Vec<String>>,
     /// An S3-compatible bucket, as `https://HOST/BUCKET` or `https://HOST/BUCKET/FOLDER`.
     #[arg(long, value_name = "URL", help_heading = "Bucket")]
     bucket_url: Option<String>,
-    /// Its region [default: us-east-1].
+    /// Region of the bucket [default: us-east-1].
     #[arg(long, help_heading = "Bucket")]
     region: Option<String>,
     /// The ID of the access key. Its secret goes into --secret-file.
@@ -160,13 +162,16 @@ fn table(all: &List<ConnectionBody>) -> String {
     table_of(&all.data, &["NAME", "STATE", "SOURCE", "USES", "PROBLEM"], row)
 }
 
+/// Runs `connection set`: prompts for missing settings on a terminal, submits the change, and
+/// prints the result.
 async fn set(
     client: &Client,
     name: &str,
     options: Options,
     format: Format,
 ) -> anyhow::Result<Exit> {
-    // Before anybody types a secret in vain.
+    // This request comes first, so that an unreachable node is reported before the user types a
+    // secret.
     let all = client.get(op::list_connections()).await?.data;
     let is_new = !all.iter().any(|it| it.name == name && it.stored_at.is_some());
     let is_bare = options == Options::default();
@@ -200,6 +205,7 @@ async fn set(
 }
 
 impl Options {
+    /// Converts the options to a request, reading the secrets and certificates from their files.
     fn read(self) -> anyhow::Result<ConnectionChange> {
         let secret = |file: Option<PathBuf>| file.map(|it| password::read_secret(&it)).transpose();
         let pem = |file: &Path| {
@@ -235,7 +241,9 @@ impl Options {
     }
 }
 
-/// Asks for what is missing: for everything without options, and otherwise only for what must be there.
+/// Prompts for the settings of connection `name` that `change` lacks. If no options were given
+/// (`is_bare`), it also asks for optional ones. `is_new` means that the connection is not stored
+/// yet.
 fn ask(
     name: &str,
     change: &mut ConnectionChange,

@@ -22,7 +22,8 @@ impl Consent {
     }
 }
 
-/// Asks a question on a terminal, unless `--yes` was given.
+/// Asks for confirmation, and fails if the user declines. Succeeds without asking if `--yes` was
+/// passed (`is_given`), or if there is no terminal.
 pub(super) fn confirm(is_given: bool, question: &str) -> anyhow::Result<()> {
     if is_given || !io::stdin().is_terminal() {
         return Ok(());
@@ -30,7 +31,8 @@ pub(super) fn confirm(is_given: bool, question: &str) -> anyhow::Result<()> {
     output::confirm(question)
 }
 
-/// Asks a question that must be answered, even without a terminal, unless `--yes` was given.
+/// Asks for confirmation unless `--yes` was passed (`is_given`), and fails if the user declines.
+/// Unlike `confirm`, it needs an answer even without a terminal.
 pub(super) fn insist(is_given: bool, question: &str) -> anyhow::Result<()> {
     if is_given {
         return Ok(());

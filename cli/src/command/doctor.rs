@@ -37,7 +37,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     Ok(if found.is_none_or(|found| found.alarms.is_empty()) { exit } else { Exit::Refused })
 }
 
-/// The links from one member, in one line.
+/// Formats the state and round-trip time of one member's network links as a line. `links` must not
+/// be empty.
 fn links(links: &[LinkBody]) -> String {
     let describe = |link: &LinkBody| {
         let time = link.round_trip_us.map(|us| format!("{}.{} ms", us / 1000, us % 1000 / 100));
@@ -49,6 +50,7 @@ fn links(links: &[LinkBody]) -> String {
     format!("network: {} {}\n", links[0].from, all.join("; "))
 }
 
+/// Formats a change of leader as a line of `doctor`'s output.
 fn leader_change(change: &LeaderChangeBody) -> String {
     let LeaderChangeBody { at, leader, term, transfer } = change;
     let how = if *transfer { "took over" } else { "was elected" };

@@ -49,7 +49,8 @@ enum Verb {
         /// [default: refuse].
         #[arg(long, value_name = "ACTION")]
         same_name: Option<SameName>,
-        /// Publish the products that the file made drafts of, or would, unless it says that they are drafts.
+        /// Publish the products that this file imports as drafts, except those that it marks as
+        /// drafts.
         #[arg(long)]
         publish: bool,
     },

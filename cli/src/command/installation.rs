@@ -66,7 +66,7 @@ pub(super) fn require_address(
     Err(ExitError::new(Exit::Refused, message))
 }
 
-/// A client of this host's node, with a token of the master key.
+/// Returns a client of this host's node, with an admin token that is signed with the master key.
 pub(super) fn local_client(paths: &InstallPaths, config: &Config) -> anyhow::Result<Client> {
     let keys = credentials::derive(&credentials::load(&paths.key_file())?)?;
     let token = keys.mint(credentials::fresh_user(), Role::Admin, TOKEN_SECONDS);
@@ -82,7 +82,8 @@ pub(super) struct Started {
 }
 
 impl Started {
-    /// Invites as many hosts as the shop lacks, prints their tokens, and returns them.
+    /// Creates enough invitations to bring the shop to three hosts, and prints and returns their
+    /// tokens.
     pub(super) async fn invite_hosts(&self) -> anyhow::Result<Vec<String>> {
         let mut tokens = Vec::new();
         for _ in self.installation.members.len()..HOSTS {
@@ -98,7 +99,8 @@ impl Started {
     }
 }
 
-/// Starts the node, or says how to, and waits until `is_done`. `None` if nobody has started it.
+/// Starts the node with systemd, or prints the command for that, and waits until it is ready and
+/// `is_done` holds. Returns `None` if there is no systemd and the node was not started by hand.
 pub(super) async fn start(
     paths: &InstallPaths,
     config: &Config,

@@ -28,9 +28,9 @@ pub(crate) struct Args {
 enum Verb {
     /// Show the invitations that have not expired, and which host has used each.
     List,
-    /// Make the token of an invitation useless.
+    /// Revoke an invitation, so that its token no longer works.
     Revoke {
-        /// Its id, as shown by `invitation list`.
+        /// Id of the invitation, as shown by `invitation list`.
         #[arg(value_parser = parse_id)]
         id: String,
     },

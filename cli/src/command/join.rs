@@ -32,7 +32,7 @@ use crate::host::unit;
 use crate::node::{self, permit};
 
 /// How long members get to elect a leader, or to start.
-const PATIENCE: Duration = Duration::from_secs(10);
+const RETRY_TIME: Duration = Duration::from_secs(10);
 const TOKEN_BYTES_MAX: usize = 8 << 10;
 
 #[derive(clap::Args)]
@@ -104,11 +104,14 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// Whether the node of this directory is a member, or about to become one. If not, the host joins anew.
+/// Returns whether the node of this directory is a member, or about to become one. If not, the host
+/// joins anew.
 fn is_member(data_dir: &Path) -> anyhow::Result<bool> {
     Ok(permit::is_in_use(data_dir)? && !DataDir::is_removed(data_dir))
 }
 
+/// Checks that a host which has already joined matches the arguments, and returns its `config`, so
+/// that `join` can continue without a token.
 fn resume(paths: &InstallPaths, args: &Args, config: Config) -> Result<Config, ExitError> {
     let settings = &config.settings;
     if settings.nodes.len() <= 1 {
@@ -130,7 +133,7 @@ fn resume(paths: &InstallPaths, args: &Args, config: Config) -> Result<Config, E
     Ok(config)
 }
 
-/// The settings of `--set`.
+/// Parses the `--set` arguments into settings.
 fn own_settings(args: &Args) -> Result<SettingsFile, ExitError> {
     let mut own = Config::default();
     args.set.iter().try_for_each(|assignment| own.set(assignment))?;
@@ -158,11 +161,12 @@ async fn install(
     request.secret = earlier.clone().unwrap_or(hex::encode(random_key()?));
     paths.write_private(&secret_file, &request.secret)?;
     let mut may_be_used = earlier.is_some();
-    let response = ask(&token, &request, &mut may_be_used).await.inspect_err(|_| {
-        if !may_be_used && std::fs::remove_file(&secret_file).is_ok() && is_new {
-            drop(std::fs::remove_dir(paths.dir()));
-        }
-    })?;
+    let response =
+        request_admission(&token, &request, &mut may_be_used).await.inspect_err(|_| {
+            if !may_be_used && std::fs::remove_file(&secret_file).is_ok() && is_new {
+                drop(std::fs::remove_dir(paths.dir()));
+            }
+        })?;
 
     let JoinResponse { name, address, members, master_key, ports, settings, warnings } = response;
     let node = OwnNode {
@@ -199,18 +203,19 @@ fn read_token() -> anyhow::Result<Token> {
     Ok(text.parse().map_err(|why| ExitError::new(Exit::Refused, why))?)
 }
 
-/// Holds the node's ports until the result is dropped, so that a member can call back.
+/// Listens on the node's future ports, so that a member can test them. Returns the listener tasks,
+/// which stop when dropped, and the join request without its secret.
 async fn listen(args: &Args) -> anyhow::Result<(JoinSet<()>, JoinRequest)> {
     let (echo, mut echoing) = (format!("{:032x}", rand::random::<u128>()), JoinSet::new());
     let (address, peer_port) = (args.address, args.peer_port);
     let bind = async |key, port| node::bind(key, &listening_at(address, port)).await;
     drop(bind("--port", args.port).await?);
-    echoing.spawn(repeat(bind("--peer-port", peer_port).await?, echo.clone()));
+    echoing.spawn(serve_echo(bind("--peer-port", peer_port).await?, echo.clone()));
     let (mut listening, mut busy) = (Vec::new(), Vec::new());
     for port in [80, 443] {
         match bind("", port).await {
             Ok(listener) => {
-                echoing.spawn(repeat(listener, echo.clone()));
+                echoing.spawn(serve_echo(listener, echo.clone()));
                 listening.push(port);
             }
             Err(error) => busy.extend((Exit::of(&error) == Exit::Temporary).then_some(port)),
@@ -219,14 +224,16 @@ async fn listen(args: &Args) -> anyhow::Result<(JoinSet<()>, JoinRequest)> {
     Ok((echoing, JoinRequest { secret: String::new(), address, peer_port, echo, listening, busy }))
 }
 
-async fn repeat(listener: TcpListener, echo: String) {
+/// Sends the text `echo` to everyone who connects to the listener.
+async fn serve_echo(listener: TcpListener, echo: String) {
     while let Ok((mut caller, _)) = listener.accept().await {
         drop(caller.write_all(echo.as_bytes()).await);
     }
 }
 
-/// Asks the members in turn. Sets `may_be_used` if one may have acted without saying so.
-async fn ask(
+/// Sends the join request to the token's members in turn, until one admits or refuses this host.
+/// Sets `may_be_used` if a failed attempt may have redeemed the invitation.
+async fn request_admission(
     token: &Token,
     request: &JoinRequest,
     may_be_used: &mut bool,
@@ -258,7 +265,7 @@ async fn ask(
             };
             failures.push(format!("\n  {peer}: {why}"));
         }
-        if !is_worth_waiting || since.elapsed() > PATIENCE {
+        if !is_worth_waiting || since.elapsed() > RETRY_TIME {
             let why = "no member lets this host join: check that their nodes run, and that their peer \
                        port is open, then use the same token again";
             return Err(ExitError::new(Exit::Unavailable, format!("{why}{}", failures.concat())));

@@ -42,7 +42,8 @@ enum Verb {
         /// Sale (sal_...), or product (prd_...) with its variants and sales.
         #[arg(value_parser = parse::id)]
         id: String,
-        /// Who gets it: buyers, line, all, or `called_off` for those whose units a call-off took.
+        /// Recipients: buyers, line, all, or `called_off` for buyers who lost units when the sale
+        /// was called off.
         #[arg(long, value_parser = audience)]
         to: MessageAudience,
         #[command(flatten)]

@@ -54,7 +54,7 @@ enum Verb {
     },
     /// Remove a name other than the first. Links and callbacks that use it stop working.
     Remove {
-        /// One of `firstcome name list`.
+        /// The name, as shown by `firstcome name list`.
         name: String,
         /// Do not ask for confirmation. Without a terminal, nothing is asked anyway.
         #[arg(long, short)]
@@ -66,7 +66,8 @@ enum Verb {
 struct New {
     /// A name in DNS, such as www.shop.example.
     name: String,
-    /// Add it even if this host cannot reach the shop under it, as some networks prevent.
+    /// Add the name even if this host cannot reach the shop under it. Some networks block that from
+    /// inside.
     #[arg(long)]
     force: bool,
 }
@@ -158,6 +159,7 @@ async fn add(
     Err(ExitError::new(Exit::Refused, message).into())
 }
 
+/// Formats the message that is printed after the shop's address has changed.
 fn renamed(NameBody { url, .. }: &NameBody, profile_url: Option<&str>) -> String {
     let links = match profile_url {
         Some(other) if !other.starts_with(url) => {

@@ -152,7 +152,7 @@ pub(crate) fn run(args: &Args, json: bool) -> anyhow::Result<Exit> {
     start(args, &config, join, json)
 }
 
-/// The peer addresses of the other nodes in the settings.
+/// Returns the peer addresses of the other nodes in the settings.
 fn other_peers(config: &Config) -> Vec<String> {
     let others =
         config.settings.nodes.iter().filter(|node| node.name != config.settings.node_name());

@@ -119,8 +119,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// The paths that are kept unless `--purge` is given. Backups on another disk or in another directory are
-/// not included, because they may belong to other hosts too.
+/// Returns the paths that are kept unless `--purge` is given. Backups on another disk or in another
+/// directory are not included, because they may belong to other hosts too.
 fn kept_paths(paths: &InstallPaths, config: Option<&Config>) -> Vec<PathBuf> {
     let data = PathBuf::from(&paths.data);
     let own_data =
@@ -141,6 +141,8 @@ fn kept_paths(paths: &InstallPaths, config: Option<&Config>) -> Vec<PathBuf> {
         .collect()
 }
 
+/// Determines whether this host's node is still a cluster member. Fails if the node runs without
+/// systemd and has to be stopped by hand first.
 async fn membership(paths: &InstallPaths, config: &Config) -> anyhow::Result<Membership> {
     let data_dir = config.settings.data_dir();
     if DataDir::is_removed(&data_dir) || !permit::is_in_use(&data_dir)? {
@@ -160,6 +162,8 @@ async fn membership(paths: &InstallPaths, config: &Config) -> anyhow::Result<Mem
     }
 }
 
+/// Describes what `uninstall` will do to the shop and to this host's files, for the confirmation
+/// prompt.
 fn announcement(membership: &Membership, name: &str, purges: bool, kept: &[PathBuf]) -> String {
     let undo =
         if purges { "" } else { " `firstcome init --address` opens it again with the kept data." };
@@ -190,6 +194,7 @@ fn announcement(membership: &Membership, name: &str, purges: bool, kept: &[PathB
     )
 }
 
+/// Joins paths with commas.
 fn listed<'a>(paths: impl IntoIterator<Item = &'a PathBuf>) -> String {
     paths.into_iter().map(|it| it.display().to_string()).collect::<Vec<_>>().join(", ")
 }
@@ -231,6 +236,8 @@ async fn leave(client: &Client, shop: &InstallationBody, data_dir: &Path) -> any
     Err(ExitError::new(Exit::Refused, message).into())
 }
 
+/// Stops and removes the systemd service and, unless a package owns it, its user. That user's
+/// `kept` files go to root. Does nothing for an installation with `--dir`.
 fn remove_service(paths: &InstallPaths, config: &Config, kept: &[PathBuf]) -> anyhow::Result<()> {
     if !paths.is_system {
         return Ok(());

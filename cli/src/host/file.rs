@@ -38,7 +38,7 @@ impl Replacement {
         Ok(Self { new, file: file.to_owned() })
     }
 
-    /// Puts the new content in the file's place.
+    /// Renames the temporary file over the target, and syncs the directory.
     pub(crate) fn commit(self) -> anyhow::Result<()> {
         let Self { new, file } = self;
         // The file is closed first, because a program cannot be started while it is open for writing.
@@ -74,19 +74,19 @@ pub(crate) fn move_aside(file: &Path) -> anyhow::Result<PathBuf> {
     Ok(kept)
 }
 
-/// Whether another disk, or a folder from elsewhere, is mounted at this directory.
+/// Returns whether another disk, or a folder from elsewhere, is mounted at this directory.
 pub(crate) fn is_mount_point(dir: &Path) -> bool {
     dir.canonicalize().is_ok_and(|dir| mount_points().contains(&dir))
 }
 
-/// A mount point below this directory, if there is one.
+/// Returns a mount point below this directory, if there is one.
 pub(crate) fn mount_below(dir: &Path) -> Option<PathBuf> {
     let dir = dir.canonicalize().ok()?;
     mount_points().into_iter().find(|it| it.starts_with(&dir) && *it != dir)
 }
 
-/// All mount points, as the kernel lists them. Comparing device numbers would miss a bind mount from the
-/// same disk.
+/// Returns all mount points, as the kernel lists them. Comparing device numbers would miss a bind
+/// mount from the same disk.
 fn mount_points() -> Vec<PathBuf> {
     let table = fs::read_to_string("/proc/self/mounts").unwrap_or_default();
     table

@@ -17,7 +17,8 @@ pub(crate) struct SavedHost {
 }
 
 impl SavedHost {
-    /// What the backups of a node with these settings carry.
+    /// Serializes the host's shared settings and ports, to be attached to its backups. Returns
+    /// `None` if the settings cannot be read.
     pub(crate) fn attachment(config: &Config) -> Option<BackupAttachment> {
         let settings = SettingsFile::shared(config).inspect_err(|why| {
             tracing::warn!("backups will lack the settings of this host: {}", why.message);

@@ -24,20 +24,21 @@ pub(crate) const USER: &str = "firstcome";
 /// The file in which `init --from` records which backup it has restored.
 pub(crate) const RESTORE_RECEIPT: &str = "restored-from";
 const SYSTEM_DATA: &str = "/var/lib/firstcome";
-/// The package brings this file, and it holds nobody's choices.
+/// The default settings file of the Debian package. An unchanged copy may be overwritten.
 const PACKAGED: &str = include_str!("../../../deploy/debian/cluster.toml");
 
 /// The directories of one host.
 pub(crate) struct InstallPaths {
     dir: PathBuf,
-    /// Above the data directory.
+    /// The parent of the node's data directory.
     pub(crate) data: String,
     /// Whether the host has a user and a service, as it has without `--dir`.
     pub(crate) is_system: bool,
 }
 
 impl InstallPaths {
-    /// This directory, or else those of the system.
+    /// Returns the paths for an installation in `dir`, or the system-wide paths if it is `None`.
+    /// Those require root.
     pub(crate) fn new(dir: Option<&Path>) -> Result<Self, ExitError> {
         if let Some(dir) = dir.map(absolute).transpose()? {
             return Ok(Self { data: format!("{dir}/data"), dir: dir.into(), is_system: false });
@@ -61,7 +62,7 @@ impl InstallPaths {
         self.dir.join(KEY_FILE)
     }
 
-    /// Where backups go unless the settings say otherwise.
+    /// Returns where backups go unless the settings say otherwise.
     pub(crate) fn backup_dir(&self) -> String {
         if self.is_system {
             SYSTEM_BACKUPS.to_owned()
@@ -86,7 +87,8 @@ impl InstallPaths {
         self.is_system && unit::is_systemd_running()
     }
 
-    /// The settings of a host that is set up already.
+    /// Loads this host's settings; `None` if the host is not set up. Fails if the file was not
+    /// written by `init --address` or `join`.
     pub(crate) fn installed(&self) -> Result<Option<Config>, ExitError> {
         let (file, mut config) = (self.settings_file(), Config::default());
         if !file.exists() || fs::read_to_string(&file).is_ok_and(|text| text == PACKAGED) {
@@ -105,8 +107,8 @@ impl InstallPaths {
         Ok(Some(config))
     }
 
-    /// Fails if a command that is run again asks for something that the host does not have. It changes
-    /// no existing settings, so the request would have no effect.
+    /// Fails if the `wanted` settings or ports differ from the installed `config`. Running a setup
+    /// command again changes no settings, so they would be silently ignored.
     pub(crate) fn require_unchanged(
         &self,
         config: &Config,
@@ -158,7 +160,8 @@ impl InstallPaths {
         Err(ExitError::new(Exit::Identity, message).into())
     }
 
-    /// The file in which `uninstall` records the node's name and its data directory, one on each line.
+    /// Returns the file in which `uninstall` records the node's name and its data directory, one on
+    /// each line.
     fn uninstalled_file(&self) -> PathBuf {
         Path::new(&self.data).join("uninstalled")
     }
@@ -170,7 +173,8 @@ impl InstallPaths {
         replace(&self.uninstalled_file(), &text, 0o644, None)
     }
 
-    /// The name and the data directory of the node that `uninstall` has stopped, if its data is still there.
+    /// Returns the name and the data directory of the node that `uninstall` has stopped, if its
+    /// data is still there.
     pub(crate) fn uninstalled_node(&self) -> Option<(String, PathBuf)> {
         let text = fs::read_to_string(self.uninstalled_file()).ok()?;
         let (name, dir) = text.trim_end().split_once('\n')?;
@@ -203,8 +207,9 @@ impl InstallPaths {
         })
     }
 
-    /// Writes everything. `permit` is the file that lets the node form a cluster, or join one; a node
-    /// that is restored needs none.
+    /// Installs a host: its key, directories and settings, and on a system-wide installation the
+    /// user, program and unit. `permit` is the marker file to create, which lets the node form or
+    /// join a cluster; a restored node needs none.
     pub(crate) fn install(
         &self,
         (text, config): (&str, &Config),
@@ -280,13 +285,14 @@ impl InstallPaths {
         create().with_context(|| format!("cannot create {}", dir.display()))
     }
 
-    /// The ids of the user `firstcome` and its group; `None` with `--dir`, which installs no user.
+    /// Returns the ids of the user `firstcome` and its group; `None` with `--dir`, which installs
+    /// no user.
     fn owner(&self) -> anyhow::Result<Option<(u32, u32)>> {
         let id = |which| anyhow::Ok(unit::run("id", &[which, USER])?.parse()?);
         self.is_system.then(|| Ok((id("-u")?, id("-g")?))).transpose()
     }
 
-    /// The command that runs the node without systemd.
+    /// Returns the command that runs the node without systemd.
     pub(crate) fn start_command(&self) -> anyhow::Result<String> {
         let program = if self.is_system { program::service_path() } else { template::program() };
         let (program, file) = (program?, self.settings_file());

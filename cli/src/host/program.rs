@@ -17,19 +17,19 @@ pub(crate) const PREVIOUS_DIR: &str = "/usr/local/lib/firstcome/previous";
 /// The running program, even if its file was replaced or deleted meanwhile.
 pub(crate) const OWN: &str = "/proc/self/exe";
 
-/// Whether a package manager owns this file, and would undo or distrust a change to it.
+/// Returns whether a package manager owns this file, and would undo or distrust a change to it.
 pub(crate) fn is_packaged(path: &str) -> bool {
     unit::run("dpkg-query", &["--search", path]).is_ok()
         || unit::run("rpm", &["--query", "--file", path]).is_ok()
 }
 
-/// The path from which a new service runs this program.
+/// Returns the path from which a new service runs this program.
 pub(crate) fn service_path() -> anyhow::Result<String> {
     let own = template::program()?;
     Ok(if is_packaged(&own) { own } else { PATH.to_owned() })
 }
 
-/// Whether two files can be read, and have the same bytes.
+/// Returns whether two files can be read, and have the same bytes.
 pub(crate) fn is_same(a: impl AsRef<Path>, b: impl AsRef<Path>) -> bool {
     let length = |path: &Path| path.metadata().ok().map(|it| it.len());
     length(a.as_ref()) == length(b.as_ref())

@@ -29,20 +29,20 @@ const HEAD: &str = "\
 # The settings of this host. After a change, restart its node; a host that joins later gets them too.
 # {dir} is the directory of this file. To see every setting, add --print-config to `serve`.
 ";
-/// What the keys begin with that describe one host.
+/// The prefixes of the setting keys that are specific to one host.
 const OWN: [&str; 5] =
     ["node.name", "node.data_dir", "node.master_key_file", "node.listen.", "network.dial."];
 
 /// Settings other than the list of nodes, with the files that they name.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct SettingsFile {
-    /// Each as it is written in TOML.
+    /// The TOML text of each value, by key.
     values: BTreeMap<String, String>,
-    /// By their names beside `cluster.toml`.
+    /// The content of each file beside `cluster.toml`, by file name.
     pub(crate) files: BTreeMap<String, String>,
 }
 
-/// Where a node with these settings serves browsers.
+/// Returns the node's HTTPS and HTTP ports for browsers; `None` if it has no HTTPS listener.
 pub(crate) fn browser_ports(settings: &Settings) -> Option<BrowserPorts> {
     let port = |address: Option<&str>| address?.rsplit_once(':')?.1.parse().ok();
     Some(BrowserPorts { https: port(settings.https_listen())?, http: port(settings.http_listen()) })
@@ -63,15 +63,17 @@ pub(crate) fn parse_address(text: &str) -> Result<IpAddr, &'static str> {
     address.ok_or("use the IP address of this host, such as 203.0.113.1, without a port")
 }
 
-/// Where a host listens: everywhere, because its address may be forwarded to it. A loopback address
-/// is one of several hosts on one machine, and takes only its own.
+/// Returns the `ip:port` to listen on. That is all interfaces, because the public `address` may be
+/// forwarded to this host. A loopback address is used as it is, so that several hosts can share a
+/// machine.
 pub(crate) fn listening_at(address: Option<IpAddr>, port: u16) -> String {
     let ip = address.filter(IpAddr::is_loopback).unwrap_or(Ipv6Addr::UNSPECIFIED.into());
     SocketAddr::new(ip, port).to_string()
 }
 
 impl SettingsFile {
-    /// The settings that differ from their defaults. `known` has the text of a file that is not on disk.
+    /// Collects the settings that differ from their defaults, with the files that they name.
+    /// `known` supplies the text of a file that is not on disk.
     pub(crate) fn of(
         config: &Config,
         known: impl Fn(&str) -> Option<String>,
@@ -87,7 +89,7 @@ impl SettingsFile {
         if !issuers.is_empty() {
             all.values.insert("auth.issuers".to_owned(), format!("[{}]", issuers.join(", ")));
         }
-        for (key, path) in config.files().into_iter().filter(|(key, _)| !is_own(key)) {
+        for (key, path) in config.files().into_iter().filter(|(key, _)| !is_host_specific(key)) {
             let read = if key.ends_with("ca_file") { secret::read_pem } else { secret::read_file };
             let read = || read(Path::new(&path)).map(|text| text.as_str().to_owned());
             let text = known(&path).map_or_else(read, Ok);
@@ -100,7 +102,8 @@ impl SettingsFile {
         Ok(all)
     }
 
-    /// What another host needs of these settings. It chooses the usual place for backups by itself.
+    /// Returns the settings that other hosts share with this one. Host-specific settings and the
+    /// default backup settings are left out.
     pub(crate) fn shared(config: &Config) -> Result<Self, ExitError> {
         let (mut all, backups) = (Self::of(config, |_| None)?, config.settings.backups());
         let beside_key = config.settings.master_key_file().map(|it| it.with_file_name(BACKUP_DIR));
@@ -108,12 +111,13 @@ impl SettingsFile {
         all.retain(|key| match key {
             "backup.dir" => !is_usual_dir,
             "backup.retention" => backups.retention != Duration::from_hours(24 * RETENTION_DAYS),
-            _ => !is_own(key),
+            _ => !is_host_specific(key),
         });
         Ok(all)
     }
 
-    /// Reads the shared settings for each host that joins. They name the shop's current address.
+    /// Returns a closure that produces the shared settings for a joining host, with the shop's
+    /// current name and URL.
     pub(crate) fn for_joining_hosts(config: Config, site: Arc<Site>) -> SettingsSource {
         Box::new(move || {
             let mut all = Self::shared(&config).map_err(|why| why.message)?;
@@ -139,7 +143,7 @@ impl SettingsFile {
         self.files.retain(|name, _| is_kept(&format!("{name}_file")));
     }
 
-    /// The value of a setting that is a plain text, such as a name or a URL.
+    /// Returns the value of a setting that is a plain text, such as a name or a URL.
     pub(crate) fn get(&self, key: &str) -> Option<&str> {
         Some(self.values.get(key)?.trim_matches('"'))
     }
@@ -154,7 +158,8 @@ impl SettingsFile {
         self.over(usual)
     }
 
-    /// The first of these settings that has another value in `config`, whose file is in `dir`.
+    /// Returns the key of the first setting whose value differs in `config`. `dir` is the directory
+    /// of that configuration's file.
     pub(crate) fn first_difference(
         &self,
         config: &Config,
@@ -172,7 +177,7 @@ impl SettingsFile {
         Ok(self.values.iter().find(differs).map(|(key, _)| key.clone()))
     }
 
-    /// These settings, and where they say nothing, those of `below`.
+    /// Merges these settings over `below`. On a conflict, `self` wins.
     pub(crate) fn over(self, mut below: Self) -> Self {
         below.values.extend(self.values);
         below.files.extend(self.files);
@@ -183,7 +188,8 @@ impl SettingsFile {
         self.values.insert(key.to_owned(), quote(text));
     }
 
-    /// The text of `cluster.toml`. `others` are name, REST address and peer address of each member.
+    /// Renders `cluster.toml` for the node `own`. `others` holds the name, REST address and peer
+    /// address of each other member, and `data` is the parent of the data directory.
     pub(crate) fn text(&self, own: &OwnNode<'_>, others: &[[String; 3]], data: &str) -> String {
         let OwnNode { name, address, api_port, peer_port, browsers } = *own;
         let at = |port| SocketAddr::new(address, port).to_string();
@@ -215,6 +221,7 @@ impl SettingsFile {
     }
 }
 
-fn is_own(key: &str) -> bool {
+/// Returns whether a setting is specific to one host.
+fn is_host_specific(key: &str) -> bool {
     OWN.iter().any(|start| key.starts_with(start))
 }

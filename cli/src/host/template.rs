@@ -13,6 +13,7 @@ impl Template {
         Self(text.to_owned())
     }
 
+    /// Returns the template of the systemd unit.
     pub(crate) fn unit() -> Self {
         Self::new(include_str!("../../../deploy/firstcome@.service"))
     }
@@ -39,7 +40,7 @@ impl Template {
         Ok(self)
     }
 
-    /// Removes the lines that begin with each of these.
+    /// Removes the lines that begin with any of `starts`. Fails if a prefix matches no line.
     pub(crate) fn remove(&mut self, starts: &[&str]) -> anyhow::Result<&mut Self> {
         starts.iter().try_fold(self, |template, start| template.replace(start, ""))
     }
@@ -49,7 +50,8 @@ impl Template {
     }
 }
 
-/// A path for the service file: absolute, without `..`, and without what systemd would expand.
+/// Makes a path absolute for use in a systemd unit. Fails if it has characters that systemd would
+/// interpret, or an unresolved `..`.
 pub(crate) fn absolute(path: &Path) -> Result<String, ExitError> {
     let unusable =
         |why: &str| ExitError::new(Exit::Usage, format!("cannot use {}: {why}", path.display()));
@@ -63,12 +65,13 @@ pub(crate) fn absolute(path: &Path) -> Result<String, ExitError> {
     text.map(str::to_owned).ok_or_else(|| unusable("choose a path without \" ' \\ % $ : { and .."))
 }
 
-/// The path of this program.
+/// Returns the path of this program.
 pub(crate) fn program() -> anyhow::Result<String> {
     Ok(absolute(&std::env::current_exe().context("cannot find the path of this program")?)?)
 }
 
-/// [`absolute`] has refused every other character that systemd reads.
+/// Quotes a path for a systemd unit if it contains a space. [`absolute`] has rejected all other
+/// special characters.
 pub(crate) fn quoted(path: &str) -> String {
     if path.contains(' ') { format!("\"{path}\"") } else { path.to_owned() }
 }

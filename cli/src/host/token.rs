@@ -41,10 +41,12 @@ impl Token {
         Ok((Self { secret, member, peers }, invitation))
     }
 
+    /// Derives the invitation's key from the token's secret.
     pub(crate) fn key(&self) -> InvitationKey {
         InvitationKey::new(&self.secret)
     }
 
+    /// Decodes a token without its prefix; `None` if it is malformed or its checksum is wrong.
     fn read(text: &str) -> Option<Self> {
         let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
         let (body, checksum) = bytes.split_last_chunk::<CHECKSUM_BYTES>()?;
@@ -71,7 +73,8 @@ impl fmt::Display for Token {
 impl FromStr for Token {
     type Err = &'static str;
 
-    /// Blanks are dropped, because a terminal or a mail may have wrapped the line.
+    /// Parses a join token. White space is ignored, because a terminal or a mail may have wrapped
+    /// the line.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let text = firstcome_input::code::tidy(text).replace(char::is_whitespace, "");
         let text = text.strip_prefix(PREFIX).ok_or(
@@ -87,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_survives_wrapping_and_no_change_of_a_character() {
+    fn token_parses_when_wrapped_but_not_when_altered() {
         let peers = vec!["203.0.113.1:7410".to_owned(), "[2001:db8::2]:7410".to_owned()];
         let token =
             Token { secret: [7; 32], member: MemberKey { version: 3, public: [9; 32] }, peers };

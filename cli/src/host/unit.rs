@@ -14,7 +14,8 @@ const RESTART_TIME: Duration = Duration::from_secs(90);
 
 pub(crate) const FILE: &str = "/etc/systemd/system/firstcome@.service";
 
-/// The text for this program and these settings. Besides its data, it may write to `writable`.
+/// Renders the systemd unit that runs `program` with this settings file. Besides its data, the
+/// service may write to the `writable` directories.
 pub(crate) fn text(program: &str, settings: &Path, writable: &[PathBuf]) -> anyhow::Result<String> {
     let (program, settings) = (quoted(program), settings.display());
     let start = format!("ExecStart={program} serve --config {settings} --node %i --form-once");
@@ -32,7 +33,7 @@ pub(crate) fn text(program: &str, settings: &Path, writable: &[PathBuf]) -> anyh
     Ok(unit.into_text())
 }
 
-/// The program that a unit starts.
+/// Returns the program that a unit starts.
 pub(crate) fn program_in(text: &str) -> Option<&str> {
     let command = text.lines().rev().find_map(|line| line.trim().strip_prefix("ExecStart="))?;
     match command.strip_prefix('"') {
@@ -41,7 +42,8 @@ pub(crate) fn program_in(text: &str) -> Option<&str> {
     }
 }
 
-/// A `new` unit, with the directories and variables that an operator has added to the `old` one.
+/// Returns the `new` unit text, plus the directories and variables that an operator has added to
+/// the `old` one.
 pub(crate) fn with_additions(new: &str, old: &str) -> String {
     const ADDABLE: [&str; 5] =
         ["BindPaths=", "BindReadOnlyPaths=", "ReadWritePaths=", "Environment=", "EnvironmentFile="];
@@ -57,7 +59,8 @@ pub(crate) fn with_additions(new: &str, old: &str) -> String {
     new.replacen("\n[Install]", &format!("{added}\n[Install]"), 1)
 }
 
-/// The settings of an `old` unit that a `new` one lacks, apart from those that every upgrade replaces.
+/// Returns the settings of an `old` unit that a `new` one lacks, apart from those that every
+/// upgrade replaces.
 pub(crate) fn dropped_lines<'a>(new: &str, old: &'a str) -> Vec<&'a str> {
     const REPLACED: [&str; 4] = ["#", "ExecStart=", "After=", "BindReadOnlyPaths="];
     let is_dropped = |line: &&str| {
@@ -78,6 +81,7 @@ pub(crate) fn start(name: &str) -> anyhow::Result<()> {
     run("systemctl", &["enable", "--now", "--no-block", &format!("firstcome@{name}")]).map(drop)
 }
 
+/// Stops the node's systemd service, and disables it at boot.
 pub(crate) fn stop(name: &str) -> anyhow::Result<()> {
     run("systemctl", &["disable", "--now", &format!("firstcome@{name}")]).map(drop)
 }
@@ -107,22 +111,24 @@ pub(crate) fn restart(name: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Reads the systemd property `key` of the service of node `name`.
 fn property(name: &str, key: &str) -> Option<String> {
     run("systemctl", &["show", "--value", "--property", key, &format!("firstcome@{name}")]).ok()
 }
 
-/// The program of the node's process, if it runs. The path works even if that file was replaced.
+/// Returns the program of the node's process, if it runs. The path works even if that file was
+/// replaced.
 pub(crate) fn running_program(name: &str) -> Option<PathBuf> {
     Some(PathBuf::from(format!("/proc/{}/exe", property(name, "MainPID")?)))
         .filter(|it| it.exists())
 }
 
-/// The exit code of the node's last process.
+/// Returns the exit code of the node's last process.
 pub(crate) fn exit_code(name: &str) -> Option<i32> {
     property(name, "ExecMainStatus")?.parse().ok()
 }
 
-/// The end of the node's log if it has stopped for good, or systemd keeps restarting it.
+/// Returns the end of the node's log if it has stopped for good, or systemd keeps restarting it.
 pub(crate) fn failure(name: &str) -> Option<String> {
     let unit = format!("firstcome@{name}");
     let state = property(name, "SubState")?;

@@ -33,7 +33,8 @@ pub(super) struct Browsers {
 }
 
 impl Browsers {
-    /// Opens and closes the port until the returned server is drained.
+    /// Spawns a server that keeps the HTTPS port open while this node should serve browsers, until
+    /// it is shut down.
     pub(super) fn start(self) -> Server {
         Server::spawn(|shutdown| async move {
             let (mut open, mut draining) = (None, JoinSet::new());
@@ -49,6 +50,9 @@ impl Browsers {
         })
     }
 
+    /// Opens and closes the HTTPS port as the node's ability to sell changes, and reports a port
+    /// that stays closed. `open` holds the running server, and `draining` those that are shutting
+    /// down. Never returns.
     async fn follow(&self, open: &mut Option<Server>, draining: &mut JoinSet<()>) {
         let (mut sold_at, mut was_fine_at) = (Instant::now(), Instant::now());
         let mut listen_error = None;
@@ -99,7 +103,7 @@ impl Browsers {
         }
     }
 
-    /// Why the port is closed although the node can sell.
+    /// Explains why the HTTPS port is closed: `listen_error`, or else a missing certificate.
     fn describe_fault(&self, listen_error: Option<&str>) -> String {
         let (port, name) = (self.address.port(), self.options.site.address().unwrap_or_default());
         listen_error.map_or_else(
@@ -112,6 +116,7 @@ impl Browsers {
         )
     }
 
+    /// Binds the HTTPS port, and starts serving browsers on it.
     fn open(&self) -> anyhow::Result<Server> {
         let listener = listen(SETTING, self.address)?;
         tracing::info!(address = %self.address, "serving browsers");

@@ -32,13 +32,14 @@ pub(super) struct Addresses {
 }
 
 impl Addresses {
-    /// Waits until this machine has all of them. A node without a shared master key stays alone, and
-    /// gets no peer address.
+    /// Resolves the listen addresses, and waits up to 30 s for them to exist on this machine. A
+    /// node without a shared master key cannot have peers, so it gets no peer address.
     pub(super) async fn resolve(
         settings: &Settings,
         has_shared_key: bool,
     ) -> Result<Self, ExitError> {
-        let wanted = wanted(settings, settings.own_entry().is_some() && has_shared_key);
+        let wanted =
+            configured_addresses(settings, settings.own_entry().is_some() && has_shared_key);
         let (since, mut logged) = (Instant::now(), String::new());
         loop {
             let (mut found, mut missing) = ([None; 5], Vec::new());
@@ -66,7 +67,8 @@ impl Addresses {
     }
 }
 
-fn wanted(settings: &Settings, has_peers: bool) -> [(&'static str, Option<&str>); 5] {
+/// Returns the key of each `node.listen` setting, with its address if the node uses it.
+fn configured_addresses(settings: &Settings, has_peers: bool) -> [(&'static str, Option<&str>); 5] {
     [
         ("node.listen.api", Some(settings.api_listen())),
         ("node.listen.peer", has_peers.then(|| settings.peer_listen())),
@@ -79,7 +81,7 @@ fn wanted(settings: &Settings, has_peers: bool) -> [(&'static str, Option<&str>)
 /// Fails if a node could not listen where these settings say.
 pub(crate) async fn check_ports(settings: &Settings) -> anyhow::Result<()> {
     let mut held = Vec::new();
-    for (key, address) in wanted(settings, true) {
+    for (key, address) in configured_addresses(settings, true) {
         if let Some(address) = address {
             held.push(bind(key, address).await?);
         }
@@ -87,12 +89,13 @@ pub(crate) async fn check_ports(settings: &Settings) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Binds `host:port`. Errors say that `key` changes it.
+/// Resolves and binds `host:port`. Errors name `key` as the setting to change.
 pub(crate) async fn bind(key: &str, address: &str) -> anyhow::Result<TcpListener> {
     listen(key, find(key, address).await?)
 }
 
-/// The first address of `host:port` that this machine has. The error is temporary if one may still come.
+/// Resolves `host:port` to its first address that belongs to this machine. The error is temporary
+/// if such an address may still appear.
 async fn find(key: &str, address: &str) -> Result<SocketAddr, ExitError> {
     let not_yet = |why: String| ExitError::new(Exit::Temporary, format!("{key}: {why}"));
     let all: Vec<_> = match tokio::net::lookup_host(address).await {
@@ -119,7 +122,8 @@ async fn find(key: &str, address: &str) -> Result<SocketAddr, ExitError> {
     })
 }
 
-/// What to bind for an address, unless this machine lacks it. Without IPv6, `[::]` means `0.0.0.0`.
+/// Returns the address to bind, or `None` if `address` does not belong to this machine. Without
+/// IPv6, `[::]` becomes `0.0.0.0`.
 fn local(address: SocketAddr) -> Option<SocketAddr> {
     let mut any_port = address;
     any_port.set_port(0);

@@ -15,28 +15,29 @@ use anyhow::Context as _;
 use firstcome_raft::{Member, MemberRole, Node};
 use firstcome_storage::DataDir;
 
-/// Where the permit for a data directory is.
+/// Returns the path of the marker file `DIR.new`, which permits forming a cluster.
 pub(crate) fn path(data_dir: &Path) -> PathBuf {
     beside(data_dir, ".new")
 }
 
-/// Where the permit to join a cluster is.
+/// Returns the path of the marker file `DIR.join`, which permits joining a cluster.
 pub(crate) fn to_join(data_dir: &Path) -> PathBuf {
     beside(data_dir, ".join")
 }
 
+/// Returns the data directory's path with `ending` appended to its name.
 fn beside(data_dir: &Path, ending: &str) -> PathBuf {
     let mut path = data_dir.components().as_path().as_os_str().to_owned();
     path.push(ending);
     path.into()
 }
 
-/// Whether the node may form a cluster, or join one.
+/// Returns whether the node may form a cluster, or join one.
 fn is_any(data_dir: &Path) -> bool {
     exists(data_dir) || to_join(data_dir).exists()
 }
 
-/// Whether a node has data in this directory, or is about to get some.
+/// Returns whether a node has data in this directory, or is about to get some.
 pub(crate) fn is_in_use(data_dir: &Path) -> anyhow::Result<bool> {
     Ok(is_any(data_dir) || !DataDir::is_vacant(data_dir)?)
 }
@@ -50,7 +51,7 @@ pub(super) async fn spend_when_joined(node: Node, data_dir: PathBuf) {
     drop(fs::remove_file(to_join(&data_dir)));
 }
 
-/// Whether the node may form a cluster. If it has no data either, logs what to do.
+/// Returns whether the node may form a cluster. If it has no data either, logs what to do.
 pub(super) fn is_granted(data_dir: &Path) -> anyhow::Result<bool> {
     let (permit, is_granted) = (path(data_dir), exists(data_dir));
     if !is_granted && DataDir::is_vacant(data_dir)? {
@@ -64,7 +65,7 @@ pub(super) fn is_granted(data_dir: &Path) -> anyhow::Result<bool> {
     Ok(is_granted)
 }
 
-/// Removes the permit for good.
+/// Durably deletes the marker file that permits forming a cluster, if it exists.
 pub(super) fn spend(data_dir: &Path) -> anyhow::Result<()> {
     if !exists(data_dir) {
         return Ok(());
@@ -77,7 +78,8 @@ pub(super) fn spend(data_dir: &Path) -> anyhow::Result<()> {
     remove().with_context(|| format!("cannot remove {}", permit.display()))
 }
 
-/// Anything else by that name, such as a restored copy of the data, is somebody else's.
+/// Returns whether the permit to form a cluster exists. Only an empty file counts, because a
+/// restored copy of the data might have the same name.
 fn exists(data_dir: &Path) -> bool {
     path(data_dir).metadata().is_ok_and(|file| file.is_file() && file.len() == 0)
 }

@@ -2,17 +2,17 @@
 
 use tokio_rustls::rustls::pki_types::ServerName;
 
-/// What to say of an address that is not `host:port`.
+/// Returns the error message for an address that is not `host:port`.
 pub fn invalid(address: &str) -> String {
     format!("invalid address {address:?}: use host:port")
 }
 
-/// Whether an address ends in a port.
+/// Returns whether an address ends in a port.
 pub fn has_port(address: &str) -> bool {
     address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok())
 }
 
-/// A DNS name in lower case, or an IP address.
+/// Validates a DNS name or an IP address without a port, and returns it in lower case.
 pub fn parse_host(text: &str) -> Result<String, &'static str> {
     ServerName::try_from(text)
         .map(|_| text.to_ascii_lowercase())

@@ -33,12 +33,12 @@ pub struct Config {
 }
 
 impl Config {
-    /// The settings that differ from their defaults.
+    /// Returns the settings that differ from their defaults.
     pub fn changed(&self) -> impl Iterator<Item = EffectiveSetting> {
         self.show().into_iter().filter(|shown| shown.origin != Origin::Default)
     }
 
-    /// Each setting whose key ends in `_file`, with the file that it names.
+    /// Returns each setting whose key ends in `_file`, with the file that it names.
     pub fn files(&self) -> Vec<(&'static str, String)> {
         let mut settings = self.settings.clone();
         let all = SETTINGS.iter().filter(|setting| setting.key.ends_with("_file"));

@@ -29,7 +29,8 @@ pub(super) fn contradiction(settings: &Settings) -> Option<(&'static str, String
     Some((key, wrong))
 }
 
-/// The ports for browsers and their certificate need each other.
+/// Checks that the ports for browsers, the certificate and the shop's URL are configured together.
+/// Returns the key of the offending setting and the reason, or `None` if they are.
 fn for_browsers(settings: &Settings) -> Option<(&'static str, &'static str)> {
     let (https, http) = (settings.https_listen().is_some(), settings.http_listen().is_some());
     let has_acme = !settings.acme().name.is_empty();

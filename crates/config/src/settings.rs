@@ -425,27 +425,27 @@ impl Settings {
         Some(self.listen_ops.as_str()).filter(|address| !address.is_empty())
     }
 
-    /// `node.listen.https`, if it is set.
+    /// Returns `node.listen.https`, if it is set.
     pub fn https_listen(&self) -> Option<&str> {
         Some(self.listen_https.as_str()).filter(|address| !address.is_empty())
     }
 
-    /// `node.listen.http`, if it is set.
+    /// Returns `node.listen.http`, if it is set.
     pub fn http_listen(&self) -> Option<&str> {
         Some(self.listen_http.as_str()).filter(|address| !address.is_empty())
     }
 
-    /// `node.step_aside_after`
+    /// Returns `node.step_aside_after`: how long a node that cannot sell keeps its HTTPS port open.
     pub const fn step_aside_after(&self) -> Duration {
         self.step_aside_after
     }
 
-    /// `tls.acme`
+    /// Returns the `tls.acme` settings.
     pub const fn acme(&self) -> &AcmeOptions {
         &self.tls.acme
     }
 
-    /// Where browsers reach the shop: `setup.url`, or else `tls.acme.name`.
+    /// Returns where browsers reach the shop: `setup.url`, or else `tls.acme.name`.
     pub fn shop_url(&self) -> Option<ShopUrl> {
         self.setup_url().or_else(|| self.tls.acme.name.parse().ok())
     }
@@ -495,7 +495,7 @@ impl Settings {
         BackupOptions { reserve: self.disk_low, ..self.backups.clone() }
     }
 
-    /// `backup.dir` and `backup.archive_dir`, as far as they are set.
+    /// Returns `backup.dir` and `backup.archive_dir`, as far as they are set.
     pub fn backup_dirs(&self) -> Vec<PathBuf> {
         [&self.backups.dir, &self.archive.dir]
             .into_iter()
@@ -531,7 +531,8 @@ impl Settings {
         workers(self.raft_workers, 2)
     }
 
-    /// Threads of the API runtime: `runtime.api_workers`, by default one for each CPU core.
+    /// Returns the number of threads of the API runtime: `runtime.api_workers`, by default one for
+    /// each CPU core.
     pub fn api_workers(&self) -> usize {
         workers(self.api_workers, 1)
     }
@@ -610,8 +611,8 @@ impl Settings {
     }
 }
 
-/// A number of threads, where 0 stands for half as many as CPU cores, rounded up. The two runtimes
-/// share the cores: with more threads than cores, wake-ups took a fifth of the CPU time of one node.
+/// Returns `number` as a thread count. For 0, returns the number of CPU cores divided by
+/// `cores_per_thread`, rounded up.
 fn workers(number: u64, cores_per_thread: usize) -> usize {
     match count(number) {
         0 => std::thread::available_parallelism()

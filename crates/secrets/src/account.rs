@@ -23,8 +23,8 @@ pub struct Profile {
     pub phone: String,
 }
 
-/// The keyed hashes that an account may be found by, with the numbers of their keys. New accounts
-/// use the first; the others exist only during a key rotation.
+/// Returns the keyed hashes that an account may be found by, with the numbers of their keys. New
+/// accounts use the first; the others exist only during a key rotation.
 pub fn email_indexes(
     own: &ClusterKeys,
     email: &EmailAddress,
@@ -43,8 +43,8 @@ pub fn mailbox(own: &ClusterKeys, email: &EmailAddress) -> Digest {
     own.fairness.digest("mailbox", &[email.mailbox().as_bytes()])
 }
 
-/// The user with this e-mail address. All hashes are looked up in one view, because a key rotation
-/// may be moving the account from one hash to another.
+/// Returns the user with this e-mail address. All hashes are looked up in one view, because a key
+/// rotation may be moving the account from one hash to another.
 pub fn find(rows: &impl View, own: &ClusterKeys, email: &EmailAddress) -> Option<Arc<User>> {
     let mut indexes = email_indexes(own, email);
     let id = indexes.find_map(|(_, index)| by_email(rows, index))?;
@@ -96,7 +96,7 @@ pub fn seal_name(key: &DataKey, name: &ExternalName) -> Result<Sealed, SealError
     key.seal(AccountField::External, &plain)
 }
 
-/// The issuer and subject of a shop's own user; `None` for other users.
+/// Returns the issuer and subject of a shop's own user; `None` for other users.
 pub fn external_name(keys: &Keys, user: &User) -> Result<Option<ExternalName>, SealError> {
     let Some(sealed) = &user.external else { return Ok(None) };
     let key = DataKey::of(keys, Some(user))?.ok_or(SealError::Failed)?;

@@ -145,8 +145,8 @@ fn normalise(text: &str) -> Zeroizing<String> {
     Zeroizing::new(text.nfkc().flat_map(char::to_lowercase).nfkc().collect())
 }
 
-/// Whether a character may appear before the `@`: neither white space nor invisible, nor one that
-/// means something else in the header of a mail.
+/// Returns whether a character may appear before the `@`: neither white space nor invisible, nor
+/// one that means something else in the header of a mail.
 fn is_allowed(c: char) -> bool {
     let is_invisible = matches!(
         c,

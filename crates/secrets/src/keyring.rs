@@ -102,7 +102,7 @@ impl KeyLoader {
         Self { node, keys, creating: Mutex::new(()) }
     }
 
-    /// The node's keys, which are kept up to date with the keyring.
+    /// Returns the node's keys, which are kept up to date with the keyring.
     pub fn keys(&self) -> Arc<Keys> {
         Arc::clone(&self.keys)
     }
@@ -236,8 +236,9 @@ impl KeyLoader {
         Some(KeyringCreate { node: self.node.id(), versions: self.versions(), keys })
     }
 
-    /// Reports this node's versions, unless the keyring has them already. `told` stamps the keyring
-    /// at the last report, so that a refused report is not repeated until the keyring changes.
+    /// Reports this node's master key versions to the cluster, unless the keyring has them already.
+    /// `told` holds the keyring's stamp at the last report, so that a refused report is not
+    /// repeated until the keyring changes.
     async fn report(&self, told: &mut Option<RowStamp>) {
         let (node, versions) = (self.node.id(), self.versions());
         let Ok(Some(row)) = self.node.read(|rows| rows.get::<keyring::Keyring>(())) else { return };

@@ -75,7 +75,7 @@ pub struct RecoveryCodes {
 }
 
 impl RecoveryCodes {
-    /// Generates a full set for the owner of a key.
+    /// Generates a full set of recovery codes, with their MACs under the user's key.
     pub fn draw(key: &DataKey) -> Result<Self, SealError> {
         let mut codes = Self { texts: Vec::new(), macs: Vec::new() };
         for _ in 0..RECOVERY_CODES {

@@ -42,7 +42,7 @@ pub struct Issued {
     pub expires_at: String,
 }
 
-/// Makes an authority. Never overwrites one.
+/// Creates a self-signed certificate authority in `dir`. Fails if there already is one.
 pub fn init(dir: &Path, days: u16) -> anyhow::Result<Issued> {
     if dir.join("ca.key").exists() || dir.join("ca.pem").exists() {
         let message = format!(
@@ -60,7 +60,8 @@ pub fn init(dir: &Path, days: u16) -> anyhow::Result<Issued> {
     save(dir, "ca", &params.self_signed(&key)?, &key, params.not_after)
 }
 
-/// Makes a certificate and its key, in place of earlier ones. It ends no later than its authority.
+/// Issues a certificate and key for `holder` from the authority in `dir`, replacing earlier files.
+/// The certificate expires no later than the authority.
 pub fn issue(dir: &Path, holder: Holder<'_>, days: u16) -> anyhow::Result<Issued> {
     let (issuer, end) = open(dir).map_err(|why| {
         let dir = dir.display();
@@ -70,12 +71,12 @@ pub fn issue(dir: &Path, holder: Holder<'_>, days: u16) -> anyhow::Result<Issued
     })?;
     let (name, names, usages) = match holder {
         Holder::Node { id, hosts } => {
-            let hosts = remembered(&dir.join(format!("node-{id}.hosts")), hosts)?;
+            let hosts = merge_hosts(&dir.join(format!("node-{id}.hosts")), hosts)?;
             let names = [&NodeCertificate::names(id), hosts.as_slice()].concat();
             (format!("node-{id}"), names, vec![ServerAuth, ClientAuth])
         }
         Holder::Api(hosts) => {
-            let mut names = remembered(&dir.join("api.hosts"), hosts)?;
+            let mut names = merge_hosts(&dir.join("api.hosts"), hosts)?;
             names.push(API_NAME.to_owned());
             ("api".to_owned(), names, vec![ServerAuth])
         }
@@ -91,8 +92,9 @@ pub fn issue(dir: &Path, holder: Holder<'_>, days: u16) -> anyhow::Result<Issued
     save(dir, &name, &params.signed_by(&key, &issuer)?, &key, params.not_after)
 }
 
-/// The hosts of earlier certificates, and these: one that dropped any would break REST there.
-fn remembered(file: &Path, hosts: &[String]) -> anyhow::Result<Vec<String>> {
+/// Adds `hosts` to the list in `file`, and returns the whole list, so that a reissued certificate
+/// still covers all earlier hosts.
+fn merge_hosts(file: &Path, hosts: &[String]) -> anyhow::Result<Vec<String>> {
     let mut all: Vec<String> = match secret::read_file(file) {
         Ok(text) => secret::lines(&text).filter(|it| !it.is_empty()).map(str::to_owned).collect(),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),

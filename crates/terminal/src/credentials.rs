@@ -39,7 +39,8 @@ pub fn load(file: &Path) -> Result<MasterKey, ExitError> {
     })
 }
 
-/// The remedy for a key file that belongs to another user, as one that root has copied in does.
+/// Returns the remedy for a key file that belongs to another user, as one that root has copied in
+/// does.
 fn advice_on_owner(file: &Path, error: &KeyError) -> Option<String> {
     let user = rustix::process::geteuid();
     let is_denied = matches!(error, KeyError::Io { source, .. } if source.kind() == ErrorKind::PermissionDenied);
@@ -55,7 +56,7 @@ fn advice_on_owner(file: &Path, error: &KeyError) -> Option<String> {
     })
 }
 
-/// The master key from the environment, if it is set there.
+/// Returns the master key from the environment, if it is set there.
 pub fn from_environment() -> Result<Option<MasterKey>, ExitError> {
     if let Some(file) = std::env::var_os(KEY_FILE_VARIABLE) {
         return load(Path::new(&file)).map(Some);
@@ -69,8 +70,8 @@ pub fn from_environment() -> Result<Option<MasterKey>, ExitError> {
     Ok(Some(key))
 }
 
-/// Keys for signing tokens, from the given file, the environment, or the development node in the
-/// current directory. `None` if there is no key.
+/// Returns keys for signing tokens, from the given file, the environment, or the development node
+/// in the current directory. `None` if there is no key.
 pub fn find(key_file: Option<&PathBuf>) -> Result<Option<Keys>, ExitError> {
     find_master(key_file)?.map(|key| derive(&key)).transpose()
 }
@@ -88,7 +89,7 @@ pub(crate) fn find_master(key_file: Option<&PathBuf>) -> Result<Option<MasterKey
     }
 }
 
-/// The master key of [`find`], or else that of this host, if this user can see it.
+/// Looks for the master key as [`find`] does, and then in this host's key file if that is readable.
 pub(crate) fn find_on_host(key_file: Option<&PathBuf>) -> Result<Option<MasterKey>, ExitError> {
     let own = Path::new(HOST_DIR).join("master.key");
     match find_master(key_file)? {
@@ -97,7 +98,8 @@ pub(crate) fn find_on_host(key_file: Option<&PathBuf>) -> Result<Option<MasterKe
     }
 }
 
-/// The master key, without which the command can do nothing.
+/// Loads the master key from the given file, the environment, a development node or this host.
+/// Fails if there is none.
 pub fn require_master(key_file: Option<&PathBuf>) -> Result<MasterKey, ExitError> {
     find_on_host(key_file)?.ok_or_else(|| {
         ExitError::config(
@@ -137,7 +139,7 @@ pub fn create_key_file(file: &Path, key: &MasterKey) -> anyhow::Result<()> {
         .with_context(|| format!("cannot write {}", file.display()))
 }
 
-/// Appends a new version to a key file, and answers its number.
+/// Appends a new version to a master key file, and returns its number.
 pub fn add_version(file: &Path) -> anyhow::Result<u32> {
     let (version, lines) = load(file)?
         .next_lines()
@@ -164,7 +166,7 @@ pub fn add_version(file: &Path) -> anyhow::Result<u32> {
     Ok(version)
 }
 
-/// A new user id.
+/// Returns a new user id.
 pub fn fresh_user() -> UserId {
     UserId::new(uuid::Uuid::now_v7().as_u128())
 }

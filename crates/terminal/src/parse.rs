@@ -12,29 +12,29 @@ use serde_json::Value;
 /// The name in the help of every value that is a duration. `remarks` finds such arguments by it.
 pub const DURATION: &str = "DURATION";
 
-/// A duration such as `1h30m`, or a number of seconds.
+/// Parses a duration such as `1h30m`, or a number of seconds.
 pub fn span(text: &str) -> Result<Duration, String> {
     let seconds = bare_seconds(text).map(Duration::from_secs);
     seconds.map_or_else(|| duration::read(text), Ok).map_err(|why| why.to_string())
 }
 
-/// The same in whole seconds, which the API takes.
+/// Parses a duration into whole seconds, and rejects fractions of a second.
 pub fn seconds(text: &str) -> Result<u64, String> {
     let span = span(text)?;
     if span.subsec_nanos() == 0 { Ok(span.as_secs()) } else { Err("use whole seconds".to_owned()) }
 }
 
-/// The seconds of a duration without a unit.
+/// Parses a number of seconds that has no unit.
 pub fn bare_seconds(text: &str) -> Option<u64> {
     blank::trim(text).parse().ok()
 }
 
-/// A count such as `1,000`.
+/// Parses a count such as `1,000`.
 pub fn count<T: TryFrom<u64>>(text: &str) -> Result<T, CountError> {
     number::count_as(text)
 }
 
-/// A count from `min` to `max`, which must fit `T`.
+/// Returns a parser for a count from `min` to `max`, which must fit `T`.
 pub fn between<T: TryFrom<u64>>(min: u64, max: u64) -> impl Fn(&str) -> Result<T, String> + Clone {
     move |text| {
         let count = number::count(text).ok().filter(|count| (min..=max).contains(count));
@@ -43,34 +43,34 @@ pub fn between<T: TryFrom<u64>>(min: u64, max: u64) -> impl Fn(&str) -> Result<T
     }
 }
 
-/// A count with a sign, such as `-1,000`.
+/// Parses a signed count, such as `-1,000`.
 pub fn delta(text: &str) -> Result<i64, CountError> {
     number::signed(text)
 }
 
-/// `true` or `false`, also as `yes`, `N` or `1`.
+/// Parses a boolean: `true` or `false`, or a form such as `yes`, `N` or `1`.
 pub fn flag(text: &str) -> Result<bool, FlagError> {
     flag::read(text)
 }
 
-/// A pasted id. It is safe as a segment of a path; the node says whether it names anything.
+/// Cleans up a pasted id, and checks that it is safe as a segment of a URL path.
 pub fn id(text: &str) -> Result<String, &'static str> {
     let id = code::id(text).into_owned();
     let is_plain = id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
     if is_plain && !id.is_empty() { Ok(id) } else { Err("an id has only letters, digits and _") }
 }
 
-/// A pasted id of a user.
+/// Parses a pasted user id.
 pub fn user(text: &str) -> Result<UserId, String> {
     code::id(text).parse::<UserId>().map_err(|why| why.to_string())
 }
 
-/// A date as the API takes it. Any other text stays, for the node to refuse.
+/// Converts a date to the API's format. Other text is returned unchanged, for the node to reject.
 pub fn day(text: String) -> String {
     date::read(&text).map_or(text, format_date)
 }
 
-/// JSON.
+/// Parses an argument as JSON.
 pub fn json(text: &str) -> Result<Value, String> {
     serde_json::from_str(blank::trim(text)).map_err(|error| format!("invalid JSON: {error}"))
 }

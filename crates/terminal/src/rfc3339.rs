@@ -5,7 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 
-/// Milliseconds since 1970 by this machine's clock.
+/// Returns milliseconds since 1970 by this machine's clock.
 pub fn now_ms() -> i64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     i64::try_from(since.as_millis()).unwrap_or(i64::MAX)

@@ -46,7 +46,7 @@ pub struct Session {
 }
 
 impl Session {
-    /// The session of a response to a login or a refresh.
+    /// Builds a session from the response to a login or a refresh.
     pub fn of(
         email: &str,
         other_urls: &[String],
@@ -77,7 +77,8 @@ pub struct StoredSession {
 }
 
 impl StoredSession {
-    /// Whether its tokens may go to this URL without asking for a proof first.
+    /// Returns whether the session's tokens may be sent to this URL without first verifying that it
+    /// belongs to the same cluster.
     pub fn trusts(&self, url: &str) -> bool {
         let mut known = [&self.url].into_iter().chain(&self.session.other_urls).chain(&self.proven);
         known.any(|known| known == url)
@@ -98,7 +99,7 @@ pub struct Reservation(NamedTempFile);
 pub struct SessionFile(PathBuf);
 
 impl SessionFile {
-    /// The file of this user; an error if the environment names none.
+    /// Locates the current user's session file from the environment.
     pub fn locate() -> Result<Self, ExitError> {
         let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
         if let Some(path) = variable(FILE_VARIABLE) {
@@ -116,7 +117,7 @@ impl SessionFile {
         &self.0
     }
 
-    /// All sessions, the newest first.
+    /// Returns all sessions, the newest first.
     pub fn all(&self) -> anyhow::Result<Vec<StoredSession>> {
         let stored =
             |(url, session)| StoredSession { file: self.clone(), url, session, proven: None };
@@ -126,21 +127,21 @@ impl SessionFile {
         Ok(all)
     }
 
-    /// The session that was opened at a URL.
+    /// Returns the session that was opened at a URL.
     pub fn load(&self, url: &str) -> anyhow::Result<Option<Session>> {
         Ok(self.read()?.sessions.remove(url))
     }
 
-    /// Keeps a new session at a node, instead of any other.
+    /// Stores the session for a URL, replacing any earlier one.
     pub fn put(&self, url: &str, session: Session) -> anyhow::Result<()> {
         self.change(self.reserve()?, |sessions| {
             sessions.insert(url.to_owned(), session);
         })
     }
 
-    /// Keeps the successor of a refresh token, unless another process has logged out, or has kept
-    /// a successor, meanwhile: going back to an older token would end the session. `space` was
-    /// reserved before the node was asked for the successor.
+    /// Replaces the stored session with `next` if it still has the refresh token `presented`.
+    /// Otherwise another process has logged out or renewed it, and going back to an older token
+    /// would end the session. `space` must be reserved before the refresh request.
     pub fn renew(
         &self,
         space: Reservation,

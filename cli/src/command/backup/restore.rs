@@ -49,7 +49,8 @@ pub(super) struct RestoreArgs {
     /// Do not apply later erasures, blocks, demotions and key retirements again: they are the mistake.
     #[arg(long, requires = "archive")]
     no_reapply: bool,
-    /// What becomes of the connections that the backup holds. Required if it holds any.
+    /// Whether to keep the backup's connections to providers, relay and bucket. Required if it has
+    /// any.
     #[arg(long, value_name = "WHAT", value_enum)]
     connections: Option<Connections>,
     /// The new member's id, if members were added that neither backup nor archive knows.
@@ -117,7 +118,8 @@ pub(super) fn run(args: &RestoreArgs, json: bool) -> anyhow::Result<Exit> {
 }
 
 impl Choices {
-    /// Applies what must follow a restore, and makes `own` the only member.
+    /// Completes a restore: puts the shop on hold, reapplies later revocations, and makes `own` the
+    /// only member. Returns a report for the operator.
     pub(crate) fn finish(
         &self,
         restore: Restore,
@@ -163,7 +165,9 @@ impl Choices {
         Ok(Report { reached, node_id, fit, reapplied, rotated, warnings, paused })
     }
 
-    /// A rehearsal must not get live keys, and the real shop must not lose them in silence.
+    /// Derives the restore's purpose from `--connections`. Fails if the backup has connections and
+    /// the flag is missing: a rehearsal must not get live keys, and the real shop must not lose
+    /// them silently.
     fn purpose(&self, restore: &Restore) -> anyhow::Result<RestorePurpose> {
         let held = restore.read(|rows| {
             let held =
@@ -226,8 +230,8 @@ impl Choices {
     }
 }
 
-/// The command that raises the feature level by one. Its actor is not the cluster itself, because that
-/// would give the shop the defaults of a new one.
+/// Returns the command that raises the feature level by one. Its actor is not the cluster itself,
+/// because that would give the shop the defaults of a new one.
 fn raise_level(from: Level) -> Command {
     let raise = FeatureLevelRaise { to: from.0 + 1, release: RELEASE.to_owned() };
     let actor = Actor::User { id: credentials::fresh_user(), role: Role::Admin };
@@ -251,7 +255,7 @@ fn what_is_paused(purpose: RestorePurpose, rows: &ReadView) -> Option<&'static s
     }
 }
 
-/// What the restored node does not have.
+/// Returns warnings about changes after the restore point that the restored node lacks.
 fn left_out(source: &Source, reached: &Applied, chosen_id: Option<u64>) -> Vec<String> {
     let Some(archive) = &source.archive else {
         let more = chosen_id.map_or_else(String::new, |id| {
@@ -270,7 +274,7 @@ fn left_out(source: &Source, reached: &Applied, chosen_id: Option<u64>) -> Vec<S
 }
 
 impl Report {
-    /// The later changes that were applied again, in words.
+    /// Describes each change from after the restore point that was reapplied.
     pub(crate) fn reapplied(&self) -> Vec<String> {
         let rotated = self.rotated.iter().map(|name| format!("replaced the key {name}"));
         in_words(&self.reapplied).into_iter().chain(rotated).collect()

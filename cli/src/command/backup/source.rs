@@ -50,11 +50,12 @@ impl SourceArgs {
 }
 
 impl ArchiveArgs {
+    /// Returns whether `--archive` was given.
     pub(crate) const fn is_named(&self) -> bool {
         self.archive.is_some()
     }
 
-    /// Adds the archive to a backup, if one is named.
+    /// Adds the log archive and the replay target to `source`, if `--archive` was given.
     pub(crate) fn extend(&self, mut source: Source) -> anyhow::Result<Source> {
         let Some(dir) = &self.archive else { return Ok(source) };
         let BackupHeader { cluster_uuid, incarnation, .. } = &source.head;
@@ -86,7 +87,7 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    /// A backup alone.
+    /// Reads a backup's header, and returns a restore source without a log archive.
     pub(crate) fn of_backup(file: &Path, key_file: KeyFile) -> anyhow::Result<Self> {
         let head = head_of(file)?;
         let (file, target) = (file.to_owned(), RestoreTarget::End);
@@ -97,7 +98,8 @@ impl Source {
         Backup::open(&self.file, self.key_file.cipher()).map_err(with_advice)
     }
 
-    /// What the node attached to the backup. Fails without the right key.
+    /// Returns the decrypted attachment of the backup, which holds its host's settings. Fails
+    /// without the right master key.
     pub(crate) fn attachment(&self) -> anyhow::Result<Option<Vec<u8>>> {
         self.require_key()?;
         self.backup()?.attachment().map_err(with_advice)
@@ -125,8 +127,8 @@ impl Source {
         self.archive.as_ref()?.successors().iter().filter_map(Archive::newest).max()
     }
 
-    /// Makes a directory for a member, with the rows at the target, and has `finish` complete it. If
-    /// either fails, the directory is removed again.
+    /// Restores the state into `dir` for the member with this `(id, name)`, and calls `finish` to
+    /// complete it. If either step fails, the new directory is removed.
     pub(crate) fn restore<T>(
         &self,
         dir: &Path,

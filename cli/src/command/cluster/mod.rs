@@ -133,6 +133,7 @@ pub(crate) fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
+/// Creates an invitation for one new host, and prints its token.
 async fn invite(remote: Remote, format: Format) -> anyhow::Result<Exit> {
     let master = remote.master_key()?;
     let (token, InvitationBody { id, expires_at, .. }) =

@@ -28,6 +28,8 @@ use crate::node::{self, permit};
 /// How long the hosts get to open their ports for browsers, once there is a certificate.
 const OPEN_TIME: Duration = Duration::from_secs(20);
 
+/// Runs `init --address`: installs and starts the first node, and prints the join tokens and the
+/// setup link. Running it again continues an interrupted run.
 pub(super) async fn run(
     dir: Option<&Path>,
     address: IpAddr,
@@ -93,6 +95,8 @@ pub(super) async fn run(
     Ok(Exit::Done)
 }
 
+/// Returns `--url`. Fails unless it is an HTTPS URL with a DNS name, and the ACME terms were
+/// accepted.
 fn checked_url(answers: &Answers) -> Result<&ShopUrl, ExitError> {
     let url = answers.url.as_ref().filter(|url| is_certifiable(url));
     let url = url
@@ -100,11 +104,12 @@ fn checked_url(answers: &Answers) -> Result<&ShopUrl, ExitError> {
     require_terms(answers).map(|()| url)
 }
 
-/// Whether a URL is HTTPS with a name, and not with an IP address.
+/// Returns whether a URL is HTTPS with a name, and not with an IP address.
 pub(super) fn is_certifiable(url: &ShopUrl) -> bool {
     url.is_encrypted && url.host.trim_matches(['[', ']']).parse::<IpAddr>().is_err()
 }
 
+/// Fails unless `--accept-acme-terms` was given.
 pub(super) fn require_terms(answers: &Answers) -> Result<(), ExitError> {
     if answers.accept_acme_terms {
         return Ok(());
@@ -115,7 +120,8 @@ pub(super) fn require_terms(answers: &Answers) -> Result<(), ExitError> {
     ))
 }
 
-/// The settings of an earlier run, if its job can be finished.
+/// Checks that a host which is already set up matches the arguments and still has its data, and
+/// returns its `config`, so that `init` can continue.
 async fn resume(
     paths: &InstallPaths,
     config: Config,
@@ -150,6 +156,8 @@ async fn resume(
     Ok(config)
 }
 
+/// Validates the settings, ports and DNS records, writes the first host's files, and returns its
+/// configuration. Reuses data that `uninstall` has kept.
 async fn install(
     paths: &InstallPaths,
     address: IpAddr,
@@ -221,6 +229,7 @@ async fn require_reopenable(
     Ok(())
 }
 
+/// Fails if the DNS name does not resolve, and warns if it does not resolve to `address`.
 async fn check_records(name: &str, address: IpAddr) -> Result<(), ExitError> {
     let found = addresses_of(name, &[address]).await;
     let Some(other) = found.first() else {
@@ -238,6 +247,8 @@ async fn check_records(name: &str, address: IpAddr) -> Result<(), ExitError> {
     Ok(())
 }
 
+/// Orders the shop's certificate unless an order is running, and waits for it. Fails if the order
+/// yields no certificate.
 async fn await_certificate(
     client: &impl Fn() -> anyhow::Result<Client>,
     acme: &AcmeBody,

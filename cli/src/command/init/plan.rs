@@ -71,7 +71,7 @@ impl Plan {
         !self.answers.hosts.is_empty()
     }
 
-    /// Whether the machines may have only IPv6, so that the proxy has to listen there too.
+    /// Returns whether the machines may have only IPv6, so that the proxy has to listen there too.
     pub(super) fn may_need_ipv6(&self) -> bool {
         self.answers.hosts.iter().any(|host| host.parse::<Ipv4Addr>().is_err())
     }

@@ -96,11 +96,11 @@ pub(super) fn of(plan: &Plan) -> Result<Settings, ExitError> {
     let mut builder = Builder::default();
     production(&mut builder)?;
     nodes(&mut builder, plan)?;
-    answered(&mut builder, &plan.answers)?;
+    apply_answers(&mut builder, &plan.answers)?;
     Ok(Settings { text: text(plan, &builder.config), secrets: builder.secrets })
 }
 
-/// The settings of a host that serves browsers itself, where nothing else says otherwise.
+/// Returns the default production settings of a host that serves `url` without a proxy.
 pub(super) fn of_any_host(url: &ShopUrl) -> Result<SettingsFile, ExitError> {
     let mut builder = Builder::default();
     production(&mut builder)?;
@@ -109,10 +109,10 @@ pub(super) fn of_any_host(url: &ShopUrl) -> Result<SettingsFile, ExitError> {
     SettingsFile::of(&builder.config, |_| None)
 }
 
-/// Only the settings that the flags ask for.
+/// Returns only the settings that follow from the flags of `init`.
 pub(super) fn of_flags(answers: &Answers) -> Result<SettingsFile, ExitError> {
     let mut builder = Builder::default();
-    answered(&mut builder, answers)?;
+    apply_answers(&mut builder, answers)?;
     SettingsFile::of(&builder.config, |path| {
         let known =
             builder.secrets.iter().find(|(name, _)| path.strip_prefix("{dir}/") == Some(name));
@@ -120,7 +120,8 @@ pub(super) fn of_flags(answers: &Answers) -> Result<SettingsFile, ExitError> {
     })
 }
 
-fn answered(builder: &mut Builder, answers: &Answers) -> Result<(), ExitError> {
+/// Adds the settings from the operator's flags and answers to `builder`.
+fn apply_answers(builder: &mut Builder, answers: &Answers) -> Result<(), ExitError> {
     mail(builder, answers)?;
     payments(builder, &answers.provider)?;
     builder.set_some("setup.url", answers.url.as_ref())?;
@@ -128,7 +129,7 @@ fn answered(builder: &mut Builder, answers: &Answers) -> Result<(), ExitError> {
     answers.set.iter().try_for_each(|assignment| builder.config.set(assignment))
 }
 
-/// A real shop has no sandbox, and its mail waits until there is a relay.
+/// Adds the production defaults: no payment sandbox, and no mail transport until a relay is set.
 fn production(builder: &mut Builder) -> Result<(), ExitError> {
     builder.set("node.production", "true")?;
     builder.set("payments.sandbox", "false")?;

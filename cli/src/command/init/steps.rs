@@ -85,6 +85,7 @@ fn program(plan: &Plan) -> String {
     if is_on_path { "firstcome".to_owned() } else { word(&plan.program) }
 }
 
+/// Returns the instruction that tells the operator how to log in to the new cluster.
 fn login(plan: &Plan) -> Step {
     let urls: Vec<_> = plan.nodes.iter().map(|node| plan.url_of(node)).collect();
     let (urls, authority) = (word(&urls.join(",")), file(plan, "certs/ca.pem"));

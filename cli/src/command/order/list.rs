@@ -35,10 +35,11 @@ pub(super) struct Args {
     /// Whose subject --external-subject is, if several issuers are configured.
     #[arg(long, requires = "external_subject")]
     issuer: Option<String>,
-    /// With --staff: only orders that are listed for staff, for any reason or for one.
+    /// With --staff: only orders that need attention, for this reason or for any.
     #[arg(long, requires = "staff", value_name = "REASON", value_parser = ["any", "withdrawal", "label_outdated", "called_off", "refund_held"])]
     attention: Option<String>,
-    /// With --staff: only orders whose parcel has to wait beyond today, or only the others.
+    /// With --staff: true lists only pre-orders that cannot ship yet, and false only the other
+    /// orders.
     #[arg(long, requires = "staff", value_name = "BOOL", value_parser = ["true", "false"])]
     pre_order: Option<String>,
     #[command(flatten)]

@@ -146,7 +146,7 @@ enum Verb {
         /// Refund its units, or request their return if they were shipped.
         #[arg(long, group = "verdict")]
         accept: bool,
-        /// Let the order go on.
+        /// Reject the withdrawal; the order continues.
         #[arg(long, group = "verdict", requires = "reason")]
         reject: bool,
         /// Why, 1 to 200 characters; the customer sees it.
@@ -178,7 +178,7 @@ enum Verb {
         #[arg(help = ORDER)]
         id: OrderName,
     },
-    /// Staff: find orders by what a buyer or a bank quotes.
+    /// Staff: find orders by number, name, phone number, tracking number or reference.
     Search(search::Args),
     /// Staff: show the delivery address; who asks and why goes into the audit log.
     Reveal {
@@ -245,7 +245,7 @@ enum Verb {
         /// The units cannot be sold again.
         #[arg(long, group = "condition")]
         scrap: bool,
-        /// Only these units came, and go on sale again, such as sal_...=1; repeat it for more.
+        /// Units that came back and can be sold again, such as sal_...=1; repeat it for more.
         #[arg(long, value_name = "ID=QUANTITY", value_parser = refund::parse_line, group = "condition", conflicts_with_all = ["restock", "scrap"])]
         good: Vec<(PoolId, u32)>,
         /// Like --good, for units that cannot be sold again.

@@ -26,6 +26,8 @@ impl Args {
     }
 }
 
+/// Formats search results as a table, followed by how far back the search went and how to continue
+/// it.
 fn described(search: &OrderSearchBody) -> String {
     let reach = search.searched_back_to.as_ref().map(|at| {
         let names =

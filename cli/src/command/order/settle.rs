@@ -18,13 +18,14 @@ pub(super) struct Args {
     /// Payment reference to record.
     #[arg(long)]
     reference: Option<String>,
-    /// What came, such as 49.90 or 49.90EUR [default: what is still to be paid].
+    /// Amount received, such as 49.90 or 49.90EUR [default: what is still to be paid].
     #[arg(long)]
     amount: Option<Price>,
-    /// When it came: 2026-12-04 or 2026-12-04T10:00 in the shop's time zone, or -2d [default: now].
+    /// When the money arrived: 2026-12-04 or 2026-12-04T10:00 in the shop's time zone, or -2d
+    /// [default: now].
     #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
     received_at: Option<String>,
-    /// Accept another amount: a missing rest is waived, and a surplus is owed back.
+    /// Accept a different amount: a shortfall is waived, and a surplus is owed back.
     #[arg(long, requires = "amount")]
     accept_difference: bool,
     /// The order has ended or is paid already: record the money as owed back.
@@ -33,6 +34,7 @@ pub(super) struct Args {
 }
 
 impl Args {
+    /// Records a payment that was made outside any provider, and prints the order.
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
         let Self { id, reference, amount, received_at, accept_difference, late } = self;
         let amount = match &amount {

@@ -24,10 +24,11 @@ has ended, unless --reinstate places that order again.")]
 pub(super) struct Args {
     #[arg(help = ORDER)]
     id: OrderName,
-    /// What arrived, such as 24.90 or 24.90EUR.
+    /// Amount received, such as 24.90 or 24.90EUR.
     #[arg(long)]
     amount: Price,
-    /// What tells this transfer from others, such as the bank's id for it. An order takes each reference once.
+    /// Unique reference of the transfer, such as the bank's id for it. An order accepts each
+    /// reference once.
     #[arg(long)]
     reference: Option<String>,
     /// When it arrived: 2026-12-04 or 2026-12-04T10:00 in the shop's time zone, or -2d [default: now].
@@ -42,6 +43,7 @@ pub(super) struct Args {
 }
 
 impl Args {
+    /// Records a bank transfer for an order, and prints the order.
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
         let Self { id, amount, reference, received_at, reinstate, key } = self;
         let amount =
@@ -89,6 +91,7 @@ pub(super) struct Reversal {
 }
 
 impl Reversal {
+    /// Reverses or corrects a recorded bank transfer, and prints the order.
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
         let Self { id, number, amount, received_at } = self;
         let total = client.get(op::get_any_order(id.as_str())).await?.total;

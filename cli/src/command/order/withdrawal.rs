@@ -27,6 +27,7 @@ pub(super) struct Statement {
 }
 
 impl Statement {
+    /// Returns the `--line` arguments as request lines, or `None` if there are none.
     pub(super) fn lines(&self) -> Option<Vec<NewLine>> {
         (!self.lines.is_empty()).then(|| self.lines.iter().copied().map(refund::line).collect())
     }
@@ -36,12 +37,14 @@ impl Statement {
 pub(super) struct Record {
     #[command(flatten)]
     statement: Statement,
-    /// When the buyer made it: 2026-12-04 or 2026-12-04T10:00 in the shop's time zone, or -2d [default: now].
+    /// When the buyer declared the withdrawal: 2026-12-04 or 2026-12-04T10:00 in the shop's time
+    /// zone, or -2d [default: now].
     #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
     received_at: Option<String>,
 }
 
 impl Record {
+    /// Records a withdrawal on a buyer's behalf, and prints the result.
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
         let received_at = time::resolve(client, "--received-at", self.received_at, format).await?;
         let body = RecordedWithdrawal {
@@ -66,6 +69,7 @@ pub(super) struct WithCode {
 }
 
 impl WithCode {
+    /// Submits a withdrawal with a mailed code. Without `--code`, requests that mail instead.
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
         let Self { statement, email, code } = self;
         let Some(code) = code else {

@@ -344,6 +344,7 @@ fn lines(line: &Value) -> String {
     })
 }
 
+/// Formats a page of waitlist entries as a table.
 fn entries(page: &List<StaffEntryBody>) -> String {
     page_table(page, &["ID", "SALE", "CUSTOMER", "QUANTITY", "PLACE", "STATUS", "REASON"], |it| {
         cells![it.id, it.sale_id, it.customer_id, it.quantity, it.place, it.status, it.reason]

@@ -21,6 +21,7 @@ pub(super) struct Args {
 }
 
 impl Args {
+    /// Books, shows or cancels the buyer's reminder of a sale, and prints the result.
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
         if self.cancel {
             let done = |_: &Value| format!("the reminder of {} was canceled\n", self.id);

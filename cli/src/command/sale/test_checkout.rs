@@ -11,6 +11,8 @@ use firstcome_terminal::output::{Cell as _, Format, cells, table_of};
 /// The other shop is asked for each SKU, at its own pace.
 const RESPONSE_TIME: Duration = Duration::from_secs(185);
 
+/// Tests the checkout of sale `id` in the other shop, and prints the findings. With `order`, the
+/// test also creates a real order there.
 pub(super) async fn run(
     client: Client,
     id: &str,
@@ -44,7 +46,7 @@ pub(super) async fn run(
     Ok(if has_failed { Exit::Refused } else { exit })
 }
 
-/// The sentences of a finding, with the values that it is about.
+/// Formats a finding's explanation, followed by the totals or the value that it is about.
 fn detail(it: &CheckoutFinding) -> String {
     match (&it.expected_total, &it.value) {
         (Some(ours), _) => {

@@ -38,6 +38,8 @@ pub(super) struct Args {
     allow_downgrade: bool,
 }
 
+/// Runs `upgrade install`: installs the running program as this host's service unless it is
+/// already, and prints the next step.
 pub(super) async fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
     let paths = InstallPaths::new(None)?;
     let config = paths
@@ -88,6 +90,8 @@ struct Host<'a> {
 }
 
 impl<'a> Host<'a> {
+    /// Works out the program path and the systemd unit for the upgrade. Fails if a package owns the
+    /// installed program and the running one is another file.
     fn new(
         paths: &InstallPaths,
         config: &'a Config,
@@ -113,7 +117,7 @@ impl<'a> Host<'a> {
         Ok(Self { name: config.settings.node_name(), client, old_unit, old_path, unit, path })
     }
 
-    /// Whether the node runs this program already, from the right path and unit.
+    /// Returns whether the node runs this program already, from the right path and unit.
     fn is_current(&self) -> bool {
         self.unit == self.old_unit
             && program::is_same(program::OWN, &self.path)
@@ -124,6 +128,8 @@ impl<'a> Host<'a> {
         unit::running_program(self.name).is_some_and(|it| program::is_same(program::OWN, it))
     }
 
+    /// Drains the node, replaces its program and unit, and restarts it. Rolls back if the new
+    /// program exits, unless the upgrade is already finalized.
     async fn upgrade(&self, args: &Args) -> anyhow::Result<()> {
         let running = unit::running_program(self.name);
         let old_program = running.unwrap_or_else(|| self.old_path.clone().into());
@@ -260,6 +266,7 @@ impl<'a> Host<'a> {
         Ok("The earlier program and unit are back, but they do not start either.".to_owned())
     }
 
+    /// Installs the program at `source` and the given unit text, and restarts the node.
     fn switch_to(&self, source: &Path, unit: &str) -> anyhow::Result<()> {
         program::copy(source, &self.path)?;
         file::replace(Path::new(unit::FILE), unit, 0o644, None)?;
@@ -270,7 +277,7 @@ impl<'a> Host<'a> {
 const STAYS_FINALIZED: &str =
     "The upgrade is finalized, so the earlier program cannot run the data, and the new one stays.";
 
-/// The paths at which the replaced program and unit are saved.
+/// Returns the paths at which the replaced program and unit are saved.
 fn previous_files() -> [PathBuf; 2] {
     ["firstcome", "firstcome@.service"].map(|name| Path::new(program::PREVIOUS_DIR).join(name))
 }
@@ -297,13 +304,14 @@ fn require_newer(
     )))
 }
 
-/// The sort key of a release number. A test build that simulates a later release sorts after the release
-/// that it is built from.
+/// Returns the sort key of a release number. A test build that simulates a later release sorts
+/// after the release that it is built from.
 fn release_order(release: &str) -> (Vec<u32>, bool) {
     let numbers = release.split('-').next().unwrap_or_default().split('.');
     (numbers.map_while(|it| it.parse().ok()).collect(), release.ends_with("-next"))
 }
 
+/// Returns a sentence that tells the operator the next step of the rolling upgrade.
 fn next_step(status: Option<&UpgradeBody>) -> String {
     let Some(status) = status else {
         return "`sudo firstcome upgrade status` says what is left.".to_owned();
@@ -323,6 +331,7 @@ fn refused(message: String) -> ExitError {
     ExitError::new(Exit::Refused, message)
 }
 
+/// Returns the error for a host that has no service from `init --address` or `join`.
 fn not_installed() -> ExitError {
     refused(
         "this command upgrades a systemd service that `firstcome init --address` or `firstcome join` has set up, and \

@@ -29,7 +29,8 @@ pub(super) enum Effect {
     Outage,
 }
 
-/// Fails if the shop has enough hosts to spare this one, but others are missing now.
+/// Determines whether restarting this node interrupts the shop. Fails if the cluster has three or
+/// more voters, but too few of the others are ready to keep a quorum.
 pub(super) async fn check(client: &Client, shop: &InstallationBody) -> anyhow::Result<Effect> {
     let voters: Vec<&MemberBody> =
         shop.members.iter().filter(|it| it.role == MemberRole::Voter).collect();
@@ -81,6 +82,7 @@ pub(super) async fn drain(
     }
 }
 
+/// Returns the error for a node that cannot be restarted now without an outage.
 fn cannot_spare(node: &str, why: &str) -> ExitError {
     let message = format!(
         "the shop cannot spare {node} now, so nothing was changed: {why}. Run this command again when all other hosts are ready"

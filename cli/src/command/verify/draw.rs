@@ -40,8 +40,8 @@ pub(super) struct Args {
     /// The JSON of your entry: shows that it is in the list, and its place. May be repeated.
     #[arg(long, value_name = "FILE")]
     receipt: Vec<PathBuf>,
-    /// A draw document, or a directory of --save, from an earlier time: nothing that it says may
-    /// have changed, and an outcome beside it may only have moved on. May be repeated.
+    /// A draw document, or a directory of --save, from an earlier time. Checks that the document is
+    /// unchanged, and that the current outcome follows from one saved with it. May be repeated.
     #[arg(long, value_name = "FILE")]
     earlier: Vec<PathBuf>,
     /// Keep the draw, its list and its outcome in this directory, to check them without the shop.

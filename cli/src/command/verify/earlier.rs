@@ -1,4 +1,4 @@
-//! Compares an outcome with one that was saved before: it may only have moved on.
+//! Checks that a draw's outcome is consistent with one that was saved earlier.
 
 use firstcome_api_types::outcome::OutcomeBody;
 use firstcome_api_types::words::{Fate, OutcomeState};
@@ -6,6 +6,8 @@ use firstcome_api_types::words::{Fate, OutcomeState};
 use super::document::Document;
 use super::outcome::{Finding, Outcome, Reported};
 
+/// Checks that a draw's current outcome can have followed from the `earlier` one: nothing was
+/// rewritten, and no counter went backwards.
 pub(super) fn moved_on(earlier: &Outcome, now: &Reported, draw: &Document) -> Finding {
     if let Some(wrong) = earlier.check(draw).into_iter().find_map(|(_, finding)| finding.err()) {
         return Err(format!("The earlier outcome does not fit this draw. {wrong}"));
@@ -53,7 +55,8 @@ pub(super) fn moved_on(earlier: &Outcome, now: &Reported, draw: &Document) -> Fi
     }
 }
 
-/// Staff can reinstate an expired order. If that place was removed, it is an act.
+/// Returns whether a place in a draw may go from status `old` to `new`. A place that the shop
+/// removed may get an order again only if the outcome lists a new intervention (`has_new_acts`).
 fn may_become(old: &Fate, new: &Fate, has_new_acts: bool) -> bool {
     let has_order = !matches!(new, Fate::Waiting | Fate::OverLimit);
     old == new

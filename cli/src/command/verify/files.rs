@@ -54,7 +54,7 @@ pub(super) fn documents(path: &Path) -> anyhow::Result<Vec<Document>> {
     document_paths(path)?.iter().map(|file| document(file)).collect()
 }
 
-/// The outcomes that were saved beside the documents that a path names.
+/// Loads the draw outcomes that were saved beside the draw documents at `path`.
 pub(super) fn outcomes(path: &Path) -> anyhow::Result<Vec<Outcome>> {
     let mut found = Vec::new();
     for file in document_paths(path)? {

@@ -183,6 +183,7 @@ fn change(DrawChangeBody { at, what, terms }: &DrawChangeBody) -> String {
     format!("At {at}, while entrants were waiting, the shop changed {what}.")
 }
 
+/// Describes one intervention of the shop in a draw as a sentence.
 fn act(DrawActBody { at, kind, count: number }: &DrawActBody) -> String {
     let units = count(*number, "unit", "units");
     let what = match kind {

@@ -50,7 +50,7 @@ impl<K> KeySet<K> {
         self.all().find(|(known, _)| *known == number).map(|(_, key)| key)
     }
 
-    /// Whether a key rotation is in progress.
+    /// Returns whether a key rotation is in progress.
     pub const fn is_changing(&self) -> bool {
         !self.others.is_empty()
     }

@@ -13,7 +13,7 @@ pub fn read_secret_file(path: &Path) -> Result<Zeroizing<String>, KeyError> {
     secret::read_file(path).map_err(|source| KeyError::Io { path: path.to_owned(), source })
 }
 
-/// Like `read_secret_file`, for a private key in PEM.
+/// Reads a private key in PEM. Fails if the file's permissions are too open.
 pub fn read_private_key_file(path: &Path) -> Result<Zeroizing<String>, KeyError> {
     require_private(path)?;
     secret::read_pem(path).map_err(|source| KeyError::Io { path: path.to_owned(), source })

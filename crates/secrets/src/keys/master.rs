@@ -76,7 +76,7 @@ impl MasterKey {
         Some(Self { versions: BTreeMap::from([(version, *key)]), newest: version })
     }
 
-    /// The keys with which nodes that share this master key authenticate each other.
+    /// Returns the keys with which nodes that share this master key authenticate each other.
     pub fn peer_keys(&self) -> PeerKeys {
         let secret =
             |(version, key): (&u32, &[u8; 32])| (*version, derive(key, "peer connections"));

@@ -63,13 +63,14 @@ impl Keys {
         keys.can_sign_and_verify().then_some(keys).ok_or(KeyError::Probe)
     }
 
-    /// A copy with the same versions, for a node that has not yet read its cluster's keyring.
+    /// Returns a copy with the same versions, for a node that has not yet read its cluster's
+    /// keyring.
     pub(crate) fn for_node(&self) -> Self {
         Self { versions: Arc::clone(&self.versions), ring: RwLock::new(None) }
     }
 
-    /// Whether a token signed by the JWT crate verifies. Without a crypto backend that crate panics
-    /// on first use, and this check makes that happen at startup.
+    /// Returns whether a token signed by the JWT crate verifies. Without a crypto backend that
+    /// crate panics on first use, and this check makes that happen at startup.
     fn can_sign_and_verify(&self) -> bool {
         let signed = self.signer().and_then(|version| {
             let key = &version.tokens;
@@ -79,14 +80,14 @@ impl Keys {
         signed == Some(true)
     }
 
-    /// The version that signs and seals. Until a keyring names the active one, it is the oldest:
-    /// every node has that, while some may still lack a newer one.
+    /// Returns the master key version that signs and seals. Until a keyring names the active one,
+    /// that is the oldest, because some nodes may still lack a newer one.
     pub fn signer(&self) -> Option<&Version> {
         let active = self.ring().map(|ring| ring.active);
         active.map_or_else(|| self.versions.first(), |number| self.version(number))
     }
 
-    /// The most recently loaded keyring.
+    /// Returns the most recently loaded keyring.
     pub fn ring(&self) -> Option<Arc<LoadedKeyring>> {
         self.ring.read().clone()
     }
@@ -109,7 +110,7 @@ impl Keys {
         self.versions.iter().rev()
     }
 
-    /// The check values by which a cluster compares these versions, oldest first.
+    /// Returns the key check value of each master key version, oldest first.
     pub fn checks(&self, cluster: &str) -> Vec<MasterCheck> {
         let check = |it: &Version| MasterCheck { number: it.number, check: it.check(cluster) };
         self.versions.iter().map(check).collect()
@@ -133,7 +134,8 @@ impl Version {
         derive(&self.master, &format!("data|{owner}"))
     }
 
-    /// The check value by which a cluster compares this version.
+    /// Computes this master key version's check value, with which a cluster's nodes compare their
+    /// keys without revealing them.
     pub fn check(&self, cluster: &str) -> [u8; 32] {
         let mut mac = mac(&self.master);
         for part in [b"kcv".as_slice(), cluster.as_bytes()] {

@@ -41,8 +41,8 @@ fn is_common(password: &str, context: &[&str]) -> bool {
     is_listed(COMMON, &lower) || context.iter().any(|word| word.to_lowercase() == *lower)
 }
 
-/// Binary search over sorted lines that each end in a line feed. It bisects the text itself,
-/// because an index of the lines would take more memory than they do.
+/// Returns whether `wanted` is one of the sorted `lines`, which each end in a line feed. It bisects
+/// the text itself, because an index would take more memory than the lines do.
 fn is_listed(lines: &str, wanted: &str) -> bool {
     let mut left = lines;
     while !left.is_empty() {

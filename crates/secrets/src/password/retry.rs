@@ -1,7 +1,7 @@
 //! When a client whose password found the pool busy should try again.
 //!
 //! With a random wait, the last clients of a crowd stay away while the pool is already idle. So refused
-//! clients get appointments one after the other, at the rate at which the pool works. When the next few
+//! clients get retry slots one after the other, at the rate at which the pool works. When the next few
 //! seconds are booked, the others wait for a random time, which keeps the wait short during a flood.
 
 use std::time::Duration;
@@ -11,12 +11,12 @@ use tokio::time::Instant;
 /// The longest wait.
 pub(super) const SECONDS_MAX: u32 = 5;
 
-/// The appointments of one pool.
+/// The retry schedule for clients that the hashing pool has refused.
 #[derive(Debug)]
 pub(super) struct Retries {
     /// The average time between two finished hashes while every slot is in use.
     gap: Duration,
-    /// The latest appointment.
+    /// The end of the latest reserved retry slot.
     booked_until: Option<Instant>,
 }
 
@@ -32,7 +32,8 @@ impl Retries {
         self.gap = (7 * self.gap + took / u32::try_from(slots).unwrap_or(u32::MAX)) / 8;
     }
 
-    /// Books an appointment, and returns the seconds until then.
+    /// Reserves the next retry slot for a refused client, and returns the seconds to wait. If all
+    /// slots are taken, the wait is random.
     pub(super) fn book(&mut self) -> u32 {
         let now = Instant::now();
         let wait = self.booked_until.map_or(Duration::ZERO, |at| at.saturating_duration_since(now));

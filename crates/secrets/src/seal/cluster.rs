@@ -85,20 +85,23 @@ pub fn open_webhook_secret(
     open(BY_CLUSTER, key, &names, sealed)?.try_into().ok()
 }
 
-/// Seals what the cluster needs to call a service outside, such as a provider's keys.
+/// Encrypts the credentials of an external service, such as a provider's keys. `owner` names the
+/// service, and is needed to decrypt them.
 pub fn seal_credentials(keys: &Keys, owner: &str, plain: &[u8]) -> Result<Sealed, SealError> {
     let ring = keys.ring().ok_or(SealError::KeyringUnknown)?;
     let (number, key) = &ring.own.webhook.active;
     seal(BY_CLUSTER, key, *number, &credentials_of(owner), plain).ok_or(SealError::Failed)
 }
 
-/// Opens such credentials. `None` if they are damaged.
+/// Decrypts the credentials of the external service `owner`. Returns `None` if they are damaged, or
+/// the key is unknown.
 pub fn open_credentials(keys: &Keys, owner: &str, sealed: &Sealed) -> Option<Zeroizing<Vec<u8>>> {
     let ring = keys.ring()?;
     let key = ring.own.webhook.get(key_version(BY_CLUSTER, sealed)?)?;
     open(BY_CLUSTER, key, &credentials_of(owner), sealed).map(Zeroizing::new)
 }
 
+/// Returns the associated data that binds sealed credentials to their service.
 const fn credentials_of(owner: &str) -> [&[u8]; 3] {
     [b"service", owner.as_bytes(), b"credentials"]
 }

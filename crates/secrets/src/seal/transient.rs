@@ -48,7 +48,7 @@ pub fn seal_response(key: &[u8; 32], plain: &[u8]) -> Option<Sealed> {
     seal(BY_REQUEST, key, 0, &RESPONSE, plain)
 }
 
-/// Opens what [`seal_response`] has sealed.
+/// Decrypts a response from [`seal_response`]; `None` if it is damaged, or the key is wrong.
 pub fn open_response(key: &[u8; 32], sealed: &Sealed) -> Option<Vec<u8>> {
     open(BY_REQUEST, key, &RESPONSE, sealed)
 }

@@ -133,8 +133,8 @@ impl DataKey {
         String::from_utf8(opened).ok()
     }
 
-    /// The stored MAC of one of the owner's recovery codes. It cannot be brute-forced without the
-    /// owner's key.
+    /// Returns the stored MAC of one of the owner's recovery codes. It cannot be brute-forced
+    /// without the owner's key.
     pub(crate) fn recovery_mac(&self, code: &str) -> [u8; 32] {
         let mac = mac(&derive(&self.key, "recovery code"));
         mac.chain_update(code).finalize().into_bytes().into()
@@ -159,7 +159,7 @@ const fn address_of(owner: &str) -> [&[u8]; 3] {
     [b"address", owner.as_bytes(), b"body"]
 }
 
-/// Kind, payment and field of a payment provider's client secret.
+/// Returns the associated data that binds a sealed client secret to its payment.
 const fn client_secret_of(payment: &str) -> [&[u8]; 3] {
     [b"payment", payment.as_bytes(), b"client_secret"]
 }

@@ -56,7 +56,7 @@ impl Validity {
         Self { from, until: from.saturating_add(seconds) }
     }
 
-    /// When it ends.
+    /// Returns the time at which the token expires.
     pub fn ends_at(self) -> Millis {
         Millis::new(i64::try_from(self.until).unwrap_or(i64::MAX).saturating_mul(1000))
     }
@@ -143,7 +143,7 @@ struct Claims {
 }
 
 impl SessionClaim {
-    /// The claim of a token for this session.
+    /// Returns the claim of a token for this session.
     pub const fn of(session: &Session, life: Validity) -> Self {
         let Session { id, user, epoch, row, .. } = *session;
         Self { user, session: id, epoch, revision: row.created.revision, life }
@@ -277,7 +277,8 @@ fn session_of(user: UserId, claims: &Claims) -> Option<SessionClaim> {
     })
 }
 
-/// Checks what all our tokens have in common, once the signature is verified.
+/// Decodes the claims of a token whose signature is verified, and checks their issuer and audience.
+/// Returns the subject and the claims.
 fn check(claims: &str) -> Result<(UserId, Claims), TokenError> {
     let claims = URL_SAFE_NO_PAD.decode(claims).map_err(|_| TokenError::Invalid)?;
     let claims: Claims = serde_json::from_slice(&claims).map_err(|_| TokenError::Invalid)?;

@@ -13,14 +13,14 @@ use crate::keys::{ClusterKeys, Mac, feed};
 
 const PREFIX: &str = "dev_";
 
-/// The device token for an e-mail address. It is the same on all devices.
+/// Returns the device token for an e-mail address. It is the same on all devices.
 pub fn token(keys: &ClusterKeys, email: EmailIndex) -> String {
     let tag = fed(&keys.refresh.active.1, email).finalize().into_bytes();
     format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(tag))
 }
 
-/// Whether a login with this address comes from a known device. An invalid token is not an error:
-/// the login counts as one from an unknown device.
+/// Returns whether a login with this address comes from a known device. An invalid token is not an
+/// error: the login counts as one from an unknown device.
 pub fn read(keys: &ClusterKeys, email: EmailIndex, token: Option<&str>) -> Device {
     let tag = token.and_then(|text| URL_SAFE_NO_PAD.decode(text.strip_prefix(PREFIX)?).ok());
     let is_made_with = |key: &Mac, tag: &[u8]| fed(key, email).verify_slice(tag).is_ok();

@@ -50,8 +50,8 @@ impl OneTimeCode {
         &self.0
     }
 
-    /// The stored MAC. It depends on address and purpose, so that a code is valid only for what it
-    /// was sent for.
+    /// Computes the MAC that is stored for this code. It covers the e-mail address and the purpose,
+    /// so that a code is valid only for what it was sent for.
     pub fn mac(&self, mut mac: Mac, email_index: &[u8; 32], purpose: &str) -> [u8; 32] {
         for part in [email_index, purpose.as_bytes(), self.0.as_bytes()] {
             feed(&mut mac, part);
@@ -72,7 +72,7 @@ pub fn draw_secret() -> Result<Zeroizing<String>, KeyError> {
     Ok(Zeroizing::new(URL_SAFE_NO_PAD.encode(*bytes)))
 }
 
-/// The stored hash of a secret from [`draw_secret`], computed over its text.
+/// Returns the stored hash of a secret from [`draw_secret`], computed over its text.
 pub fn hash_of(secret: &str) -> [u8; 32] {
     Sha256::digest(secret.as_bytes()).into()
 }

@@ -107,7 +107,7 @@ impl<'t> RefreshToken<'t> {
         format!("{SESSION_PREFIX}{}", self.session)
     }
 
-    /// Whether this key made the token. Compares in constant time.
+    /// Returns whether this key made the token. Compares in constant time.
     pub fn verify(&self, mac: Mac) -> bool {
         fed(mac, self.session, self.generation).verify_slice(&self.tag).is_ok()
     }

@@ -4,7 +4,7 @@ use firstcome_api_types::list::List;
 
 use crate::output::table_of;
 
-/// A page as a table, followed by how to get the next page.
+/// Formats a page as a table, followed by a hint on how to get the next page.
 pub fn page_table<T>(page: &List<T>, headers: &[&str], row: impl Fn(&T) -> Vec<String>) -> String {
     table_of(&page.data, headers, row) + &next_page(page.next_cursor.as_deref())
 }
@@ -20,7 +20,7 @@ pub struct Paging {
     pub cursor: Option<String>,
 }
 
-/// How to get the next page, if there is one.
+/// Returns the line that shows the next page's `--cursor`, or an empty string on the last page.
 pub fn next_page(cursor: Option<&str>) -> String {
     cursor.map(|cursor| format!("next page: --cursor {cursor}\n")).unwrap_or_default()
 }

@@ -11,8 +11,8 @@ use crate::session::{SessionFile, StoredSession};
 /// Where a development node serves.
 pub(super) const DEFAULT_URL: &str = "http://127.0.0.1:7400";
 
-/// The logins as they were when the command began, the newest first. A file that cannot be read has
-/// none: that is an error only for commands that need a session.
+/// Returns the stored logins that have TLS options, newest first, reading the file only once. An
+/// unreadable file counts as empty: that is an error only for commands that need a session.
 fn all() -> &'static [StoredSession] {
     static ALL: OnceLock<Vec<StoredSession>> = OnceLock::new();
     ALL.get_or_init(|| {
@@ -21,25 +21,28 @@ fn all() -> &'static [StoredSession] {
     })
 }
 
-/// Where commands go without `--url`: to the last login, or else to a development node.
+/// Returns the URLs to use without `--url`: those of the last login, or else that of a development
+/// node.
 pub fn default_urls() -> Vec<String> {
     last_urls().unwrap_or_else(|| vec![DEFAULT_URL.to_owned()])
 }
 
-/// The URLs of the last login. In the directory of a development node there are none, because a script that
-/// runs there means that node.
+/// Returns the URLs of the last login. In the directory of a development node there are none,
+/// because a script that runs there means that node.
 pub(super) fn last_urls() -> Option<Vec<String>> {
     let login = all().first().filter(|_| !Path::new(DEVELOPMENT_KEY).exists())?;
     Some([&login.url].into_iter().chain(&login.session.other_urls).cloned().collect())
 }
 
-/// The certificates that were given, completed by the login that named one of these URLs.
+/// Returns the `given` TLS options, completed from a stored login to one of these HTTPS URLs;
+/// `None` if there is no such login.
 pub(super) fn tls_if_named(given: &ClientTls, urls: &[String]) -> Option<ClientTls> {
     let at = encrypted(urls).find_map(|url| named_by_login(all(), url))?;
     Some(given.or(all().get(at)?.session.tls.as_deref()?))
 }
 
-/// The certificates for these URLs, whether or not a login named them.
+/// Returns the TLS options for these URLs: the `given` ones, completed from a login to one of the
+/// URLs, or else from all stored logins.
 pub(super) fn tls(given: &ClientTls, urls: &[String]) -> ClientTls {
     if encrypted(urls).next().is_none() {
         return given.clone();
@@ -48,6 +51,7 @@ pub(super) fn tls(given: &ClientTls, urls: &[String]) -> ClientTls {
     tls_if_named(given, urls).unwrap_or_else(|| given.beside(remembered))
 }
 
+/// Returns only the HTTPS URLs.
 fn encrypted(urls: &[String]) -> impl Iterator<Item = &String> {
     urls.iter().filter(|url| url.starts_with("https://"))
 }

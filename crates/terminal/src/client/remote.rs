@@ -74,20 +74,21 @@ pub struct Remote {
 }
 
 impl Endpoint {
-    /// A client without a token.
+    /// Returns a client without a token.
     pub fn client(&self) -> anyhow::Result<Client> {
         self.client_with(None)
     }
 
-    /// A client for a login, and the certificates that this has to remember. The authority of another
-    /// login is not trusted with a password, unless that login named the URL.
+    /// Returns a client for logging in, and the TLS options to store with the session. The
+    /// authority of another login is not trusted with a password, unless that login named the URL.
     pub fn login_client(&self) -> anyhow::Result<(Client, ClientTls)> {
         let urls = self.urls()?;
         let tls = logins::tls_if_named(&self.tls, &urls).unwrap_or_else(|| self.tls.clone());
         Ok((Client::trusting(&tls, &urls, None, self.timeout)?, tls.to_remember()))
     }
 
-    /// A client that asks as the session of `firstcome login`, if there is one.
+    /// Returns a client that uses the stored session of `firstcome login`; `None` if no session
+    /// fits the URL.
     pub fn session_client(&self) -> anyhow::Result<Option<Client>> {
         let client = self.client()?;
         // Without a place for sessions there is none.
@@ -125,6 +126,7 @@ impl Endpoint {
         Client::trusting(&logins::tls(&self.tls, urls), urls, token, self.timeout)
     }
 
+    /// Returns the node URLs: from `--url`, or else from the last login, or else the default.
     fn urls(&self) -> Result<Vec<String>, ExitError> {
         if self.url.is_empty() {
             static NAMED: Once = Once::new();
@@ -142,20 +144,20 @@ impl Endpoint {
 }
 
 impl Remote {
-    /// A client; if it has to generate a token, the token has this role unless another is asked
-    /// for.
+    /// Returns an authenticated client. If a token has to be generated from the master key, it has
+    /// `role` unless `--as` names another.
     pub fn client(&self, role: Role) -> anyhow::Result<Client> {
         self.client_as(fresh_user(), role)
     }
 
-    /// A client without a token or a session, of this shop or else of `--url`.
+    /// Returns a client without credentials, for the URL `shop` or else for `--url`.
     pub fn anonymous_client(&self, shop: Option<String>) -> anyhow::Result<Client> {
         let Some(shop) = shop else { return self.endpoint().client() };
         self.endpoint().client_of(&[node_url(&shop)?], None)
     }
 
-    /// A client for staff who give an idempotency key. Keys belong to their user, so a generated
-    /// token has the same one each time.
+    /// Returns a staff client for requests with an idempotency key. Such keys are scoped to their
+    /// user, so a generated token always has the same user id.
     pub fn client_for_retries(&self) -> anyhow::Result<Client> {
         self.client_as(RETRYING_STAFF, Role::Admin)
     }
@@ -176,7 +178,8 @@ impl Remote {
         }
     }
 
-    /// Like [`Self::client`] for an admin. Without a session or a key, it takes the key of this host.
+    /// Returns an admin client like [`Self::client`], but falls back to this host's master key if
+    /// there is no session, token or other key.
     pub fn operator_client(&self) -> anyhow::Result<Client> {
         let has_key =
             || credentials::find_on_host(self.key_file.as_ref()).is_ok_and(|it| it.is_some());
@@ -187,12 +190,12 @@ impl Remote {
         }
     }
 
-    /// The master key that [`Self::client_of_key`] uses.
+    /// Returns the master key that [`Self::client_of_key`] uses.
     pub fn master_key(&self) -> Result<MasterKey, ExitError> {
         credentials::require_master(self.key_file.as_ref())
     }
 
-    /// A client with a token from the master key, even if a user is logged in.
+    /// Returns a client with a token from the master key, even if a user is logged in.
     pub fn client_of_key(&self, role: Role) -> anyhow::Result<Client> {
         if let Some(token) = self.token.clone() {
             return self.endpoint().client_with(Some(token));
@@ -201,8 +204,8 @@ impl Remote {
         self.endpoint().client_with(Some(self.mint(&keys, fresh_user(), role)))
     }
 
-    /// A client of the customer who placed the order at this path for staff. Without a session or a
-    /// token, the master key acts for them.
+    /// Returns a client that acts as an order's buyer. Without a session or a token, it looks the
+    /// buyer up with the staff request `order`, and signs a token for them with the master key.
     pub async fn client_of_buyer(&self, order: Request<OrderBody>) -> anyhow::Result<Client> {
         if let Some(client) = self.known()? {
             return Ok(client);
@@ -219,13 +222,13 @@ impl Remote {
         acting_as(buyer, Role::Customer)
     }
 
-    /// Whether the arguments ask for a token that is generated from a master key.
+    /// Returns whether the arguments ask for a token that is generated from a master key.
     const fn generates_token(&self) -> bool {
         self.key_file.is_some() || self.subject.is_some() || self.as_role.is_some()
     }
 
-    /// The node to ask. A command that brings its own credentials never goes to the shop of the last login,
-    /// which may be production.
+    /// Returns the endpoint to connect to. A command with its own credentials never defaults to the
+    /// shop of the last login, which may be production.
     fn endpoint(&self) -> Endpoint {
         let mut endpoint = self.endpoint.clone();
         if endpoint.url.is_empty() && (self.token.is_some() || self.generates_token()) {
@@ -248,7 +251,8 @@ impl Remote {
         if self.generates_token() { Ok(None) } else { self.endpoint().session_client() }
     }
 
-    /// A client for what only makes sense as somebody.
+    /// Returns a client for a specific user, from a session, a token or `--subject`. Fails if there
+    /// is none.
     pub fn authenticated_client(&self) -> anyhow::Result<Client> {
         match self.known()? {
             Some(client) => Ok(client),

@@ -9,9 +9,8 @@ use tempfile::NamedTempFile;
 
 use super::http::Client;
 
-/// Writes the response to a read behind `head` into a file that only its owner can read: whole, or
-/// not at all.
-/// Returns the revision that it was read at.
+/// Downloads a document atomically into a file that only its owner can read, with the bytes `head`
+/// in front. Returns the revision at which the node read the data.
 pub async fn save(
     client: &Client,
     request: Request<Document>,

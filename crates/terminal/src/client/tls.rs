@@ -30,12 +30,12 @@ pub struct ClientTls {
 }
 
 impl ClientTls {
-    /// Trusts the authorities of this file alone.
+    /// Returns TLS options that trust only the authorities in the file `ca`.
     pub fn trusting(ca: PathBuf) -> Self {
         Self { ca: Some(ca), ..Self::default() }
     }
 
-    /// The same with paths that hold in any directory, for the file of sessions.
+    /// Returns a copy with absolute paths, to be stored in the session file.
     pub(super) fn to_remember(&self) -> Self {
         let absolute = |path: &Option<PathBuf>| {
             std::path::absolute(path.as_ref()?).ok().filter(|path| path.to_str().is_some())
@@ -44,14 +44,16 @@ impl ClientTls {
         Self { ca, cert, cert_key, further: Vec::new() }
     }
 
-    /// For a URL that a login named: what was not given is as it was then.
+    /// Returns these TLS options, with a missing authority or client certificate taken from
+    /// `login`.
     pub(super) fn or(&self, login: &Self) -> Self {
         let client = if self.cert.is_some() { self } else { login };
         Self { ca: self.ca.as_ref().or(login.ca.as_ref()).cloned(), ..client.clone() }
     }
 
-    /// For any other URL, which may be that of another member or of a stranger: the authorities of these
-    /// logins count beside those of the system. Files that have gone are left out.
+    /// Returns TLS options for a URL that no login has named. They trust the authorities of all
+    /// `logins` besides the system's, and default to the first client certificate whose files still
+    /// exist.
     pub(super) fn beside<'l>(&'l self, logins: impl Iterator<Item = &'l Self> + Clone) -> Self {
         let has_files = |it: &&Self| it.cert.iter().chain(&it.cert_key).all(|file| file.exists());
         let mut clients = [self].into_iter().chain(logins.clone().filter(has_files));
@@ -60,7 +62,8 @@ impl ClientTls {
         Self { ca: self.ca.clone(), further, ..client.unwrap_or(self).clone() }
     }
 
-    /// Reads the files. The certificates of the system are read only if they are needed.
+    /// Builds the rustls configuration from the certificate files. The system's roots are loaded
+    /// only if `is_encrypted` and there is no `--ca`.
     pub fn config(&self, is_encrypted: bool) -> anyhow::Result<ClientConfig> {
         let mut roots = RootCertStore::empty();
         if let Some(file) = &self.ca {

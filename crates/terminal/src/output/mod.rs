@@ -48,7 +48,8 @@ pub fn write(text: &str) {
     bytes(escape(text).as_bytes());
 }
 
-/// Writes a text that is edited and sent back: into a file as it is, elsewhere as [`line()`] does.
+/// Prints a document that the user may edit and upload again. It is unescaped if stdout is a
+/// regular file, and otherwise escaped as [`line()`] does.
 pub fn document(text: &str) {
     let kind = rustix::fs::fstat(io::stdout()).map(|it| FileType::from_raw_mode(it.st_mode));
     if kind == Ok(FileType::RegularFile) {
@@ -71,6 +72,7 @@ impl Download {
         Self(io::stdout().is_terminal().then(LineBuffer::default))
     }
 
+    /// Writes a chunk of a download to stdout, escaped if stdout is a terminal.
     pub fn write(&mut self, part: &[u8]) {
         match &mut self.0 {
             Some(lines) => bytes(lines.push(part).as_bytes()),
@@ -78,6 +80,7 @@ impl Download {
         }
     }
 
+    /// Writes what is still buffered to stdout.
     pub fn finish(self) {
         if let Some(mut lines) = self.0 {
             bytes(lines.finish().as_bytes());
@@ -187,8 +190,9 @@ pub fn table(headers: &[&str], rows: &[Vec<String>]) -> String {
     table.trim_fmt() + "\n"
 }
 
-/// A field of a JSON document as text, money as it is written on the command line; dots in `path`
-/// descend into objects. Not for a known field of our API: read that through its type.
+/// Formats the field of a JSON value at the dotted `path` as text, or as `-` if it is missing.
+/// Money is written as on the command line. Read known fields of our API through their types
+/// instead.
 pub fn field(value: &Value, path: &str) -> String {
     let found = path.split('.').try_fold(value, |at, name| at.get(name));
     match found {
@@ -207,17 +211,17 @@ fn is_money(value: &Value) -> bool {
     value.get("currency").is_some() && value.get("amount").is_some_and(Value::is_number)
 }
 
-/// A table with one row for each item.
+/// Formats a table with one row for each item.
 pub fn table_of<T>(items: &[T], headers: &[&str], row: impl Fn(&T) -> Vec<String>) -> String {
     table(headers, &items.iter().map(row).collect::<Vec<_>>())
 }
 
-/// Each text on a line of its own, after a label.
+/// Formats each text as a line `label: text`.
 pub fn labeled(label: &str, texts: &[String]) -> String {
     texts.iter().flat_map(|text| [label, ": ", text, "\n"]).collect()
 }
 
-/// The id of an object, or those of a list, one a line; `None` for anything without ids.
+/// Returns the id of an object, or those of a list, one a line; `None` for anything without ids.
 pub fn ids(value: &Value) -> Option<String> {
     let id = |object: &Value| Some(format!("{}\n", object.get("id")?.as_str()?));
     match value.get("data") {
@@ -226,7 +230,8 @@ pub fn ids(value: &Value) -> Option<String> {
     }
 }
 
-/// One line per field of a single object; nested fields get dotted names, with the place in a list.
+/// Formats a JSON object with one line per field. Nested fields get dotted names, which include
+/// list positions.
 pub fn object(value: &Value) -> String {
     let mut lines = Vec::new();
     flatten(value, "", &mut lines);

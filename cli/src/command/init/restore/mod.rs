@@ -70,7 +70,8 @@ pub(super) struct Args {
     force: bool,
     #[command(flatten)]
     archive: ArchiveArgs,
-    /// Do not apply later erasures, blocks, demotions and key retirements again: they are the mistake.
+    /// Do not reapply later erasures, blocks, demotions and key retirements. Use this if they are
+    /// what you want to undo.
     #[arg(long, requires = "archive")]
     no_reapply: bool,
 }
@@ -83,7 +84,8 @@ pub(super) struct Request {
 }
 
 impl Args {
-    /// `None` without `--from`.
+    /// Validates the restore flags, and converts them to a request. Returns `None` without
+    /// `--from`.
     pub(super) fn into_request(self) -> Result<Option<Request>, ExitError> {
         match self.from.clone().zip(self.connections) {
             None if self.archive.is_named() => Err(usage("--archive has no effect without --from")),
@@ -96,6 +98,8 @@ impl Args {
     }
 }
 
+/// Runs `init --from`: restores a backup onto this host, starts its node, and prints the next
+/// steps.
 pub(super) async fn run(
     dir: Option<&Path>,
     address: IpAddr,
@@ -140,7 +144,7 @@ pub(super) async fn run(
     if let Some(started) = installation::start(&paths, &config, |_| true).await? {
         if !started.client.get(op::list_alarms()).await?.data.iter().any(|it| it.name == "restored")
         {
-            return Err(has_data(&config).into());
+            return Err(existing_data_error(&config).into());
         }
         if is_real {
             result["tokens"] = json!(started.invite_hosts().await?);
@@ -153,8 +157,9 @@ pub(super) async fn run(
     Ok(Exit::Done)
 }
 
-/// The host's own master key, if it has every version of the given one. Replacing it with an earlier copy
-/// would drop the later versions, and the next `keys add` would give their numbers to other keys.
+/// Returns the host's own master key, if it has every version of the given one. Replacing it with
+/// an earlier copy would drop the later versions, and the next `keys add` would give their numbers
+/// to other keys.
 fn own_key_if_later(paths: &InstallPaths, given: &MasterKey) -> Option<MasterKey> {
     let own = credentials::load(&paths.key_file()).ok()?;
     let (own_text, given_text) = (own.to_file_text(), given.to_file_text());
@@ -173,7 +178,8 @@ struct Restore<'a> {
 }
 
 impl Restore<'_> {
-    /// Identifies this restore: the backup, how far the archive is replayed, and the purpose.
+    /// Returns a line of text that identifies this restore: the backup, how far the archive is
+    /// replayed, and the purpose.
     fn receipt(&self) -> String {
         let (head, archive) = (&self.source.head, self.source.archive.as_ref());
         let (target, connections) = (archive.map(|_| self.source.target), self.request.connections);
@@ -183,15 +189,17 @@ impl Restore<'_> {
         )
     }
 
+    /// Returns whether an earlier run on this host has recorded the same restore.
     fn is_repeated(&self) -> bool {
         std::fs::read_to_string(self.paths.dir().join(RESTORE_RECEIPT))
             .is_ok_and(|it| it == self.receipt())
     }
 
-    /// The settings of a host that has data, if an earlier run of this same command restored it.
+    /// Returns `config` if this host's data was restored by an earlier run with the same arguments,
+    /// and fails otherwise.
     fn resume(&self, config: Config) -> anyhow::Result<Config> {
         if !self.is_repeated() {
-            return Err(has_data(&config).into());
+            return Err(existing_data_error(&config).into());
         }
         let (paths, answers) = (self.paths, self.answers);
         self.source.attachment()?;
@@ -263,7 +271,8 @@ impl Restore<'_> {
     }
 }
 
-fn has_data(config: &Config) -> ExitError {
+/// Returns the error for a restore onto a host that already has data.
+fn existing_data_error(config: &Config) -> ExitError {
     let (name, dir) = (config.settings.node_name(), config.settings.data_dir());
     let message = format!(
         "this host already has the data of node {name}, and nothing was changed. To replace it, stop \

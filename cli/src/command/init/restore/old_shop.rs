@@ -34,6 +34,8 @@ pub(super) struct OldShop {
 }
 
 impl OldShop {
+    /// Collects the old cluster's members, names and host settings from the restored data and the
+    /// backup's attachment.
     pub(super) fn read(data: &Restore, attachment: Option<&[u8]>) -> anyhow::Result<Self> {
         let host = attachment.map(serde_json::from_slice).transpose();
         let host = host.context("cannot read the settings in the backup")?;
@@ -48,7 +50,7 @@ impl OldShop {
         })?)
     }
 
-    /// The settings of the new host, and its ports for browsers. Flags win over the backup.
+    /// Returns the settings of the new host, and its ports for browsers. Flags win over the backup.
     pub(super) fn settings(
         &self,
         answers: &Answers,
@@ -100,12 +102,14 @@ impl OldShop {
         Ok((all, serves_browsers.then_some(BrowserPorts { https, http })))
     }
 
+    /// Returns the stored ACME certificate of the shop's primary name.
     fn certificate(&self) -> Option<&AcmeCertificate> {
         let listed = self.names.as_ref().and_then(|it| it.address()?.certificate.as_ref());
         listed.or(self.acme.certificate.as_ref())
     }
 
-    /// The shop's address: from `--url`, the saved settings, the certificate or the profile.
+    /// Returns the shop's URL: from `--url`, or else from the saved settings, the profile or the
+    /// certificate.
     fn url(&self, answers: &Answers, saved: &SettingsFile) -> Result<ShopUrl, ExitError> {
         let certified = self.certificate().map(|it| it.name.as_str());
         // Unlike the certificate, the profile knows the port, but it may name another front end.
@@ -170,7 +174,8 @@ impl OldShop {
         Err(ExitError::new(Exit::Refused, message))
     }
 
-    /// Warnings for a backup that lacks its host's settings, or comes from an earlier release.
+    /// Returns warnings for a backup that lacks its host's settings, or comes from an earlier
+    /// release.
     pub(super) fn warnings(&self, is_finalized: bool) -> Vec<String> {
         let no_settings = "this backup does not hold its host's settings. Connections are restored, but repeat \
                            any changes that you had made to cluster.toml, such as a relay or a provider there";
@@ -184,7 +189,8 @@ impl OldShop {
     }
 }
 
-/// Whether a copy may have this setting: not if it leads to the real shop's relay, providers or backups.
+/// Returns whether a rehearsal copy may keep this setting. It may not keep those that reach the
+/// real shop's relay, providers or backups.
 fn is_safe_for_a_copy(key: &str) -> bool {
     ["mail.shop_name", "payments.sandbox"].contains(&key)
         || !["mail.", "payments.", "backup."].iter().any(|section| key.starts_with(section))

@@ -14,12 +14,13 @@ pub(super) struct Staging {
     dir: PathBuf,
     /// The directories above it that did not exist before, the innermost first.
     created: Vec<PathBuf>,
-    /// Keeps a second command out.
+    /// A file lock that prevents a concurrent restore.
     _lock: File,
 }
 
 impl Staging {
-    /// Makes an empty one in `parent`, which is on the same disk as the final place of the data.
+    /// Locks `parent`, and creates an empty staging directory in it. `parent` must be on the same
+    /// disk as the data's final location.
     pub(super) fn new(parent: &Path) -> anyhow::Result<Self> {
         let created =
             parent.ancestors().take_while(|it| !it.exists()).map(Path::to_owned).collect();
@@ -38,7 +39,7 @@ impl Staging {
         Ok(Self { dir, created, _lock: lock })
     }
 
-    /// Where the data goes.
+    /// Returns the directory that the data is restored into.
     pub(super) fn path(&self) -> PathBuf {
         self.dir.join("data")
     }

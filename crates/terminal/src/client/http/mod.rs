@@ -95,18 +95,18 @@ impl Response {
         self.status.is_success().then(|| self.parse()).transpose()
     }
 
-    /// The version of what was read.
+    /// Returns the response's `ETag`, or fails if it has none.
     pub fn etag(&self) -> Result<String, ExitError> {
         let etag = firstcome_client::etag(&self.headers);
         etag.map(ToOwned::to_owned).ok_or_else(|| lost(self.is_write, "the response has no ETag"))
     }
 
-    /// Whether the response is a problem document with this code.
+    /// Returns whether the response is a problem document with this code.
     pub fn has_code(&self, code: Code) -> bool {
         ProblemBody::deserialize(&self.body).is_ok_and(|problem| problem.code == code)
     }
 
-    /// The error for a response that is not successful.
+    /// Returns the error for a response that is not successful.
     pub fn refusal(&self) -> ExitError {
         let mut stop = refusal(self.status, &self.body);
         if let Some(seconds) = self.headers.get(RETRY_AFTER).and_then(|it| it.to_str().ok()) {
@@ -129,15 +129,15 @@ impl Response {
     }
 }
 
-/// Whether the route came with this release and has no id in its path, so that only a node of an earlier
-/// release answers it with 404.
+/// Returns whether the route came with this release and has no id in its path, so that only a node
+/// of an earlier release answers it with 404.
 fn is_new_route(Call { operation, .. }: &Call) -> bool {
     let previous = Level(Level::NEWEST.0 - 1);
     operation.missing_feature(previous, |_| false).is_some() && !operation.path.contains('{')
 }
 
 impl Client {
-    /// A client of the node at `url`, with an access token if given.
+    /// Returns a client of the node at `url`, with an access token if given.
     pub fn new(url: &str, token: Option<String>, limit: Duration) -> anyhow::Result<Self> {
         Self::trusting(&ClientTls::default(), &[url.to_owned()], token, limit)
     }
@@ -164,7 +164,7 @@ impl Client {
         })
     }
 
-    /// Whether it asks as the user of a session.
+    /// Returns whether the client authenticates with a stored login session.
     pub const fn has_session(&self) -> bool {
         self.session.is_some()
     }
@@ -184,39 +184,39 @@ impl Client {
         Self { interventions, ..self }
     }
 
-    /// The user of its session.
+    /// Returns the id of the logged-in user; `None` without a session.
     pub fn user_id(&mut self) -> Option<String> {
         Some(self.session.as_mut()?.get_mut().session.user_id.clone())
     }
 
-    /// Removes its session from the file.
+    /// Removes the client's login session from the session file.
     pub fn forget_session(self) -> anyhow::Result<()> {
         let stored = self.session.map(Mutex::into_inner);
         stored.map_or(Ok(()), |stored| stored.file.remove(&stored.url))
     }
 
-    /// The same client, which waits at least this long for a response.
+    /// Returns the same client, which waits at least this long for a response.
     #[must_use]
     pub fn with_min_timeout(self, limit: Duration) -> Self {
         Self { limit: self.limit.max(limit), ..self }
     }
 
-    /// Whether a request may go to more than one node.
+    /// Returns whether a request may go to more than one node.
     pub const fn has_failover(&self) -> bool {
         self.nodes.len() > 1
     }
 
-    /// The URL of the first node, without a slash at its end.
+    /// Returns the URL of the first node, without a slash at its end.
     pub fn base(&self) -> &str {
         self.nodes.first().map_or("", String::as_str)
     }
 
-    /// The URLs of the nodes that stand in for the first.
+    /// Returns the URLs of the failover nodes: all but the first.
     pub fn other_urls(&self) -> &[String] {
         self.nodes.get(1..).unwrap_or_default()
     }
 
-    /// A client with the token of a new user in `role`, for the node at `host:port`.
+    /// Returns a client with the token of a new user in `role`, for the node at `host:port`.
     pub fn as_new_user(
         address: &str,
         tls: Option<&ClientTls>,
@@ -375,8 +375,8 @@ impl Client {
         }
     }
 
-    /// Hands the response to a read to `take`, part by part. Fails if it ends early.
-    /// Returns the revision that it was read at.
+    /// Streams the body of a response to `take`, chunk by chunk, and fails if it is cut off.
+    /// Returns the revision at which the node read the data.
     pub async fn download(
         &self,
         request: Request<Document>,
@@ -435,7 +435,7 @@ impl Client {
         }
     }
 
-    /// The current version of what a request reads.
+    /// Sends a read request, and returns the `ETag` of its response.
     pub async fn etag(&self, read: impl Into<Call>) -> anyhow::Result<String> {
         Ok(self.send_ok(read).await?.etag()?)
     }

@@ -20,8 +20,9 @@ impl Client {
         Some(token)
     }
 
-    /// The token to repeat a request with, if the session could not be renewed. An old login must not keep
-    /// root from running `doctor`, or another command that root runs on a host without a login.
+    /// Returns the master key's token as a fallback for a session that could not be renewed, and
+    /// prints a note. Only operator requests such as `doctor` get it, so that a stale login does
+    /// not lock root out of them.
     pub(super) fn token_of_root(&self, request: &Call) -> Option<&str> {
         let of_root = [
             op::get_diagnosis::OPERATION,

@@ -42,8 +42,8 @@ impl Client {
         None
     }
 
-    /// Whether a session that was just opened here takes the place of an older one: both are of the
-    /// same cluster, and the new one holds where the old one was opened.
+    /// Returns whether the `new` login session replaces the `old` one: both belong to the same
+    /// cluster, and the new one is valid at the old one's URL.
     pub async fn supersedes(&self, new: &StoredSession, old: &StoredSession) -> bool {
         let Some(here) = self.nodes.get(self.current.load(Ordering::Relaxed)) else { return false };
         self.ask_proof(here, old).await == Ok(true)
