@@ -38,7 +38,7 @@ fn a_new_buyer_pays_in_few_steps_in_a_shop_with_real_material() {
 }
 
 #[test]
-fn buyers_get_through_after_back_and_without_storage_and_are_told_about_cookies() {
+fn buying_works_after_back_and_without_storage_and_blocked_cookies_are_explained() {
     run("detours");
 }
 
@@ -48,7 +48,7 @@ fn open_pages_follow_a_change_of_plans() {
 }
 
 #[test]
-fn a_phone_pays_by_transfer_and_withdraws() {
+fn a_buyer_on_a_phone_pays_by_transfer_and_withdraws() {
     run("withdrawal");
 }
 
@@ -58,17 +58,17 @@ fn staff_record_transfers_resolve_conflicts_and_print_slips() {
 }
 
 #[test]
-fn a_phone_pays_in_the_other_shop() {
+fn a_buyer_on_a_phone_pays_in_the_other_shop() {
     run("other-shop");
 }
 
 #[test]
-fn a_brands_shop_speaks_german_from_the_entry_to_the_withdrawal() {
+fn a_branded_shop_is_in_german_from_draw_entry_to_withdrawal() {
     run("brand");
 }
 
 #[test]
-fn a_drop_in_three_colours_goes_from_one_form_to_its_buyer() {
+fn a_drop_in_three_colours_is_created_with_one_form_and_bought() {
     run("whole-drop");
 }
 

@@ -15,11 +15,12 @@ fn attempt(cluster: &Cluster, at: usize, line: &str) -> (i32, String) {
     (code(&output), stdout(&output))
 }
 
+/// Repeats the CLI command `line` at the first node until it succeeds.
 fn eventually(cluster: &Cluster, line: &str) {
     until(line, || (attempt(cluster, 0, line).0 == 0).then_some(()));
 }
 
-/// Three nodes with an admin, a relay and the test clock.
+/// Starts three nodes with an admin, a mail relay and the test clock.
 fn shop() -> (Cluster, Relay) {
     let flags = &["--test-clock", "--set=disk.slow=1h"][..];
     let (cluster, relay) = (Cluster::start(&[0, 1, 2].map(|at| (at, flags))), Relay::start());
@@ -31,8 +32,9 @@ fn shop() -> (Cluster, Relay) {
     (cluster, relay)
 }
 
-/// Moves log time on in steps until a mail with this text arrives, and returns the first.
-fn after_a_while(cluster: &Cluster, relay: &Relay, step: &str, text: &str) -> String {
+/// Advances the test clock by `step` repeatedly until a mail contains `text`, and returns that
+/// mail.
+fn advance_until_mailed(cluster: &Cluster, relay: &Relay, step: &str, text: &str) -> String {
     let mut advanced_at = std::time::Instant::now();
     until(text, || {
         // The leader looks at the alarms once a second, and must see them between two steps.
@@ -45,7 +47,7 @@ fn after_a_while(cluster: &Cluster, relay: &Relay, step: &str, text: &str) -> St
 }
 
 #[test]
-fn an_alarm_is_mailed_once_across_restarts_and_then_its_all_clear() {
+fn an_alarm_is_mailed_once_across_restarts_and_followed_by_an_all_clear() {
     let (mut cluster, relay) = shop();
     cluster.kill(&[2]);
     cluster.nodes[2].extra.push("--set=disk.low=1000000GiB".to_owned());
@@ -66,11 +68,11 @@ fn an_alarm_is_mailed_once_across_restarts_and_then_its_all_clear() {
     cluster.restart(&[0, 1, 2]);
     // This alarm comes later, so a repetition of the first would have been mailed before it.
     eventually(&cluster, "node drain n2 --yes");
-    after_a_while(&cluster, &relay, "31m", "drained, n2");
+    advance_until_mailed(&cluster, &relay, "31m", "drained, n2");
     assert!(relay.with("member_down").is_empty(), "a restart is not worth a mail");
 
     eventually(&cluster, "node undrain n2 --yes");
-    let all_clear = after_a_while(&cluster, &relay, "31m", "Subject: All clear");
+    let all_clear = advance_until_mailed(&cluster, &relay, "31m", "Subject: All clear");
     assert!(all_clear.contains("drained, n2"), "{all_clear}");
     let about_the_disk = relay.with("disk_low, n3");
     let id =
@@ -79,10 +81,10 @@ fn an_alarm_is_mailed_once_across_restarts_and_then_its_all_clear() {
 }
 
 #[test]
-fn a_node_that_stays_down_is_mailed() {
+fn admins_are_mailed_about_a_node_that_stays_down() {
     let (mut cluster, relay) = shop();
     cluster.kill(&[2]);
-    let mail = after_a_while(&cluster, &relay, "3m", "member_down, n3");
+    let mail = advance_until_mailed(&cluster, &relay, "3m", "member_down, n3");
     assert!(
         mail.contains(&cluster.nodes[2].peer)
             && mail.contains("firstcome manual runbook/node-down"),
@@ -92,7 +94,7 @@ fn a_node_that_stays_down_is_mailed() {
 
 /// Story: `doctor` said "2 of 2 voters available" and "Start the missing nodes".
 #[test]
-fn doctor_names_the_clocks_when_two_voters_cannot_tell_whose_is_right() {
+fn doctor_reports_clock_skew_when_two_voters_disagree_about_the_time() {
     let mut cluster = Cluster::start(&[]);
     cluster.kill(&[0, 1, 2]);
     cluster.nodes[1].extra.push("--clock-offset-ms=3000".to_owned());
@@ -108,7 +110,7 @@ fn doctor_names_the_clocks_when_two_voters_cannot_tell_whose_is_right() {
     cluster.restart(&[2]);
 }
 
-/// Story: the first node met the wrong key before its holder had met anybody, and exited instead of it.
+/// Story: a node with the right key exited when the first peer that it met had the wrong key.
 #[test]
 fn at_the_first_start_only_the_node_with_the_wrong_key_exits() {
     let mut cluster = Cluster::stopped([OWN; 3], &[]);

@@ -186,7 +186,7 @@ fn a_saved_outcome_verifies_without_the_shop_until_anything_in_it_is_changed() {
 }
 
 #[test]
-fn acts_are_named_and_an_outcome_may_only_move_on() {
+fn verify_draw_lists_interventions_and_rejects_an_outcome_that_was_rolled_back() {
     let shop = DrawShop::start();
     let (drop, home) = (Drop::new(&shop, false), shop.home());
     let page = shop.page(&drop.sale);
@@ -198,7 +198,7 @@ fn acts_are_named_and_an_outcome_may_only_move_on() {
     drop.shows(1, "the shop kept entrants waiting by a pause");
     exits(home, 0, &format!("{page} --earlier first --save second"));
 
-    // A restore takes the shop back to the first one.
+    // Swapping the two files simulates a restore to the earlier outcome.
     let printed = exits(home, 65, "first --earlier second");
     for what in
         ["the revision, which went back", "the interventions", "place 0 (from paid to holding)"]

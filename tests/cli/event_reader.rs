@@ -1,5 +1,6 @@
-//! A program that reads only events reaches the orders, money and stock that the API shows, or is told to
-//! read the state again. The commands are random, and the reader stops and resumes at any event.
+//! A client that reads only events must reconstruct the orders, money and stock that the API shows,
+//! or be told to reload the state. The commands are random, and the reader stops and resumes at any
+//! event.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,6 +35,7 @@ fn items(list: &Value) -> &[Value] {
     list.as_array().expect("a list")
 }
 
+/// Returns the available, held, sold and scrapped counts of `stock` as a JSON array.
 fn units(stock: &Value) -> Value {
     json!(["available", "held", "sold", "scrapped"].map(|name| &stock[name]))
 }
@@ -86,7 +88,7 @@ struct World {
 }
 
 impl World {
-    /// The next random number below `end`, from Knuth's linear congruential generator.
+    /// Returns the next random number below `end`, from Knuth's linear congruential generator.
     fn below(&mut self, end: usize) -> usize {
         self.random = self.random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
         usize::try_from(self.random >> 33).expect("31 bits") % end
@@ -134,7 +136,8 @@ impl World {
         assert!(response.expect("a response").status < 500);
     }
 
-    /// The state as the API shows it, and its revision.
+    /// Reads the orders and the stock from the API at one revision. Returns the state and that
+    /// revision.
     fn shown(&self) -> (State, String) {
         let (orders, stock) = until("both are read at one revision", || {
             let orders = self.get("/v1/admin/orders?limit=100");
@@ -158,7 +161,8 @@ impl World {
         (state, stock.header("x-revision").expect("a revision").to_owned())
     }
 
-    /// Reads up to `limit` events and returns them, or reads the state again if it is told to.
+    /// Reads, applies and returns up to `limit` events. If the position has expired, reloads the
+    /// whole state and returns no events.
     fn follow(&mut self, limit: usize) -> Vec<Value> {
         let page = self.get(&format!("/v1/admin/events?after={}&limit={limit}", self.position));
         if page.status == 410 {
@@ -174,6 +178,8 @@ impl World {
         items(&page.body["data"]).to_vec()
     }
 
+    /// Applies and returns all remaining events, and asserts that the reader's state then matches
+    /// the API.
     fn catch_up(&mut self) -> Vec<Value> {
         let events = std::iter::repeat_with(|| self.follow(100))
             .take_while(|it| !it.is_empty())
@@ -198,6 +204,7 @@ impl World {
         }
     }
 
+    /// Deletes the shop's data, restores `shop.backup`, and puts the product on sale again.
     fn restore(&mut self) {
         self.shop.lose_data();
         self.shop.ends(0, "backup restore shop.backup --data-dir data");

@@ -11,7 +11,7 @@ use crate::support::process::{code, run, stderr, stdout};
 /// With the status 0, the response is not valid HTTP, so the client sees a broken connection.
 const BROKEN: (u16, Value) = (0, Value::Null);
 
-/// A node that gives these responses in turn, and then repeats the last one.
+/// Starts a mock node that gives these responses in turn, and then repeats the last one.
 fn node(responses: Vec<(u16, Value)>) -> StandIn {
     let count = AtomicUsize::new(0);
     StandIn::start(move |_| {
@@ -27,6 +27,7 @@ fn page_with_event(revision: u64) -> (u16, Value) {
     (200, json!({ "object": "list", "data": [event], "next_cursor": format!("after{revision}") }))
 }
 
+/// Runs `firstcome event tail` against the mock nodes until it exits.
 fn tail(nodes: &[&StandIn], timeout: &str) -> Output {
     let here = tempfile::tempdir().expect("a directory");
     let mut arguments = vec!["event", "tail", "--after", "0", "--token", "t", "--timeout", timeout];

@@ -355,7 +355,7 @@ fn followers_do_not_wait_for_the_lease_of_a_leader_that_was_killed() {
 
 /// Story: the leader logged every attempt to reach it, nine lines a second.
 #[test]
-fn a_member_that_is_down_costs_a_few_log_lines() {
+fn the_leader_logs_only_a_few_lines_about_a_member_that_is_down() {
     let mut cluster = Cluster::start(&[]);
     let leader = cluster.leader();
     let sale = cluster.sale(5, LONG_AGO);
@@ -364,7 +364,7 @@ fn a_member_that_is_down_costs_a_few_log_lines() {
     let before = log().len();
     cluster.kill(&[(leader + 1) % 3]);
     assert_eq!(retry(&cluster, &cluster.customers(1)[0], "one", &one_unit(&sale)).status, 201);
-    // That takes two seconds of failed pings.
+    // The leader gives up on the link after two seconds of failed pings.
     let lines = until("the link is given up", || {
         Some(log().split_off(before)).filter(|new| new.contains("the link to a member fails"))
     });

@@ -12,6 +12,7 @@ use crate::support::transcript::own_host;
 
 const ANN: &str = "--email ann@example.com --password-file password";
 
+/// Runs the CLI command `line` in the folder `here`, without checking its exit code.
 fn attempt(here: &Path, line: &str) -> Output {
     run(here, &line.split(' ').collect::<Vec<_>>())
 }
@@ -20,7 +21,8 @@ fn eventually(here: &Path, line: &str) -> String {
     stdout(&until(line, || Some(attempt(here, line)).filter(|output| code(output) == 0)))
 }
 
-/// Writes a shop, and returns its hosts, their URLs and the commands that start them.
+/// Runs `init --hosts` for three hosts. Returns their addresses, their URLs and their start
+/// commands.
 fn init(here: &Path) -> ([String; 3], [String; 3], Vec<String>) {
     let (hosts, (port, ports)) = ([(); 3].map(|()| own_host()), ports());
     let line = format!("init --json --url shop.example --hosts {} {ports}", hosts.join(","));
@@ -29,7 +31,8 @@ fn init(here: &Path) -> ([String; 3], [String; 3], Vec<String>) {
     (hosts, urls, serde_json::from_value(written["start"].clone()).expect("commands"))
 }
 
-/// Starts the nodes, and logs in as their admin at the first.
+/// Starts a node with each command, creates an admin, and logs in at `url`. Returns the running
+/// nodes.
 fn open(here: &Path, commands: &[String], url: &str) -> Vec<Started> {
     let start = |(at, line): (usize, &String)| Started::run(here, line, &format!("{at}.log"));
     let mut nodes: Vec<_> = commands.iter().enumerate().map(start).collect();
@@ -47,7 +50,7 @@ fn open(here: &Path, commands: &[String], url: &str) -> Vec<Started> {
 
 /// Story: after a login, every command still needed `--url` and `--ca`.
 #[test]
-fn a_login_remembers_its_nodes_and_their_authority() {
+fn a_login_remembers_the_node_urls_and_the_certificate_authority() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let (_, urls, commands) = init(here);
@@ -59,13 +62,13 @@ fn a_login_remembers_its_nodes_and_their_authority() {
     let noted = stderr(&attempt(here, "whoami --ca certs/ca.pem"));
     assert!(noted.lines().count() == 1 && noted.contains(&format!("using {}", urls[0])), "{noted}");
 
-    // A password goes only where the authority was named.
+    // A login trusts the saved CA only for the node that it was given for.
     let refused = attempt(here, &format!("login {ANN} --url {}", urls[1]));
     assert!(code(&refused) == 69 && stderr(&refused).contains("--ca"), "{refused:?}");
     ok(here, "certs init --dir other");
     assert_eq!(code(&attempt(here, "whoami --ca other/ca.pem")), 69, "a flag wins");
 
-    // A new login, and a renewed token, keep all of it.
+    // The saved URLs and CA survive a new login and a token renewal.
     eventually(here, &format!("login {ANN} --url {}", urls.join(",")));
     let file = here.join("session.json");
     let read =
@@ -88,7 +91,7 @@ fn a_login_remembers_its_nodes_and_their_authority() {
 
 /// Story: the error advised `--ca`, and a certificate for the new host dropped the three others.
 #[test]
-fn a_certificate_that_lacks_a_member_is_named_and_can_be_extended() {
+fn a_certificate_that_lacks_a_members_host_is_reported_and_can_be_extended() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let (hosts, urls, commands) = init(here);

@@ -16,7 +16,8 @@ use crate::support::new_shop::Started;
 use crate::support::process::{code, firstcome, ok, stderr, stdout};
 use crate::support::transcript::own_host;
 
-/// A server that counts its callers, and says yes to whatever a relay is asked.
+/// Starts a TCP server that accepts every SMTP command. Returns its port and its connection
+/// counter.
 fn server() -> (u16, Arc<AtomicUsize>) {
     let (listener, calls) =
         (TcpListener::bind("127.0.0.1:0").expect("a port"), Arc::new(AtomicUsize::new(0)));
@@ -83,6 +84,7 @@ impl Shop {
         shop
     }
 
+    /// Starts the first host's node, and waits until it is ready.
     fn run(&mut self) {
         self.node = Some(Started::run(self.here.path(), &self.start, "a.log"));
         until("it is ready", || {
@@ -90,11 +92,13 @@ impl Shop {
         });
     }
 
+    /// Runs a CLI command against the first host, asserts that it succeeds, and returns its output.
     fn ok(&self, line: &str) -> String {
         ok(self.here.path(), &format!("{line} {}", self.remote))
     }
 
-    /// Runs `join` for the folder `b`, which must be refused and leave nothing.
+    /// Runs `join` for the folder `b`. Asserts that it fails with `words` in its output, does not
+    /// print the token, and creates no files.
     #[track_caller]
     fn refuses(&self, arguments: &str, token: &str, words: &str) {
         let (code, printed) =
@@ -108,7 +112,7 @@ impl Shop {
 }
 
 #[test]
-fn a_token_lets_one_host_join_and_each_mistake_gets_its_remedy() {
+fn a_token_lets_one_host_join_and_each_error_explains_its_fix() {
     let shop = Shop::start();
     let (here, host) = (shop.here.path(), own_host());
     let finished: Value = serde_json::from_str(&ok(here, &shop.init)).expect("JSON");
@@ -208,7 +212,7 @@ fn a_revoked_token_is_refused_and_an_uninstalled_host_can_join_again() {
 }
 
 #[test]
-fn a_wrong_name_is_refused_and_other_settings_are_only_advice() {
+fn an_invalid_domain_name_is_refused_and_a_differing_setting_only_causes_advice() {
     let mut shop = Shop::start();
     let here = shop.here.path().to_owned();
     let run = |shop: &Shop, line: &str| typed(&here, &format!("{line} {}", shop.remote), "");
@@ -279,7 +283,7 @@ fn init_with_a_taken_port_or_a_wrong_setting_writes_nothing() {
 }
 
 #[test]
-fn a_restored_copy_calls_nobody_unless_it_keeps_the_connections() {
+fn a_restored_copy_contacts_no_external_service_unless_it_keeps_the_connections() {
     let (mut shop, (relay, relay_calls)) = (Shop::start(), server());
     let here = shop.here.path().to_owned();
     shop.ok(&format!(

@@ -60,6 +60,7 @@ impl Shop {
         self.start_with(&[])
     }
 
+    /// Starts a node on the fixture's data with these extra flags, and waits until it is ready.
     pub(crate) fn start_with(&mut self, flags: &[&str]) -> Running {
         let mut serve = firstcome(self.here.path(), SERVE);
         serve.args(["--test-clock", &format!("--clock-offset-ms={}", self.clock_offset_ms)]);
@@ -196,6 +197,8 @@ pub(crate) fn text(value: &Value) -> &str {
     value.as_str().expect("a text")
 }
 
+/// Asserts that `new` has every field of `old` with the same value, except for cursors. `place`
+/// labels a failure.
 #[track_caller]
 pub(crate) fn contains(new: &Value, old: &Value, place: &str) {
     match (new, old) {

@@ -12,6 +12,7 @@ use crate::support::process::{code, stderr, stdout};
 use crate::support::serve::terminate;
 
 impl Shop {
+    /// Returns the id of the fixture's sale with this name.
     pub(crate) fn sale(&self, name: &str) -> &str {
         text(&self.facts["sales"][name])
     }

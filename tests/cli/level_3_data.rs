@@ -32,7 +32,7 @@ fn the_old_backup_and_the_log_after_it_lead_to_the_old_state_hash() {
 }
 
 #[test]
-fn the_old_directory_shows_what_it_did_and_its_shop_goes_on() {
+fn level_3_data_reads_the_same_and_stays_usable_after_the_upgrade() {
     let mut shop = Shop::unpack(3);
     let node = shop.start();
     assert_eq!(shop.level(), 3);
@@ -50,7 +50,7 @@ fn the_old_directory_shows_what_it_did_and_its_shop_goes_on() {
         (shop.order("returning_one")["payment"]["refunded"]["amount"] == 15_000).then_some(())
     });
 
-    // A receipt of the old release holds for a draw by this one.
+    // An entry receipt from the old release is valid for a draw that this release runs.
     let sale = shop.sale("collecting");
     shop.run("clock advance 49h");
     until("it is drawn", || {

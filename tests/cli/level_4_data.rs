@@ -15,20 +15,23 @@ use crate::support::serve::terminate;
 const LOOPBACK: &str = "--set=webhooks.private_networks=127.0.0.0/8";
 
 impl Shop {
-    /// The connections that the cluster stores. A summary is read from the sealed settings.
+    /// Returns the name, summary and storage time of each stored connection. The summary is read
+    /// from the sealed settings.
     fn stored_connections(&self) -> Vec<Value> {
         let all = self.get("/v1/cluster/connections");
         let all = all["data"].as_array().expect("a list").iter();
         all.filter(|it| !it["stored_at"].is_null()).map(settings_of).collect()
     }
 
+    /// Asserts that the stored connections equal those that the old release recorded.
     #[track_caller]
     fn has_its_connections(&self) {
         let old = self.facts["connections"].as_array().expect("a list");
         assert_eq!(self.stored_connections(), old.iter().map(settings_of).collect::<Vec<_>>());
     }
 
-    /// The export has the old rows. It may have more columns after the old ones.
+    /// Asserts that the transactions export contains every row that the old release exported. New
+    /// columns may follow the old ones.
     #[track_caller]
     fn has_its_transactions(&self) {
         let export = Request::get("/v1/admin/exports/transactions").by(&self.admin);
@@ -38,6 +41,7 @@ impl Shop {
         }
     }
 
+    /// Waits until the refunds of the fixture's order `name` total `amount`.
     #[track_caller]
     fn refunds(&self, name: &str, amount: i64) {
         until(&format!("{name} got {amount} back"), || {
@@ -46,7 +50,8 @@ impl Shop {
     }
 }
 
-/// Leaves out the state, which changes when a call fails.
+/// Returns a connection's name, summary and storage time. Omits its state, which changes when a
+/// call fails.
 fn settings_of(connection: &Value) -> Value {
     json!([connection["name"], connection["summary"], connection["stored_at"]])
 }
@@ -86,7 +91,7 @@ fn a_copy_from_the_old_backup_has_no_connections() {
 }
 
 #[test]
-fn the_old_certificate_is_served_without_a_new_order() {
+fn the_old_certificate_is_served_without_a_new_acme_order() {
     let mut shop = Shop::unpack(4);
     let _node = shop.start_with(&[
         "--set=tls.acme.name=localhost",
@@ -102,7 +107,7 @@ fn the_old_certificate_is_served_without_a_new_order() {
 }
 
 #[test]
-fn the_old_directory_shows_what_it_did_and_its_shop_goes_on() {
+fn level_4_data_reads_the_same_and_stays_usable_after_the_upgrade() {
     let mut shop = Shop::unpack(4);
     let node = shop.start_with(&[LOOPBACK]);
     assert_eq!(shop.level(), 4);
@@ -116,7 +121,7 @@ fn the_old_directory_shows_what_it_did_and_its_shop_goes_on() {
     assert_eq!(shop.get("/v1/admin/revenue")["days"], shop.facts["revenue"]["days"]);
     shop.run(&format!("verify draw {}", shop.sale("drawn")));
 
-    // The older of two mailed codes.
+    // The older of two mailed codes still works.
     shop.send(Request::post("/v1/auth/code-logins", &shop.facts["sign_in"].to_string()));
 
     let admin = &shop.admin;
@@ -129,7 +134,7 @@ fn the_old_directory_shows_what_it_did_and_its_shop_goes_on() {
     shop.act(admin, "withdrawn_after_shipping", "return-receipts", &json!({"restock": true}));
     shop.refunds("withdrawn_after_shipping", 15_000);
 
-    // Transfers are paid back by hand, and no more than what came.
+    // Staff repay transfers by hand, and only the amount that was received.
     shop.act(admin, "short", "refunds", &json!({}));
     for (name, came) in [("short", 15_000), ("late", 18_000)] {
         let payment = text(&shop.order(name)["payment"]["id"]).to_owned();
@@ -137,7 +142,7 @@ fn the_old_directory_shows_what_it_did_and_its_shop_goes_on() {
         shop.refunds(name, came);
     }
 
-    // A receipt of the old release holds for a draw by this one.
+    // An entry receipt from the old release is valid for a draw that this release runs.
     let sale = shop.sale("collecting");
     shop.run("clock advance 49h");
     until("it is drawn", || {

@@ -18,11 +18,13 @@ use crate::support::transcript::own_host;
 
 const ANN: &str = "--email ann@example.com --password-file password";
 
+/// Runs a CLI command in the folder `here`, and returns its exit code and all that it printed.
 fn attempt(here: &Path, line: &str) -> (i32, String) {
     let output = run(here, &line.split(' ').collect::<Vec<_>>());
     (code(&output), stdout(&output) + &stderr(&output))
 }
 
+/// Runs a CLI command that must succeed, and parses its output as JSON.
 fn json(here: &Path, line: &str) -> Value {
     serde_json::from_str(&ok(here, line)).expect("JSON")
 }
@@ -48,11 +50,13 @@ impl Host {
         host
     }
 
+    /// Returns the HTTP status of `/readyz`, or `None` if the node does not respond.
     fn readiness(&self) -> Option<u16> {
         Request::get("/readyz").send(&format!("{}:7400", self.address)).ok().map(|it| it.status)
     }
 
-    /// A command line for this host. It has the master key, unless it is to use the login.
+    /// Returns `command` with this host's URL appended, and with the master key's file if `has_key`
+    /// is true.
     fn line(&self, command: &str, has_key: bool) -> String {
         let key = if has_key { " --key-file saved.key" } else { "" };
         format!("{command} --url http://{}:7400{key}", self.address)
@@ -98,6 +102,8 @@ impl Shop {
     }
 }
 
+/// Returns the `init --from` command that restores `shop.backup` into `dir`. `connections` is
+/// `keep` or `drop`.
 fn init_from(dir: &str, address: &str, connections: &str) -> String {
     format!(
         "init --json --dir {dir} --address {address} --from shop.backup --key-file saved.key \
@@ -106,7 +112,7 @@ fn init_from(dir: &str, address: &str, connections: &str) -> String {
 }
 
 #[test]
-fn a_new_host_makes_backups_and_refuses_flags_that_would_change_nothing() {
+fn a_new_host_makes_backups_and_a_repeated_init_refuses_flags_that_it_would_ignore() {
     let shop = Shop::start();
     let here = shop.here.path();
     until("there is a backup", || backups(&here.join("a/backups")).pop());
@@ -132,7 +138,7 @@ fn a_new_host_makes_backups_and_refuses_flags_that_would_change_nothing() {
 }
 
 #[test]
-fn a_lost_shop_comes_back_from_its_backup_and_its_key_alone() {
+fn a_lost_shop_is_restored_from_only_its_backup_and_master_key() {
     let mut shop = Shop::start();
     let (here, address) = (&shop.here.path().to_owned(), own_host());
     let restore = init_from("b", &address, "keep");
@@ -186,7 +192,7 @@ fn a_lost_shop_comes_back_from_its_backup_and_its_key_alone() {
 }
 
 #[test]
-fn a_rehearsal_runs_beside_the_shop_and_keeps_no_way_to_reach_anybody() {
+fn a_rehearsal_restore_runs_beside_the_shop_with_all_outbound_connections_disabled() {
     let shop = Shop::start();
     let (here, address) = (shop.here.path(), own_host());
     let webhook = "webhook create --to http://127.0.0.1:1/events --event order.paid";
@@ -261,7 +267,7 @@ fn a_restore_in_place_keeps_the_old_settings_and_the_later_versions_of_the_key()
 
 /// Story: both machines had a valid certificate, and each sold the last unit.
 #[test]
-fn the_clone_of_a_host_serves_nobody_while_the_original_answers() {
+fn a_cloned_host_stops_serving_while_the_original_is_reachable() {
     let mut shop = Shop::start();
     let (here, address) = (&shop.here.path().to_owned(), own_host());
     let (original, written) = (shop.host().address.clone(), json(here, &shop.init));
@@ -282,14 +288,14 @@ fn the_clone_of_a_host_serves_nobody_while_the_original_answers() {
     .expect("it");
     let copied = serde_json::json!({ "start_command": "firstcome serve --config b/cluster.toml" });
 
-    // Silence stops nobody, but the original's return does.
+    // The clone serves while the original is down, and stops once the original is back.
     let clone = Host::start(here, &copied, &address);
     let host = Host::start(here, &written, &original);
     until("the clone stops serving", || (clone.readiness() == Some(503)).then_some(()));
     until("the admin is told", || shop.relay.with("cloned, n1").pop());
     drop(clone);
 
-    // Now it never leads, not even to announce the address that somebody has corrected.
+    // The clone now never leads, not even to announce its corrected address.
     let settings = fs::read_to_string(here.join("b/cluster.toml")).expect("the settings");
     fs::write(here.join("b/cluster.toml"), settings.replace(&original, &address)).expect("it");
     let node = Started::run(here, "firstcome serve --config b/cluster.toml", "clone.log");

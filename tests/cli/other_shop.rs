@@ -11,7 +11,7 @@ use crate::support::process::ok;
 
 const UNITS: usize = 100;
 const BUYERS: usize = 300;
-/// They cancel with the form of the other shop open, and send it too late.
+/// The number of buyers who cancel while the other shop's form is open, and submit it too late.
 const LATE: usize = 5;
 
 struct Buyer<'a> {
@@ -21,19 +21,22 @@ struct Buyer<'a> {
 }
 
 impl Buyer<'_> {
+    /// Returns the address of the next node, in round-robin order.
     fn node(&mut self) -> &str {
         self.next += 1;
         &self.nodes[self.next % self.nodes.len()]
     }
 
-    /// Sends a form until a node answers it, and returns where that leads.
+    /// Posts a form to the nodes in turn until one responds with a status below 429. Returns the
+    /// redirect target, or an empty string.
     fn submit(&mut self, path: &str, form: &str) -> String {
         let ask = Request::post(path, form).in_browser_of(self.token);
         let answer = until(path, || ask.send(self.node()).ok().filter(|it| it.status < 429));
         answer.header("location").unwrap_or_default().to_owned()
     }
 
-    /// The order's page and the id of its form in the other shop, unless all is sold.
+    /// Orders one unit and opens its payment page in the other shop. Returns the order's path and
+    /// its id in the other shop, or `None` if the sale is sold out.
     fn buy(&mut self, sale: &str, woo: &WooCommerce) -> Option<(String, usize)> {
         let page =
             self.submit("/orders", &format!("target={sale}&quantity=1&no_shipping=true&key=buy"));
@@ -56,7 +59,7 @@ impl Buyer<'_> {
 }
 
 #[test]
-fn exactly_the_stock_is_paid_there_although_the_leader_dies_and_responses_are_lost() {
+fn the_other_shop_sells_exactly_the_stock_despite_a_leader_crash_and_lost_responses() {
     let woo = WooCommerce::start().expect("a port");
     woo.books().add("L-1", 1);
     let flags = [

@@ -1,4 +1,4 @@
-//! A page at a follower asks the leader once, and still sees every write before it and its own.
+//! A follower needs one read index for a page, which still sees all earlier writes and its own.
 
 use serde_json::json;
 
@@ -7,6 +7,7 @@ use crate::support::http::Request;
 
 const OFF: &[&str] = &["--set=limits.admin_account=off"];
 
+/// Returns the number of read-index rounds from the metrics of the node at `address`.
 fn rounds(address: &str) -> u64 {
     let metrics = Request::get("/metrics").text_from(address).expect("metrics");
     let mut lines = metrics.lines().filter(|line| !line.starts_with('#'));
@@ -14,7 +15,8 @@ fn rounds(address: &str) -> u64 {
     line.rsplit(' ').next().and_then(|count| count.parse().ok()).expect("a number")
 }
 
-/// The fewest read indexes of a few tries, because the node may ask for one of its own meanwhile.
+/// Returns how many read-index rounds a call of `page` causes. Takes the minimum of four tries,
+/// because the node may start a round of its own meanwhile.
 fn cost(address: &str, mut page: impl FnMut(usize)) -> u64 {
     let tries = (0..4).map(|attempt| {
         let before = rounds(address);
@@ -24,9 +26,10 @@ fn cost(address: &str, mut page: impl FnMut(usize)) -> u64 {
     tries.min().expect("a try")
 }
 
-/// Story: each call of a page asked for itself, so `/account` took 7 round trips to the leader.
+/// Story: each API call of a page got its own read index, so `/account` took 7 round trips to the
+/// leader.
 #[test]
-fn a_page_asks_the_leader_once() {
+fn a_page_at_a_follower_needs_one_read_index() {
     let cluster = Cluster::start(&[(0, OFF), (1, OFF), (2, OFF)]);
     let (sale, buyer) = (cluster.sale(5, "2026-01-01T00:00:00Z"), &cluster.customers(1)[0]);
     let (leader, admin) = (cluster.leader(), &cluster.admin);
@@ -64,7 +67,7 @@ fn a_page_asks_the_leader_once() {
     };
     assert_eq!(cost(follower, new_drop), 1);
 
-    // No page lives on the read index of an earlier one.
+    // A page never reuses the read index of an earlier page.
     for number in 0..20 {
         let body = json!({
             "name": format!("Chair {number}"), "no_shipping": true, "stock": 1,

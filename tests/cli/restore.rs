@@ -51,6 +51,7 @@ impl Shop {
         assert_eq!(terminate(self.node.take().expect("a node")), 0);
     }
 
+    /// Stops the node and deletes its data directory.
     pub(crate) fn lose_data(&mut self) {
         self.stop();
         fs::remove_dir_all(self.path("data")).expect("the data");

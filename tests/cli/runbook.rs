@@ -96,14 +96,15 @@ fn no_page_has_a_destructive_or_staging_command() {
     }
 }
 
-/// The name and the text of each page.
+/// Returns the name and the text of each runbook page.
 fn pages() -> Vec<(String, String)> {
     let files = fs::read_dir(RUNBOOK).expect("the runbook").map(|it| it.expect("a file").path());
     let name = |file: &Path| file.file_stem().expect("a name").to_string_lossy().into_owned();
     files.map(|file| (name(&file), fs::read_to_string(file).expect("a page"))).collect()
 }
 
-/// The first thing on a page that an operator must not type, or that the test would not run.
+/// Returns the first text on a runbook page that an operator must not type or that the test would
+/// not run, or `None` if there is none.
 fn forbidden(page: &str) -> Option<String> {
     const PROGRAMS: [&str; 10] =
         ["firstcome", "systemctl", "journalctl", "cat", "cp", "du", "install", "ls", "mkdir", "mv"];
@@ -163,7 +164,7 @@ fn rehearse(name: &str) {
         if let Some((_, lines)) = hooks.next_if(|(start, _)| step.command.starts_with(start)) {
             stage(&mut shell, lines);
         }
-        type_in(&mut shell, &step);
+        run_and_check(&mut shell, &step);
     }
     assert_eq!(hooks.next(), None, "the page does not have this command, or not in this order");
     stage(&mut shell, last);
@@ -175,7 +176,9 @@ fn stage(shell: &mut Shell, lines: &str) {
     shell.run(&format!("set -e\n{lines}\nset +e"));
 }
 
-fn type_in(shell: &mut Shell, Step { command, printed, .. }: &Step) {
+/// Runs a command from a runbook page, and asserts that its output matches the page. Read-only
+/// commands are retried for up to a minute.
+fn run_and_check(shell: &mut Shell, Step { command, printed, .. }: &Step) {
     let line = format!("typed '{}' || echo '{FAILED}'", command.replace('\'', r"'\''"));
     let is_repeated = REPEATED.iter().any(|it| without_sudo(command).starts_with(it));
     let may_fail = printed.lines().any(|line| FAILURES.iter().any(|it| line.starts_with(it)));
@@ -225,7 +228,8 @@ fn relay(mut stream: &TcpStream, folder: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// An S3 bucket that accepts every upload and keeps none, and a Stripe account without payments.
+/// Serves one HTTP request, as an S3 bucket that discards every upload or as a Stripe account
+/// without payments.
 fn bucket_and_provider(mut stream: &TcpStream) -> io::Result<()> {
     let mut reader = BufReader::new(stream);
     let lines = reader.by_ref().lines().map_while(Result::ok);

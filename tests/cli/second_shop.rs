@@ -1,4 +1,4 @@
-//! A first host that has lost its disk forms no second shop.
+//! A first host that has lost its disk must not bootstrap a second cluster.
 
 use std::path::Path;
 
@@ -8,7 +8,7 @@ use crate::support::new_shop::{PASSWORD, Started, ports};
 use crate::support::process::{code, ok, run};
 use crate::support::serve::terminate;
 
-/// The command that the service file of `init` runs for n1.
+/// Returns the command with which the systemd unit written by `init` starts n1.
 fn service(here: &Path) -> String {
     let unit = std::fs::read_to_string(here.join("firstcome@.service")).expect("the unit");
     let start = unit.lines().find_map(|line| line.strip_prefix("ExecStart="));
@@ -17,7 +17,7 @@ fn service(here: &Path) -> String {
 
 /// Story: the unit had `--bootstrap`, so it served an empty shop and printed a new link for its admin.
 #[test]
-fn the_service_forms_a_shop_only_once_however_that_was_started_and_lost() {
+fn the_service_does_not_bootstrap_again_after_its_data_is_lost() {
     for (by_hand, lost) in [(false, "data"), (true, "data/n1")] {
         let here = tempfile::tempdir().expect("a directory");
         let (here, (port, ports)) = (here.path(), ports());
@@ -41,7 +41,8 @@ fn the_service_forms_a_shop_only_once_however_that_was_started_and_lost() {
     }
 }
 
-/// A stopped cluster whose n1 has lost its data, and starts next with settings that name it alone.
+/// Returns a stopped cluster whose n1 has lost its data. Also writes `alone.toml`, which lists only
+/// n1, as in a cluster that grew from one node.
 fn grown_from_one_node() -> Cluster {
     let mut cluster = Cluster::start(&[]);
     cluster.kill(&[0, 1, 2]);
@@ -54,6 +55,7 @@ fn grown_from_one_node() -> Cluster {
     cluster
 }
 
+/// Starts n1 with `--bootstrap` as a single-node cluster, using the master key file `key`.
 fn start_alone(cluster: &Cluster, key: &str) -> Started {
     let line = format!(
         "firstcome serve --config alone.toml --node n1 --bootstrap --set node.master_key_file={key} \
@@ -62,12 +64,13 @@ fn start_alone(cluster: &Cluster, key: &str) -> Started {
     Started::run(cluster.directory(), &line, "alone.log")
 }
 
+/// Waits until the node exits. Returns its exit code, or `None` if a signal ended it.
 fn exit_code(node: &mut Started) -> Option<i32> {
     until("the node exits", || node.process.0.try_wait().expect("a status")).code()
 }
 
 #[test]
-fn a_second_shop_stops_when_the_old_one_calls_and_stays_stopped() {
+fn a_second_shop_stops_permanently_when_the_old_cluster_contacts_it() {
     let mut cluster = grown_from_one_node();
     let mut second = start_alone(&cluster, "master.key");
     second.link();
@@ -82,7 +85,8 @@ fn a_second_shop_stops_when_the_old_one_calls_and_stays_stopped() {
     assert!(log.contains("cluster remove n1") && !log.contains("token="), "{log}");
 }
 
-/// Lets the old cluster call until n1 has logged this, and checks that it still runs.
+/// Starts the old cluster's other nodes, waits until `node` logs `refusal`, and asserts that `node`
+/// still serves requests.
 fn survives_calls(cluster: &mut Cluster, node: &mut Started, refusal: &str) {
     cluster.spawn(1);
     cluster.spawn(2);
@@ -118,7 +122,7 @@ fn a_shop_with_an_admin_is_never_stopped() {
 }
 
 #[test]
-fn a_caller_with_another_master_key_stops_nothing() {
+fn a_peer_with_another_master_key_cannot_stop_a_shop() {
     let mut cluster = grown_from_one_node();
     ok(cluster.directory(), "keys init other.key");
     let mut shop = start_alone(&cluster, "other.key");

@@ -82,6 +82,7 @@ fn serve(mut stream: TcpStream, answer: &dyn Fn(&Asked) -> (u16, Value), seen: &
     stream.write_all(response.as_bytes()).expect("a client that waits");
 }
 
+/// Builds an error response with this status and error code.
 pub(crate) fn problem(status: u16, code: &str) -> (u16, Value) {
     (status, json!({"code": code, "title": "No", "status": status, "executed": "no"}))
 }

@@ -278,7 +278,8 @@ fn tokens(directory: &Path, role: &str, count: usize) -> Vec<String> {
     stdout(&made).lines().map(ToOwned::to_owned).collect()
 }
 
-/// Free ports. They are handed out in turn, because a test binds its own only later, and not all the time.
+/// Returns `count` free loopback ports. Ports are handed out in sequence, so that two tests do not
+/// get the same port while it is unbound.
 pub(crate) fn free_ports(count: usize) -> Vec<u16> {
     static NEXT: LazyLock<Mutex<u64>> =
         LazyLock::new(|| Mutex::new(RandomState::new().hash_one(0) >> 1));

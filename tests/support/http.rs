@@ -18,7 +18,7 @@ pub(crate) struct Request<'a> {
     token: Option<&'a str>,
     key: Option<&'a str>,
     body: &'a str,
-    /// It comes from a browser: the token is a cookie, and the body a form.
+    /// Whether the request imitates a browser: the token is a cookie, and the body is a form.
     is_page: bool,
     language: Option<&'static str>,
 }
@@ -52,7 +52,7 @@ impl<'a> Request<'a> {
         Self { method: "POST", path, token: None, key: None, body, is_page: false, language: None }
     }
 
-    /// A `DELETE` request without a body.
+    /// Creates a `DELETE` request without a body.
     pub(crate) const fn delete(path: &'a str) -> Self {
         Self { method: "DELETE", ..Self::get(path) }
     }
@@ -68,7 +68,7 @@ impl<'a> Request<'a> {
         self
     }
 
-    /// Sends it as a browser would, which is logged in with this access token.
+    /// Makes this a browser's request: `token` is sent as the login cookie, and the body as a form.
     pub(crate) const fn in_browser_of(mut self, token: &'a str) -> Self {
         (self.token, self.is_page) = (Some(token), true);
         self

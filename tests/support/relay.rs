@@ -24,7 +24,8 @@ impl Relay {
         relay
     }
 
-    /// The mails that contain this text. Folded headers and soft line breaks are joined.
+    /// Returns the received mails that contain `text`, with folded headers and soft line breaks
+    /// joined.
     pub(crate) fn with(&self, text: &str) -> Vec<String> {
         let mails = self.mails.lock().expect("no panic");
         let joined = mails.iter().map(|mail| mail.replace("=\n", "").replace("\n ", " "));
@@ -32,6 +33,7 @@ impl Relay {
     }
 }
 
+/// Serves one SMTP connection, and appends each received mail to `mails`.
 fn serve(mut stream: &TcpStream, mails: &Mutex<Vec<String>>) -> io::Result<()> {
     stream.write_all(b"220 relay\r\n")?;
     let mut lines = BufReader::new(stream).lines().map_while(Result::ok);

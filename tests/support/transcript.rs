@@ -45,7 +45,7 @@ pub(crate) fn steps(page: &str) -> Vec<Step> {
 /// Whether a text is as the page says, where `...` stands for anything.
 pub(crate) fn fits(printed: &str, page: &str) -> bool {
     let Some((start, rest)) = page.split_once("...") else { return printed == page };
-    // Splitting from the left reads four dots as anything, followed by a full stop.
+    // Splitting from the left reads four dots as a wildcard followed by a full stop.
     let mut middle: Vec<&str> = rest.split("...").collect();
     let end = middle.pop().unwrap_or_default();
     let between = printed.strip_prefix(start).and_then(|it| it.strip_suffix(end));
@@ -109,7 +109,8 @@ pub(crate) fn own_host() -> String {
     format!("127.{}.{low}.{}", high | 1, NEXT.fetch_add(1, Ordering::Relaxed))
 }
 
-/// A loopback address whose next seven no other test uses. Those of [`own_host`] have an odd second part.
+/// Reserves a block of eight loopback addresses for one test, and returns the first. They cannot
+/// collide with those of [`own_host`], whose second octet is odd.
 pub(crate) fn own_network() -> String {
     static NEXT: AtomicU8 = AtomicU8::new(0);
     let [.., high, low] = std::process::id().to_be_bytes();

@@ -21,7 +21,7 @@ fn the_commands_of_the_checklist_print_what_the_page_says() {
     ok(here, &format!("init {ports} --url shop.example --set disk.slow=1m"));
     let mut node = Started::run(here, "firstcome serve --config cluster.toml --form-once", "log");
     create_admin(here, &address, &node.link().1);
-    // Nobody types a password.
+    // The test cannot type a password, so the login reads it from a file.
     let page = include_str!("../../docs/operate/going-live.md")
         .replace("$ firstcome login ", "$ firstcome login --password-file password ");
     let mut shell = Shell::open(here);

@@ -4,7 +4,8 @@ use crate::install::require;
 use crate::support::process::{code, stderr, stdout};
 use crate::support::transcript::terminal;
 
-/// Runs a function of `hosts.sh`. Its hosts and processes end with it.
+/// Runs the function `case` of `hosts.sh` in new namespaces, and asserts that it succeeds. Its
+/// hosts and processes end with it.
 fn on_three_hosts(case: &str) {
     let namespaces = "--map-root-user --net --mount --pid --kill-child --mount-proc";
     require(&format!("unshare {namespaces} ip link"), "iproute2, and allow user namespaces");
@@ -17,17 +18,17 @@ fn on_three_hosts(case: &str) {
 
 /// Story: the node exited with 78, after which systemd does not restart it.
 #[test]
-fn an_address_that_comes_late_is_waited_for() {
+fn a_node_waits_for_a_listen_address_that_is_assigned_late() {
     on_three_hosts("late_addresses");
 }
 
 #[test]
-fn an_address_that_never_comes_gets_the_remedy_and_a_restart() {
+fn a_node_whose_address_is_never_assigned_explains_the_fix_and_exits_for_a_restart() {
     on_three_hosts("foreign_address");
 }
 
 /// Story: with names, the nodes listened on 0.0.0.0.
 #[test]
-fn names_may_have_only_ipv6_or_only_ipv4() {
+fn host_names_may_resolve_to_only_ipv6_or_only_ipv4() {
     on_three_hosts("names");
 }

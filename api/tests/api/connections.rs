@@ -1,4 +1,4 @@
-//! Providers and the relay as connections of the cluster.
+//! Payment providers and the mail relay, configured as connections that the cluster stores.
 
 use std::sync::Arc;
 
@@ -18,6 +18,7 @@ use crate::support::shop::{Shop, eventually};
 
 const PATH: &str = "/v1/cluster/connections";
 
+/// Changes the settings of the connection `name`, as an admin.
 async fn set(site: &Site, name: &str, change: &Value) -> Reply {
     site.ask("PATCH", &format!("{PATH}/{name}")).token(&site.admin()).json(change).send().await
 }
@@ -26,6 +27,7 @@ async fn remove(site: &Site, name: &str) -> Reply {
     site.ask("DELETE", &format!("{PATH}/{name}")).token(&site.admin()).send().await
 }
 
+/// Returns a line with the name, state and source of each connection.
 async fn listed(site: &Site) -> Vec<String> {
     let all = site.get(PATH).token(&site.admin()).send().await.is(200);
     let line =
@@ -33,15 +35,17 @@ async fn listed(site: &Site) -> Vec<String> {
     all["data"].as_array().unwrap().iter().map(line).collect()
 }
 
+/// Returns the settings of a Stripe connection whose API is at `url`.
 fn stripe_at(url: &str) -> Value {
     json!({ "secret_key": "sk_test_1", "client_key": "pk_test_1", "webhook_secret": WEBHOOK_SECRET, "api_url": url })
 }
 
+/// Returns the settings of an SMTP connection to `relay`.
 pub(crate) fn relay_at(relay: &Relay) -> Value {
     json!({ "host": "127.0.0.1", "port": relay.port, "tls": "none", "from": "shop@shop.example" })
 }
 
-/// A shop that has Stripe as a connection, and Toss in its settings.
+/// Starts a shop that has Stripe as a stored connection, and Toss in the node's settings.
 async fn connected() -> Shop {
     let without_stripe =
         |options: &mut PaymentOptions| options.stripe = PaymentOptions::default().stripe;
@@ -61,7 +65,7 @@ async fn connected() -> Shop {
 }
 
 #[tokio::test]
-async fn a_key_is_changed_during_checkouts_and_none_fails() {
+async fn changing_the_secret_key_during_checkouts_fails_no_payment() {
     let shop = connected().await;
     shop.paid("stripe").await;
     let (before, during) = (shop.authorized("stripe").await, shop.authorized("stripe").await);
@@ -133,7 +137,7 @@ async fn settings_that_fail_their_test_change_nothing() {
 }
 
 #[tokio::test]
-async fn another_account_and_a_removal_do_not_strand_payments() {
+async fn switching_accounts_or_removing_a_provider_does_not_strand_payments() {
     let shop = connected().await;
     let (site, other) = (&shop.site, Provider::stripe().await);
     shop.paid("stripe").await;
@@ -148,7 +152,7 @@ async fn another_account_and_a_removal_do_not_strand_payments() {
     change["new_account"] = true.into();
     advance(site, 1).await;
     assert_eq!(set(site, "stripe", &change).await.is(200)["unrefundable_payments"], 2);
-    // The old account's payments are not asked for again.
+    // A later key change no longer checks the payments of the old account.
     set(site, "stripe", &json!({ "secret_key": ROLLED_KEY })).await.is(200);
 
     assert_eq!(remove(site, "stripe").await.status, 204);
@@ -175,7 +179,7 @@ async fn the_previous_webhook_secret_lasts_three_days() {
 }
 
 #[tokio::test]
-async fn admins_hear_of_a_new_relay_through_the_old_one() {
+async fn admins_are_notified_of_a_new_relay_through_the_old_one() {
     let (site, old, new) = (Site::start().await, Relay::start().await, Relay::start().await);
     set(&site, "smtp", &relay_at(&old)).await.is(200);
     accounts::admin(&site).await;
@@ -214,7 +218,7 @@ async fn a_relay_has_settings_for_mass_mail() {
 }
 
 #[tokio::test]
-async fn admins_hear_of_new_payment_instructions() {
+async fn admins_are_notified_of_new_payment_instructions() {
     let site = Site::start().await;
     accounts::admin(&site).await;
     let change =
@@ -224,7 +228,7 @@ async fn admins_hear_of_new_payment_instructions() {
 }
 
 #[tokio::test]
-async fn no_login_changes_a_connection_or_invites_and_the_master_key_does_in_production() {
+async fn in_production_only_the_master_key_can_change_connections_or_invite_hosts() {
     let site = Site::start_with(ApiOptions {
         production: true,
         admits_hosts: true,
@@ -245,7 +249,7 @@ async fn no_login_changes_a_connection_or_invites_and_the_master_key_does_in_pro
     }
     site.get(PATH).token(access(&session)).send().await.is(200);
 
-    // This node orders no certificates, so the master key gets as far as that refusal.
+    // The master key is authorized, but the request fails because this node orders no certificates.
     for (method, path, body) in [
         ("POST", "/v1/cluster/names", json!({ "name": "new.example" })),
         ("POST", "/v1/cluster/names/new.example/promotions", json!({})),

@@ -31,7 +31,7 @@ pub(crate) async fn export(site: &Site, what: &str, token: &str) -> Vec<String> 
     text.lines().map(ToOwned::to_owned).collect()
 }
 
-/// An export by an admin, with an object for each row.
+/// Downloads the CSV export `what` as an admin, and returns its rows as JSON objects.
 pub(crate) async fn table(site: &Site, what: &str) -> Value {
     let text = export(site, what, &site.admin()).await.join("\n");
     let mut file = csv::Reader::from_reader(text.trim_start_matches('\u{feff}').as_bytes());

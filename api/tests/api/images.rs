@@ -32,7 +32,7 @@ fn upload<'s>(site: &'s Site, file: &[u8]) -> Ask<'s> {
     site.post(IMAGES).token(&site.operator()).raw("application/x-www-form-urlencoded", file.into())
 }
 
-/// The response at a URL, once the leader has made the picture's sizes or has given up.
+/// Polls an image URL until the leader has resized the image or given up, and returns the response.
 async fn settled(site: &Site, url: &str) -> Reply {
     eventually(async || {
         let reply = site.get(url).send().await;
@@ -42,7 +42,7 @@ async fn settled(site: &Site, url: &str) -> Reply {
     .await
 }
 
-/// A real PNG of 900 by 600 pixels with fine detail.
+/// Generates a valid PNG of 900 by 600 pixels with fine detail.
 fn photo() -> Vec<u8> {
     let pixel = |x: u32, y: u32| {
         let grain = (x * 900 + y).wrapping_pow(3).wrapping_mul(2_654_435_761) >> 27;
@@ -243,7 +243,7 @@ async fn a_wrong_format_or_character_is_named() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_stored_picture_gets_its_sizes_after_the_upgrade_and_they_go_with_it() {
+async fn an_existing_picture_is_resized_after_the_upgrade_and_deleted_with_its_sizes() {
     let (site, photo) = (Site::start_at(Level::FOURTH, ApiOptions::default()).await, photo());
     let image = upload(&site, &photo).send().await.is(201);
     let (id, url) = (image["id"].as_str().unwrap(), image["url"].as_str().unwrap());

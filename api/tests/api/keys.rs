@@ -19,10 +19,12 @@ const OTHER: &str = "1:AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI=";
 
 const KEYS: &str = "/v1/admin/keys";
 
+/// Parses a master key from the lines of a key file.
 pub(crate) fn master(lines: &[&str]) -> MasterKey {
     MasterKey::parse(&lines.join("\n")).unwrap()
 }
 
+/// Starts a site whose master key file has these lines, and waits until it has a leader.
 pub(crate) async fn started(lines: &[&str]) -> Site {
     let dir = tempfile::tempdir().unwrap();
     let mut options = Options::new("n1", dir.path().join("n1"));

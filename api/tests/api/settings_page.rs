@@ -1,4 +1,5 @@
-//! `docs/reference/settings.md` says what a new cluster does. `UPDATE_GOLDENFILES=1` rewrites its table.
+//! Checks `docs/reference/settings.md` against the defaults and limits of a new cluster.
+//! `UPDATE_GOLDENFILES=1` rewrites its table.
 
 use std::fmt::Write as _;
 
@@ -9,7 +10,8 @@ use crate::site::Site;
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/settings.md");
 const HEAD: &str = "| Setting | Default | Range | Meaning |\n|---|---|---|---|\n";
 
-/// Seconds in the largest unit that divides them.
+/// Formats the value of the setting `name` for the manual. A duration uses the largest unit that
+/// divides it, such as `2h`.
 fn shown(name: &str, value: &Value) -> String {
     let Some(seconds) = value.as_u64().filter(|it| name.ends_with("_seconds") && *it > 0) else {
         return value.to_string().replace(['"', '[', ']'], "");

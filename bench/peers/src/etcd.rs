@@ -65,7 +65,8 @@ impl Etcd {
         Ok(Self(sender))
     }
 
-    /// Stores the order, unless the unit is taken or the buyer has one.
+    /// Stores an order in one transaction. Returns false if the unit is taken or the buyer already
+    /// has an order.
     pub async fn buy(&self, unit: i64, buyer: i64) -> Result<bool, Error> {
         let keys = [format!("units/1/{unit}"), format!("orders/1/{buyer}")];
         let is_new =

@@ -42,7 +42,7 @@ const PG_BUY_UNIT: &str = "with taken as (delete from units where id = (select i
 const PG_UNITS: &str = "create table units (id bigint primary key, sale bigint not null); \
     insert into units select id, 1 from generate_series(1, 200000) id; analyze units";
 
-/// As many connections to a store as the load has, so that no request waits for one.
+/// The pool size. It equals the load generator's concurrency, so no request waits for a connection.
 const CONNECTIONS: usize = 64;
 
 const PG_SCHEMA: &str = "drop table if exists stock, orders; \
@@ -294,6 +294,8 @@ async fn redis_connection() -> redis::aio::MultiplexedConnection {
     client.get_multiplexed_async_connection().await.expect("Redis on 7001")
 }
 
+/// Resets Redis, and returns a store whose purchases wait for a replica. With `is_synced`, they
+/// also wait until the replica has synced to disk.
 async fn replicated_redis_store(is_synced: bool) -> Store {
     let Store::Redis { mut connection, script } = redis_store().await else {
         unreachable!("just made")
@@ -318,7 +320,8 @@ async fn redis_store() -> Store {
     Store::Redis { connection, script: redis::Script::new(BUY) }
 }
 
-/// Connects to the server whose socket is in the folder that the second argument names.
+/// Opens a pool of Postgres connections, and runs the SQL in `schema`. The program's second
+/// argument names the folder of the server's socket.
 async fn pg_pool(connections: usize, schema: &str) -> deadpool_postgres::Pool {
     let mut config = deadpool_postgres::Config::new();
     config.host = Some(std::env::args().nth(2).unwrap_or_else(|| "/var/run/postgresql".into()));
@@ -360,9 +363,13 @@ async fn main() {
         }
         "pg" => Store::Pg { pool: pg_pool(32, PG_SCHEMA).await, lock: false },
         "pg-lock" => Store::Pg { pool: pg_pool(32, PG_SCHEMA).await, lock: true },
-        "pg-units" => Store::PgUnits(pg_pool(CONNECTIONS, &format!("{PG_SCHEMA}; {PG_UNITS}")).await),
+        "pg-units" => {
+            Store::PgUnits(pg_pool(CONNECTIONS, &format!("{PG_SCHEMA}; {PG_UNITS}")).await)
+        }
         "redis-lock-mysql" => lock_mysql_store().await,
-        _ => panic!("usage: peers token|noop|redis|redis-wait|redis-sync|pg|pg-lock|pg-units|redis-lock-mysql|etcd"),
+        _ => panic!(
+            "usage: peers token|noop|redis|redis-wait|redis-sync|pg|pg-lock|pg-units|redis-lock-mysql|etcd"
+        ),
     };
     let shop = Shop {
         key: DecodingKey::from_secret(SECRET),

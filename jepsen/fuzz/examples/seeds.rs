@@ -945,12 +945,12 @@ fn snapshots() -> std::io::Result<()> {
     resealed(&shop)
 }
 
-/// A row as a snapshot has it.
+/// Encodes a row as a snapshot record: table id, key and value.
 fn record<R: Row + Versioned>(row: &R) -> (u16, Vec<u8>, Vec<u8>) {
     (R::TABLE.0, Key::of(&row.key()).as_slice().to_vec(), codec::encode_at(row, Level::NEWEST))
 }
 
-/// One row of each table that came with level 3.
+/// Returns a sample snapshot record for each table that feature level 3 added.
 fn rows_of_level_3() -> Vec<(u16, Vec<u8>, Vec<u8>)> {
     let (id, sale, until) = (samples::MESSAGE, samples::SALE, Millis::new(1));
     let mailing = Mailing {

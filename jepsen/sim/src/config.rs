@@ -133,7 +133,8 @@ impl Config {
         self.gap_ms = self.gap_ms.min(1_500);
     }
 
-    /// Three nodes with the product's default timing, this far apart, and no faults.
+    /// Returns a configuration of three nodes with the product's default timeouts, the given
+    /// round-trip time between them, and no faults.
     pub fn distant(seed: u64, round_trip_ms: u64) -> Self {
         let defaults = Options::new("", PathBuf::new());
         Self {

@@ -56,7 +56,7 @@ enum Verb {
         /// Only this round trip, in ms.
         #[arg(long)]
         round_trip: Option<u64>,
-        /// Where everything else comes from.
+        /// The seed for all random choices.
         #[arg(long, default_value_t = 1)]
         seed: u64,
         /// Prints every event, and what nodes log (`RUST_LOG` selects).
@@ -198,7 +198,8 @@ fn simulate(
     running.join().map_err(|_| anyhow::anyhow!("the driver itself panicked"))?
 }
 
-/// Each round trip in a process of its own.
+/// Simulates round trips from 0 to 300 ms, each in its own process. Returns whether all runs
+/// passed.
 fn all_distances(seed: u64) -> anyhow::Result<bool> {
     let mut held = true;
     for ms in (0..=300).step_by(30) {
@@ -208,6 +209,8 @@ fn all_distances(seed: u64) -> anyhow::Result<bool> {
     Ok(held)
 }
 
+/// Simulates an idle and a busy cluster with a round trip of `ms`, and prints the results. Returns
+/// whether both runs passed.
 fn at_distance(seed: u64, ms: u64, verbose: bool) -> bool {
     let mut held = true;
     for (load, is_busy) in [("quiet", false), ("busy", true)] {

@@ -152,8 +152,8 @@ impl AdminClient {
         Ok(id.context("a product without id")?.to_owned())
     }
 
-    /// Sends buyers to the other shop.
-    pub fn check_out_elsewhere(&mut self, api: SocketAddr) -> anyhow::Result<()> {
+    /// Sets `checkout` to `external`, so that buyers pay in the other shop.
+    pub fn use_external_checkout(&mut self, api: SocketAddr) -> anyhow::Result<()> {
         let path = "/v1/admin/settings";
         let version =
             self.get(api, path)?["version"].as_u64().context("settings without version")?;
@@ -161,7 +161,7 @@ impl AdminClient {
         self.write(api, &request).map(drop)
     }
 
-    /// Gives buyers the function to withdraw.
+    /// Turns on withdrawals from the contract in the shop's profile.
     pub fn offer_withdrawal(&mut self, api: SocketAddr) -> anyhow::Result<()> {
         let version =
             self.get(api, "/v1/shop")?["version"].as_u64().context("a shop without version")?;

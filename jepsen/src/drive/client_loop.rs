@@ -120,7 +120,7 @@ impl<'a> ClientLoop<'a> {
     }
 }
 
-/// A client loop for each client of a workload, which waits this long for a response.
+/// Creates a client loop for each client of a workload, with `deadline` as its response timeout.
 pub fn client_loops(
     live: &LiveRun,
     clients: usize,

@@ -136,7 +136,8 @@ pub fn settle_payments(
     wait_for_calls(admin, api)
 }
 
-/// Lets the other shop answer, and moves the clock until every order is final and every link has been heard of.
+/// Ends the other shop's faults, and advances the test clock until no order awaits payment and the
+/// cluster has learned the result of every payment link.
 pub fn settle_links(
     admin: &mut AdminClient,
     api: SocketAddr,
@@ -146,7 +147,7 @@ pub fn settle_links(
     for round in 0_u64.. {
         let is_done = shop.heal();
         let is_open = !admin.list(api, "/v1/admin/orders?status=payment_pending")?.is_empty();
-        // A paid link is read for as long as its order is open.
+        // A paid link is polled for as long as its order is open, so do not wait for those calls.
         let is_urgent = |it: &Value| it["kind"] == "payment" && it["last_code"] != "paid";
         let call = admin.list(api, "/v1/admin/effects")?.into_iter().find(is_urgent);
         if is_done && !is_open && call.is_none() {

@@ -34,7 +34,7 @@ impl HttpClient {
         Ok(Response { body: serde_json::from_slice(&body).ok(), ..head })
     }
 
-    /// The same for a request that is already encoded; returns the body beside the response, unparsed.
+    /// Sends an already encoded HTTP request. Returns the response's head and its unparsed body.
     pub fn exchange(&mut self, to: SocketAddr, bytes: &[u8]) -> Result<(Response, Vec<u8>), Lost> {
         let until = Instant::now() + self.deadline;
         let mut stream = match self.open.remove(&to) {
@@ -81,6 +81,8 @@ fn more(stream: &mut TcpStream, until: Instant, into: &mut Vec<u8>) -> anyhow::R
     Ok(count)
 }
 
+/// Reads an HTTP response before the deadline `until`. Returns its head, its body, and whether the
+/// connection can be reused.
 fn receive(stream: &mut TcpStream, until: Instant) -> anyhow::Result<(Response, Vec<u8>, bool)> {
     let mut bytes = Vec::new();
     let head_end = loop {

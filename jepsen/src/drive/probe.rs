@@ -1,4 +1,4 @@
-//! Asks a node over and over whether it is ready and who leads, and records each change.
+//! Polls a node for its readiness and its leader, and records each change.
 
 use std::net::SocketAddr;
 use std::sync::atomic::Ordering;
@@ -18,7 +18,8 @@ const EVERY: Duration = Duration::from_millis(100);
 /// A node that takes longer to respond is not ready.
 const DEADLINE: Duration = Duration::from_secs(2);
 
-/// Probes one node until the clients are done.
+/// Polls a node's readiness, term and leader until the clients are done, and records each change in
+/// the history.
 pub fn watch(live: &LiveRun, node: &str, api: SocketAddr) {
     let mut client = HttpClient::new(DEADLINE);
     let mut recorded = None;

@@ -187,7 +187,7 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     }
     let other_shop = other_shop.filter(|_| !is_left_out);
     if let Some(shop) = &other_shop {
-        admin.check_out_elsewhere(api)?;
+        admin.use_external_checkout(api)?;
         shop.take_payments(live.nodes.iter().map(|it| it.1).collect());
     }
     let timed = if plan.nemesis.takes_copies() {
@@ -228,7 +228,7 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let clients = (&workload, visitors.as_slice());
     let recovered =
         run_clients_and_faults(plan, faults, &mut cluster, (&live, &mut admin), clients, &dir);
-    // The final phase sends many requests, one after another.
+    // Remove the latency, because the final phase sends many requests one after another.
     set_round_trip(&cluster, 0);
     live.recorder.close()?;
     let recovered = recovered?;
@@ -394,7 +394,7 @@ fn set_round_trip(cluster: &Cluster, ms: u64) {
     }
 }
 
-/// How long a client waits for a response.
+/// Returns how long a client of the plan's workload waits for a response.
 fn deadline(plan: &Plan) -> Duration {
     if plan.workload == Kind::Clicks { availability::BOUND } else { CLIENT_DEADLINE }
 }

@@ -185,19 +185,19 @@ pub fn write_event(out: &mut impl Write, event: &Event) -> anyhow::Result<()> {
 }
 
 impl History {
-    /// The first event in which a fault of this kind begins or ends.
+    /// Returns the first event of the fault `kind` with this `phase`, such as `begin` or `end`.
     pub fn phase(&self, kind: &str, phase: &str) -> Option<&Event> {
         self.faults.iter().find(|event| event.f == kind && event.value["phase"] == phase)
     }
 }
 
 impl Event {
-    /// Whether this line of the harness only says what it saw of a node or a buyer.
+    /// Checks whether this event records a probe of a node or a buyer's visit, rather than a fault.
     pub fn is_observation(&self) -> bool {
         [PROBE, VISIT].contains(&self.f.as_str())
     }
 
-    /// The node of a fault that hit just one.
+    /// Returns the node that this fault hit, or `None` unless it hit exactly one.
     pub fn only_node(&self) -> Option<&str> {
         let [node] = self.value.get("nodes")?.as_array()?.as_slice() else { return None };
         node.as_str()

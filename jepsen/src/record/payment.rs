@@ -52,7 +52,7 @@ pub fn choose(customer: &Customer, key: &str, order: &str, token: Option<&str>) 
     Invocation { f: CHOOSE, pool: None, value: json!({"order": order}), request }
 }
 
-/// A customer asks for the link at which they pay in the other shop.
+/// Builds the request with which a customer asks for the other shop's payment link for `order`.
 pub fn ask_for_link(customer: &Customer, key: &str, order: &str) -> Invocation {
     let request = Request::post(
         format!("/v1/orders/{order}/payments"),

@@ -1,4 +1,4 @@
-//! What a node says of itself. The history has an event for each change.
+//! The state that a node reports when it is polled. The history has an event for each change.
 
 use serde::{Deserialize, Serialize};
 

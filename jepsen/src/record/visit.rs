@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// The name of the event.
 pub const VISIT: &str = "visit";
 
-/// One buyer's way through the shop.
+/// The record of one buyer's visit to the storefront.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Visit {
     /// The customer.

@@ -8,7 +8,7 @@ use super::invocation::{Customer, Invocation};
 /// The operation, as in the history.
 pub const WITHDRAW: &str = "withdraw";
 
-/// A customer withdraws from all of an order.
+/// Builds the request with which a customer withdraws from a whole order.
 pub fn withdraw(customer: &Customer, key: &str, order: &str) -> Invocation {
     let path = format!("/v1/orders/{order}/withdrawals");
     let request = Request::post(path, &customer.token, key, json!({"name": "A buyer"}));

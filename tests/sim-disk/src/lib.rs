@@ -1,7 +1,8 @@
-//! For tests: a disk in memory that loses what was not synced, and the disk of the fault build.
+//! For tests: an in-memory disk that loses unsynced writes, and the disk of the fault build.
 //!
-//! Their files are in `storage/`, whose unit tests and fault build compile them too. Other tests take
-//! them from here, so that they need no feature of that crate, and reuse its plain build.
+//! Their source files are in the storage crate, whose unit tests and fault build compile them too.
+//! Other tests import them from here, so that they need no feature of that crate and reuse its
+//! plain build.
 
 #[path = "../../../storage/src/disk/sim.rs"]
 mod sim;

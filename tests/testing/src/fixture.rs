@@ -81,7 +81,7 @@ pub fn access_code(sale: SaleId, byte: u8) -> AccessCodesAdd {
     AccessCodesAdd { sale, batch: [1; 16], hashes: vec![[byte; 16]], uses: 1 }
 }
 
-/// The commands that take a cluster from level 1 to this level.
+/// Returns the commands that raise a cluster from feature level 1 to the level `to`.
 pub fn raises(to: Level) -> impl Iterator<Item = Action> {
     (2..=to.0)
         .map(|to| Action::FeatureLevelRaise(FeatureLevelRaise { to, release: format!("0.{to}.0") }))

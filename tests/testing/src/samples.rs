@@ -661,7 +661,7 @@ fn image_actions() -> Vec<Action> {
     ]
 }
 
-/// At least one of each command.
+/// Returns the sample commands of feature levels 1 to 4.
 pub fn all_actions() -> Vec<Action> {
     [
         actions(),
@@ -892,7 +892,7 @@ pub fn incidents() -> Incidents {
     Incidents(vec![(Millis::new(162), report)])
 }
 
-/// The rows that connections, invitations and the certificate added at level 4.
+/// Returns samples of the level 4 rows for connections, invitations and the certificate.
 pub fn host_rows() -> (Connection, Invitations, Acme) {
     let (sealed, at) = (|byte| Sealed(vec![byte; 60]), Millis::new);
     let (service, row) = (Service::Toss, RowStamp::default());
@@ -927,6 +927,7 @@ pub fn host_rows() -> (Connection, Invitations, Acme) {
     )
 }
 
+/// Returns samples of the commands that feature level 4 added.
 pub fn level_4_actions() -> Vec<Action> {
     let (Connection { service, sealed, .. }, _, Acme { account, certificate, .. }) = host_rows();
     let (told, address) = (vec![USER], "203.0.113.2:7410".into());
@@ -963,7 +964,7 @@ pub fn level_4_actions() -> Vec<Action> {
     all
 }
 
-/// The commands that transfers, labels and withdrawals added at level 4.
+/// Returns samples of the level 4 commands for transfers, labels and withdrawals.
 fn withdrawal_actions() -> Vec<Action> {
     let (id, units) = (ORDER, RequestedLine { target: PoolId::Sale(SALE), quantity: 2 });
     let mut receive = ReturnReceive { id, restock: false, extra: ReturnReceiveExtra::default() };
@@ -1027,7 +1028,7 @@ fn withdrawal_actions() -> Vec<Action> {
     ]
 }
 
-/// The rows that labels, transfers and the records of money added at level 4.
+/// Returns samples of the level 4 rows for shipping labels, payment reminders and transactions.
 pub fn order_rows() -> (Labels, Reminder, Transaction) {
     let (at, revision) = (Millis::new, Revision::new);
     let scope = LabelScope {
@@ -1058,7 +1059,7 @@ pub fn order_rows() -> (Labels, Reminder, Transaction) {
     (Labels(vec![(at(220), scope)]), Reminder { order: ORDER, due_at: Some(at(221)) }, transaction)
 }
 
-/// The codes of an address: one that is unsent, and one that was sent.
+/// Returns a sample row with two e-mail codes for one address: one sent and one unsent.
 pub fn issued_codes() -> IssuedCodes {
     let mail = Some(EffectId::new(194));
     let unsent = IssuedCode { mac: [195; 32], attempts: 1, expires_at: Millis::new(196), mail };
@@ -1071,13 +1072,13 @@ pub fn issued_codes() -> IssuedCodes {
     }
 }
 
-/// What staff did to a draw.
+/// Returns a sample row that records an intervention by staff in a draw.
 pub fn draw_acts() -> DrawActs {
     let act = Act { at: Millis::new(237), kind: ActKind::UnitsTakenBack, count: 238 };
     DrawActs { sale: SALE, acts: vec![act], was_public: true }
 }
 
-/// An alarm about a node, as the leader reports it.
+/// Returns a sample text for the alarm `name` on `node`, as the leader reports it.
 pub fn alarm_text(name: &str, node: &str) -> AlarmText {
     AlarmText {
         name: name.into(),
@@ -1088,14 +1089,14 @@ pub fn alarm_text(name: &str, node: &str) -> AlarmText {
     }
 }
 
-/// The rows that feature level 5 added.
+/// Returns samples of the level 5 rows for mailed alarms and the purpose of a restore.
 pub fn level_5_rows() -> (AlarmMails, RestorePurpose) {
     let (text, mailed_at) = (alarm_text("disk_low", "n2"), Millis::new(251));
     let mailed = MailedAlarm { number: 250, text, mailed_at, has_ended: true };
     (AlarmMails { all: vec![mailed], last_number: 252 }, RestorePurpose::Unstated)
 }
 
-/// The rows of feature level 5 that keep a crowd's pictures and mails small.
+/// Returns samples of the level 5 rows for resized images and a buyer's daily mail count.
 pub fn crowd_rows() -> (ImageSizes, BuyerMails) {
     let file = |size, id| {
         let (id, format) = (ImageId::new(id), ImageFormat::Jpeg);
@@ -1107,7 +1108,7 @@ pub fn crowd_rows() -> (ImageSizes, BuyerMails) {
     (ImageSizes { image, attempts: 2, retry_at, files }, mails)
 }
 
-/// The shop's names, which feature level 5 added.
+/// Returns a sample of the level 5 row that lists the shop's domain names.
 pub fn shop_names() -> ShopNames {
     let entry = ListedName {
         name: "shop.example".into(),
@@ -1131,7 +1132,7 @@ pub fn shop_names() -> ShopNames {
     }
 }
 
-/// The commands about names and invitations that feature level 5 added.
+/// Returns samples of the level 5 commands for domain names and invitations.
 fn name_actions() -> Vec<Action> {
     let name = || "shop.example".to_owned();
     let causes = [
@@ -1157,7 +1158,7 @@ fn name_actions() -> Vec<Action> {
     reports.map(Action::NameReport).chain(changes).chain([revoke]).collect()
 }
 
-/// The commands, and the values of commands, that feature level 5 added.
+/// Returns samples of the commands, and of the values in commands, that feature level 5 added.
 pub fn level_5_actions() -> Vec<Action> {
     let (service, sealed) = (Service::Backup, host_rows().0.sealed);
     let set =
@@ -1193,7 +1194,7 @@ pub fn level_5_actions() -> Vec<Action> {
     all
 }
 
-/// A buyer's reminder, and the list of its sale.
+/// Returns sample rows for a buyer's reminder and for the reminder list of its sale.
 pub fn reminder_rows() -> (SaleReminder, ReminderList) {
     let reminder = SaleReminder {
         sale: SALE,
@@ -1217,12 +1218,12 @@ pub fn reminder_rows() -> (SaleReminder, ReminderList) {
     (reminder, list)
 }
 
-/// The places of a draw that were closed in the other shop.
+/// Returns a sample row that counts a draw's places whose orders were closed in the other shop.
 pub const fn closed_places() -> ClosedPlaces {
     ClosedPlaces { sale: SALE, count: 289 }
 }
 
-/// The rows of feature level 5 that the order desk needs.
+/// Returns samples of the level 5 rows for time zone offsets, tax sums and the daily mail.
 pub fn order_desk_rows() -> (ZoneOffsets, TaxSums, Digest) {
     let zone = ZoneOffsets { zone: "Europe/Berlin".into(), offsets: vec![(Millis::new(300), 301)] };
     let (currency, country) = (money(0).currency, Some(country()));
@@ -1234,7 +1235,7 @@ pub fn order_desk_rows() -> (ZoneOffsets, TaxSums, Digest) {
     (zone, sums, Digest { morning: Millis::new(307), waiting })
 }
 
-/// The commands of the order desk, which feature level 5 added.
+/// Returns samples of the level 5 commands for managing orders, such as transfers and withdrawals.
 fn order_desk_actions() -> Vec<Action> {
     let (zone, _, digest) = order_desk_rows();
     let statement = || OrderWithdraw { id: ORDER, name: Sealed(vec![19; 40]), lines: Vec::new() };

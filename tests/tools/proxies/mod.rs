@@ -91,10 +91,12 @@ fn forms_files_and_metrics_are_handled(cluster: &Cluster, proxy: &Proxy) {
     assert_eq!(client().get("/metrics").status, 404);
 }
 
+/// Asserts that the proxy passes on a node's own error responses while the cluster has no leader.
+///
 /// Story: with no node ready, Caddy sent an empty 503, and HAProxy a page of its own.
 fn a_node_without_a_leader_answers(proxy: &Proxy) {
     let client = || Client::of(&proxy.address);
-    // For longer than any health check takes, so that it is not the moment before the proxy notices.
+    // Wait longer than any health check takes, so that the proxy has noticed the failure.
     let mut since = Instant::now();
     until("a node keeps saying that it is not ready", || {
         let reply = client().get("/readyz");

@@ -1,4 +1,5 @@
-//! In doubt, a new product is a draft, and the report names the column.
+//! Ambiguous imports: a new product becomes a draft, and the report names the column that caused
+//! it.
 
 use serde_json::json;
 
@@ -50,7 +51,7 @@ async fn an_unread_column_that_could_hide_price_or_vary_a_product_makes_it_a_dra
 }
 
 #[tokio::test]
-async fn sending_the_file_again_publishes_nothing_and_an_update_raises_no_doubt() {
+async fn repeating_an_import_keeps_drafts_and_an_update_gets_no_warning() {
     let site = shop_in("EUR").await;
     let file = "Name,SKU,Price,Stock,Published,Versteckt\nLamp,L-1,20,3,yes,ja";
     assert_eq!(offers(&imported(&site, "products", file).await), ["Lamp 2000 3 draft"]);
@@ -60,7 +61,7 @@ async fn sending_the_file_again_publishes_nothing_and_an_update_raises_no_doubt(
 }
 
 #[tokio::test]
-async fn a_price_that_is_empty_or_0_is_never_guessed_in_silence() {
+async fn an_empty_or_zero_price_is_noted_in_the_report() {
     let site = shop_in("EUR").await;
     for (file, expected, noted) in [
         (
@@ -92,7 +93,7 @@ async fn a_price_that_is_empty_or_0_is_never_guessed_in_silence() {
 }
 
 #[tokio::test]
-async fn a_name_holds_for_the_variants_below_it_and_errors_name_a_spreadsheets_row() {
+async fn variant_rows_inherit_the_name_above_and_errors_use_spreadsheet_row_numbers() {
     let site = shop_in("EUR").await;
     let file = "Name,Size,Price,Stock\nBoot,41,80.00,5\n,42,85.00,3";
     assert!(errors(&import(&site, "products", file).await)[0].1.contains("--column"));
@@ -135,7 +136,7 @@ async fn a_time_is_read_in_the_shops_zone() {
 }
 
 #[tokio::test]
-async fn a_courier_ships_only_what_is_ours_and_a_parcel() {
+async fn a_shipment_import_skips_foreign_orders_and_voided_or_return_labels() {
     let site = shop_in("EUR").await;
     let order = place(&site, &site.customer(1), &[(&sale_at(&site, "Lamp", 1000).await, 1)]).await;
     step(&site, &order, "settlements", json!({})).await;

@@ -1,11 +1,11 @@
-//! Which files make drafts, and how those are published.
+//! Which imported files create drafts, and how those drafts are published.
 
 use serde_json::json;
 
 use super::{catalogue, imported, notes, offers, patch, shop_in};
 
 #[tokio::test]
-async fn a_file_with_our_own_titles_makes_no_drafts() {
+async fn a_file_with_native_column_names_creates_no_drafts() {
     let site = shop_in("EUR").await;
     let done =
         imported(&site, "products", "name,price,stock,Vegan\nSoap,4.50,3,yes\nBalm,6.00,2,no")
@@ -70,7 +70,7 @@ async fn leaving_a_doubtful_column_out_publishes_the_drafts_that_it_made() {
 }
 
 #[tokio::test]
-async fn the_files_of_other_shops_keep_their_meaning() {
+async fn exports_of_other_shop_systems_are_imported_correctly() {
     let site = shop_in("EUR").await;
     let supply = "sku,name,supply_price,retail_price,inventory_Main_Street\n\
 T-1,Teapot,11.20,28.00,4\n\

@@ -106,7 +106,7 @@ async fn an_export_of_the_first_release_is_imported() {
 
 /// Story: the line for a "Void Hoodie" was skipped as a voided label, and its order could ship twice.
 #[tokio::test]
-async fn every_exported_parcel_is_shipped_by_its_line_whatever_its_texts_say() {
+async fn every_exported_parcel_can_be_imported_as_shipped_whatever_its_text_fields_contain() {
     const ORDERS: u64 = 40;
     let (site, mut rng) = (Site::start().await, StdRng::seed_from_u64(82));
     let mut words = || {

@@ -1,4 +1,4 @@
-//! Codes behind a relay that makes them wait.
+//! E-mail codes when a slow relay delays their mails.
 
 use firstcome_domain::kernel::version::Level;
 use serde_json::json;
@@ -11,15 +11,17 @@ use crate::site::{Reply, Site};
 
 const ANN: &str = "ann@example.com";
 
+/// Requests a sign-in code for `email`.
 pub(crate) async fn ask(site: &Site, email: &str) -> Reply {
     post(site, "/v1/auth/sign-in-codes", &json!({ "email": email })).send().await
 }
 
+/// Tries to log in with a code, and returns the HTTP status.
 async fn enter(site: &Site, email: &str, code: &str) -> u16 {
     post(site, "/v1/auth/code-logins", &json!({ "email": email, "code": code })).send().await.status
 }
 
-/// The codes in the subjects of an address's mails, once all mail has left.
+/// Waits until the outbox is empty, and returns all codes that were mailed to `email`.
 pub(crate) async fn codes(site: &Site, relay: &Relay, email: &str) -> Vec<String> {
     none_waits(site).await;
     let subjects = relay.subjects.lock();
@@ -27,7 +29,7 @@ pub(crate) async fn codes(site: &Site, relay: &Relay, email: &str) -> Vec<String
     own.filter_map(|(_, subject)| Some(subject.rsplit_once(": ")?.1.to_owned())).collect()
 }
 
-/// Asks a minute from now, and returns the newest code.
+/// Advances the clock past the one-minute cooldown, requests a sign-in code, and returns that code.
 async fn next_code(site: &Site, relay: &Relay, email: &str) -> String {
     advance(site, 61).await;
     ask(site, email).await.is(202);
@@ -95,7 +97,7 @@ async fn each_code_works_once_and_a_wrong_try_counts_against_all() {
 }
 
 #[tokio::test]
-async fn a_code_that_strangers_have_killed_is_not_sent_and_blocks_no_other() {
+async fn a_code_invalidated_by_wrong_guesses_is_not_sent_and_does_not_block_a_new_one() {
     let (site, relay) = start_at(Level::KNOWN, |it| it.mail.connections = 1).await;
     relay.stalls.send_replace(true);
     for email in ["bo@example.com", ANN] {
@@ -112,7 +114,7 @@ async fn a_code_that_strangers_have_killed_is_not_sent_and_blocks_no_other() {
 }
 
 #[tokio::test]
-async fn other_spellings_keep_no_account_out_and_the_answers_are_those_without_one() {
+async fn aliases_of_an_address_neither_lock_out_its_account_nor_reveal_it() {
     let (site, relay) = start().await;
     assert_eq!(enter(&site, ANN, &next_code(&site, &relay, ANN).await).await, 200);
     advance(&site, 3600).await;

@@ -40,6 +40,7 @@ async fn start() -> (Site, Arc<Relay>) {
     start_at(Level::KNOWN, |_| ()).await
 }
 
+/// Waits until `holds` returns true. Panics with the description `what` after one minute.
 #[track_caller]
 pub(crate) fn until(what: &str, holds: impl AsyncFn() -> bool) -> impl Future<Output = ()> {
     let caller = std::panic::Location::caller();
@@ -165,7 +166,7 @@ async fn a_refused_account_holds_all_mail_and_loses_none() {
 }
 
 #[tokio::test]
-async fn a_relay_that_refuses_everybody_holds_all_mail_whatever_it_says() {
+async fn mail_is_held_when_the_relay_rejects_every_recipient() {
     let hold = async |stage: &'static str, reply: &'static str, has_worked: bool, lost: usize| {
         let (site, relay) = start().await;
         if has_worked {
@@ -183,14 +184,14 @@ async fn a_relay_that_refuses_everybody_holds_all_mail_whatever_it_says() {
         hold("RCPT", "450 4.2.1 this recipient, later", true, 0),
         hold("RCPT", "450 4.2.1 this recipient, later", false, 0),
         hold("RCPT", "550 5.1.1 no such mailbox", true, 0),
-        // Until several are refused, nothing contradicts these words.
+        // The first few rejections look like faults of single mails, so those mails fail.
         hold("RCPT", "550 5.1.1 no such mailbox", false, 4),
         hold(".", "552 5.3.4 too large", true, 4),
     );
 }
 
 #[tokio::test]
-async fn a_run_of_refused_recipients_holds_nothing_whatever_the_relay_says() {
+async fn many_rejected_recipients_do_not_hold_mail_while_the_relay_accepts_others() {
     let (site, relay) = start().await;
     relay.refuse(|step, to| {
         (step == "RCPT" && to.starts_with("buyer")).then_some("554 5.7.1 Access denied")

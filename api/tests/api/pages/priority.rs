@@ -193,7 +193,7 @@ async fn a_shared_page_and_its_polls_are_never_refused_and_follow_the_sale() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_witness_of_a_draw_is_refused() {
+async fn load_shedding_never_refuses_reads_of_a_draws_entry_list() {
     let (site, shedder) = shop().await;
     let draw = json!({ "opens_at": site.instant(3_600_000), "opening": { "mode": "draw" } });
     let sale = site.sale_of(&site.product("Lamp", 1).await, draw).await;

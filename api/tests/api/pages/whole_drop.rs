@@ -25,21 +25,24 @@ const GRID: [(&str, &str); 7] = [
     ("units1-1", "30"),
 ];
 
+/// Uploads a picture generated from `seed`, and returns its id.
 async fn upload(site: &Site, seed: u8) -> String {
     let ask = site.post("/v1/admin/images").token(&site.admin());
     text(&ask.raw("image/png", png(seed, 100)).send().await.json(), "id").to_owned()
 }
 
+/// Posts an already encoded form to the path `action`.
 async fn send(browser: &mut Browser<'_>, action: &str, form: &str) {
     action.clone_into(&mut browser.path);
     browser.request(Some(form.to_owned())).await;
 }
 
+/// Returns the number of items in the list at `/v1/{what}`.
 async fn count(site: &Site, what: &str) -> usize {
     read(site, &format!("/v1/{what}")).await["data"].as_array().unwrap().len()
 }
 
-/// The sale whose console page the browser is on.
+/// Reads the sale whose console page the browser is showing.
 async fn sale_of(browser: &Browser<'_>) -> Value {
     assert!(browser.path.starts_with("/console/sales/sal_"), "{}", browser.page);
     read(browser.site, &browser.path.replace("/console", "/v1")).await
@@ -49,13 +52,15 @@ async fn product_of(site: &Site, sale: &Value) -> Value {
     read(site, &format!("/v1/products/{}", text(sale, "product_id"))).await
 }
 
-/// The options, the units and the first picture of each variant.
+/// Returns the options, the stocked units and the first picture of each variant of a sale or
+/// product.
 fn cells(object: &Value) -> Value {
     let cell = |it: &Value| json!([it["options"], it["stock"]["stocked"], it["images"][0]["id"]]);
     object["variants"].as_array().unwrap().iter().map(cell).collect()
 }
 
-/// Sends the form of a new hoodie twice. Returns its sale, and the pictures of green and black.
+/// Creates a hoodie drop by submitting the console's form twice, like a double click. Returns the
+/// sale and the ids of the green and black pictures.
 async fn hoodie(admin: &mut Browser<'_>, more: &[(&str, &str)]) -> (Value, [String; 2]) {
     let pictures = [upload(admin.site, 1).await, upload(admin.site, 2).await];
     let product = [
@@ -72,14 +77,14 @@ async fn hoodie(admin: &mut Browser<'_>, more: &[(&str, &str)]) -> (Value, [Stri
     (sale_of(admin).await, pictures)
 }
 
-/// What a browser loads at first: the gallery, without the templates that follow it.
+/// Returns the HTML of the current page's gallery, without the templates that follow it.
 fn gallery<'b>(browser: &'b Browser<'_>) -> &'b str {
     let rest = browser.page.split_once("class=\"gallery\"").unwrap().1;
     rest.split("<template").next().unwrap().split("class=\"offer\"").next().unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_buyer_of_the_black_hoodie_sees_it_from_the_sale_to_the_mail() {
+async fn the_chosen_colours_picture_is_shown_from_the_sale_page_to_the_mail() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Admin);
     admin.open("/console/shop").await;

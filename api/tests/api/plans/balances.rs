@@ -3,12 +3,13 @@
 use super::transfers::{BANK, bank_shop, tokyo};
 use super::*;
 
+/// Records an incoming bank transfer for `order`, as staff.
 pub(super) async fn transfer(shop: &Shop, order: &Value, body: Value) -> Reply {
     shop.act(ORDERS, order, "/transfers", body).await
 }
 
 #[tokio::test]
-async fn the_buyer_is_told_what_is_missing_and_a_surplus_is_no_revenue() {
+async fn a_part_payment_mails_the_missing_amount_and_a_surplus_is_not_revenue() {
     let shop = bank_shop().await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
     let order = ann.order(&[line_of(&lamp, 1)]).await;
@@ -107,7 +108,7 @@ async fn a_reinstated_order_is_paid_by_the_money_that_its_expired_order_owed() {
 }
 
 #[tokio::test]
-async fn a_part_payment_follows_its_order_to_another_country() {
+async fn a_part_payment_is_rebooked_when_the_orders_tax_country_changes() {
     let shop = bank_shop().await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
     let order = ann.order(&[line_of(&lamp, 1)]).await;
@@ -126,7 +127,7 @@ async fn a_part_payment_follows_its_order_to_another_country() {
 }
 
 #[tokio::test]
-async fn a_corrected_transfer_leaves_nothing_in_its_month_and_no_promise_to_the_buyer() {
+async fn a_reversed_transfer_is_removed_from_its_month_and_its_repayment_is_retracted() {
     let shop = bank_shop().await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
     let order = ann.order(&[line_of(&lamp, 1)]).await;
@@ -146,7 +147,8 @@ async fn a_corrected_transfer_leaves_nothing_in_its_month_and_no_promise_to_the_
     assert_eq!([lines(&wrong).await, lines(&shop.site.instant(0)).await], [json!([]), json!([])]);
     has(&lines(&right).await, &json!([{ "total": { "gross": won(18_000), "tax": won(1_636) } }]));
 
-    // The money was for another order, so this one's buyer gets their order back, unpaid.
+    // The money was meant for another order. This order is canceled, and can be reinstated as
+    // unpaid.
     has(&reverse(2).await, &json!({ "status": "canceled", "lines": [{ "refunded_quantity": 0 }] }));
     ann.mail().await.says(&["by mistake", "canceled"]);
     assert_eq!(lines(&right).await, json!([]));

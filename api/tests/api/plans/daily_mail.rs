@@ -7,7 +7,7 @@ use firstcome_domain::{Action, Actor, Command};
 use super::*;
 
 #[tokio::test]
-async fn admins_hear_each_morning_what_is_waiting_until_they_turn_that_off() {
+async fn admins_get_a_daily_mail_of_pending_work_unless_it_is_turned_off() {
     let shop = Shop::start().await;
     crate::accounts::admin(&shop.site).await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);

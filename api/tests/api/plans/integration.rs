@@ -10,6 +10,7 @@ async fn read(shop: &Shop, path: &str) -> Reply {
     shop.site.get(path).token(&shop.site.admin()).send().await
 }
 
+/// Advances the test clock by `days`.
 async fn wait(shop: &Shop, days: u32) {
     let body = json!({ "seconds": days * DAY });
     shop.send("POST", "/v1/admin/test-clock/advances", &shop.site.admin(), &body).await.is(201);
@@ -21,7 +22,7 @@ async fn events_of(shop: &Shop, order: &Value) -> Vec<Value> {
 }
 
 #[tokio::test]
-async fn parts_a_surplus_and_equal_refunds_are_each_announced_once() {
+async fn each_part_payment_surplus_and_refund_emits_one_event() {
     let shop = bank_shop().await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
     let order = ann.order(&[line_of(&lamp, 1)]).await;
@@ -131,7 +132,7 @@ async fn a_warehouse_finds_a_product_by_its_sku_and_what_is_on_the_shelf() {
 }
 
 #[tokio::test]
-async fn a_position_never_gets_a_page_with_a_gap() {
+async fn an_invalid_or_expired_event_position_is_refused_instead_of_skipping_events() {
     let shop = Shop::start().await;
     // The timer of this order also removes the old events, which would otherwise wait for up to a minute.
     shop.person("ann").await.order(&[line_of(&shop.lamp(json!({})).await, 1)]).await;
@@ -157,7 +158,7 @@ async fn a_position_never_gets_a_page_with_a_gap() {
 }
 
 #[tokio::test]
-async fn a_stream_names_its_position_at_once_and_has_a_heartbeat_while_the_log_is_busy() {
+async fn the_event_stream_sends_its_position_first_and_heartbeats_while_the_log_is_busy() {
     let shop = Shop::start().await;
     let token = format!("authorization: Bearer {}\r\n", shop.site.admin());
     let mut lines = Listener::open(&shop.site, "/v1/admin/events", &token).await.lines;
@@ -207,7 +208,7 @@ async fn a_delivery_is_accepted_during_an_early_return_but_not_after_a_full_refu
 }
 
 #[tokio::test]
-async fn equal_transactions_have_different_ids_that_stay() {
+async fn identical_transactions_have_distinct_stable_ids() {
     let shop = Shop::start().await;
     let order = shop.person("ann").await.order(&[line_of(&shop.lamp(json!({})).await, 1)]).await;
     shop.act(ORDERS, &order, "/transfers", json!({ "amount": 500 })).await.is(201);

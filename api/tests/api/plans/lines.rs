@@ -1,14 +1,16 @@
-//! Orders whose lines are in different places: tickets beside parcels, pre-orders, and labels.
+//! Orders whose lines are fulfilled differently: tickets with parcels, pre-orders and shipping
+//! labels.
 
 use super::*;
 
+/// Returns the ids of the orders that the staff list shows for the query string `query`.
 pub(super) async fn listed(shop: &Shop, query: &str) -> Vec<Value> {
     let list = shop.get(&format!("{ORDERS}?{query}")).await;
     list["data"].as_array().unwrap().iter().map(|it| it["id"].clone()).collect()
 }
 
 #[tokio::test]
-async fn a_call_off_refunds_a_ticket_whose_parcel_has_left_and_lists_one_that_was_handed_over() {
+async fn a_call_off_refunds_a_ticket_in_a_shipped_order_and_flags_a_handed_over_ticket() {
     let shop = Shop::start().await;
     let (ann, bo, cy) =
         (shop.person("ann").await, shop.person("bo").await, shop.person("cy").await);
@@ -55,7 +57,7 @@ async fn a_call_off_refunds_a_ticket_whose_parcel_has_left_and_lists_one_that_wa
 }
 
 #[tokio::test]
-async fn a_pre_order_is_not_to_ship_before_its_day() {
+async fn a_pre_order_is_not_due_for_shipping_before_its_date() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let day = shop.site.instant(120 * 24 * HOUR_MS)[..10].to_owned();
@@ -78,7 +80,7 @@ async fn a_pre_order_is_not_to_ship_before_its_day() {
 }
 
 #[tokio::test]
-async fn an_order_that_changes_after_its_label_is_listed() {
+async fn an_order_that_changes_after_its_label_was_exported_needs_attention() {
     let shop = Shop::start().await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
     let one = [line_of(&lamp, 1)];
@@ -129,7 +131,7 @@ async fn a_ticket_blocks_an_erasure_only_for_the_return_window_after_its_sale() 
 }
 
 #[tokio::test]
-async fn a_return_with_less_or_worse_refunds_what_came() {
+async fn an_incomplete_or_damaged_return_refunds_the_units_received() {
     let shop = Shop::start().await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
     let order = ann.buy(&[line_of(&lamp, 3)]).await;
@@ -157,7 +159,7 @@ async fn a_return_with_less_or_worse_refunds_what_came() {
 }
 
 #[tokio::test]
-async fn the_door_list_has_those_who_hold_a_ticket() {
+async fn the_door_list_contains_only_paid_unrefunded_tickets() {
     let shop = Shop::start().await;
     let (ann, bo, gig) =
         (shop.person("ann").await, shop.person("bo").await, shop.site.sale(5, 3).await);

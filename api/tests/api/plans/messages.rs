@@ -47,7 +47,7 @@ async fn a_message_reaches_each_person_once_and_its_text_stays_text() {
 }
 
 #[tokio::test]
-async fn messages_are_listed_with_their_text_and_one_that_has_left_cannot_be_stopped() {
+async fn messages_are_listed_with_their_text_and_cannot_be_stopped_once_sent() {
     let shop = Shop::start().await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
     ann.order(&[line_of(&lamp, 1)]).await;

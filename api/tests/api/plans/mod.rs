@@ -196,11 +196,13 @@ impl Shop {
         self.get(&path(product, "/v1/products", "/stock")).await
     }
 
-    /// An export, with an object for each row.
+    /// Downloads the CSV export `what`, and returns its rows as JSON objects.
     async fn table(&self, what: &str) -> Value {
         crate::files::table(&self.site, what).await
     }
 
+    /// Waits until all mail is sent and marks it as read, so that later assertions see only new
+    /// mail.
     async fn forget_mails(&self) {
         self.idle().await;
         self.read.replace(self.site.mails());

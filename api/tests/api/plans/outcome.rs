@@ -168,7 +168,7 @@ async fn staff_list_and_export_the_line_and_remove_an_entry_with_a_reason() {
 }
 
 #[tokio::test]
-async fn what_gets_worse_is_mailed_first_and_shown_as_an_act_whatever_staff_hide() {
+async fn changes_that_hurt_entrants_are_mailed_and_always_shown_in_the_draw_outcome() {
     let shop = Shop::start().await;
     let (ann, (parent, sizes)) = (shop.person("ann").await, shop.runner().await);
     let variants: Vec<_> =
@@ -223,7 +223,7 @@ async fn what_gets_worse_is_mailed_first_and_shown_as_an_act_whatever_staff_hide
 }
 
 #[tokio::test]
-async fn an_order_by_staff_that_ends_a_place_says_so() {
+async fn a_buyer_is_notified_when_an_order_by_staff_ends_their_waitlist_entry() {
     let shop = Shop::start().await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
     let sale = shop

@@ -6,6 +6,7 @@ use crate::accounts::{access, logged_in};
 const DAY_MS: i64 = 24 * HOUR_MS;
 
 impl Person<'_> {
+    /// Sends a request with the HTTP `method` to this buyer's reminder for `sale`.
     async fn reminder(&self, method: &'static str, sale: &Value) -> Reply {
         let ask = self.shop.site.ask(method, &path(sale, "/v1/sales", "/reminder"));
         ask.token(&self.shop.site.customer(self.id.get())).send().await
@@ -22,6 +23,7 @@ impl Person<'_> {
     }
 }
 
+/// Creates a sale that opens in `ms` milliseconds, with the extra fields in `more`.
 async fn sale_in(shop: &Shop, ms: i64, mut more: Value) -> Value {
     more["opens_at"] = shop.site.instant(ms).into();
     shop.site.sale_of(&shop.lamp(json!({})).await, more).await
@@ -87,7 +89,7 @@ async fn the_mail_about_a_draw_says_when_entries_close() {
 }
 
 #[tokio::test]
-async fn the_session_that_booked_is_still_open_ten_days_later_and_another_is_not() {
+async fn booking_a_reminder_extends_only_the_session_that_booked_it() {
     let shop = Shop::start().await;
     let (ann, site) = (shop.person("ann").await, &shop.site);
     let sale = sale_in(&shop, 10 * DAY_MS, json!({})).await;

@@ -1,4 +1,4 @@
-//! Reservations, as a program makes them and commits to them.
+//! Creating reservations and committing to them through the API.
 
 use super::balances::transfer;
 use super::transfers::{BANK, bank_shop};
@@ -24,7 +24,7 @@ async fn reinstate_with(shop: &Shop, order: &Value, amount: i64) -> Value {
 }
 
 #[tokio::test]
-async fn a_reservation_binds_nobody_once_its_only_transfer_is_reversed() {
+async fn an_order_becomes_a_reservation_again_when_its_only_transfer_is_reversed() {
     for is_reinstated in [true, false] {
         let shop = bank_shop().await;
         let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);

@@ -1,9 +1,10 @@
-//! Money under way, and the records of it.
+//! Bank transfers, and the transaction records of payments and refunds.
 
 use super::*;
 
 pub(super) const BANK: &str = "IBAN DE02 1203 0000 0000 2020 51";
 
+/// Starts a Korean shop that takes bank transfers within four days and ships to Korea and Japan.
 pub(super) async fn bank_shop() -> Shop {
     let shop = Shop::start().await;
     let rule = |country: &str, fee: i64, tax: u16| json!({ "countries": [country], "fee": won(fee), "tax_basis_points": tax });
@@ -16,6 +17,7 @@ pub(super) async fn bank_shop() -> Shop {
     shop
 }
 
+/// Returns a request body with a shipping address in Tokyo.
 pub(super) fn tokyo() -> Value {
     let mut abroad = address();
     (abroad["country"], abroad["city"]) = ("JP".into(), "Tokyo".into());
@@ -23,7 +25,7 @@ pub(super) fn tokyo() -> Value {
 }
 
 #[tokio::test]
-async fn whoever_is_asked_for_a_transfer_gets_the_final_total_one_reminder_and_the_end() {
+async fn a_buyer_paying_by_transfer_is_mailed_the_total_one_reminder_and_the_expiry() {
     let shop = bank_shop().await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
     let order = ann
@@ -58,7 +60,7 @@ async fn whoever_is_asked_for_a_transfer_gets_the_final_total_one_reminder_and_t
 }
 
 #[tokio::test]
-async fn a_call_off_does_not_deny_a_transfer() {
+async fn the_call_off_mail_promises_to_refund_a_transfer_that_was_already_sent() {
     let shop = bank_shop().await;
     let (ann, gig) = (shop.person("ann").await, shop.site.sale(5, 1).await);
     ann.order(&[line_of(&gig, 1)]).await;
@@ -68,7 +70,7 @@ async fn a_call_off_does_not_deny_a_transfer() {
 }
 
 #[tokio::test]
-async fn another_amount_is_recorded_only_if_staff_accept_it() {
+async fn a_differing_amount_is_recorded_only_if_staff_accept_it() {
     let shop = bank_shop().await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
     let order = ann.order(&[line_of(&lamp, 1)]).await;
@@ -103,7 +105,7 @@ async fn another_amount_is_recorded_only_if_staff_accept_it() {
 }
 
 #[tokio::test]
-async fn the_checklist_warns_of_a_transfer_with_under_a_day() {
+async fn the_checklist_warns_if_buyers_have_less_than_a_day_to_pay_by_transfer() {
     let shop = bank_shop().await;
     let warns = async || shop.get("/v1/admin/checklist").await.to_string().contains("under a day");
     assert!(!warns().await);
@@ -121,7 +123,7 @@ async fn each_payment_and_refund_has_its_day_and_its_tax_country() {
     let order = ann.send("POST", "/v1/orders", body).await.is(201);
     let received_at = shop.site.instant(-48 * HOUR_MS);
     shop.act(ORDERS, &order, "/settlements", json!({ "received_at": received_at })).await.is(201);
-    // Without a country, a corrected address stays where the order goes.
+    // If a corrected address omits the country, the order keeps its country.
     let mut corrected = tokyo();
     corrected["address"].as_object_mut().unwrap().remove("country");
     ann.send("PUT", &path(&order, "/v1/orders", "/address"), corrected).await.is(200);

@@ -1,8 +1,9 @@
-//! Withdrawal from the contract, for each row of its table.
+//! Withdrawal from the contract, in each state that an order can be in.
 
 use super::lines::listed;
 use super::*;
 
+/// Starts a shop that lets buyers withdraw from their orders.
 async fn offering() -> Shop {
     let shop = Shop::start().await;
     shop.set_profile(json!({ "withdrawal": true, "url": "https://shop.example" })).await;
@@ -22,12 +23,13 @@ impl Person<'_> {
     }
 }
 
+/// Accepts or rejects the open withdrawal of `order` as staff, according to `body`.
 async fn decide(shop: &Shop, order: &Value, body: Value) -> Reply {
     shop.act(ORDERS, order, "/withdrawal-decisions", body).await
 }
 
 #[tokio::test]
-async fn a_statement_takes_effect_at_once_where_that_needs_no_judgement() {
+async fn a_withdrawal_takes_effect_immediately_if_it_needs_no_staff_decision() {
     let shop = offering().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({ "cancel_until": shop.site.instant(-1) })).await;
@@ -64,7 +66,7 @@ async fn a_statement_takes_effect_at_once_where_that_needs_no_judgement() {
 }
 
 #[tokio::test]
-async fn anything_else_holds_the_order_until_staff_decide() {
+async fn a_doubtful_withdrawal_holds_the_order_until_staff_decide() {
     let shop = offering().await;
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
     let custom = shop.lamp(json!({ "returnable": false })).await;
@@ -110,7 +112,7 @@ async fn anything_else_holds_the_order_until_staff_decide() {
 }
 
 #[tokio::test]
-async fn an_order_keeps_the_function_and_a_wrong_statement_changes_nothing() {
+async fn an_order_keeps_its_withdrawal_option_and_an_invalid_statement_changes_nothing() {
     let shop = Shop::start().await;
     let (ann, bo, lamp) =
         (shop.person("ann").await, shop.person("bo").await, shop.lamp(json!({})).await);
@@ -158,7 +160,7 @@ async fn an_order_keeps_the_function_and_a_wrong_statement_changes_nothing() {
 
 /// Story: a buyer who repeated a withdrawal 50 times got 50 mails.
 #[tokio::test]
-async fn a_repeated_statement_gets_no_mail_and_other_ones_stop_at_the_daily_limit() {
+async fn a_repeated_withdrawal_sends_no_mail_and_distinct_ones_obey_the_daily_mail_limit() {
     let shop = offering().await;
     for wrong in [0, 1001] {
         shop.set(json!({ "buyer_mails_per_day": wrong }))

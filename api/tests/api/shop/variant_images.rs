@@ -11,12 +11,13 @@ use crate::site::{Reply, path};
 const PRODUCTS: &str = "/v1/admin/products";
 
 impl Sneakers {
-    /// Uploads a picture, and returns the `images` that name only this one.
+    /// Uploads a picture, and returns an `images` list that contains only that picture.
     async fn picture(&self, seed: u8) -> Value {
         let ask = self.site.post("/v1/admin/images").token(&self.site.admin());
         json!([{ "id": ask.raw("image/png", png(seed, 100)).send().await.json()["id"] }])
     }
 
+    /// Creates a variant of `parent` with the colour `name` and these pictures.
     async fn colour(&self, parent: &Value, name: &str, images: &Value) -> Reply {
         let options = json!({ "Colour": name });
         let body =
@@ -24,11 +25,13 @@ impl Sneakers {
         self.staff(PRODUCTS, body).await
     }
 
+    /// Deletes the first picture in `images`, and returns the HTTP status.
     async fn remove_picture(&self, images: &Value) -> u16 {
         let ask = self.site.ask("DELETE", &path(&images[0], "/v1/admin/images", ""));
         ask.token(&self.site.admin()).send().await.status
     }
 
+    /// Asserts that the API shows `product` with these pictures.
     async fn shows(&self, product: &Value, images: &Value) {
         let url = path(&images[0], "/v1/images", "");
         let shown = self.read(&path(product, "/v1/products", "")).await;

@@ -75,7 +75,7 @@ async fn the_brief_stream_has_what_a_page_needs_and_discloses_no_more() {
 
 /// A page's script cannot see a comment, and must notice a connection that has gone silent.
 #[tokio::test]
-async fn a_quiet_sale_has_a_heartbeat_that_is_an_event() {
+async fn an_idle_sale_stream_sends_heartbeats_as_events() {
     let site = Site::start().await;
     let at = path(&site.sale(1, 1).await, "/v1/sales", "/events");
     let mut lines = Listener::open(&site, &at, "").await.lines;

@@ -1,7 +1,7 @@
-//! Distance is no fault: three nodes with default timing, at one round trip, quiet or busy.
+//! Checks that latency alone does not disturb three nodes with default timeouts, idle or busy.
 //!
-//! They keep their leader, also when its links are gone for a moment, and every purchase and read
-//! succeeds at the first attempt. When the leader's machine vanishes, one election is enough.
+//! They keep their leader, even when its links drop briefly, and every purchase and read succeeds
+//! at the first attempt. When the leader's machine vanishes, one election is enough.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -26,12 +26,13 @@ use crate::trace::Trace;
 const PHASE: Duration = Duration::from_secs(6);
 /// How long the leader's links are gone.
 const BLIP: Duration = Duration::from_millis(300);
-/// Between two buyers of a busy cluster.
+/// The interval between two buyers in a busy cluster.
 const ARRIVAL: Duration = Duration::from_millis(40);
-/// Longer than a node takes to give a request up.
+/// The clients' timeout, which is longer than a node's own request timeout.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Runs one cluster. Returns a line about it, or the claim that did not hold.
+/// Simulates a cluster through normal operation, a brief link failure and the loss of its leader.
+/// Returns a one-line summary, or an error that names the failed check.
 pub fn run(config: &Config, is_busy: bool, verbose: bool) -> anyhow::Result<String> {
     let time = VirtualTime::begin();
     let trace = Arc::new(Trace::new(time.clone(), verbose));
@@ -79,11 +80,12 @@ struct Shop {
     product: String,
     tokens: Vec<String>,
     arrived: usize,
-    /// Each ends with the time of its slowest request.
+    /// One task per buyer, which returns the latency of its slowest request.
     visits: Vec<tokio::task::JoinHandle<anyhow::Result<Duration>>>,
 }
 
 impl Shop {
+    /// Creates the product and the customers' tokens in a running cluster.
     fn open(mut run: Run) -> anyhow::Result<Self> {
         let (staff, customers) = people(&run.config)?;
         let context = Arc::new(ClientContext {
@@ -109,6 +111,7 @@ impl Shop {
         leader.context("no leader")
     }
 
+    /// Cuts all links to and from `machine`, or restores them if `is_cut` is false.
     fn cut(&self, machine: usize, is_cut: bool) {
         for other in 0..self.run.config.nodes {
             self.run.cluster.net.change(machine, other, |link| link.cut = is_cut);
@@ -116,7 +119,7 @@ impl Shop {
         }
     }
 
-    /// Lets time pass, while buyers arrive at these nodes in turn.
+    /// Advances the simulation by `span`, while buyers arrive at `nodes` in turn.
     fn sell(&mut self, nodes: &[usize], span: Duration) -> anyhow::Result<()> {
         let time = self.run.cluster.time.clone();
         let (end, mut next) = (time.now() + ns(span), time.now());
@@ -130,7 +133,7 @@ impl Shop {
         Ok(())
     }
 
-    /// One buyer orders, and then reads their orders.
+    /// Spawns a buyer who places an order at the node `at`, and then lists their orders.
     fn visit(&mut self, at: usize) {
         self.arrived += 1;
         let (number, token) = (self.arrived, &self.tokens[self.arrived % self.tokens.len()]);
@@ -153,7 +156,7 @@ impl Shop {
         }));
     }
 
-    /// Waits for all buyers so far. Returns the time of the slowest request.
+    /// Waits until all spawned buyers have finished. Returns the latency of the slowest request.
     fn served(&mut self) -> anyhow::Result<Duration> {
         let visits = std::mem::take(&mut self.visits);
         self.run.job("every buyer is served", CLOSE_LIMIT, async move {

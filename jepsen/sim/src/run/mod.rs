@@ -48,7 +48,8 @@ const RECOVERY_LIMIT: Duration = Duration::from_secs(30);
 const CLOSE_LIMIT: Duration = Duration::from_mins(3);
 /// A node gives a request up before that.
 const CALM: Duration = Duration::from_secs(10);
-/// Shorter than a commit's own deadline, so that clients also give up on what is still decided.
+/// The clients' timeout. It is shorter than the commit deadline, so that clients also abandon
+/// requests that commit later.
 const CLIENT_DEADLINE: Duration = Duration::from_secs(2);
 /// Customers of one client.
 const CUSTOMERS: usize = 60;

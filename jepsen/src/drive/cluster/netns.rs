@@ -66,7 +66,7 @@ impl Netns {
         Ok(made)
     }
 
-    /// This machine's address on the bridge.
+    /// Returns this machine's address on the network bridge.
     pub(super) fn bridge_address(&self) -> Ipv4Addr {
         address(self.run, usize::from(HOST) - 1)
     }
@@ -189,7 +189,7 @@ fn bridge(run: u32) -> String {
     format!("{PREFIX}{run}b")
 }
 
-/// The end of a node's link that is on the bridge.
+/// Returns the name of the bridge-side network interface of the node `at`.
 fn wire(run: u32, at: usize) -> String {
     format!("{PREFIX}{run}v{}", at + 1)
 }

@@ -46,7 +46,7 @@ pub fn statuses(cluster: &Cluster, token: &str) -> BTreeMap<String, NodeStatus> 
     running.filter_map(|node| Some((node.name.clone(), status(node.api, token)?))).collect()
 }
 
-/// The status of one node, if it answers.
+/// Requests a node's own view of the cluster. Returns `None` if it gives no valid response.
 pub fn status(api: SocketAddr, token: &str) -> Option<NodeStatus> {
     let request = Request::get("/v1/cluster?consistency=local", token);
     let body = HttpClient::new(ANSWER_LIMIT).send(api, &request).ok()?.body?;

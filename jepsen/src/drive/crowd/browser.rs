@@ -1,5 +1,5 @@
-//! The little of a browser that a purchase needs: a cookie, forms, redirects, and the retries of the
-//! shop's script. It notes every error page that its user would see.
+//! A minimal browser for purchases: a cookie, forms, redirects, and the retries of the shop's
+//! script. It records every error page that its user would see.
 
 use std::fmt::Write as _;
 use std::net::SocketAddr;
@@ -37,26 +37,32 @@ pub(super) struct Form {
 }
 
 impl Browser {
-    /// A browser that is signed in.
+    /// Creates a browser that is logged in with `token` and records what it sees in `visit`.
     pub(super) fn new(api: SocketAddr, token: &str, visit: Visit) -> Self {
         Self { client: HttpClient::new(DEADLINE), api, token: token.to_owned(), visit }
     }
 
     pub(super) fn open(&mut self, path: &str) -> Result<Page, String> {
-        self.insist(path, None, |visit, error| visit.errors.push(error))
+        self.load_with_retries(path, None, |visit, error| visit.errors.push(error))
     }
 
     pub(super) fn submit(&mut self, form: &Form) -> Result<Page, String> {
-        self.insist(&form.action, Some(&form.body), |visit, error| visit.errors.push(error))
+        self.load_with_retries(&form.action, Some(&form.body), |visit, error| {
+            visit.errors.push(error)
+        })
     }
 
-    /// Sends the buy form. The script repeats it with its key, and shows no error page.
+    /// Submits the buy form. Failures count as repeated clicks instead of error pages, because the
+    /// shop's script retries them invisibly with the same idempotency key.
     pub(super) fn click(&mut self, form: &Form) -> Result<Page, String> {
-        self.insist(&form.action, Some(&form.body), |visit, _| visit.repeated_clicks += 1)
+        self.load_with_retries(&form.action, Some(&form.body), |visit, _| {
+            visit.repeated_clicks += 1
+        })
     }
 
-    /// Repeats a request while it gets error pages, as those do by themselves.
-    fn insist(
+    /// Loads a page, and retries on a 5xx or 429 status, up to `SENDS_MAX` attempts. Calls
+    /// `on_error` for each error page.
+    fn load_with_retries(
         &mut self,
         path: &str,
         body: Option<&str>,
@@ -76,6 +82,8 @@ impl Browser {
         Err(format!("{path}: gave up"))
     }
 
+    /// Requests `path` and follows redirects. Sends a POST if there is a `body`, and otherwise a
+    /// GET.
     fn load(&mut self, path: &str, mut body: Option<&str>) -> Result<Page, String> {
         let mut path = path.to_owned();
         for _ in 0..REDIRECTS_MAX {
@@ -91,7 +99,8 @@ impl Browser {
         Err(format!("{path}: too many redirects"))
     }
 
-    /// Only the cookies of `localhost` work without TLS.
+    /// Builds the text of an HTTP request: a form POST if there is a `body`, and otherwise a GET.
+    /// The host is `localhost`, because only its cookies work without TLS.
     fn request(&self, path: &str, body: Option<&str>) -> String {
         let head = format!(
             "HTTP/1.1\r\nhost: localhost\r\nsec-fetch-site: same-origin\r\ncookie: fc_at={}\r\n",
@@ -112,7 +121,7 @@ impl Page {
         attribute(&self.text, name)
     }
 
-    /// The first form whose opening tag contains `mark`.
+    /// Parses the first form whose opening tag contains `mark`. Fails if there is none.
     pub(super) fn form(&self, mark: &str) -> Result<Form, String> {
         let mut forms = self.text.split("<form").skip(1).filter_map(|rest| rest.split_once('>'));
         let (tag, rest) =
@@ -131,27 +140,29 @@ impl Page {
         self.status == 200 && self.text.contains("Sold out")
     }
 
-    /// When the page loads itself again, if it does.
+    /// Returns the delay after which the page reloads itself, or `None` if it does not reload.
     pub(super) fn reloads_after(&self) -> Option<Duration> {
         self.attribute("data-again")?.parse().ok().map(Duration::from_secs)
     }
 
-    /// The complaint about a page that is not the expected one.
+    /// Returns an error message which says that this page lacks `what`.
     pub(super) fn lacks(&self, what: &str) -> String {
         format!("{} without {what}", self.label())
     }
 
-    /// `/orders/ord_1: 503 no_quorum`.
+    /// Describes the page by its path, status and error code: `/orders/ord_1: 503 no_quorum`.
     fn label(&self) -> String {
         let code = self.attribute("data-code").map(|code| format!(" {code}"));
         format!("{}: {}{}", self.path, self.status, code.unwrap_or_default())
     }
 }
 
+/// Returns the value of the first attribute called `name` in `html`.
 fn attribute<'h>(html: &'h str, name: &str) -> Option<&'h str> {
     html.split_once(&format!(" {name}=\""))?.1.split('"').next()
 }
 
+/// Percent-encodes every byte of `value`.
 fn encoded(value: &str) -> String {
     value.bytes().fold(String::new(), |mut text, byte| {
         // Writing to a string cannot fail.

@@ -14,7 +14,7 @@ use crate::drive::client_loop::LiveRun;
 use crate::record::invocation::Customer;
 use crate::record::visit::{VISIT, Visit};
 
-/// Enough to sell out although a third of them then find no shop.
+/// The number of buyers. It is enough to sell out even if a third of them reach a failed node.
 pub const BUYERS: usize = 220;
 /// The time between two buyers.
 const ARRIVAL: Duration = Duration::from_millis(100);
@@ -23,7 +23,8 @@ const READING: Duration = Duration::from_millis(500);
 /// How often a page is loaded again while it says that the payment is being confirmed.
 const RELOADS_MAX: usize = 30;
 
-/// Sends a buyer for each customer, and records their visits.
+/// Runs a buyer thread for each customer, spread over the nodes, and records each visit in the
+/// history.
 pub fn run(live: &LiveRun, sale: &str, customers: &[Customer]) {
     thread::scope(|scope| {
         for (customer, (node, api)) in customers.iter().zip(live.nodes.iter().cycle()) {
@@ -39,6 +40,7 @@ pub fn run(live: &LiveRun, sale: &str, customers: &[Customer]) {
     });
 }
 
+/// Lets one customer try to buy from `sale` through the pages, and returns the record of the visit.
 fn shop(visit: Visit, api: SocketAddr, customer: &Customer, sale: &str) -> Visit {
     let mut browser = Browser::new(api, &customer.token, visit);
     if let Err(error) = buy(&mut browser, sale) {
@@ -47,7 +49,8 @@ fn shop(visit: Visit, api: SocketAddr, customer: &Customer, sale: &str) -> Visit
     browser.visit
 }
 
-/// Fails with what ended the visit early.
+/// Opens the sale's page, orders and pays. A sold-out sale is not an error; an error describes what
+/// ended the visit early.
 fn buy(browser: &mut Browser, sale: &str) -> Result<(), String> {
     let page = browser.open(&format!("/sales/{sale}"))?;
     let Ok(form) = page.form("action=\"/orders\"") else {

@@ -137,7 +137,7 @@ pub fn prepare(
     let lies = matches!(nemesis, Nemesis::Clock) && options.fault_binary.is_none();
     let faketime = FAKETIME.iter().map(PathBuf::from).find(|path| lies && path.is_file());
     let small_disks = nemesis == Nemesis::Disk && Tmpfs::works();
-    // Distant hosts show what the defaults do.
+    // Runs on distant hosts test the product's default sizes.
     let sizes = if nemesis.is_wan() { &[] } else { TEST_SIZES };
     let mut settings: Vec<String> = sizes.iter().map(|&text| text.to_owned()).collect();
     if wants_netns || nemesis.is_wan() {

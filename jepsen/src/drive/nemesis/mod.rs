@@ -130,12 +130,13 @@ impl Nemesis {
         matches!(self, Self::Backup | Self::Recover)
     }
 
-    /// Whether it puts the nodes on distant hosts.
+    /// Checks whether this nemesis runs the nodes on a simulated wide-area network.
     pub const fn is_wan(self) -> bool {
         self.round_trip_ms().is_some()
     }
 
-    /// The default round trip between its hosts, if they are distant.
+    /// Returns the default round-trip time between nodes, or `None` if this nemesis does not
+    /// simulate a wide-area network.
     pub const fn round_trip_ms(self) -> Option<u64> {
         match self {
             Self::Distance => Some(160),

@@ -21,9 +21,9 @@ const BLIP: Duration = Duration::from_millis(300);
 const LARGE_BYTES: usize = 2500;
 /// The largest packet that passes under `large_packets`.
 const PACKET_BYTES_MAX: usize = 1400;
-/// Enough to send a request whose response does not matter.
+/// The timeout of a request that must be sent, but whose response does not matter.
 const SEND_LIMIT: Duration = Duration::from_secs(1);
-/// The link of a slow node.
+/// The bandwidth of a slow node's link.
 const SLOW_BITS_PER_SECOND: u32 = 1_000_000;
 /// What a slow node has missed: 1.5 MB, or 12 s of its link. As many bytes of orders would take a debug
 /// build too long to write.
@@ -64,8 +64,8 @@ impl FaultInjector for HostFault {
             }
             Nemesis::LargePackets => {
                 self.break_link(context, LinkFault::BytesMax(PACKET_BYTES_MAX))?;
-                // Clicks make a large append only if they fall into one batch. This always does, and
-                // gets no response.
+                // Purchases make a large append only if they share a batch. This write always does,
+                // and gets no response.
                 let request = large_write(&context.live.staff, "large");
                 _ = HttpClient::new(SEND_LIMIT)
                     .send(context.cluster.node(self.node)?.api, &request);
@@ -81,7 +81,7 @@ impl FaultInjector for HostFault {
                 self.break_link(context, LinkFault::Silent)?;
                 wan(context)?.set_plugged(self.node, false)?;
             }
-            // Distance alone.
+            // Latency is the only fault.
             _ => {}
         }
         Ok(Value::Null)
@@ -109,6 +109,7 @@ fn wan<'c>(context: &'c FaultContext<'_>) -> anyhow::Result<&'c Wan> {
     Wan::of(&*context.cluster.network).context("the nodes are not on distant hosts")
 }
 
+/// Creates many large products at the leader, so that a stopped follower falls far behind.
 fn write_backlog(context: &FaultContext<'_>) -> anyhow::Result<()> {
     let api = context.cluster.node(context.leader().context("no leader")?)?.api;
     let staff = &context.live.staff;
@@ -125,7 +126,7 @@ fn write_backlog(context: &FaultContext<'_>) -> anyhow::Result<()> {
     })
 }
 
-/// Creates a product with a long description.
+/// Builds a request that creates a product with a long description. `staff` is the access token.
 fn large_write(staff: &str, key: &str) -> Request {
     let body = json!({"name": key, "description": "x".repeat(LARGE_BYTES),
         "price": {"amount": 1000, "currency": "KRW"}, "stock": 0, "no_shipping": true});

@@ -20,7 +20,7 @@ use crate::record::payment::Charge;
 use crate::seed::Seed;
 
 const SECRET: [u8; 24] = [7; 24];
-/// The longest that a buyer takes.
+/// The longest time that a buyer takes to pay.
 const PAY_WITHIN_MS: u64 = 12_000;
 
 /// A shop that runs until this process ends.
@@ -32,7 +32,7 @@ pub struct OtherShop {
 
 #[derive(Debug)]
 struct Books {
-    /// By payment and link.
+    /// The orders, by payment id and link number.
     orders: BTreeMap<(String, u64), Order>,
     seed: Seed,
     is_healed: bool,
@@ -44,12 +44,12 @@ struct Order {
     total: Value,
     pays_at: Option<Instant>,
     is_flagged: bool,
-    /// No node has taken the news of its payment yet.
-    has_news: bool,
+    /// Whether a webhook about its payment must still be delivered.
+    is_webhook_due: bool,
 }
 
 impl OtherShop {
-    /// Starts one on loopback.
+    /// Starts the mock shop on a free loopback port. `seed` determines its faults and payments.
     pub fn start(seed: Seed) -> anyhow::Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0")?;
         let books = Books { orders: BTreeMap::new(), seed, is_healed: false };
@@ -64,7 +64,8 @@ impl OtherShop {
         Ok(shop)
     }
 
-    /// The settings of a node that sends its buyers there. The secret is written to `dir`.
+    /// Writes the bridge's secret to `dir`, and returns the settings that connect a node to this
+    /// shop.
     pub fn settings(&self, dir: &Path) -> anyhow::Result<Vec<String>> {
         let place = dir.join("bridge.key");
         let mut file =
@@ -81,7 +82,8 @@ impl OtherShop {
         Ok(own.chain(["webhooks.private_networks=127.0.0.0/8".to_owned()]).collect())
     }
 
-    /// Lets buyers pay from now on, and tells these nodes in turn until one has taken it.
+    /// Spawns a thread that marks orders as paid when they are due, and sends each payment's
+    /// webhook to `nodes` in turn until one accepts it.
     pub fn take_payments(&self, nodes: Vec<SocketAddr>) {
         let shop = self.clone();
         thread::spawn(move || {
@@ -96,20 +98,22 @@ impl OtherShop {
                     }
                     let mut books = shop.books();
                     let is_told_twice = !books.is_healed && books.seed.below(5) == 0;
-                    books.orders.entry(key).and_modify(|it| it.has_news = is_told_twice);
+                    books.orders.entry(key).and_modify(|it| it.is_webhook_due = is_told_twice);
                 }
             }
         });
     }
 
-    /// Answers every request from now on. Returns whether all buyers are done, and the nodes were told.
+    /// Stops injecting faults. Returns whether all planned payments are made and their webhooks
+    /// delivered.
     pub fn heal(&self) -> bool {
         let mut books = self.books();
         books.is_healed = true;
-        books.orders.values().all(|it| it.pays_at.is_none() && !it.has_news)
+        books.orders.values().all(|it| it.pays_at.is_none() && !it.is_webhook_due)
     }
 
-    /// What was paid. A flagged order counts as refunded, since it is not shipped.
+    /// Returns a charge for each paid order. A flagged order counts as refunded, since it is not
+    /// shipped.
     pub fn charges(&self) -> Vec<Charge> {
         let charge = |((payment, link), order): (&(String, u64), &Order)| {
             let taken = order.total["amount"].as_u64().unwrap_or_default();
@@ -129,6 +133,8 @@ impl OtherShop {
         self.books.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Serves one bridge request. Until the shop is healed, it may drop, delay or repeat the
+    /// request, or drop or delay the response.
     fn serve(&self, stream: TcpStream) -> std::io::Result<()> {
         let mut reader = BufReader::new(stream);
         let Some(request) = super::read(&mut reader)? else { return Ok(()) };
@@ -155,6 +161,7 @@ impl OtherShop {
 }
 
 impl Books {
+    /// Applies a bridge request (such as `open`, `close` or `flag`), and returns the order's state.
     fn answer(&mut self, ask: &Value) -> Value {
         let key = (
             ask["payment_id"].as_str().unwrap_or_default().to_owned(),
@@ -168,7 +175,7 @@ impl Books {
                 total: ask["total"].clone(),
                 pays_at,
                 is_flagged: false,
-                has_news: false,
+                is_webhook_due: false,
             });
         }
         let Some(order) = self.orders.get_mut(&key) else { return json!({"state": "closed"}) };
@@ -179,17 +186,19 @@ impl Books {
         json!({"state": order.state, "url": "https://shop.example/pay", "number": key.1, "total": order.total})
     }
 
-    /// Takes the payments that are due, and returns the orders with news.
+    /// Marks the orders that are due as paid. Returns the payment id and link number of each order
+    /// whose webhook is undelivered.
     fn pay(&mut self) -> Vec<(String, u64)> {
         for order in self.orders.values_mut() {
             if order.pays_at.take_if(|at| *at <= Instant::now()).is_some() {
-                (order.state, order.has_news) = ("paid", true);
+                (order.state, order.is_webhook_due) = ("paid", true);
             }
         }
-        self.orders.iter().filter(|it| it.1.has_news).map(|it| it.0.clone()).collect()
+        self.orders.iter().filter(|it| it.1.is_webhook_due).map(|it| it.0.clone()).collect()
     }
 }
 
+/// Builds the signed HTTP request that tells a node that the payment with this id has changed.
 fn webhook(payment: &str) -> Vec<u8> {
     let (body, at) = (
         json!({"payment_id": payment}).to_string(),

@@ -31,7 +31,7 @@ pub(super) struct Clicks {
     keys: Keys,
     sales: Sales,
     buyers: Vec<Buyer>,
-    /// With the customer, while it is a purchase.
+    /// The requests in flight. A purchase carries its customer, and a read carries `None`.
     in_flight: InFlight<Option<Customer>>,
     began: Option<Duration>,
     closing: bool,
@@ -47,14 +47,14 @@ struct Buyer {
 }
 
 impl Clicks {
-    /// A sale with a unit for every customer, and its buyers.
+    /// Creates the workload with its buyers, and a sale that has one unit per customer.
     pub(super) fn new(config: WorkloadConfig) -> Self {
         let buyers = (0..BUYERS).map(|at| Buyer { due_ms: offset_ms(at), ..Buyer::default() });
         let units = config.customers.len() as u64;
         Self { buyers: buyers.collect(), ..Self::sale_only(config, units) }
     }
 
-    /// A sale of this many units, for buyers who are not clients of the workload.
+    /// Creates a workload that only opens a sale of `units` units. Its buyers are run separately.
     pub(super) fn sale_only(config: WorkloadConfig, units: u64) -> Self {
         Self {
             sales: Sales::new(&config, PAY_WITHIN_SECONDS, false),
@@ -69,12 +69,13 @@ impl Clicks {
     }
 }
 
-/// Spreads the buyers evenly over two seconds.
+/// Returns a buyer's start delay, which spreads all buyers evenly over two seconds.
 const fn offset_ms(buyer: usize) -> u64 {
     QUIET_MS * buyer as u64 / BUYERS as u64
 }
 
-/// When a buyer clicks next, after a click at this time.
+/// Returns the time of a buyer's next purchase after one at `now_ms`, in ms since the clients
+/// started.
 fn next_click_ms(buyer: usize, now_ms: u64) -> u64 {
     let first = BURST_MS + offset_ms(buyer);
     match now_ms.checked_sub(first) {
@@ -146,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn buyers_rest_click_at_once_and_then_take_turns() {
+    fn buyers_pause_then_click_together_and_then_at_staggered_times() {
         let clicks = |buyer| {
             let next = |ms: &u64| Some(next_click_ms(buyer, *ms));
             std::iter::successors(Some(offset_ms(buyer)), next).take(4).collect::<Vec<_>>()

@@ -7,12 +7,12 @@ use super::{Route, Step};
 use crate::record::invocation::{self, Reply};
 use crate::record::variants;
 
-/// Its index: the one after staff.
+/// The index of the clock's client, which follows the staff client.
 pub(super) const CLOCK: usize = 1;
 /// Time between two steps.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// Its state.
+/// The state of the clock's client.
 #[derive(Debug, Default)]
 pub(super) struct Clock {
     /// Whether the nodes have said that they have a test clock.

@@ -145,7 +145,7 @@ impl Kind {
         matches!(self, Self::Payments | Self::CallOff | Self::Withdrawal)
     }
 
-    /// Whether it is made for the faults of distant hosts.
+    /// Checks whether this workload is designed for runs on a simulated wide-area network.
     pub const fn is_for_wan(self) -> bool {
         matches!(self, Self::Clicks | Self::Pages)
     }

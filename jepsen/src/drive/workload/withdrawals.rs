@@ -24,10 +24,10 @@ pub(super) struct Withdrawals {
 #[derive(Clone, Debug)]
 pub(super) enum Stage {
     Choose,
-    /// With whether its buyer waits for the result before they withdraw.
+    /// Pay for the order. The flag says whether the buyer waits for the result before withdrawing.
     Pay(Checkout, bool),
     Ship,
-    /// With its key.
+    /// Withdraw from the order, with this idempotency key.
     Withdraw(String),
 }
 
@@ -42,7 +42,8 @@ impl SaleWorkload for Withdrawals {
     type Memory = ();
     type Pending = Pending;
 
-    /// A customer may come back.
+    /// Returns a sale's random number of units and its limit per customer, which allows repeat
+    /// orders.
     fn size(seed: &mut Seed) -> (u64, u64) {
         (seed.between(10, 80), 5)
     }

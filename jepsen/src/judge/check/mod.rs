@@ -291,12 +291,12 @@ fn has_call_offs(test: &RunMetadata) -> bool {
     test.workload == "call_off"
 }
 
-/// Runs in which buyers withdraw.
+/// Checks whether the run's buyers withdraw from their orders.
 fn has_withdrawals(test: &RunMetadata) -> bool {
     test.workload == "withdrawal"
 }
 
-/// Runs whose buyers pay in another shop.
+/// Checks whether the run's buyers pay in another shop.
 fn has_other_shop(test: &RunMetadata) -> bool {
     test.workload == "other_shop"
 }
@@ -321,13 +321,13 @@ fn has_waitlists(test: &RunMetadata) -> bool {
     test.workload == "waitlist" || has_variants(test)
 }
 
-/// Runs whose buyers use the pages.
+/// Checks whether the run's buyers use the storefront's pages.
 fn has_pages(test: &RunMetadata) -> bool {
     test.workload == "pages"
 }
 
-/// Runs with steady purchases on distant hosts.
-fn measures_service(test: &RunMetadata) -> bool {
+/// Checks whether the run measures availability, with steady purchases on a wide-area network.
+fn measures_availability(test: &RunMetadata) -> bool {
     test.workload == "clicks" && test.network == "wan"
 }
 
@@ -351,8 +351,8 @@ fn sells(test: &RunMetadata) -> bool {
     explains_changes(test) && test.workload != "register"
 }
 
-/// Runs with sales or products that can be searched one at a time: not those whose holds expire,
-/// nor one large sale.
+/// Checks whether the linearizability search applies to the run. It needs sales or products that
+/// can be searched one at a time, which rules out expiring holds and a single large sale.
 fn searches(test: &RunMetadata) -> bool {
     trades(test) && !matches!(test.workload.as_str(), "conservation" | "deadline" | "clicks")
 }
@@ -416,7 +416,7 @@ pub const CHECKERS: &[Checker] = &[
     checker("draw", has_draws, draw::check),
     checker("restore", restores, restore::check),
     checker("closed_shop", restores, closed_shop::check),
-    checker("availability", measures_service, availability::check),
+    checker("availability", measures_availability, availability::check),
     checker("pages", has_pages, pages::check),
     checker("convergence", always, convergence::check),
     checker("recovery", always, recovery::check),

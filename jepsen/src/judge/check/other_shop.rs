@@ -1,5 +1,5 @@
-//! Once the other shop answers again, the units that were paid there and not flagged are those of the paid
-//! orders here, and so never exceed the stock.
+//! Checks that, once the other shop has recovered, its paid and unflagged orders match the
+//! cluster's paid orders, and so never exceed the stock.
 
 use std::collections::BTreeMap;
 

@@ -41,6 +41,8 @@ pub fn check(evidence: &Evidence) -> Finding {
     finding
 }
 
+/// Reports a violation if the buyer saw an error page, won but could not pay, or was wrongly told
+/// that the order is paid.
 fn check_visit(evidence: &Evidence, visit: &Visit, finding: &mut Finding) {
     let Visit { customer, node, came, .. } = visit;
     if !visit.errors.is_empty() {

@@ -1,5 +1,5 @@
-//! A withdrawal is one statement with one effect, however often it is sent and whatever it races: the
-//! order ends and keeps no money, or it was shipped and is asked back.
+//! Checks that a withdrawal has exactly one effect, despite retries and races: either the order
+//! ends and any payment is refunded, or it was shipped and its return is requested.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -77,7 +77,8 @@ pub fn check(evidence: &Evidence) -> Finding {
     finding
 }
 
-/// By order. Clients repeat both requests until they have an answer.
+/// Collects the responses to withdrawal and shipping requests, by order id. Clients retry both
+/// requests until they get a response.
 fn told(evidence: &Evidence) -> BTreeMap<&str, Told<'_>> {
     let mut all: BTreeMap<&str, Told<'_>> = BTreeMap::new();
     for attempt in &evidence.history.attempts {

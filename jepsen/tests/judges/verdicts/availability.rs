@@ -1,4 +1,4 @@
-//! Service during a fault of distant hosts: by the API, and through the pages.
+//! The checkers `availability` and `pages`, which judge service during a fault of distant hosts.
 
 use firstcome_jepsen::record::probe::{PROBE, Probe};
 use firstcome_jepsen::record::run_event::RECOVERED;
@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 use super::fixture::*;
 use super::{Case, False, True, Unknown, check_from};
 
-/// The host of the leader, n1, vanishes from 10 s to 25 s. Its successor is known at 11.5 s.
+/// Builds a valid run in which the leader, n1, vanishes from 10 s to 25 s. Its successor is known
+/// at 11.5 s.
 fn failover() -> Run {
     let mut run = Run::correct();
     run.lines.clear();
@@ -26,13 +27,14 @@ fn failover() -> Run {
     run
 }
 
+/// Adds a `vanish` fault of n1 from 10 s to 25 s to the run.
 fn fault(run: &mut Run) {
     run.metadata.nemesis = "vanish".into();
     event_at(run, 10_000, "vanish", json!({"phase": "begin", "nodes": ["n1"]}));
     event_at(run, 25_000, "vanish", json!({"phase": "end", "nodes": ["n1"]}));
 }
 
-/// The same history, under another nemesis.
+/// Relabels the run's `vanish` fault as a fault of `nemesis`.
 fn rename(run: &mut Run, nemesis: &str) {
     run.metadata.nemesis = nemesis.into();
     for line in run.lines.iter_mut().filter(|line| line["f"] == "vanish") {
@@ -40,24 +42,28 @@ fn rename(run: &mut Run, nemesis: &str) {
     }
 }
 
+/// Inserts `line` into the run's history at the time `ms`.
 fn insert(run: &mut Run, ms: u64, mut line: Value) {
     line["t"] = json!(ms * MS);
     run.lines.push(line);
     run.lines.sort_by_key(|line| line["t"].as_u64());
 }
 
+/// Adds a nemesis event named `f` to the history at the time `ms`.
 fn event_at(run: &mut Run, ms: u64, f: &str, value: Value) {
     let mut line = json!({"p": "nemesis", "type": "info", "f": f});
     line["value"] = value;
     insert(run, ms, line);
 }
 
+/// Adds the result of probing `node` to the history at the time `ms`.
 fn probe(run: &mut Run, ms: u64, node: &str, ready: bool, (term, leader): (u64, &str)) {
     let probe = Probe { node: node.into(), ready, term, leader: Some(leader.into()) };
     event_at(run, ms, PROBE, json!(probe));
 }
 
-/// A request that ends as `ok`, `fail` or `info`.
+/// Adds a request of the kind `f` to the history, with its start and end in ms. `end` is its
+/// result: `ok`, `fail` or `info`.
 fn request(run: &mut Run, f: &str, node: &str, (from, to): (u64, u64), end: &str) {
     let (asked, told) = match f {
         "order" => (buys("usr_a"), ordered("ord_a")),
@@ -71,6 +77,7 @@ fn request(run: &mut Run, f: &str, node: &str, (from, to): (u64, u64), end: &str
     insert(run, to, line(end, told));
 }
 
+/// Adds probes that show both surviving nodes as not ready between `from` and `to`, in ms.
 fn nobody_is_ready(run: &mut Run, from: u64, to: u64) {
     for node in ["n2", "n3"] {
         probe(run, from, node, false, (2, "n2"));
@@ -114,11 +121,11 @@ const AVAILABILITY: &[Case] = &[
 ];
 
 #[test]
-fn a_ready_node_sells_and_elections_need_a_fault() {
+fn failures_at_ready_nodes_and_elections_are_violations_outside_the_grace_period() {
     check_from(failover, "availability", AVAILABILITY);
 }
 
-/// One winner pays before the host of n1 vanishes, and one after.
+/// Builds a valid run in which one winner pays before the host of n1 vanishes, and one after.
 fn drop_with_a_fault() -> Run {
     let mut run = Run::correct();
     run.lines.clear();
@@ -134,6 +141,7 @@ fn drop_with_a_fault() -> Run {
     run
 }
 
+/// Adds a buyer's visit to the history at the time `ms`. `change` fills in what the buyer saw.
 fn visit(run: &mut Run, ms: u64, node: &str, change: impl FnOnce(&mut Visit)) {
     let mut visit =
         Visit { customer: "usr_x".into(), node: node.into(), came: ms * MS, ..Visit::default() };

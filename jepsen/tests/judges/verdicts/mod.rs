@@ -38,7 +38,8 @@ fn check(checker: &str, cases: &[Case]) {
     check_from(Run::correct, checker, cases);
 }
 
-/// The same with another correct run.
+/// Applies each case's change to a fresh run from `correct`, and asserts that `checker` gives the
+/// expected verdict and notes.
 #[track_caller]
 fn check_from(correct: fn() -> Run, checker: &str, cases: &[Case]) {
     for (at, (change, verdict, facts)) in cases.iter().enumerate() {

@@ -6,6 +6,7 @@ use firstcome_jepsen::judge::check::{Evidence, Verdict, withdrawal};
 
 use super::{False, True, Unknown};
 
+/// Applies `change` to a valid recorded run, and returns the withdrawal checker's verdict.
 fn verdict(change: impl FnOnce(&mut Evidence)) -> Verdict {
     let place = Path::new(env!("CARGO_MANIFEST_DIR")).join("regressions/valid/withdrawal");
     let mut run = Evidence::read(&place).expect("a run");
@@ -14,7 +15,7 @@ fn verdict(change: impl FnOnce(&mut Evidence)) -> Verdict {
 }
 
 #[test]
-fn order_and_money_show_the_effect_that_was_answered() {
+fn order_status_and_refunds_must_match_the_withdrawal_response() {
     assert_eq!(verdict(|_| {}), True);
     let status = |run: &mut Evidence, id: &str, status: &str| {
         run.effects.orders.get_mut(id).expect("an order").status = status.into();
@@ -27,7 +28,7 @@ fn order_and_money_show_the_effect_that_was_answered() {
 }
 
 #[test]
-fn each_answer_has_its_statement_and_each_race_must_occur() {
+fn responses_must_match_recorded_withdrawals_and_every_race_must_occur() {
     assert_eq!(verdict(|run| _ = run.effects.events.as_mut().expect("events").pop_last()), False);
     assert_eq!(verdict(|run| _ = run.history.attempts.remove(0)), False);
     let none_unpaid = |run: &mut Evidence| {

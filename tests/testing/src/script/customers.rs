@@ -40,7 +40,7 @@ impl<S: Store> Script<S> {
                     quantity,
                     address,
                     pass: Pass::default(),
-                    // Only draws need it, and the scripts of old levels have none.
+                    // Only draws need the salt, and the scripts of levels 1 and 2 have no draws.
                     salt: (self.store.view().level() > Level::SECOND).then_some(salt),
                 })
             }

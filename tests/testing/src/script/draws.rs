@@ -12,6 +12,8 @@ use super::{Parsed, Reply, Script, Store};
 use crate::fixture;
 
 impl<S: Store> Script<S> {
+    /// Parses the script commands `draw`, `lower` and `remove`. Returns `Ok(None)` for any other
+    /// verb.
     pub(super) fn about_draws(&mut self, verb: &str, args: &mut ArgumentConsumer<'_>) -> Parsed {
         Ok(Some(match verb {
             "draw" => Action::DrawThrow(fixture::throw(self.sale(name(args)?))),
@@ -27,7 +29,8 @@ impl<S: Store> Script<S> {
         }))
     }
 
-    /// What became of the units of a draw, of its terms, and of each place that had its turn.
+    /// Formats the draw report of the sale named in `args`: its units, its changes of terms, and
+    /// the fate of each place that had its turn.
     pub(super) fn report(&mut self, args: &mut ArgumentConsumer<'_>) -> Reply {
         let sale = self.sale(name(args)?);
         let view = self.store.view();

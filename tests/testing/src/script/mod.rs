@@ -95,12 +95,12 @@ pub struct Script<S> {
 }
 
 impl<S: Store> Script<S> {
-    /// A run at time 0 in a new cluster at the newest level.
+    /// Creates a script runner at time 0, in a new cluster at the newest feature level.
     pub fn new(store: S) -> Self {
         Self::at(Level::NEWEST, store)
     }
 
-    /// The same at another level.
+    /// Creates a script runner at time 0, after raising `store` to the feature level `level`.
     pub fn at(level: Level, mut store: S) -> Self {
         let actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
         for action in fixture::raises(level) {

@@ -21,6 +21,7 @@ use super::{Parsed, Reply, Script, Store};
 use crate::memory::Lookups as _;
 
 impl<S: Store> Script<S> {
+    /// Parses a script command about bank transfers. Returns `Ok(None)` for any other verb.
     pub(super) fn about_transfers(
         &mut self,
         verb: &str,
@@ -53,6 +54,7 @@ impl<S: Store> Script<S> {
         }))
     }
 
+    /// Parses a script command about withdrawals. Returns `Ok(None)` for any other verb.
     pub(super) fn about_withdrawals(
         &mut self,
         verb: &str,
@@ -88,6 +90,7 @@ impl<S: Store> Script<S> {
         }))
     }
 
+    /// Parses an order's name and its lines into a withdrawal statement.
     fn statement(&mut self, args: &mut ArgumentConsumer<'_>) -> Result<OrderWithdraw, Fail> {
         Ok(OrderWithdraw {
             id: self.order(name(args)?),
@@ -96,6 +99,7 @@ impl<S: Store> Script<S> {
         })
     }
 
+    /// Parses a script command about the other shop. Returns `Ok(None)` for any other verb.
     pub(super) fn about_other_shop(
         &mut self,
         verb: &str,
@@ -120,7 +124,8 @@ impl<S: Store> Script<S> {
         }))
     }
 
-    /// The other shop's response to the call that is due for an order, or else to a poll of its first link.
+    /// Parses an order's name and a link state into a report from the other shop. The report
+    /// answers the order's next call, or else a poll of its first link.
     fn link_report(&mut self, args: &mut ArgumentConsumer<'_>) -> Result<LinkReport, Fail> {
         let id = self.order(name(args)?);
         let order = self.store.view().order(id).ok_or("no such order")?;

@@ -60,7 +60,7 @@ impl<S: Store> Script<S> {
         Ok(out)
     }
 
-    /// The price of each sale.
+    /// Formats the price of each sale named in `args`, one per line.
     fn prices(&mut self, args: &mut ArgumentConsumer<'_>) -> Reply {
         let mut out = String::new();
         while let Some(name) = args.next_pos() {

@@ -17,6 +17,8 @@ use super::{Parsed, Reply, Script, Store};
 use crate::memory::Lookups as _;
 
 impl<S: Store> Script<S> {
+    /// Parses a script command about shipping rules, call-offs or reminders. Returns `Ok(None)` for
+    /// any other verb.
     pub(super) fn about_shop(&mut self, verb: &str, args: &mut ArgumentConsumer<'_>) -> Parsed {
         Ok(Some(match verb {
             // Adds a rule for one country, with its own rate in basis points if it has `tax=`.
@@ -53,7 +55,8 @@ impl<S: Store> Script<S> {
         }))
     }
 
-    /// Does what the leader's mail worker does, until every mailing is done. Shows events and mails.
+    /// Runs every mailing to its end, as the leader's mail worker would. Returns the resulting
+    /// events and mails as text.
     pub(super) fn finish_mailings(&mut self) -> String {
         let mut out = String::new();
         loop {
@@ -66,7 +69,8 @@ impl<S: Store> Script<S> {
         }
     }
 
-    /// The total of each order by tax rate, and the tax that was refunded.
+    /// Formats the total, the tax and the refunded tax of each order named in `args`, with a line
+    /// for each tax rate.
     pub(super) fn tax(&mut self, args: &mut ArgumentConsumer<'_>) -> Reply {
         let mut out = String::new();
         while let Some(name) = args.next_pos() {

@@ -6,10 +6,10 @@ use serde_json::{Value, json};
 
 use super::Fault;
 
-/// How a buyer finishes the pay page.
+/// The payment method that a buyer chooses on the payment page.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Gateway {
-    /// It takes the money, and sets this status. Plugins can choose any.
+    /// The card is charged, and the order gets this status. Plugins can choose any status.
     Card(&'static str),
     /// The order is `processing`, but has no `date_paid`.
     CashOnDelivery,
@@ -25,19 +25,19 @@ pub struct Books {
     pub products: Vec<Value>,
     /// An order's id is its position plus 1. A deleted one is `null`.
     pub orders: Vec<Value>,
-    /// The tax that it adds.
+    /// The tax rate that the shop adds to net amounts.
     pub tax_basis_points: u32,
-    /// The rates that replace it, by the code of a state.
+    /// Tax rates that override `tax_basis_points`, by state code.
     pub state_taxes: BTreeMap<&'static str, u32>,
-    /// Taxes are off in a new shop.
+    /// Whether taxes are turned off, as they are in a new installation.
     pub has_taxes_off: bool,
-    /// A new shop shows a placeholder instead of its pay page.
+    /// Whether a placeholder replaces the payment page, as it does in a new installation.
     pub is_coming_soon: bool,
     /// The ids of the payment methods that are turned on.
     pub gateways: Vec<&'static str>,
     /// The shop's own currency.
     pub currency: String,
-    /// Before 9.9, `created_via` can be neither set nor searched.
+    /// The version to imitate. Before 9.9, `created_via` can be neither set nor searched.
     pub version: (u32, u32, u32),
     /// The password was revoked.
     pub refuses_key: bool,
@@ -49,7 +49,7 @@ pub struct Books {
     pub redirects_to: Option<String>,
     /// What comes before the JSON of every response, such as a byte order mark.
     pub output_of_plugins: &'static str,
-    /// The faults of requests, in turn and over and over.
+    /// The faults to apply to successive requests. The list repeats.
     pub faults: Vec<Fault>,
     /// The order whose buyer finishes the pay page just before the API next changes a status.
     pub before_update: Option<(usize, Gateway)>,
@@ -118,12 +118,13 @@ impl Books {
         }
     }
 
-    /// Staff edit the lines of an order, which changes its total.
+    /// Sets an order's total, as if staff had edited its lines.
     pub fn set_total(&mut self, id: usize, total: &str) {
         self.change(id)["total"] = total.into();
     }
 
-    /// A buyer opens the pay page of a link. Returns the order's id if the page has its form.
+    /// Simulates a buyer opening the payment page at `url`. Returns the order's id, or `None` if
+    /// the page offers no way to pay.
     pub fn open(&mut self, url: &str) -> Option<usize> {
         let at = self.orders.iter().position(|it| it["payment_url"] == url)?;
         self.orders[at]["was_opened"] = true.into();
@@ -140,12 +141,13 @@ impl Books {
         (is_payable(&self.orders[at]) && !self.is_coming_soon).then_some(at + 1)
     }
 
-    /// The gateway reports the money of a form that was sent.
+    /// Marks the order `id` as paid by card, with the status `processing`.
     pub fn pay(&mut self, id: usize) {
         self.finish(id, Gateway::Card("processing"));
     }
 
-    /// A form that was sent takes effect. That revives a canceled order, and ignores stock.
+    /// Completes the checkout of the order `id` with this payment method. This revives a canceled
+    /// order, and ignores stock.
     pub fn finish(&mut self, id: usize, gateway: Gateway) {
         let order = self.change(id);
         let (method, status) = match gateway {
@@ -159,7 +161,8 @@ impl Books {
         (order["payment_method"], order["status"]) = (method.into(), status.into());
     }
 
-    /// The orders that the warehouse would ship. It leaves those alone that are on hold or closed.
+    /// Returns the orders that a warehouse would ship: paid or cash on delivery, and neither on
+    /// hold nor closed.
     pub fn to_ship(&self) -> impl Iterator<Item = &Value> {
         self.orders.iter().filter(|it| match it["status"].as_str() {
             Some("processing" | "completed") => true,
@@ -168,7 +171,7 @@ impl Books {
         })
     }
 
-    /// The status and the HTML of a page for visitors.
+    /// Returns the HTTP status and the HTML of the payment page at the path `target`.
     pub(super) fn page(&self, target: &str) -> (u16, &'static str) {
         let is_it =
             |it: &&Value| it["payment_url"].as_str().is_some_and(|url| url.ends_with(target));
@@ -186,11 +189,14 @@ impl Books {
         }
     }
 
+    /// Counts a request, and returns the fault to apply to it.
     pub(super) fn next_fault(&mut self) -> Fault {
         self.requests += 1;
         self.requests.checked_rem(self.faults.len()).map_or(Fault::None, |at| self.faults[at])
     }
 
+    /// Returns the order `id` for editing, after saving its old state for stale reads and updating
+    /// its modification time.
     fn change(&mut self, id: usize) -> &mut Value {
         let order = &mut self.orders[id - 1];
         self.earlier.insert(id, order.clone());

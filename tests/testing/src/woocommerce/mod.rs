@@ -27,15 +27,15 @@ pub enum Fault {
     None,
     /// A proxy answers with this status and a page.
     Page(u16),
-    /// It is carried out, and never answered.
+    /// The request is executed, but gets no response.
     Lost,
-    /// It is carried out twice.
+    /// The request is executed twice.
     Twice,
-    /// It is carried out after this many milliseconds.
+    /// The request is executed after this many milliseconds.
     Late(u64),
     /// A read shows each order as it was before its last change.
     Stale,
-    /// It is carried out, and only the first half of the response is sent.
+    /// The request is executed, but only the first half of the response is sent.
     Garbled,
 }
 
@@ -73,11 +73,13 @@ impl WooCommerce {
         Ok(shop)
     }
 
-    /// Its database, which staff and buyers change.
+    /// Locks and returns the stand-in's database, so that a test can read or change it.
     pub fn books(&self) -> MutexGuard<'_, Books> {
         self.books.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Serves one HTTP request with the next configured fault. Returns `None` if no response was
+    /// sent.
     fn serve(&self, mut stream: &TcpStream) -> Option<()> {
         let mut reader = BufReader::new(stream);
         let head: Vec<_> =
@@ -117,7 +119,8 @@ impl WooCommerce {
     }
 }
 
-/// A page cache that ignores `no-store` keeps every `GET` without a query, and gives it to anybody.
+/// Handles a request behind a simulated page cache that ignores `no-store`: it keeps every
+/// successful `GET` without a query, and serves it to anybody.
 fn through_cache(books: &mut Books, request: &Request<'_>, is_stale: bool) -> Response {
     if request.method != "GET" {
         return wordpress(books, request, false);
@@ -133,6 +136,8 @@ fn through_cache(books: &mut Books, request: &Request<'_>, is_stale: bool) -> Re
     response
 }
 
+/// Routes a request to a redirect, a payment page or, after checking its key, the REST API. With
+/// `is_stale`, reads show each order as it was before its last change.
 fn wordpress(books: &mut Books, request: &Request<'_>, is_stale: bool) -> Response {
     if let Some(host) = &books.redirects_to {
         return (301, format!("{host}{}", request.target), String::new());

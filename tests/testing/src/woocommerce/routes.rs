@@ -17,6 +17,8 @@ pub(super) fn error(status: u16, code: &str) -> (u16, Value) {
 }
 
 impl Books {
+    /// Handles a request to the REST API, and returns its status and JSON body. With `is_stale`,
+    /// reads show each order as it was before its last change.
     pub(super) fn handle(
         &mut self,
         (method, route): (&str, &str),
@@ -84,6 +86,8 @@ impl Books {
         }
     }
 
+    /// Returns the response of the settings or system route at `path`, or `None` for an unknown
+    /// route.
     fn setting(&self, path: &[&str]) -> Option<Value> {
         Some(match path {
             ["settings", "general", "woocommerce_currency"] => json!({ "value": self.currency }),
@@ -108,14 +112,18 @@ impl Books {
         format!("{}.{}.{}", self.version.0, self.version.1, self.version.2)
     }
 
+    /// Checks whether the imitated version supports the `created_via` field, which needs 9.9 or
+    /// later.
     const fn knows_created_via(&self) -> bool {
         self.version.0 > 9 || (self.version.0 == 9 && self.version.1 >= 9)
     }
 
+    /// Returns the order `id`, or with `is_stale` its state before its last change.
     fn shown(&self, id: usize, is_stale: bool) -> &Value {
         self.earlier.get(&id).filter(|_| is_stale).unwrap_or(&self.orders[id - 1])
     }
 
+    /// Returns one page of the orders that match `query`, newest first by default.
     fn list(&self, query: &Query, is_stale: bool) -> Value {
         let number =
             |name: &str, default| query.get(name).and_then(|it| it.parse().ok()).unwrap_or(default);
@@ -143,7 +151,8 @@ impl Books {
             .collect()
     }
 
-    /// It takes any currency, and a line without a known product. Amounts are net.
+    /// Creates and returns an order, adding tax to the net amounts in `body`. Accepts any currency,
+    /// and lines with unknown products.
     fn create(&mut self, body: &Value) -> Value {
         let (mut order, id) = (body.clone(), self.orders.len() + 1);
         let is_known = |line: &&Value| {
@@ -176,6 +185,7 @@ impl Books {
     }
 }
 
+/// Parses a decimal number into millionths: `1.5` becomes 1 500 000.
 fn millionths(decimal: &str) -> Option<u64> {
     let (whole, fraction) = decimal.split_once('.').unwrap_or((decimal, ""));
     format!("{whole}{fraction:0<6}").parse().ok()

@@ -1,4 +1,4 @@
-//! Two people and one order: no form overwrites what its page has not shown.
+//! Concurrent edits: a form never overwrites a change that its page has not shown.
 
 use std::collections::BTreeSet;
 
@@ -21,6 +21,7 @@ const STATES: [&str; 11] = [
     "transfers waivers",
 ];
 
+/// Places an order, takes it through the space-separated `steps`, and returns it as it was placed.
 async fn order_after(site: &Site, user: u128, sale: &Value, steps: &str) -> Value {
     let order = place(site, &site.customer(user), &[(sale, 2)]).await;
     let as_buyer = async |step: &str, body: Value| {
@@ -40,7 +41,7 @@ async fn order_after(site: &Site, user: u128, sale: &Value, steps: &str) -> Valu
     order
 }
 
-/// What staff would type into the form with this action.
+/// Returns valid field values for the console form that posts to `action`.
 fn typed(action: &str) -> &'static [(&'static str, &'static str)] {
     match action.split('/').nth(4).unwrap() {
         "address" => &[("recipient", "Lee"), ("phone", "010-9999-0000"), ("line1", "Road 2")],

@@ -1,4 +1,5 @@
-//! Only the last button binds: every way to an order, and what a buyer is told before and after it.
+//! Only the final button makes an order binding. These tests cover every path to an order, and what
+//! the buyer is told before and after that button.
 
 use std::sync::Arc;
 
@@ -21,7 +22,7 @@ use crate::support::sign_up::{post, sign_up_body, verified};
 const BINDING: &str = "Zahlungspflichtig bestellen";
 const IBAN: &str = "IBAN DE02 1203";
 
-/// Where the first click is.
+/// Where the buyer begins the purchase.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Start {
     Sale,
@@ -50,7 +51,7 @@ struct Buyer<'s> {
     browser: Browser<'s>,
     user: u128,
     email: String,
-    /// The pages that they have seen.
+    /// The HTML of every page that the buyer has seen.
     pages: Vec<String>,
 }
 
@@ -71,7 +72,7 @@ impl<'s> Buyer<'s> {
         self.pages.push(self.browser.page.clone());
     }
 
-    /// Their mails, as they were sent.
+    /// Waits until the outbox is empty, and returns the buyer's mails as raw messages.
     async fn files(&self) -> Vec<String> {
         none_waits(self.browser.site).await;
         let mut mails = self.browser.site.mails();
@@ -79,6 +80,7 @@ impl<'s> Buyer<'s> {
         mails
     }
 
+    /// Returns the decoded text of all mails to the buyer, concatenated.
     async fn mails(&self) -> String {
         self.files().await.iter().map(|file| Mail::parse(file).0).collect()
     }
@@ -89,7 +91,7 @@ impl<'s> Buyer<'s> {
             .clone()
     }
 
-    /// Goes from the first page to that of the reservation, and returns its path.
+    /// Reserves `product` through the pages, beginning at `start`. Returns the reservation's path.
     async fn reserve(&mut self, start: Start, product: &Value) -> String {
         let site = self.browser.site;
         let sale = match start {
@@ -150,7 +152,8 @@ impl<'s> Buyer<'s> {
         self.browser.path.clone()
     }
 
-    /// Checks the page with the binding button, and that nothing has bound the buyer or asked for money.
+    /// Asserts that the current page has the binding button, that the order is still a reservation,
+    /// and that no page or mail has asked for money. `case` labels a failure.
     async fn is_at_the_last_button(&self, case: &str) {
         let page = &self.browser.page;
         let at =
@@ -171,7 +174,7 @@ impl<'s> Buyer<'s> {
     }
 }
 
-/// A German shop that is paid in this way, and its one product.
+/// Starts a German shop with the payment method `way`. Returns the site and its only product.
 async fn shop_for(way: Way, options: &PaymentOptions) -> (Site, Value) {
     let payments = Arc::new(Providers::new(options).unwrap());
     let site =
@@ -402,7 +405,7 @@ async fn a_buyer_whose_money_came_before_their_address_is_asked_only_for_the_add
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_offers_one_way_to_give_it_up() {
+async fn an_order_page_offers_either_cancellation_or_withdrawal() {
     let site = nordkick().await;
     set_profile(&site, json!({ "withdrawal": true })).await;
     save_address(&site, 1, "DE").await;

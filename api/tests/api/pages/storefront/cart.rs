@@ -114,7 +114,7 @@ async fn without_a_provider_an_order_says_how_to_transfer_or_whom_to_ask() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_cart_orders_what_its_page_shows_and_comes_back() {
+async fn the_cart_orders_only_what_its_page_shows_and_is_refilled_after_a_cancellation() {
     let site = nordkick().await;
     let (shoe, lamp) = (runner(&site, 3, json!({})).await, runner(&site, 3, json!({})).await);
     let (mut browser, mut other_tab) =
@@ -134,7 +134,8 @@ async fn the_cart_orders_what_its_page_shows_and_comes_back() {
         browser.shows(says);
         browser.lacks("Sold out");
     }
-    // A typed quantity only updates the cart. The next click is under its total.
+    // A changed quantity only updates the cart, so that the buyer sees the new total before
+    // ordering.
     browser.shows("Please check the new total");
     let orders = site.get("/v1/orders").token(&site.customer(7)).send().await.is(200);
     assert_eq!(orders["data"], json!([]));
@@ -149,7 +150,7 @@ async fn the_cart_orders_what_its_page_shows_and_comes_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_click_that_waited_counts_once_and_names_a_new_price() {
+async fn adding_to_the_cart_before_login_counts_once_and_reports_a_price_change() {
     let site = nordkick().await;
     let (shoe, mut browser) = (runner(&site, 3, json!({})).await, Browser::new(&site));
     browser.sign_up("kim@example.com").await;

@@ -169,7 +169,7 @@ async fn the_login_asks_for_a_password_where_no_code_would_do() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_page_names_the_wait_and_takes_a_code_when_it_is_opened_again() {
+async fn the_login_page_shows_the_mail_delay_and_accepts_the_code_when_reopened() {
     let (site, relay) = start_at(Level::KNOWN, |_| ()).await;
     relay.stalls.send_replace(true);
     ask(&site, "bo@example.com").await.is(202);
@@ -192,7 +192,7 @@ async fn the_page_names_the_wait_and_takes_a_code_when_it_is_opened_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn beyond_its_mailboxs_limit_the_page_still_takes_a_code() {
+async fn the_login_page_still_accepts_a_code_when_the_mailbox_is_rate_limited() {
     let site = shop().await;
     for tag in 0..5 {
         ask(&site, &format!("ann+{tag}@example.com")).await.is(202);

@@ -1,4 +1,4 @@
-//! Buyers who leave the straight path: Back, another browser, no cookies, or another language.
+//! Buyers who press Back, switch browsers, block cookies or change the language during a purchase.
 
 use serde_json::{Value, json};
 
@@ -12,6 +12,7 @@ use crate::site::{Site, path};
 const NO_BANNER: &str = "<a id=\"unfinished\" hidden>";
 const EMAIL: &str = "ann@example.com";
 
+/// Returns the opening tag of the banner that links to the unfinished order at the path `order`.
 fn banner(order: &str) -> String {
     format!("<a id=\"unfinished\" href=\"{order}\">")
 }
@@ -54,7 +55,7 @@ async fn every_personal_page_leads_to_an_unfinished_order_until_it_is_paid() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_shared_page_names_nobodys_order_and_a_script_can_read_the_cookie() {
+async fn a_cached_page_contains_no_order_id_and_scripts_can_read_the_order_cookie() {
     let site = shop().await;
     let product = site.product("Lamp", 1).await;
     let sale = site.sale_of(&product, json!({ "pay_within_seconds": 600 })).await;
@@ -99,7 +100,7 @@ async fn a_login_finds_the_unfinished_order_and_a_logout_forgets_it() {
 
 /// Story: after Back, another click ordered a plain product twice.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_second_order_of_a_product_needs_a_second_answer() {
+async fn a_second_order_of_the_same_product_needs_confirmation() {
     let site = shop().await;
     let [lamp, vase] = [site.product("Lamp", 5).await, site.product("Vase", 5).await];
     let mut ann = Browser::of_customer(&site, 1);
@@ -116,7 +117,7 @@ async fn a_second_order_of_a_product_needs_a_second_answer() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_that_ended_elsewhere_is_not_in_the_way() {
+async fn an_order_canceled_by_staff_does_not_block_a_new_one() {
     let site = shop().await;
     let page = path(&site.product("Lamp", 5).await, "/products", "");
     let mut ann = Browser::of_customer(&site, 1);
@@ -128,7 +129,7 @@ async fn an_order_that_ended_elsewhere_is_not_in_the_way() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_holder_neither_gets_nor_fills_the_page_that_losers_share() {
+async fn a_buyer_with_an_unfinished_order_bypasses_the_cached_sold_out_page() {
     let site = shop().await;
     let page = path(&site.product("Lamp", 1).await, "/products", "");
     let [mut ann, mut bob, mut eve] = [1, 2, 3].map(|user| Browser::of_customer(&site, user));
@@ -165,14 +166,15 @@ async fn a_login_without_cookies_says_why_it_cannot_work() {
     ann.shows("<h1>Your browser blocks cookies</h1>");
     ann.shows("href=\"/login?next=%2Faccount\"");
 
-    // The first step of a login by code spares the browser the check.
+    // Requesting a code already sets a cookie, so the login needs no separate cookie check.
     ann.open("/login").await;
     ann.submit("/login/code", &[("email", EMAIL)]).await;
     assert_eq!(ann.cookies["__Host-fc_ok"], "1");
     assert_eq!(log_in("__Host-fc_ok=1").await.header("location"), Some("/account"));
 }
 
-/// An order at Toss's form: its path, the URL to return to, and the query that Toss adds to that.
+/// Places an order for a new buyer, and approves its payment at Toss without confirming it. Returns
+/// the order's path, the return URL, and the query that Toss appends to that URL.
 async fn approved(site: &Site, toss: &Provider<Toss>, number: u32) -> (String, String, String) {
     // The pass acts through the buyer's own session, because production refuses tokens of the master key.
     let mut buyer = Browser::new(site);
@@ -208,7 +210,7 @@ async fn a_payment_that_returns_to_another_browser_is_finished_without_a_login()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_pass_confirms_only_its_own_order_and_without_one_the_login_says_what_waits() {
+async fn a_return_pass_confirms_only_its_own_order_and_other_orders_need_a_login() {
     let toss = Provider::toss().await;
     let site = shop_with(&toss.options()).await;
     let (own, done, _) = approved(&site, &toss, 1).await;
@@ -228,7 +230,7 @@ async fn a_pass_confirms_only_its_own_order_and_without_one_the_login_says_what_
 
 /// Story: switching the language dropped the access code of the link.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn another_language_keeps_what_the_buyer_brought_to_the_page() {
+async fn switching_the_language_keeps_the_chosen_variant_and_access_code() {
     let site = nordkick().await;
     set_profile(&site, json!({ "languages": ["en", "de"] })).await;
     let (parent, sizes) = runner_in_sizes(&site, json!({})).await;

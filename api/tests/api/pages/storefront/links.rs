@@ -1,4 +1,4 @@
-//! Links that last, and what other sites and crawlers learn from them.
+//! Links to past sales, embedded cards, link previews and the sitemap.
 
 use serde_json::{Value, json};
 
@@ -8,6 +8,7 @@ use crate::site::{Site, path};
 
 const WEEK_MS: i64 = 7 * 24 * 3_600_000;
 
+/// Creates a sale of `product` with this title and the extra fields in `more`.
 async fn sale(site: &Site, product: &Value, title: &str, mut more: Value) -> Value {
     more["title"] = title.into();
     site.sale_of(product, more).await
@@ -17,6 +18,7 @@ async fn close(site: &Site, sale: &Value) {
     staff(site, &path(sale, "/sales", "/closures"), json!({})).await;
 }
 
+/// Returns the link attributes that an embedded card has when it shows `sale`.
 fn card_of(sale: &Value) -> String {
     format!("href=\"/sales/{}\" target=\"_blank\"", id(sale))
 }
@@ -125,7 +127,7 @@ async fn a_products_card_finds_the_sale_of_one_size_and_may_be_framed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_preview_has_price_and_date_and_structured_data_keeps_text_as_text() {
+async fn a_link_preview_has_price_and_date_and_structured_data_is_escaped() {
     let site = nordkick().await;
     let product = runner(&site, 9, json!({ "description": "Light mesh" })).await;
     let name = "</script><!--<script>\"x\"";
@@ -177,7 +179,7 @@ async fn the_sitemap_has_no_draft_and_nothing_that_needs_a_code() {
     }
     let expected = ["/".to_owned(), path(&public, "/sales", ""), path(&plain, "/products", "")];
     let staff = format!("__Host-fc_at={}", site.admin());
-    // The second comes from the cache.
+    // The second response comes from the cache.
     for page in ["/sitemap.xml", "/sitemap.xml?q=x"] {
         let map = site.get(page).header("cookie", &staff).send().await;
         assert_eq!(map.header("content-type"), Some("application/xml; charset=utf-8"));

@@ -39,7 +39,7 @@ async fn a_buyer_chooses_among_the_shops_languages_and_their_mail_follows() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_look_takes_only_its_words_and_safe_links() {
+async fn appearance_settings_reject_unknown_values_and_unsafe_links() {
     let site = nordkick().await;
     let link = |label: &str, url: &str| json!({ "header_links": [{ "label": label, "url": url }] });
     for (change, pointer) in [

@@ -9,13 +9,14 @@ use crate::site::{Site, path};
 
 const HOUR_MS: i64 = 3_600_000;
 
+/// Creates a sale that opens in `ms` milliseconds, with the extra fields in `more`.
 async fn sale_in(site: &Site, ms: i64, mut more: Value) -> Value {
     more["opens_at"] = site.instant(ms).into();
     site.sale_of(&runner(site, 5, json!({})).await, more).await
 }
 
 impl Browser<'_> {
-    /// Presses the reminder's button, which sends the form with this action to a path of its own.
+    /// Presses the reminder button, which submits the form `action` to the page's `/reminder` path.
     async fn ask_for_reminder(&mut self, action: &str, entered: &[(&str, &str)]) {
         let reminder = format!("{}/reminder", self.path);
         self.shows(&format!("formaction=\"{reminder}\""));

@@ -48,7 +48,7 @@ async fn the_page_of_a_size_that_was_changed_leads_to_the_entry_that_counts() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_room_asks_the_leader_only_if_its_node_lacks_what_the_buyer_has_seen() {
+async fn the_waiting_room_contacts_the_leader_only_if_the_node_is_behind_the_buyers_revision() {
     let site = nordkick().await;
     let draw = json!({ "opens_at": site.instant(3_600_000), "opening": { "mode": "draw" } });
     let (page, sizes) = sale_in_sizes(&site, draw).await;

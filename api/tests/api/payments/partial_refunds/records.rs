@@ -9,6 +9,7 @@ use crate::provider::Fault;
 use crate::site::path;
 use crate::support::shop::{PRICE, Shop, contains, eventually, reaches};
 
+/// Waits until the `refund_held` alarm is raised if `wanted` is true, or cleared if it is false.
 async fn has_alarm(shop: &Shop, wanted: bool) {
     eventually(async || {
         let alarms = shop.staff_get("/v1/cluster/alarms").await.to_string();
@@ -59,7 +60,7 @@ async fn all_failed_refunds_of_a_sale_are_retried_at_once() {
     assert_eq!(shop.staff_get(&totals).await["failed_refunds"], 0);
 }
 
-/// Each buyer has another sequence of three steps, so all of them occur.
+/// The 27 buyers cover every sequence of three steps: refund, cancel or wait.
 #[tokio::test]
 async fn transactions_revenue_and_the_providers_add_up_to_the_same_money() {
     let shop = Shop::start().await;

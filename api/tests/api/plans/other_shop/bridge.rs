@@ -1,4 +1,4 @@
-//! The same rules hold for a bridge.
+//! Paying in another shop that is connected through a bridge.
 
 use std::sync::Mutex;
 
@@ -7,13 +7,14 @@ use axum::{Router, extract::State};
 
 use super::*;
 
-/// The one order of a bridge, and the requests that the bridge has got.
+/// The state of a mock bridge: its only order, and the requests that it has received.
 #[derive(Default)]
 struct Bridge {
     order: Value,
     requests: Vec<Value>,
 }
 
+/// Handles and records a request to the mock bridge, and returns the bridge's order as JSON.
 async fn answer(State(bridge): State<Arc<Mutex<Bridge>>>, body: String) -> String {
     let (request, mut bridge) =
         (serde_json::from_str::<Value>(&body).unwrap(), bridge.lock().unwrap());
@@ -31,6 +32,7 @@ async fn answer(State(bridge): State<Arc<Mutex<Bridge>>>, body: String) -> Strin
     }
 }
 
+/// Starts a mock bridge and a shop connected to it. Returns the shop and the bridge's state.
 async fn start() -> (Pair, Arc<Mutex<Bridge>>) {
     let (bridge, listener) =
         (Arc::default(), tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap());
@@ -41,7 +43,7 @@ async fn start() -> (Pair, Arc<Mutex<Bridge>>) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_part_of_the_total_pays_for_nothing_until_the_rest_has_come() {
+async fn a_partly_paid_order_stays_unpaid_until_the_full_total_arrives() {
     let (pair, bridge) = start().await;
     let ann = pair.shop.person("ann").await;
     let order = ann.order(&[line_of(&pair.lamp, 1)]).await;
@@ -66,7 +68,7 @@ async fn a_part_of_the_total_pays_for_nothing_until_the_rest_has_come() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_transfer_is_held_and_a_total_may_be_omitted() {
+async fn units_stay_held_for_a_transfer_and_the_bridge_may_omit_the_total() {
     let (pair, bridge) = start().await;
     let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
     shop.set(json!({ "external_transfer_seconds": 3 * DAY })).await.is(200);

@@ -19,6 +19,7 @@ const STATUSES: [&str; 9] = [
     "shipped",
 ];
 
+/// Performs one random action in either shop. A reinstated order is appended to `orders`.
 async fn step(pair: &Pair, random: &mut StdRng, orders: &mut Vec<Value>) {
     let (order, shop) = (orders.choose(random).unwrap().clone(), &pair.shop);
     let count = pair.woo.books().orders.len();
@@ -49,8 +50,9 @@ async fn step(pair: &Pair, random: &mut StdRng, orders: &mut Vec<Value>) {
     }
 }
 
-/// What is wrong with the two shops as they are now.
-async fn fault_of(pair: &Pair, orders: &[Value]) -> Result<(), String> {
+/// Checks that the two shops agree about which orders are paid, except for payments under review.
+/// The error describes the first mismatch.
+async fn check_shops_agree(pair: &Pair, orders: &[Value]) -> Result<(), String> {
     let mut payments = Vec::new();
     for order in orders {
         payments.push(pair.shop.get(&path(&order["payment"], PAYMENTS, "")).await);
@@ -82,6 +84,8 @@ async fn fault_of(pair: &Pair, orders: &[Value]) -> Result<(), String> {
     Ok(())
 }
 
+/// Runs 150 random steps against a faulty stand-in, ends the faults, and waits until both shops
+/// agree.
 async fn run(seed: u64) {
     let (pair, mut random, mut orders) =
         (Pair::start().await, StdRng::seed_from_u64(seed), Vec::new());
@@ -100,7 +104,8 @@ async fn run(seed: u64) {
     pair.woo.books().faults.clear();
     // Lists leave out deleted orders. Those are found by polling, which the test does not wait for.
     eventually(async || {
-        let fault = fault_of(&pair, &orders).await.map_err(|it| format!("seed {seed}: {it}"));
+        let fault =
+            check_shops_agree(&pair, &orders).await.map_err(|it| format!("seed {seed}: {it}"));
         if fault.is_err() {
             advance(&pair.shop.site, 60).await;
             for order in &orders {
@@ -113,7 +118,7 @@ async fn run(seed: u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn once_all_is_quiet_what_is_paid_there_is_sold_here_or_has_a_review() {
+async fn every_order_paid_in_the_other_shop_is_eventually_sold_or_under_review() {
     for seed in 1..=6 {
         run(seed).await;
     }

@@ -1,4 +1,4 @@
-//! The two shops disagree about an order, and staff bring that to an end.
+//! The two shops disagree about an order, and staff resolve the mismatch.
 
 use super::*;
 
@@ -17,7 +17,7 @@ async fn a_status_of_a_plugin_counts_as_paid_if_it_has_a_payment_date() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_that_is_restored_there_after_it_was_canceled_here_is_held_back() {
+async fn a_canceled_order_that_is_restored_in_the_other_shop_is_put_on_hold() {
     let pair = Pair::start().await;
     let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
     let (mut order, id) = pair.paid(&ann).await;
@@ -60,7 +60,7 @@ async fn a_payment_for_an_edited_order_holds_the_unit_until_staff_decide() {
     let in_review = json!({ "order_status": "payment_pending", "review": "total_differs" });
     for (order, id) in &all {
         {
-            // The watch must not see the edit before the payment.
+            // Both changes share one lock, so that the node cannot see the edit before the payment.
             let mut books = pair.woo.books();
             books.set_total(*id, "394.60");
             books.pay(*id);
@@ -94,7 +94,7 @@ async fn a_payment_for_an_edited_order_holds_the_unit_until_staff_decide() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_link_whose_order_was_edited_is_withdrawn() {
+async fn a_payment_link_is_closed_when_its_order_is_edited_in_the_other_shop() {
     let pair = Pair::start().await;
     let ann = pair.shop.person("ann").await;
     let (order, id) = pair.at_the_form(&ann).await;
@@ -107,7 +107,7 @@ async fn a_link_whose_order_was_edited_is_withdrawn() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn closing_a_review_strands_no_unit() {
+async fn a_closed_review_reopens_until_the_refunded_order_is_canceled() {
     let pair = Pair::start().await;
     let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
     let (order, id) = pair.paid(&ann).await;
@@ -126,7 +126,7 @@ async fn closing_a_review_strands_no_unit() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn cash_on_delivery_survives_a_closing_and_is_reviewed_if_it_is_put_back() {
+async fn cash_on_delivery_at_the_deadline_counts_as_paid_and_is_reviewed_if_reverted() {
     let pair = Pair::start().await;
     let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
     let (order, id) = pair.at_the_form(&ann).await;
@@ -143,7 +143,7 @@ async fn cash_on_delivery_survives_a_closing_and_is_reviewed_if_it_is_put_back()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_that_is_closed_there_keeps_its_unit_for_a_payment_under_way() {
+async fn an_order_canceled_in_the_other_shop_keeps_its_unit_during_the_grace_period() {
     let pair = Pair::start().await;
     let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
     let [(revived, first), (ended, second)] =
@@ -193,7 +193,7 @@ async fn a_late_order_that_was_shipped_anyway_is_neither_shipped_nor_sold_again(
     shop.act(ORDERS, reinstated, "/reinstatements", json!({})).await.is(201);
     pair.until_there(*first, "completed").await;
 
-    // A hold that is lifted there is put back.
+    // If staff take the order off hold in the other shop, the node puts it on hold again.
     pair.woo.books().set(*second, "processing");
     pair.look(written_off).await;
     pair.until_there(*second, "on-hold").await;
@@ -206,7 +206,7 @@ async fn a_late_order_that_was_shipped_anyway_is_neither_shipped_nor_sold_again(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_watch_finds_a_late_payment_into_a_status_of_a_plugin() {
+async fn a_late_payment_with_a_plugins_custom_status_is_detected() {
     let pair = Pair::start().await;
     let ann = pair.shop.person("ann").await;
     let (order, id) = pair.at_the_form(&ann).await;

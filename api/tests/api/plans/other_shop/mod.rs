@@ -32,7 +32,8 @@ impl Pair {
         Self::start_at(Level::KNOWN, None).await
     }
 
-    /// With the URL of a bridge, the stand-in is not connected.
+    /// Starts a shop at feature level `level` and a WooCommerce stand-in. The shop is connected
+    /// to the URL `bridge` if there is one, and otherwise to the stand-in.
     async fn start_at(level: Level, bridge: Option<&str>) -> Self {
         let (woo, file) = (WooCommerce::start().unwrap(), tempfile::NamedTempFile::new().unwrap());
         let secret =
@@ -67,23 +68,27 @@ impl Pair {
         Self { shop, woo, lamp }
     }
 
+    /// Requests the link at which `buyer` pays for `order` in the other shop.
     async fn click(&self, buyer: &Person<'_>, order: &Value) -> Reply {
         buyer.act(order, "/payments", json!({ "provider": "external" })).await
     }
 
-    /// A new order whose buyer has the form of the other shop open, and its id there.
+    /// Places an order and opens its payment page in the other shop. Returns the order and its id
+    /// in the other shop.
     async fn at_the_form(&self, buyer: &Person<'_>) -> (Value, usize) {
         let order = buyer.order(&[line_of(&self.lamp, 1)]).await;
         let id = self.form_of(buyer, &order).await;
         (order, id)
     }
 
+    /// Opens the payment page of `order` in the other shop, and returns the order's id in that
+    /// shop.
     async fn form_of(&self, buyer: &Person<'_>, order: &Value) -> usize {
         let payment = self.click(buyer, order).await.is(201);
         self.woo.books().open(payment["checkout"]["url"].as_str().unwrap()).unwrap()
     }
 
-    /// Has the link read now, instead of in ten seconds.
+    /// Makes the node look up `order` in the other shop now, instead of at the next poll.
     async fn look(&self, order: &Value) {
         let reply = self
             .shop
@@ -92,6 +97,7 @@ impl Pair {
         assert!(reply.status < 300, "{}", reply.json());
     }
 
+    /// Waits until the payment of `order` matches the JSON `pattern`.
     async fn until(&self, order: &Value, pattern: Value) {
         eventually(async || {
             let now = self.shop.get(&path(&order["payment"], PAYMENTS, "")).await;
@@ -100,7 +106,8 @@ impl Pair {
         .await;
     }
 
-    /// An order that is paid in both shops, and its id there.
+    /// Places an order, pays it in the other shop, and waits until it is paid in both. Returns the
+    /// order and its id in the other shop.
     async fn paid(&self, buyer: &Person<'_>) -> (Value, usize) {
         let (order, id) = self.at_the_form(buyer).await;
         self.woo.books().pay(id);
@@ -108,7 +115,8 @@ impl Pair {
         (order, id)
     }
 
-    /// Has the link read now, and waits for the result.
+    /// Triggers a lookup of `order` in the other shop, and waits until its payment matches
+    /// `pattern`.
     async fn reads(&self, order: &Value, pattern: Value) {
         self.look(order).await;
         self.until(order, pattern).await;
@@ -122,11 +130,13 @@ impl Pair {
         assert!(reply.status < 300, "{}", reply.json());
     }
 
+    /// Waits until the other shop's order `id` has this status.
     async fn until_there(&self, id: usize, status: &str) {
         let now = || self.woo.books().orders[id - 1]["status"].clone();
         eventually(async || (now() == status).then_some(()).ok_or_else(|| now().to_string())).await;
     }
 
+    /// Waits until the cluster's alarms include the alarm `name` and the text `says`.
     async fn alarm(&self, name: &str, says: &str) {
         eventually(async || {
             let all = self.shop.get("/v1/cluster/alarms").await.to_string();
@@ -137,7 +147,7 @@ impl Pair {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_other_shop_takes_the_money_and_all_that_follows() {
+async fn the_other_shop_handles_payment_shipping_and_refunds() {
     let pair = Pair::start().await;
     let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
     let order = ann.order(&[line_of(&pair.lamp, 1)]).await;
@@ -160,7 +170,7 @@ async fn the_other_shop_takes_the_money_and_all_that_follows() {
         !shop.get(&path(&order["payment"], PAYMENTS, "")).await.to_string().contains("wc_order")
     );
 
-    // Only the watch can find it this soon.
+    // No poll is due yet, so only the scan for changed orders can find this payment.
     pair.woo.books().pay(id);
     let external = json!({ "state": "paid", "number": "W1", "total": euros(13_480) });
     pair.until(&order, json!({ "order_status": "paid", "captures": [], "external": external }))
@@ -233,7 +243,7 @@ async fn a_payment_before_or_during_the_closing_keeps_the_unit_and_a_later_one_i
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_new_address_closes_the_link_before_there_is_another() {
+async fn an_address_change_closes_the_old_payment_link_before_a_new_one_is_created() {
     let pair = Pair::start().await;
     let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
     let (order, first) = pair.at_the_form(&ann).await;
@@ -280,7 +290,7 @@ async fn a_payment_at_a_link_with_the_old_address_sells_the_order_and_opens_a_re
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_shop_that_is_down_ends_the_order_after_15_minutes_and_is_closed_later() {
+async fn if_the_other_shop_is_down_the_order_expires_15_minutes_late_and_its_link_closes_later() {
     let pair = Pair::start().await;
     let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
     let (order, id) = pair.at_the_form(&ann).await;
@@ -298,7 +308,7 @@ async fn a_shop_that_is_down_ends_the_order_after_15_minutes_and_is_closed_later
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_link_is_offered_with_another_total_and_the_buyer_keeps_the_units_meanwhile() {
+async fn a_link_with_a_wrong_total_is_not_offered_and_the_units_stay_held() {
     let pair = Pair::start().await;
     let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
     let (hat, order) = (
@@ -334,7 +344,7 @@ async fn no_link_is_offered_with_another_total_and_the_buyer_keeps_the_units_mea
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn winners_who_are_canceled_there_show_in_the_outcome_and_a_call_off_lists_the_paid() {
+async fn external_cancellations_show_in_the_draw_outcome_and_a_call_off_lists_paid_orders() {
     let pair = Pair::start().await;
     let (shop, mut people) = (&pair.shop, Vec::new());
     let sale = shop.draw(&pair.lamp, 3).await;
@@ -391,7 +401,7 @@ async fn winners_who_are_canceled_there_show_in_the_outcome_and_a_call_off_lists
 }
 
 #[tokio::test]
-async fn the_setting_needs_level_4_and_a_known_word() {
+async fn the_checkout_setting_needs_level_4_and_a_valid_value() {
     Shop::at(Level::THIRD)
         .await
         .set(json!({ "checkout": "external" }))
@@ -405,7 +415,7 @@ async fn the_setting_needs_level_4_and_a_known_word() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn level_4_keeps_its_rules_and_still_sees_a_status_of_a_plugin() {
+async fn level_4_keeps_its_rules_but_recognizes_a_plugins_custom_status() {
     let pair = Pair::start_at(Level::FOURTH, None).await;
     let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
     shop.set(json!({ "external_transfer_seconds": DAY }))

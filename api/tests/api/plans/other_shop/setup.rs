@@ -9,6 +9,7 @@ use super::*;
 /// A change of the settings in WooCommerce.
 type Change = fn(&mut Books);
 
+/// Returns the `code` of each item in `list`, joined by spaces.
 fn codes(list: &Value) -> String {
     let codes: Vec<_> =
         list.as_array().unwrap().iter().map(|it| it["code"].as_str().unwrap()).collect();
@@ -37,7 +38,7 @@ async fn a_checkout_test_without_another_shop_says_how_to_connect_one() {
 }
 
 #[tokio::test]
-async fn a_test_names_what_would_keep_buyers_from_paying() {
+async fn a_checkout_test_reports_problems_that_would_prevent_payment() {
     let pair = Pair::start().await;
     let sale = pair.shop.site.sale_of(&pair.lamp, json!({ "units": 5 })).await;
     let test = async || {
@@ -66,7 +67,7 @@ async fn a_test_names_what_would_keep_buyers_from_paying() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_connection_is_refused_with_what_to_change() {
+async fn a_refused_connection_explains_how_to_fix_the_other_shop() {
     let pair = Pair::start().await;
     let cases: [(Change, &str); 4] = [
         (|it| it.version = (9, 8, 5), "update WooCommerce to 9.9 or later"),
@@ -145,7 +146,7 @@ async fn a_test_order_shows_whether_buyers_can_pay_and_is_deleted() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn rounding_the_name_of_a_state_and_an_umlaut_in_the_mailbox_stop_no_sale() {
+async fn tax_rounding_state_names_and_non_ascii_email_addresses_do_not_prevent_payment() {
     let pair = Pair::start().await;
     let (shop, ann) = (&pair.shop, pair.shop.person("änn").await);
     let fee = json!([{ "countries": ["KR", "US"], "fee": euros(399) }]);
@@ -183,7 +184,7 @@ async fn a_free_order_needs_no_link() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_fault_that_lasts_raises_an_alarm_and_makes_one_order_there_for_all_buyers() {
+async fn a_persistent_fault_raises_an_alarm_and_creates_at_most_one_external_order() {
     let cases: [(Change, &str, usize); 4] = [
         (|it| it.tax_basis_points = 700, "another total", 1),
         (|it| it.version = (9, 8, 5), "9.9 or later", 1),

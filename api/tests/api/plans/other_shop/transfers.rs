@@ -2,6 +2,7 @@
 
 use super::*;
 
+/// Returns the JSON pattern of a payment that awaits a bank transfer in the other shop.
 fn awaited() -> Value {
     json!({ "order_status": "payment_pending", "external": { "state": "open", "awaiting_transfer": true, "closing": false } })
 }
@@ -29,7 +30,7 @@ async fn a_transfer_gets_no_second_link_and_ends_at_the_deadline_by_default() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_setting_holds_the_units_once_also_if_the_transfer_is_chosen_at_the_last_moment() {
+async fn choosing_a_transfer_extends_the_hold_once_even_at_the_last_moment() {
     let pair = Pair::start().await;
     let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
     is_invalid(

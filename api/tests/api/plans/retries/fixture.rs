@@ -10,7 +10,7 @@ use crate::webhooks::{self, Receiver};
 /// The address in the examples of `/openapi.json`.
 const KIM: &str = "kim@example.com";
 
-/// A shop with one of each thing, in which the admin is also the customer.
+/// A shop with a product, a sale and a webhook receiver. Its admin also acts as the customer.
 pub(super) struct Fixture {
     pub(super) shop: Shop,
     pub(super) token: String,
@@ -36,6 +36,7 @@ impl Fixture {
         reply.json()
     }
 
+    /// Returns an access token with which the API operation `operation` can succeed.
     pub(super) async fn token_for(&self, operation: &str) -> String {
         let site = &self.shop.site;
         match operation {
@@ -50,7 +51,7 @@ impl Fixture {
         }
     }
 
-    /// An order that has come as far as this operation needs.
+    /// Places an order, and brings it to the status that the API operation `operation` requires.
     async fn order_for(&self, operation: &str) -> Value {
         let product = match operation {
             "exchange_units" => self.shop.runner().await.1.remove(0),
@@ -91,7 +92,8 @@ impl Fixture {
         order
     }
 
-    /// An object for the parameter that follows this folder in a path.
+    /// Returns an object whose id can follow the path segment `folder` (such as `orders`) in a
+    /// request for `operation`. Creates the object if necessary.
     pub(super) async fn object(&self, folder: &str, operation: &str) -> Value {
         let (shop, site) = (&self.shop, &self.shop.site);
         match (folder, operation) {
@@ -140,7 +142,8 @@ impl Fixture {
         }
     }
 
-    /// The document's example of a request, with this shop's ids and codes.
+    /// Builds the request body for `operation` from its OpenAPI example `body`, by filling in this
+    /// shop's ids and codes. `target` is the request's path.
     pub(super) async fn body(&self, operation: &str, target: &str, mut body: Value) -> Vec<u8> {
         let (shop, site) = (&self.shop, &self.shop.site);
         // The examples name other hosts, which no test may call.

@@ -13,8 +13,8 @@ use self::fixture::Fixture;
 use super::*;
 use crate::site::written;
 
-/// Signing in has its own rules, providers send no key, and the others only read. Each reading of personal
-/// data must get its own entry in the audit log.
+/// Operations that take no idempotency key. Signing in has its own rules, providers send no key,
+/// and the others only read. Each read of personal data must get its own entry in the audit log.
 const WITHOUT_KEY: &str = "log_in refresh_session request_sign_in_code receive_webhook prove_node \
     check_setup_token reveal_order reveal_orders reveal_user search_orders";
 
@@ -32,14 +32,16 @@ const SENT_ELSEWHERE: &str = "create_first_admin set_up activate_key_version ret
 /// These need a certificate authority. For them, this test only shows that the route declares the key.
 const NOT_SENT: &str = "renew_certificate add_name remove_name use_name";
 
-/// The response to a retry shows the current time, or has a new access token for the same session.
+/// Operations whose replayed response differs: it shows the current time, or has a new access token
+/// for the same session.
 const SHOWS_THE_PRESENT: &str = "advance_test_clock issue_token log_in_with_code";
 
 fn is_listed(list: &str, name: &str) -> bool {
     list.split_whitespace().any(|it| it == name)
 }
 
-/// The effects so far: the length of the audit log, and the newest event.
+/// Returns the length of the audit log and the revision of the newest event, to detect side
+/// effects.
 fn effects(site: &Site) -> (u64, Option<u64>) {
     let read = site.node.read(|rows| {
         let events = rows.events(firstcome_domain::Revision::new(0), usize::MAX);
@@ -52,7 +54,8 @@ fn effects(site: &Site) -> (u64, Option<u64>) {
     read.unwrap()
 }
 
-/// Sends a request twice with one key, and returns what was wrong with the two responses.
+/// Sends an operation's request twice with one idempotency key. Returns a description of the
+/// failure, or `None` if the retry was replayed without a second effect.
 async fn send_twice(method: &'static str, template: &str, operation: &Value) -> Option<String> {
     let (fixture, name) = (Fixture::new().await, operation["operationId"].as_str().unwrap());
     let (site, parameters) = (&fixture.shop.site, operation["parameters"].as_array().unwrap());
@@ -151,7 +154,7 @@ async fn every_change_that_is_sent_twice_with_one_key_has_one_effect() {
 }
 
 #[tokio::test]
-async fn a_key_that_was_ignored_before_refuses_no_request_that_worked() {
+async fn an_optional_idempotency_key_does_not_break_previously_valid_requests() {
     let shop = Shop::start().await;
     let (lamp, admin) = (shop.lamp(json!({})).await, shop.site.admin());
     let rename = async |version: &str| {

@@ -20,18 +20,18 @@ use super::network::{Addresses, CutMode, Network, Shape, Traffic};
 /// The hosts of one run; dropping it removes them.
 #[derive(Debug)]
 pub struct Wan {
-    /// The line between them.
+    /// The relay that delays and drops packets between the hosts.
     pub relay: Relay,
     hosts: Netns,
 }
 
 impl Wan {
-    /// The distant hosts, if the nodes of this network run on such.
+    /// Downcasts `network` to a `Wan`. Returns `None` for any other kind of network.
     pub fn of(network: &dyn Network) -> Option<&Self> {
         (network as &dyn std::any::Any).downcast_ref()
     }
 
-    /// Creates a host for every node, at no distance yet.
+    /// Creates a network namespace and a tunnel for every node, and starts the relay with no delay.
     pub fn new(nodes: usize) -> anyhow::Result<Self> {
         let hosts = Netns::new(nodes)?;
         let socket = UdpSocket::bind((hosts.bridge_address(), 0))?;
@@ -55,13 +55,14 @@ impl Wan {
         Ok(Self { relay: Relay::start(socket, &tunnels)?, hosts })
     }
 
-    /// Takes a host off the bridge, so that clients get no response either, or puts it back.
+    /// Connects the host `at` to the bridge, or disconnects it so that even clients cannot reach
+    /// it.
     pub fn set_plugged(&self, at: usize, is_plugged: bool) -> anyhow::Result<()> {
         self.hosts.set_plugged(at, is_plugged)
     }
 }
 
-/// The relay reads the node's index from the last byte.
+/// Returns the MAC address of the node `at`. The relay reads the node's index from the last byte.
 fn mac(at: usize) -> String {
     format!("02:00:00:00:00:{at:02x}")
 }

@@ -25,9 +25,9 @@ pub enum LinkFault {
     Silent,
     /// Nothing reaches this TCP port. Connections that the host opens still work.
     ClosedPort(u16),
-    /// IP packets above this size vanish, and nobody is told.
+    /// IP packets above this size are dropped silently.
     BytesMax(usize),
-    /// It carries this many bits a second to and from each other host.
+    /// The bandwidth to and from each other host is limited to this rate.
     BitsPerSecond(u32),
 }
 
@@ -42,7 +42,7 @@ struct Line {
     traffic: Traffic,
 }
 
-/// What the relay reads of a packet.
+/// The fields of a packet that the relay uses to route or drop it.
 #[derive(Clone, Copy, Debug)]
 struct Packet {
     from: usize,
@@ -51,15 +51,15 @@ struct Packet {
     bytes: usize,
 }
 
-/// The way from one node to another.
+/// The one-way packet queue from one node to another.
 struct Lane {
     queue: Sender<(Instant, Vec<u8>)>,
-    /// When a narrow link has sent all that it was given.
+    /// When a rate-limited link will have sent all queued packets.
     free_at: Instant,
 }
 
 impl Relay {
-    /// Relays what arrives at this socket to the tunnels of the nodes.
+    /// Starts the threads that forward packets from `socket` to the nodes' tunnel addresses.
     pub fn start(socket: UdpSocket, tunnels: &[SocketAddr]) -> anyhow::Result<Self> {
         socket.set_read_timeout(Some(POLL_EVERY))?;
         let lanes_of_node = |_| tunnels.iter().map(|to| Lane::start(&socket, *to)).collect();
@@ -75,12 +75,12 @@ impl Relay {
         locked(&self.0).round_trip = round_trip;
     }
 
-    /// Breaks the link of one node, or heals it.
+    /// Applies a fault to the link of the node with the given index. `None` removes the fault.
     pub fn set_fault(&self, fault: Option<(usize, LinkFault)>) {
         locked(&self.0).fault = fault;
     }
 
-    /// Bytes delivered, packets dropped, and packets that a narrow link held back, between all nodes.
+    /// Returns the totals of bytes delivered, packets dropped, and packets delayed by a rate limit.
     pub fn traffic(&self) -> Traffic {
         locked(&self.0).traffic
     }
@@ -90,6 +90,7 @@ fn locked(line: &Mutex<Line>) -> MutexGuard<'_, Line> {
     line.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// Reads packets from `socket` and queues them for delayed delivery, until the relay is dropped.
 fn receive(socket: &UdpSocket, shared: &Weak<Mutex<Line>>, mut lanes: Vec<Vec<Lane>>) {
     let mut buffer = [0; 2048];
     while let Some(state) = shared.upgrade() {
@@ -107,6 +108,7 @@ fn receive(socket: &UdpSocket, shared: &Weak<Mutex<Line>>, mut lanes: Vec<Vec<La
 }
 
 impl Lane {
+    /// Spawns a thread that sends each queued packet to the address `to` when it is due.
     fn start(socket: &UdpSocket, to: SocketAddr) -> anyhow::Result<Self> {
         let socket = socket.try_clone()?;
         let (queue, queued) = mpsc::channel::<(Instant, Vec<u8>)>();
@@ -122,7 +124,8 @@ impl Lane {
 }
 
 impl Packet {
-    /// `None` for all but IPv4 without options, which is all that nodes send.
+    /// Parses a VXLAN datagram. Returns `None` if it is too short or does not carry IPv4. Assumes
+    /// an IP header without options, which is all that nodes send.
     fn read(datagram: &[u8]) -> Option<Self> {
         let (headers, ip) = datagram.split_at_checked(HEADER_BYTES)?;
         let [.., to, _, _, _, _, _, from, 0x08, 0x00] = *headers else { return None };
@@ -132,7 +135,9 @@ impl Packet {
 }
 
 impl Line {
-    /// When a packet arrives; `None` if it is dropped.
+    /// Returns when a packet sent at `now` arrives, or `None` if the current fault drops it.
+    /// Updates the traffic counters and `free_at`, the time until which a rate-limited link is
+    /// busy.
     fn arrival(&mut self, packet: Packet, now: Instant, free_at: &mut Instant) -> Option<Instant> {
         let fault = self.fault.filter(|(node, _)| [packet.from, packet.to].contains(node));
         let sent = match fault {
@@ -165,7 +170,8 @@ mod tests {
         Packet { from, to, port, bytes }
     }
 
-    /// After how many ms each packet arrives, if all are sent at once and node 1 has this fault.
+    /// Returns each packet's delay in ms, or `None` if it is dropped, when all are sent at once and
+    /// node 1 has `fault`.
     fn arrivals(fault: LinkFault, packets: &[Packet]) -> Vec<Option<u128>> {
         let round_trip = Duration::from_millis(40);
         let mut line = Line { round_trip, fault: Some((1, fault)), ..Line::default() };
@@ -176,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_drops_only_its_own_packets() {
+    fn each_fault_drops_only_the_packets_that_it_matches() {
         let packets = [
             packet(0, 1, 9090, 1400),
             packet(0, 1, 50_000, 1401),

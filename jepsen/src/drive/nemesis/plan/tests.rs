@@ -148,7 +148,7 @@ fn kills_aim_at_every_step_of_a_draw() {
 }
 
 #[test]
-fn distant_hosts_have_one_fault_or_say_what_is_missing() {
+fn a_wan_plan_has_one_fault_or_lists_its_missing_requirements() {
     for &nemesis in Nemesis::value_variants().iter().filter(|nemesis| nemesis.is_wan()) {
         let drawn = draw(&request(nemesis, 25, 1));
         let [planned] = drawn.faults.as_slice() else { panic!("{drawn:#?}") };

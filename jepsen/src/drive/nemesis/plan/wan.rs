@@ -9,6 +9,8 @@ const SECONDS_MIN: u64 = 25;
 /// The clients go on for this long after the fault has ended.
 const HEALED_MS: u64 = 3_000;
 
+/// Plans the single fault of a wide-area run. If the run cannot have it, the plan lists the missing
+/// requirements instead.
 pub(super) fn plan(request: &PlanRequest) -> DrawnPlan {
     let (nemesis, mut drawn) = (request.nemesis, DrawnPlan::default());
     let name = nemesis.name();

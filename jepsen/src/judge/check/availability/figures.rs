@@ -1,11 +1,12 @@
-//! What a fault cost, whatever the verdict.
+//! Statistics on how a fault affected buyers. They are reported whatever the verdict.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::timeline::{Fault, Request, Timeline, seconds};
 
-/// The figures of a run, as notes.
+/// Returns report lines on failed purchases, pauses in sales, elections and the course of the
+/// fault.
 pub(super) fn all(timeline: &Timeline<'_>) -> Vec<String> {
     let mut figures = vec![failures(timeline), pauses(timeline)];
     figures.push(format!("elections: {}", timeline.elections().len()));
@@ -13,6 +14,7 @@ pub(super) fn all(timeline: &Timeline<'_>) -> Vec<String> {
     figures
 }
 
+/// Returns a report line that counts the purchases that failed at a ready node.
 fn failures(timeline: &Timeline<'_>) -> String {
     let keys = |counts: &dyn Fn(&Request<'_>) -> bool| {
         let purchases = timeline.purchases.iter().filter(|it| counts(it));
@@ -27,6 +29,8 @@ fn failures(timeline: &Timeline<'_>) -> String {
     )
 }
 
+/// Returns a report line with the longest time without a successful purchase, in the cluster and at
+/// a healthy node.
 fn pauses(timeline: &Timeline<'_>) -> String {
     let nodes: BTreeSet<&str> = timeline.purchases.iter().map(|it| it.node).collect();
     let at = |node: &str| longest_pause(timeline.purchases.iter().filter(|it| it.node == node));
@@ -38,7 +42,7 @@ fn pauses(timeline: &Timeline<'_>) -> String {
     )
 }
 
-/// The longest time in which buyers tried and none succeeded.
+/// Returns the longest time in which purchases were attempted and none succeeded.
 fn longest_pause<'p>(purchases: impl Iterator<Item = &'p Request<'p>>) -> Duration {
     let mut purchases: Vec<_> = purchases.collect();
     purchases.sort_by_key(|it| it.to);
@@ -54,7 +58,8 @@ fn longest_pause<'p>(purchases: impl Iterator<Item = &'p Request<'p>>) -> Durati
     longest
 }
 
-/// What happened after a fault of one node began.
+/// Returns a report line with the times of what followed a fault, such as a new leader or a change
+/// of readiness. Returns `None` unless the fault hit a single node.
 fn course(timeline: &Timeline<'_>, fault: &Fault) -> Option<String> {
     let node = fault.node.as_deref()?;
     let mut steps = vec![(fault.to, "nemesis done".to_owned())];

@@ -21,11 +21,11 @@ pub const BOUND: Duration = Duration::from_secs(5);
 /// How long after a new leader is known a purchase may still fail because of the old one.
 const FOLLOW: Duration = Duration::from_millis(1_500);
 
-/// How long the cluster may take to deal with the fault of a nemesis.
+/// Returns the grace period: how long the cluster may take to recover from this nemesis's fault.
 fn grace(nemesis: &str) -> Duration {
     Duration::from_secs(match nemesis {
         "distance" | "blip" => 0,
-        // Until the probe has seen that the node was killed. Its return is no excuse.
+        // Enough for the probe to see that the node was killed. Its restart gets no grace period.
         "slow_node" => 1,
         // The leader must notice and give way, and the others must elect a new one.
         _ => 8,
@@ -46,6 +46,8 @@ pub fn check(evidence: &Evidence) -> Finding {
     finding
 }
 
+/// Checks that requests to ready nodes succeeded within `BOUND`, except in the grace period. The
+/// verdict is unknown if no such purchase was made during the fault.
 fn ready_nodes_serve(timeline: &Timeline<'_>, finding: &mut Finding) {
     let is_promised = |it: &&Request<'_>| it.at_ready_node && !timeline.is_in_grace(it.from, it.to);
     let has_failed = |it: &&Request<'_>| !it.succeeded || it.to.saturating_sub(it.from) > BOUND;
@@ -63,6 +65,8 @@ fn ready_nodes_serve(timeline: &Timeline<'_>, finding: &mut Finding) {
     }
 }
 
+/// Reports in-flight purchases that failed more than `FOLLOW` after their healthy node had learned
+/// of the new leader.
 fn purchases_follow_the_leader(timeline: &Timeline<'_>, finding: &mut Finding) {
     let is_stuck = |it: &&Request<'_>| {
         let known = timeline.knew_new_leader(it.node).filter(|_| !timeline.is_faulty(it.node));
@@ -73,6 +77,8 @@ fn purchases_follow_the_leader(timeline: &Timeline<'_>, finding: &mut Finding) {
     report(&timeline.purchases.iter().filter(is_stuck).collect::<Vec<_>>(), &what, finding);
 }
 
+/// Adds one violation to `finding` that counts the `wrong` requests and names the first, if there
+/// are any.
 fn report(wrong: &[&Request<'_>], what: &str, finding: &mut Finding) {
     let Some(Request { node, from, .. }) = wrong.first() else { return };
     let (count, at) = (wrong.len(), seconds(*from));
@@ -80,6 +86,7 @@ fn report(wrong: &[&Request<'_>], what: &str, finding: &mut Finding) {
     finding.wrong_at(nanoseconds(*from), note);
 }
 
+/// Reports a violation if no node was ready at some time outside the grace period.
 fn some_node_is_ready(timeline: &Timeline<'_>, finding: &mut Finding) {
     let mut outages = timeline.outages().into_iter();
     let is_excused = |from, to| timeline.is_in_grace(from, from) && timeline.is_in_grace(to, to);
@@ -89,6 +96,7 @@ fn some_node_is_ready(timeline: &Timeline<'_>, finding: &mut Finding) {
     }
 }
 
+/// Reports a violation if there was an election outside the grace period.
 fn no_needless_election(timeline: &Timeline<'_>, finding: &mut Finding) {
     let mut needless = timeline.elections();
     needless.retain(|(at, _)| !timeline.is_in_grace(*at, *at));

@@ -13,7 +13,7 @@ pub(super) struct Timeline<'e> {
     pub(super) fault: Option<Fault>,
     pub(super) probes: Vec<(Duration, Probe)>,
     pub(super) purchases: Vec<Request<'e>>,
-    /// Buyers read their orders back.
+    /// The requests with which buyers read their orders back.
     pub(super) reads: Vec<Request<'e>>,
     grace: Duration,
     end: Duration,
@@ -31,7 +31,7 @@ pub(super) struct Fault {
 
 /// One attempt of a buyer.
 pub(super) struct Request<'e> {
-    /// Empty for a read.
+    /// The idempotency key, which is empty for a read.
     pub(super) key: &'e str,
     pub(super) node: &'e str,
     pub(super) from: Duration,
@@ -42,6 +42,8 @@ pub(super) struct Request<'e> {
 }
 
 impl<'e> Timeline<'e> {
+    /// Extracts the timeline from a run's history. `grace` is the length of the fault's grace
+    /// period.
     pub(super) fn of(evidence: &'e Evidence, grace: Duration) -> Self {
         let (events, attempts) = (&evidence.history.faults, &evidence.history.attempts);
         let done = events.iter().find(|it| [RECOVERED, NOT_RECOVERED].contains(&it.f.as_str()));
@@ -65,6 +67,8 @@ impl<'e> Timeline<'e> {
         timeline
     }
 
+    /// Converts a client's attempt to a `Request`, noting whether its node was ready when it was
+    /// sent.
     fn request(&self, attempt: &'e Attempt) -> Request<'e> {
         let node = attempt.node.as_deref().unwrap_or_default();
         let from = Duration::from_nanos(attempt.called);
@@ -87,13 +91,14 @@ impl<'e> Timeline<'e> {
         self.fault.as_ref().is_some_and(|fault| fault.node.as_deref() == Some(node))
     }
 
-    /// Whether some of this time lies in the grace period.
+    /// Checks whether the interval between `from` and `to` overlaps the fault's grace period.
     pub(super) fn is_in_grace(&self, from: Duration, to: Duration) -> bool {
         let overlaps = |fault: &Fault| to >= fault.from && from < fault.from + self.grace;
         !self.grace.is_zero() && self.fault.as_ref().is_some_and(overlaps)
     }
 
-    /// When a node first named another leader than before the fault.
+    /// Returns when `node` first reported a different leader than before the fault, or `None` if it
+    /// never did.
     pub(super) fn knew_new_leader(&self, node: &str) -> Option<Duration> {
         let began = self.fault.as_ref()?.from;
         let leaders =
@@ -102,7 +107,7 @@ impl<'e> Timeline<'e> {
         leaders().find(|(at, leader)| *at >= began && *leader != old).map(|(at, _)| at)
     }
 
-    /// Each term after the first, and when a node first reported it.
+    /// Returns each Raft term after the first, with the time at which a node first reported it.
     pub(super) fn elections(&self) -> Vec<(Duration, u64)> {
         let mut terms: Vec<(Duration, u64)> = Vec::new();
         for (at, probe) in &self.probes {
@@ -113,7 +118,7 @@ impl<'e> Timeline<'e> {
         terms.into_iter().skip(1).collect()
     }
 
-    /// From when to when no node was ready.
+    /// Returns the start and end of each interval in which no node was ready.
     pub(super) fn outages(&self) -> Vec<(Duration, Duration)> {
         // A node that was not probed yet may be ready.
         let nodes = self.probes.iter().map(|(_, probe)| (&probe.node, true));
@@ -133,6 +138,8 @@ impl<'e> Timeline<'e> {
 }
 
 impl Fault {
+    /// Finds the run's fault in the history, or returns `None` if none began. A fault that never
+    /// ended lasts until `end`.
     fn of(evidence: &Evidence, end: Duration) -> Option<Self> {
         let (history, nemesis) = (&evidence.history, &evidence.metadata.nemesis);
         let begin = history.phase(nemesis, "begin")?;
@@ -150,7 +157,7 @@ const fn time(event: &Event) -> Duration {
     Duration::from_nanos(event.t)
 }
 
-/// `1.3 s`.
+/// Formats a duration in seconds with one decimal, such as `1.3 s`.
 pub(super) fn seconds(time: Duration) -> String {
     format!("{:.1} s", time.as_secs_f64())
 }
