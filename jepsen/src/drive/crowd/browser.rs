@@ -48,7 +48,7 @@ impl Browser {
 
     pub(super) fn submit(&mut self, form: &Form) -> Result<Page, String> {
         self.load_with_retries(&form.action, Some(&form.body), |visit, error| {
-            visit.errors.push(error)
+            visit.errors.push(error);
         })
     }
 
@@ -56,7 +56,7 @@ impl Browser {
     /// shop's script retries them invisibly with the same idempotency key.
     pub(super) fn click(&mut self, form: &Form) -> Result<Page, String> {
         self.load_with_retries(&form.action, Some(&form.body), |visit, _| {
-            visit.repeated_clicks += 1
+            visit.repeated_clicks += 1;
         })
     }
 
