@@ -22,65 +22,73 @@ pub struct SettingsBody {
     pub object: Cow<'static, str>,
     /// How long an order may stay unpaid.
     pub pay_within_seconds: i64,
-    /// How far attempts to pay may extend `pay_by`, all of them together.
+    /// Maximum total time by which payment attempts can extend an order's payment deadline
+    /// (`pay_by`).
     pub confirm_grace_seconds: i64,
-    /// How often a declined payment may be tried.
+    /// Maximum number of attempts to pay for an order, including the first.
     pub pay_attempts: u32,
-    /// The most that support and operators may give back of one order, in minor units of its currency;
-    /// `null`: any.
+    /// Maximum amount that support staff and operators may refund per order, in minor units of its
+    /// currency; `null`: no limit.
     pub refund_limit: Option<i64>,
     /// Maximum number of unpaid orders per customer.
     pub max_pending_orders: u32,
-    /// Maximum number of customers in one line, or in one draw.
+    /// Maximum number of customers in one waitlist or draw.
     pub waitlist_cap: u32,
-    /// What counts as one person in sales without a `limit_by` of their own.
+    /// How buyers are recognised as the same person for purchase limits, in sales that do not set
+    /// their own `limit_by`.
     #[serde(default = "crate::admission::account_only")]
     #[schema(required = true)]
     pub limit_by: Vec<words::Identity>,
-    /// Whether people in line get a mail when they have entered a draw, and when all units are paid for.
+    /// Whether waiting buyers get a mail when they enter a draw, and when all units are sold and
+    /// paid for.
     #[serde(default)]
     #[schema(required = true)]
     pub line_mails: bool,
-    /// Maximum number of mails a day that a buyer's own acts cause, apart from those about money.
+    /// Maximum number of mails that one buyer can trigger in 24 hours, for example by placing
+    /// unpaid orders or changing an address. Further mails are dropped. Mails about money paid or
+    /// refunded are exempt.
     #[serde(default = "buyer_mails_default")]
     #[schema(required = true)]
     pub buyer_mails_per_day: u32,
-    /// Whether admins get a mail each morning on which something is waiting for staff.
+    /// Whether admins get a morning summary by mail on days when something needs staff attention.
     #[serde(default)]
     #[schema(required = true)]
     pub daily_mail: bool,
-    /// Whether customers can sign in with a code from a mail.
+    /// Whether customers can sign in with a one-time code that is mailed to them.
     #[serde(default)]
     #[schema(required = true)]
     pub code_login: bool,
-    /// Whether staff with `pii:reveal` see the customers of orders without giving a reason.
+    /// Whether staff with `pii:reveal` can see who placed an order without giving a reason.
     #[serde(default)]
     #[schema(required = true)]
     pub show_customers: bool,
-    /// Whether new orders are paid `here`, or in the seller's other shop.
+    /// Where new orders are paid: in this shop (`here`) or in the seller's other shop (`external`).
     #[serde(default = "here")]
     #[schema(required = true)]
     pub checkout: words::CheckoutPlace,
-    /// Whether the other shop may add tax to a total.
+    /// Whether the seller's other shop must charge exactly the order's total (`exact`) or may add
+    /// tax to it (`plus_tax`).
     #[serde(default = "exact")]
     #[schema(required = true)]
     pub external_total: words::ExternalTotal,
-    /// How long an order is held once its buyer has chosen a bank transfer in the other shop; `null`: no
-    /// longer than any other.
+    /// How long an order may stay unpaid once its buyer has chosen a bank transfer in the seller's
+    /// other shop; `null`: the usual deadline applies.
     #[serde(default)]
     #[schema(required = true)]
     pub external_transfer_seconds: Option<i64>,
-    /// An outage of the cluster must last longer to give unpaid orders more time.
+    /// If the cluster is down for longer than this, the payment deadlines of unpaid orders are
+    /// extended by the length of the outage, up to `outage_grace_max_seconds`.
     pub outage_grace_min_seconds: i64,
-    /// Maximum time that one outage gives an unpaid order.
+    /// Maximum time that one outage adds to the payment deadline of an unpaid order.
     pub outage_grace_max_seconds: i64,
-    /// Time from `paid` to `shipping`; `null`: only staff move the order on.
+    /// Time until a `paid` order automatically becomes `shipping`; `null`: never.
     pub ship_after_seconds: Option<i64>,
-    /// Time from `shipping` to `delivered`; `null`: only staff move the order on.
+    /// Time until a `shipping` order automatically becomes `delivered`; `null`: never.
     pub deliver_after_seconds: Option<i64>,
-    /// Time from `delivered` to `confirmed`.
+    /// How long buyers can request a return after delivery. The order then changes from `delivered`
+    /// to `confirmed`.
     pub return_window_seconds: i64,
-    /// Time from `return_requested` to `returned`; `null`: only staff move the order on.
+    /// Time until a `return_requested` order automatically becomes `returned`; `null`: never.
     pub return_after_seconds: Option<i64>,
     /// How long idempotency keys are remembered.
     pub receipt_retention_seconds: i64,
@@ -90,11 +98,11 @@ pub struct SettingsBody {
     pub access_token_seconds: i64,
     /// How long a session lasts without being renewed.
     pub refresh_idle_seconds: i64,
-    /// How long a session lasts at most.
+    /// Maximum lifetime of a session, even if it is renewed.
     pub refresh_absolute_seconds: i64,
     /// Time from the last change of a finished order until it is archived; `null`: never.
     pub order_retention_seconds: Option<i64>,
-    /// Age at which a ledger row is archived; `null`: never.
+    /// Age at which a row of the stock ledger is archived; `null`: never.
     pub ledger_retention_seconds: Option<i64>,
     /// Whether staff who log in have to set up a second factor before they can work.
     #[serde(default)]
