@@ -72,7 +72,7 @@ impl Caller {
         self.is_staff() && self.key.is_none_or(|key| key.scopes != only_tokens)
     }
 
-    /// Whether they work for the shop.
+    /// Checks whether the caller has any role other than customer.
     pub(crate) const fn is_staff(self) -> bool {
         !matches!(self.role, Role::Customer)
     }

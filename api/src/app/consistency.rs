@@ -25,7 +25,8 @@ impl App {
         self.node.linearize().await.map(drop)
     }
 
-    /// Proposes a command, so that later reads of the same page see it.
+    /// Proposes a command to the cluster and returns the reply. Records the write in the current
+    /// read scope, so that later reads for the same web page see it.
     pub(crate) async fn propose(&self, command: impl Borrow<Command>) -> Result<Reply, Failure> {
         let reply = self.node.propose(command).await;
         ReadScope::note_write(reply.as_ref().ok().map(|reply| reply.decided.revision));

@@ -12,7 +12,7 @@ use tokio::sync::{Mutex, OwnedMutexGuard};
 pub(crate) struct KeyLocks(parking_lot::Mutex<HashMap<ReceiptScope, Weak<Mutex<()>>>>);
 
 impl KeyLocks {
-    /// Waits until no other request holds the lock of this scope.
+    /// Acquires this node's lock for one idempotency key, waiting while another request holds it.
     pub(crate) fn lock(
         &self,
         scope: ReceiptScope,

@@ -56,7 +56,8 @@ pub(crate) struct App {
 }
 
 impl App {
-    /// Ties a node, its keys and the routes together.
+    /// Creates the state that all request handlers of a node share: keys, limits, caches and
+    /// metrics.
     pub(crate) fn new(
         node: Node,
         keys: &Keys,

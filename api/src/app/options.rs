@@ -107,7 +107,7 @@ impl ApiOptions {
         self.mailer.as_ref().map_or_else(|| self.mail.clone(), |mailer| mailer.options())
     }
 
-    /// The connection slots of the API's port.
+    /// Creates the connection limiter for the API's port, with its total and per-client limits.
     pub(crate) fn slots(&self) -> Slots {
         let per_client = (self.max_connections_ip, self.limits.clone());
         Slots::of_api(Arc::clone(&self.connections), self.max_connections, per_client)

@@ -20,7 +20,8 @@ pub(crate) fn write(options: &Options) -> String {
     options.collect::<Vec<_>>().join(", ")
 }
 
-/// Parses names and values, without trimming them; `None` if the cell is ambiguous.
+/// Parses a cell of variant options, such as `Size: 42, Colour: Red`, into untrimmed names and
+/// values. Returns `None` if the cell is ambiguous.
 pub(super) fn read(cell: &str) -> Option<Vec<(String, String)>> {
     let mut options: Vec<(String, String)> = Vec::new();
     let (mut name, mut text, mut separator) = (None, String::new(), ',');

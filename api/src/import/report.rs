@@ -115,7 +115,7 @@ impl Report {
         Self { file, ..Self::default() }
     }
 
-    /// Counts a line. It is unchanged unless it is imported or refused later.
+    /// Records that a line was read. It counts as unchanged unless it is later imported or refused.
     pub(super) fn read(&mut self, line: usize) {
         self.read.insert(line);
     }
@@ -134,7 +134,8 @@ impl Report {
         self.note(line, why);
     }
 
-    /// Records what a line did. One line can stand for a product and for its first variant.
+    /// Records an imported line in the report. Two summaries of the same line, such as of a product
+    /// and its first variant, are merged.
     pub(super) fn imported(&mut self, summary: &ImportedLine) {
         match self.imported.entry(summary.line) {
             Entry::Vacant(place) => {

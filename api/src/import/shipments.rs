@@ -115,7 +115,8 @@ struct Check<'r> {
 }
 
 impl Check<'_> {
-    /// What a line does, unless it is wrong, skipped or unchanged.
+    /// Validates a line of a shipment file and returns the shipment to record. Returns `None` if
+    /// the line is invalid, is skipped or changes nothing.
     fn line(&mut self, line: &Line) -> Option<Shipment> {
         let (at, written) = (sheet::pointer(line.number), line.cell("tracking_no"));
         if lacks_number(line) {

@@ -52,7 +52,8 @@ pub(super) async fn check<T: Send + 'static>(
     checked.map_err(|_| Problem::new(Code::Internal))??
 }
 
-/// Takes the steps, unless this is a dry run. Each round ends before the next one begins.
+/// Executes an import's steps and responds with the report. Rounds run one after another, and the
+/// sequences within a round run concurrently. A dry run only reports the steps.
 pub(super) async fn carry_out<S: Step>(
     call: &Call,
     rounds: &[Vec<Sequence<S>>],
@@ -89,7 +90,8 @@ pub(super) async fn carry_out<S: Step>(
     ApiResponse::json(call.route, &report.into_body(false))
 }
 
-/// Takes steps in their order, up to the first error.
+/// Executes import steps in order, stopping after the first error. Returns each executed step's
+/// summary and result.
 async fn take_all<'s, S: Step>(
     call: &Call,
     steps: &'s [S],
@@ -106,7 +108,8 @@ async fn take_all<'s, S: Step>(
     taken
 }
 
-/// Proposes a command at most once per key, retrying through a change of leader.
+/// Proposes a command at most once per key, retrying through a change of leader. Returns whether it
+/// was applied, was already done or was refused.
 pub(super) async fn decide(call: &Call, key: [u8; 32], action: &Action) -> Result<Effect, Problem> {
     let reply = with_retries(|| call.propose_part(key, action.clone())).await;
     match reply {

@@ -77,7 +77,8 @@ pub(crate) enum Budget {
 }
 
 impl Budget {
-    /// Returns `Reserved` instead of a crowded budget if the request has top priority.
+    /// Returns `Reserved` in place of a budget that crowds can fill if the request has top priority
+    /// (`is_first`). Otherwise returns `self`.
     pub(crate) const fn reserved_if(self, is_first: bool) -> Self {
         match self {
             Self::PublicRead | Self::Image | Self::Customer | Self::Auth | Self::SignIn
@@ -143,7 +144,8 @@ pub(crate) struct Budgets {
 }
 
 impl Budgets {
-    /// Purchases are sized by the options; the other sizes are fixed.
+    /// Creates the concurrency and memory limits for all classes of request. Only the number of
+    /// concurrent purchases is configurable.
     pub(crate) fn new(purchase_slots: usize, connections: Arc<Connections>) -> Self {
         Self {
             connections,
@@ -173,18 +175,21 @@ impl Budgets {
         }
     }
 
-    /// Takes a slot to wait for a revision, before the request enters its budget.
+    /// Takes a slot for a request that waits for this node to reach a revision. Fails with
+    /// `revision_not_reached` if none is free.
     pub(crate) fn wait(&self, holder: Holder) -> Result<Lease, Problem> {
         let places = if holder.has_token { &self.waits } else { &self.public_waits };
         places.try_take(holder.network, 1).ok_or_else(|| Problem::new(Code::RevisionNotReached))
     }
 
-    /// Counts a request that waits for a payment provider; `None` if too many do.
+    /// Takes a permit to wait for a payment provider. Returns `None` if too many requests are
+    /// already waiting.
     pub(crate) fn wait_for_provider(&self) -> Option<SemaphorePermit<'_>> {
         self.provider_waits.try_acquire().ok()
     }
 
-    /// Waits for a permit, but only briefly.
+    /// Takes a concurrency slot in `budget`, waiting up to a short time that depends on the budget.
+    /// Fails if no slot becomes free.
     pub(crate) async fn enter(&self, budget: Budget, holder: Holder) -> Result<Permit, Problem> {
         let (slots, wait_ms) = match budget {
             Budget::Unbounded => return Ok(None),

@@ -13,7 +13,9 @@ use crate::limit::rate::{Checked, Limit, Limits};
 use crate::problem::Problem;
 
 impl Limits {
-    /// Checks the limits for an attempt, and counts the attempt unless the code is correct.
+    /// Applies the per-account and per-address rate limits on guessing access codes, and fails if
+    /// one is exceeded. Correct codes are not counted. A correct code from an account without
+    /// recent wrong guesses bypasses the address limit.
     pub(crate) fn check_access_code(
         &self,
         user: UserId,

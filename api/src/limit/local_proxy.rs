@@ -86,7 +86,8 @@ impl Default for LocalProxies {
 }
 
 impl LocalProxies {
-    /// Decides whether a request came through a bare proxy, and records the evidence.
+    /// Decides whether a request came through a bare proxy: one on this machine that does not
+    /// report the client's address. Remembers the evidence for later requests.
     pub(crate) fn observe<B>(&self, peer: IpAddr, request: &Request<B>) -> BareProxy {
         if !peer.to_canonical().is_loopback() || HEALTH_CHECKS.contains(&request.uri().path()) {
             return BareProxy::No;

@@ -55,7 +55,7 @@ pub struct Rate {
 }
 
 impl Rate {
-    /// A rate of at least one request.
+    /// Creates a rate of `requests` per period. Zero requests is treated as one.
     pub const fn new(requests: u32, per: Duration) -> Self {
         let requests = match NonZeroU32::new(requests) {
             Some(requests) => requests,
@@ -220,7 +220,9 @@ impl Limit {
         Some(Self { of_network, ..Self::new(name, rate, CLIENTS_MAX)? })
     }
 
-    /// Counts a request against its address and, unless that refuses it, against its network.
+    /// Counts a request against the rate limit of its IP address and, if that allows it, against
+    /// the limit of its IPv6 /48 network. If the network's limit refuses it, undoes the count
+    /// against the address and returns that refusal. Otherwise returns the result for the address.
     pub(super) fn check_address(&self, address: IpAddr) -> Checked<'_> {
         let own = self.check(Client::at(address));
         let wider = self.of_network.as_ref().zip(Client::network_of(address));
@@ -241,14 +243,15 @@ impl Limit {
         }
     }
 
-    /// Takes back a request that was counted.
+    /// Undoes the count of one request against this client's rate limit.
     pub(super) fn refund(&self, client: Client) {
         if let Some(full_at) = self.buckets.kept.lock().full_at.get_mut(&client) {
             *full_at = full_at.saturating_sub((self.rate.per / self.rate.requests.get()).into());
         }
     }
 
-    /// Counts a request.
+    /// Counts a request against a client's rate limit. The result says whether the limit is
+    /// exceeded, how many requests are left and how long to wait.
     pub(super) fn check(&self, client: Client) -> Checked<'_> {
         match self.limiter.check_key(&client) {
             Ok(state) => {
@@ -351,7 +354,8 @@ impl Limits {
         }
     }
 
-    /// Counts a request against the limit of its address.
+    /// Counts a request against the per-address rate limit for `budget`. Returns `None` if there is
+    /// no such limit.
     pub(crate) fn check_address(&self, budget: Budget, address: IpAddr) -> Option<Checked<'_>> {
         Some(self.of_address(budget)?.check_address(address))
     }
@@ -382,7 +386,8 @@ impl Limits {
         limit.as_ref()
     }
 
-    /// Counts a request against the limit of its account, or of its API key.
+    /// Counts a request against the rate limit of its account or API key. Returns `None` if
+    /// `budget` has no such limit.
     pub(crate) fn check_account(&self, budget: Budget, caller: Caller) -> Option<Checked<'_>> {
         Some(self.of_account(budget)?.check(Client::of(caller)))
     }

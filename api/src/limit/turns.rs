@@ -48,12 +48,14 @@ impl std::fmt::Debug for Turns {
 }
 
 impl Turns {
-    /// Counts a request or a new connection. Returns whether its address or network is beyond its share.
+    /// Counts a request or new connection against an address's share of CPU time. Returns whether
+    /// the address or its network exceeds that share.
     pub(crate) fn count_address(&self, address: IpAddr) -> bool {
         self.share.as_ref().is_some_and(|it| it.check_address(address).is_over())
     }
 
-    /// Counts a request. Returns whether the account is beyond its share.
+    /// Counts a request against an account's share of CPU time. Returns whether the account exceeds
+    /// that share.
     pub(crate) fn count_account(&self, user: UserId) -> bool {
         self.share.as_ref().is_some_and(|it| it.check(Client::Account(user)).is_over())
     }

@@ -82,7 +82,7 @@ const INTERVENTIONS: Parameter = spec::parameter(
      the response is `draw_intervention`.",
 );
 
-/// Builds the document of these routes.
+/// Builds the `OpenAPI` document for these routes, leaving out hidden ones.
 pub(crate) fn document(specs: &[&'static Spec]) -> Value {
     let specs: Vec<&Spec> = specs.iter().copied().filter(|spec| !spec.hidden).collect();
     let schemas = Schemas::of(&specs);

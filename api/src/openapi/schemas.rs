@@ -189,7 +189,7 @@ impl Schemas {
         }
     }
 
-    /// Adds schemas that have no Rust type.
+    /// Returns all schemas by name, together with `more`, which have no Rust type.
     pub(super) fn with<'n>(
         mut self,
         more: impl IntoIterator<Item = (&'n str, Value)>,
@@ -208,7 +208,7 @@ pub(super) fn reference(name: &str) -> Value {
     json!({ "$ref": path(name) })
 }
 
-/// The name of a page of objects.
+/// Returns the schema name for a list of this type, such as `OrderList`.
 pub(super) fn list_name(of: SchemaOf) -> String {
     format!("{}List", (of.name)())
 }
@@ -258,7 +258,8 @@ fn flat(schema: &Value, all: &BTreeMap<String, Value>) -> Value {
     json!({ "type": "object", "description": text, "required": required, "properties": fields })
 }
 
-/// Applies the API's conventions to each field of a schema.
+/// Polishes a schema and its fields for publication: joins wrapped descriptions, and adds the
+/// patterns, formats and examples that field names imply.
 fn complete(schema: &mut Value) {
     on_one_line(schema);
     let object = schema["properties"]["object"]["example"].as_str().unwrap_or_default().to_owned();
@@ -284,7 +285,8 @@ fn complete(schema: &mut Value) {
     }
 }
 
-/// Doc comments are wrapped; texts for clients are not.
+/// Replaces the line breaks in a schema's description, which come from wrapped doc comments, with
+/// spaces.
 fn on_one_line(schema: &mut Value) {
     if let Some(Value::String(text)) = schema.get_mut("description") {
         *text = text.replace('\n', " ");

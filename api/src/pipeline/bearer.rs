@@ -6,7 +6,8 @@ use firstcome_secrets::token::api_key;
 use firstcome_services::issuer::{Issuers, Refusal};
 use http::{HeaderMap, header};
 
-/// The token of a request, if it has one.
+/// Returns the bearer token in the `Authorization` header, or `None` without that header. Fails if
+/// the header is malformed or repeated.
 pub(crate) fn sent(headers: &HeaderMap) -> Result<Option<&str>, TokenError> {
     let mut sent = headers.get_all(header::AUTHORIZATION).iter();
     let Some(value) = sent.next() else { return Ok(None) };

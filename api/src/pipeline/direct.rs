@@ -48,7 +48,8 @@ impl Pattern {
         Self { before_id, after_id }
     }
 
-    /// The id in a path that matches; empty if the route has none.
+    /// Matches a path against this pattern. Returns the id in the path, an empty string if the
+    /// pattern has no id, or `None` if the path does not match.
     pub(crate) fn id_in(self, path: &str) -> Option<&str> {
         let rest = path.strip_prefix(self.before_id)?;
         let Some(after) = self.after_id else { return rest.is_empty().then_some(rest) };
@@ -69,7 +70,7 @@ pub(crate) struct DirectRoute {
 }
 
 impl Endpoints {
-    /// Responds to a request.
+    /// Serves a request, bypassing the router if it matches one of the direct routes.
     pub(crate) async fn respond(&self, request: Request<Body>) -> Response {
         let found = self.direct.iter().find_map(|route| {
             let is_its_verb = route.spec.operation.verb.as_str() == request.method().as_str();

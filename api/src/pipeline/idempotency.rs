@@ -16,7 +16,8 @@ use crate::request::json::Json;
 
 const KEY_BYTES_MAX: usize = 255;
 
-/// Reads the header as the route requires it.
+/// Reads the `Idempotency-Key` header and validates it according to `rule`. Returns `None` if the
+/// route ignores the key, or an optional key is absent.
 pub(crate) fn header(headers: &HeaderMap, rule: KeyRule) -> Result<Option<String>, Problem> {
     if rule == KeyRule::Unused {
         return Ok(None);
@@ -39,8 +40,9 @@ pub(crate) fn header(headers: &HeaderMap, rule: KeyRule) -> Result<Option<String
     Ok(first.to_str().ok().map(str::to_owned))
 }
 
-/// The scope of a key: one principal, one route. The principal is the caller or, for a
-/// sign-up, the hash of the e-mail address.
+/// Hashes an idempotency key with its route and principal, so that keys of different routes or
+/// callers never collide. The principal is the caller or, for a sign-up, the hash of the e-mail
+/// address.
 pub(crate) fn scope(principal: &[u8], route: &Spec, key: &[u8]) -> ReceiptScope {
     let mut scope = Sha256::new();
     for part in [principal, route.operation.name.as_bytes(), key] {

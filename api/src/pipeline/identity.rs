@@ -118,7 +118,8 @@ pub(super) fn in_session(
     Ok((Caller { session: Some(session), lacks_second_factor, ..Caller::new(id, role) }, epoch))
 }
 
-/// A program with an API key.
+/// Authenticates a request by its API key. Fails if the key is wrong, revoked or expired, or may
+/// not be used from the address `from`.
 async fn of_key(app: &App, claim: KeyClaim, from: Option<IpAddr>) -> Result<Caller, Problem> {
     require_fresh(app)?;
     let row = || app.node.read(|rows| rows.get::<ApiKey>(claim.id));
@@ -149,7 +150,8 @@ fn contains(network: &Network, address: IpAddr) -> bool {
     IpNet::new(network.address, network.prefix).is_ok_and(|net| net.contains(&address))
 }
 
-/// The owner of an API key, with what the key may do now.
+/// Returns the owner of an API key as a caller with the key's current role and scopes. Fails if the
+/// key is no longer valid. Does not check its secret.
 fn with_key(app: &App, id: ApiKeyId) -> Result<Caller, Problem> {
     let now = app.node.log_time();
     let (key, owner) = app.node.read(|rows| {
@@ -172,7 +174,8 @@ fn refused(refusal: &Refusal) -> Problem {
     Problem::new(if is_blocked { Code::UserBlocked } else { Code::TokenRevoked })
 }
 
-/// Checks a caller again, after this node has caught up with the log.
+/// Revalidates a caller's API key, session or user against the current rows, and returns the
+/// updated caller.
 pub(crate) fn again(app: &App, caller: Caller) -> Result<Caller, Problem> {
     match (caller.key, caller.session) {
         (Some(key), _) => with_key(app, key.id),

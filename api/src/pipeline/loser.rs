@@ -18,7 +18,8 @@ use super::rate_limits::RateLimits;
 use super::{bearer, idempotency, identity};
 use crate::problem::Code;
 
-/// `Some` if the click is refused as sold out. `orders` is the route that would take its order.
+/// Checks whether a storefront purchase can be refused as sold out without calling `orders`, the
+/// route that places orders. Returns `Some` if so, and `None` if that route must decide.
 pub(super) async fn refuse(orders: &DirectRoute, click: Click<'_>) -> Option<()> {
     let (DirectRoute { app, spec, slot, .. }, since) = (orders, Instant::now());
     let bearer = bearer::verify(&app.keys, &app.options.issuers, click.token).ok();

@@ -32,7 +32,8 @@ pub(super) async fn admit(app: &App, route: &Spec) -> Result<(), Problem> {
     Err(Problem::new(Code::TokenInvalid).detail(detail))
 }
 
-/// Refuses any other credential where a route needs the master key.
+/// Fails with `permission_denied` if the route requires the master key. Call it for requests that
+/// use any other credential.
 pub(super) fn require(route: &Spec) -> Result<(), Problem> {
     if route.master_key != MasterKey::Required {
         return Ok(());

@@ -431,7 +431,8 @@ fn respond(
     response
 }
 
-/// At most one slow request a second is logged: when one is slow, thousands are.
+/// Returns whether a slow request may be logged now, and records the time if so. Allows one per
+/// second, because slow requests come in thousands.
 fn may_log_slow(app: &App) -> bool {
     let mut last = app.slow_logged_at.lock();
     let may = last.is_none_or(|at| at.elapsed() >= Duration::from_secs(1));

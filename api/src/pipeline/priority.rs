@@ -44,7 +44,8 @@ pub(super) async fn form(app: &App, tokens: &BrowserTokens) -> Priority {
     }
 }
 
-/// Anybody can send forms, so those without a session wait among the watchers.
+/// Waits in the load shedder's queue before a form is handled, and returns the form's priority:
+/// that of a purchase with a session, or else that of an anonymous reader.
 async fn queue_form(app: &App, has_session: bool) -> Priority {
     let shedder = &app.options.shedder;
     standing::count_load(app);

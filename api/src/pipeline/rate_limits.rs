@@ -23,8 +23,8 @@ pub(super) struct RateLimits<'a> {
 }
 
 impl<'a> RateLimits<'a> {
-    /// Counts the request against the client's address. The reads of a winner's page count against
-    /// the winner instead.
+    /// Counts the request against the rate limit of the client's address, and fails if that is
+    /// exceeded. Public reads for a top-priority user's page count against that user instead.
     pub(super) fn check_client(
         &mut self,
         app: &'a App,

@@ -27,12 +27,14 @@ pub(crate) fn closed(session: SessionId) -> SessionId {
     SessionId::new(0)
 }
 
-/// [`Bug::RevocationOnOneNode`]: whether a session logged out here.
+/// Checks whether a session was logged out on this node. Always false unless the seeded bug
+/// [`Bug::RevocationOnOneNode`] is armed.
 pub(crate) fn is_closed_here(session: SessionId) -> bool {
     armed(Bug::RevocationOnOneNode) && LOGGED_OUT.lock().contains(&session)
 }
 
-/// [`Bug::TriesPerNode`]: whether no try is left here.
+/// With the seeded bug [`Bug::TriesPerNode`] armed, counts an attempt for this e-mail address on
+/// this node only, and returns whether the limit is exceeded. Otherwise returns false.
 pub(crate) fn is_used_up_here(email: EmailIndex) -> bool {
     if !armed(Bug::TriesPerNode) {
         return false;

@@ -33,7 +33,8 @@ struct Inner {
 }
 
 impl Problem {
-    /// A request that was refused before anything ran.
+    /// Creates an error response with this code, marked as not executed. A 503 gets a `Retry-After`
+    /// of one second.
     pub(crate) fn new(code: Code) -> Self {
         Self(Box::new(Inner {
             code,
@@ -62,14 +63,14 @@ impl Problem {
         self
     }
 
-    /// The revision that was read or written.
+    /// Sets the revision that the failed request read or wrote.
     #[must_use]
     pub(crate) fn at(mut self, revision: Revision) -> Self {
         self.0.revision = Some(revision);
         self
     }
 
-    /// Invalid fields.
+    /// Creates a `validation_failed` problem that lists these invalid fields.
     pub(crate) fn validation(errors: Vec<FieldError>) -> Self {
         let mut problem = Self::new(Code::ValidationFailed);
         problem.0.errors = errors;
@@ -91,14 +92,15 @@ impl Problem {
         Self::validation(vec![FieldError { invalid, detail: Some(detail.into()) }])
     }
 
-    /// Whether the request may have taken effect.
+    /// Sets whether the request may have taken effect.
     #[must_use]
     pub(crate) fn executed(mut self, executed: Executed) -> Self {
         self.0.executed = executed;
         self
     }
 
-    /// The response comes from a receipt.
+    /// Sets whether this response is replayed from an earlier request with the same idempotency
+    /// key.
     #[must_use]
     pub(crate) fn replay(mut self, replayed: bool) -> Self {
         self.0.replayed = replayed;
@@ -125,7 +127,7 @@ impl Problem {
         self.0.revision
     }
 
-    /// When a retry can help, in seconds from now.
+    /// Sets `Retry-After`, in seconds.
     #[must_use]
     pub(crate) fn retry_after(mut self, seconds: u32) -> Self {
         self.0.retry_after_seconds = Some(seconds);
@@ -151,7 +153,7 @@ impl Problem {
         self.0.request_seed
     }
 
-    /// The document, with its title and detail in this language.
+    /// Serializes the problem as JSON, with its title and detail in this language.
     pub(crate) fn to_json(&self, instance: &str, request_id: &str, locale: Locale) -> Vec<u8> {
         let document = Document { inner: &self.0, instance, request_id, locale };
         serde_json::to_vec(&document).unwrap_or_default()

@@ -16,8 +16,8 @@ use super::document::Problem;
 use super::text::Text;
 
 impl Problem {
-    /// A refusal, as it was decided. An `early` one was read from applied state, without a log
-    /// entry, so it has no ticket.
+    /// Converts a domain refusal to a problem, with its log revision as `ticket`. An `early`
+    /// refusal was decided from applied state without a log entry, so it gets `revision` instead.
     pub(crate) fn refused(refusal: &Refusal, decided: Stamp, early: bool) -> Self {
         let problem = of_refusal(refusal, decided.now).at(decided.revision);
         if early {
@@ -27,7 +27,7 @@ impl Problem {
         }
     }
 
-    /// A write whose outcome did not arrive in time.
+    /// Creates the `outcome_unknown` problem, for a write that timed out and may have taken effect.
     pub(crate) fn outcome_unknown() -> Self {
         let failure = Failure { reason: FailureReason::OutcomeUnknown, executed: Executed::Maybe };
         Self::from(failure)
@@ -217,7 +217,8 @@ fn erasure_waits(causes: &[Cause]) -> Problem {
     Problem::new(Code::OrdersOpen).detail(sentences.join(" ")).member("causes", words)
 }
 
-/// Names the status of the order: in words, and as a member for programs.
+/// Creates a problem with `code` that states the order's status, both in its detail and as
+/// `order_status`.
 fn in_status(code: Code, status: Status) -> Problem {
     let (status, detail) = (status.as_str(), &Text::of(code, Locale::ENGLISH).detail);
     Problem::new(code)

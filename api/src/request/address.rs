@@ -49,7 +49,8 @@ pub(crate) fn clean_except_phone(
     }
 }
 
-/// Seals an address for its owner. `at` is its pointer in the request.
+/// Encrypts an address with its owner's key. If it is too long, the error names the JSON pointer
+/// `at`.
 pub(crate) fn seal_address(
     owner: &DataKey,
     address: &DeliveryAddress,
@@ -63,7 +64,8 @@ pub(crate) fn seal_address(
     })
 }
 
-/// Opens the address of the row `of`. Fails if it is damaged, or its owner has another key or none.
+/// Decrypts an address with its owner's key. If the key is missing or decryption fails, logs the
+/// row id `of` and fails.
 pub(crate) fn open_address(
     owner: Option<&DataKey>,
     sealed: &Sealed,

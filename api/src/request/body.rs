@@ -35,7 +35,7 @@ pub(crate) fn size(body: &Body, bytes_max: usize) -> Result<usize, Problem> {
     Ok(said.upper().and_then(|upper| usize::try_from(upper).ok()).unwrap_or(bytes_max))
 }
 
-/// Reads the whole body.
+/// Reads the whole request body. Fails if it exceeds `bytes_max` or arrives too slowly.
 pub(crate) async fn read(body: Body, bytes_max: usize) -> Result<Bytes, Problem> {
     in_time(collect(body, bytes_max), bytes_max).await
 }

@@ -85,7 +85,7 @@ impl Fields {
         self.unlisted += self.errors.drain(LISTED_MAX.min(self.errors.len())..).len();
     }
 
-    /// Records a number that is outside its limits.
+    /// Records an error at `pointer` if `value` is outside `limits`.
     pub(crate) fn range<T>(&mut self, pointer: &str, value: T, limits: RangeInclusive<T>)
     where
         T: PartialOrd + TryInto<i64>,
@@ -105,7 +105,7 @@ impl Fields {
         parsed.map_err(|why| self.push(refused(pointer, why))).ok()
     }
 
-    /// Requires a field that is mandatory only for some kinds of request.
+    /// Records a `required` error if `value` is `None`, and returns `value` unchanged.
     pub(crate) fn required<T>(&mut self, pointer: &str, value: Option<T>) -> Option<T> {
         self.check(value.is_some(), pointer, "required", "is required");
         value
@@ -143,7 +143,8 @@ impl Fields {
             .map(|it| self.tidy(pointer, &it, multiline))
     }
 
-    /// A text that is checked here, such as one that is sealed before the rules see it.
+    /// Normalises and validates a text. If it is invalid, records the error and returns an empty
+    /// string. Use it for texts that the domain rules cannot check, such as encrypted ones.
     pub(crate) fn text(
         &mut self,
         pointer: impl AsRef<str>,
@@ -178,12 +179,13 @@ impl Fields {
             .unwrap_or_default()
     }
 
-    /// A tracking number.
+    /// Parses a tracking number, or records an error and returns `None`.
     pub(crate) fn tracking_no(&mut self, pointer: &str, text: &str) -> Option<String> {
         tracking::read(text).map_err(|why| self.push(bad_tracking_no(pointer, &why))).ok()
     }
 
-    /// The options of a variant. Two names may be the same once they are tidied.
+    /// Normalises and validates a variant's options. Records errors for a wrong number of options,
+    /// invalid texts, and names that are equal after normalising.
     pub(crate) fn options<'t>(
         &mut self,
         pointer: &str,
@@ -217,7 +219,7 @@ impl Fields {
         Some(text)
     }
 
-    /// A time.
+    /// Parses an RFC 3339 time, or records an error and returns time zero.
     pub(crate) fn instant(&mut self, pointer: &str, text: &str) -> Millis {
         rfc3339::parse(blank::trim(text)).unwrap_or_else(|| {
             self.wrong(pointer, "invalid", "must be an RFC 3339 time such as 2026-11-22T01:00:00Z");
@@ -225,27 +227,29 @@ impl Fields {
         })
     }
 
-    /// A day.
+    /// Parses a date such as `2027-03-01`, or records an error and returns `None`.
     pub(crate) fn date(&mut self, pointer: &str, text: &str) -> Option<Date> {
         let date = rfc3339::parse_date(blank::trim(text));
         self.check(date.is_some(), pointer, "invalid", "must be a date such as 2027-03-01");
         date
     }
 
-    /// An amount in a known currency. Any amount is valid here.
+    /// Converts a request's amount to `Money`. An unknown currency is recorded as an error and
+    /// becomes `Currency::NONE`. The amount is not checked.
     pub(crate) fn money(&mut self, pointer: &str, money: &MoneyBody) -> Money {
         let currency = self.currency(pointer, &money.currency).unwrap_or(Currency::NONE);
         Money { amount: money.amount, currency }
     }
 
-    /// The id of a picture.
+    /// Parses a picture id, or records an error and returns `None`.
     pub(crate) fn image(&mut self, pointer: &str, id: &str) -> Option<ImageId> {
         let id = code::id(id).parse().ok();
         self.check(id.is_some(), pointer, "invalid", "must be an id from POST /v1/admin/images");
         id
     }
 
-    /// The field `currency` of the object at `pointer`.
+    /// Parses a supported currency code, or records an error at `{pointer}/currency` and returns
+    /// `None`.
     pub(crate) fn currency(&mut self, pointer: &str, text: &str) -> Option<Currency> {
         let listed = currencies().any(|(code, _)| code == text);
         let currency = Currency::new(text).filter(|_| listed);
@@ -254,7 +258,8 @@ impl Fields {
         currency
     }
 
-    /// Finishes with the errors of a command's check; see [`Fields::merge`] for `order`.
+    /// Adds `errors`, then fails with a validation problem if any field is invalid. See
+    /// [`Fields::merge`] for `order`.
     pub(crate) fn finish_with(mut self, errors: Errors, order: &str) -> Result<(), Problem> {
         self.merge(errors, order);
         self.finish()
@@ -284,7 +289,8 @@ pub(crate) fn require(errors: Errors) -> Result<(), Problem> {
     Fields::default().finish_with(errors, "")
 }
 
-/// The error of an e-mail address or a password.
+/// Converts the reason why an e-mail address or password was rejected to a field error at
+/// `pointer`.
 pub(crate) fn refused(pointer: &str, why: Refused) -> FieldError {
     let invalid = Invalid::new(pointer, why.code);
     let invalid = why.limits.into_iter().fold(invalid, |it, (min, max)| it.within(min..=max));

@@ -91,12 +91,13 @@ impl Position for LedgerKey {
 pub(crate) struct ListName(String);
 
 impl ListName {
-    /// Names a list; every filter must be added.
+    /// Creates the name that a list's cursors are signed for. Add every filter, so that a cursor is
+    /// valid only for the same query.
     pub(crate) fn new(list: &str) -> Self {
         Self(list.to_owned())
     }
 
-    /// Adds the filters that a query sends.
+    /// Appends the query's values for the parameters in `names` to the list's name.
     #[must_use]
     pub(crate) fn filters(self, query: &Query, names: &[&str]) -> Self {
         names.iter().fold(self, |list, name| list.filter(name, query.get(name)))
@@ -108,7 +109,7 @@ impl ListName {
         self.filter("order", (direction == Direction::Ascending).then_some("asc"))
     }
 
-    /// Adds a filter.
+    /// Appends a filter to the list's name if it has a value, which binds cursors to that value.
     #[must_use]
     pub(crate) fn filter(mut self, name: &str, value: Option<&str>) -> Self {
         if let Some(value) = value {
@@ -120,7 +121,8 @@ impl ListName {
         self
     }
 
-    /// The cursor of the page after `last`.
+    /// Returns the signed cursor for the page after `last`, or `None` if there is no signing key
+    /// yet.
     pub(crate) fn cursor(&self, keys: &Keys, last: &impl Position) -> Option<String> {
         let mut bytes = vec![0; MAC_BYTES];
         last.write(&mut bytes);
@@ -130,7 +132,8 @@ impl ListName {
         Some(URL_SAFE_NO_PAD.encode(bytes))
     }
 
-    /// Reads a cursor of this list with these filters.
+    /// Decodes the position in a cursor, if one was sent. Fails with `cursor_invalid` unless it was
+    /// signed for this list and these filters.
     pub(crate) fn after<P: Position>(
         &self,
         keys: &Keys,

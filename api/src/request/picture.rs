@@ -45,8 +45,8 @@ pub(crate) fn recognise(file: &[u8]) -> Result<ImageAdd, Problem> {
     Ok(ImageAdd { id, format, bytes, width, height })
 }
 
-/// Skips the segments before the first scan, which may hold a whole thumbnail, and looks for the
-/// end-of-image marker after them.
+/// Returns `Some` if a JPEG file is complete. Skips the segments before the first scan, which may
+/// hold a whole thumbnail, and looks for the end-of-image marker after them.
 fn jpeg_end(file: &[u8]) -> Option<()> {
     const START_OF_SCAN: u8 = 0xda;
     const END_OF_IMAGE: [u8; 2] = [0xff, 0xd9];
@@ -63,7 +63,8 @@ fn jpeg_end(file: &[u8]) -> Option<()> {
     None
 }
 
-/// Each chunk is a length, a type, the data and a checksum. `IHDR` is the first, `IEND` the last.
+/// Returns `Some` if a PNG file is complete: its chunks run from `IHDR` to `IEND`. Checksums are
+/// not verified.
 fn png_end(file: &[u8]) -> Option<()> {
     let mut rest =
         file.strip_prefix(PNG_SIGNATURE).filter(|rest| rest.get(4..8) == Some(b"IHDR"))?;
@@ -76,7 +77,7 @@ fn png_end(file: &[u8]) -> Option<()> {
     }
 }
 
-/// The RIFF header says how many bytes follow it.
+/// Returns `Some` if a WebP file is at least as long as its RIFF header says.
 fn webp_end(file: &[u8]) -> Option<()> {
     let (length, rest) = file.get(4..)?.split_first_chunk::<4>()?;
     (usize::try_from(u32::from_le_bytes(*length)).ok()? <= rest.len()).then_some(())

@@ -23,7 +23,8 @@ const ORDER: &str = "name url time_zone currency country logo accent_color tax_b
     free_from amount intro payment_instructions languages color_scheme background_color typeface \
     corners cover header_links footer_links label delivery_time";
 
-/// Makes a change to a profile, unless a field is invalid.
+/// Applies a change to the shop's profile. Fails if any field is invalid, in which case `profile`
+/// may be partly changed.
 pub(crate) fn apply(change: ShopChange, profile: &mut Profile) -> Result<(), Problem> {
     let mut errors = Fields::default();
     let fields = &mut errors;
@@ -189,7 +190,7 @@ fn country(pointer: &str, code: &str, fields: &mut Fields) -> Option<CountryCode
     CountryCode::new(country.ok()?.code())
 }
 
-/// The zone's name as the IANA database writes it.
+/// Returns the IANA spelling of a time zone's name, or records an error and returns `None`.
 fn time_zone(name: &str, fields: &mut Fields) -> Option<String> {
     let zone = jiff::tz::TimeZone::get(blank::trim(name)).ok();
     let name = zone.and_then(|zone| zone.iana_name().map(str::to_owned));
@@ -206,7 +207,8 @@ fn color(pointer: &str, text: &str, fields: &mut Fields) -> Option<[u8; 3]> {
     rgb
 }
 
-/// A URL that paths can be appended to.
+/// Validates the shop's URL and removes trailing slashes. Records an error and returns `None` if it
+/// is invalid or has a query or fragment.
 fn base_url(text: String, fields: &mut Fields) -> Option<String> {
     let url = fields.optional_url("/url", Some(text), URL_CHARS_MAX)?;
     let is_plain = !url.contains(['?', '#']);

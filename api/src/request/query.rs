@@ -80,7 +80,8 @@ impl Query {
         typed.transpose()
     }
 
-    /// A parameter that must be one of some words.
+    /// Returns the value that `words` pairs with a query parameter's text, or `None` if the
+    /// parameter is absent. Fails for any other text.
     pub(crate) fn word<T>(&self, name: &str, words: &[(&str, T)]) -> Result<Option<T>, Problem>
     where
         T: Copy,
@@ -93,7 +94,7 @@ impl Query {
         })
     }
 
-    /// Page size.
+    /// Parses the page size from `limit`, which defaults to 20. Fails unless it is from 1 to 100.
     pub(crate) fn limit(&self) -> Result<usize, Problem> {
         let limit = self.typed::<usize>("limit", "a number from 1 to 100")?.unwrap_or(20);
         fields::require(field::check().range("/query/limit", limit, 1..=100)).map(|()| limit)
@@ -105,7 +106,7 @@ impl Query {
         Ok(self.word("order", &words)?.unwrap_or_default())
     }
 
-    /// An instant.
+    /// Parses an optional query parameter as an RFC 3339 time.
     pub(crate) fn instant(&self, name: &str) -> Result<Option<Millis>, Problem> {
         let parsed = self.get(name).map(|text| {
             let wanted = "must be an RFC 3339 instant, such as 2026-11-22T01:00:00.000Z";
@@ -121,7 +122,7 @@ impl Query {
     }
 }
 
-/// A parameter with an invalid value.
+/// Creates the validation problem for an invalid query parameter.
 pub(crate) fn wrong(name: &str, code: &'static str, detail: &str) -> Problem {
     Problem::field(format!("/query/{name}"), code, detail)
 }

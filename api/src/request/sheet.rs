@@ -70,7 +70,8 @@ pub(crate) async fn read(
     }
 }
 
-/// Adds the columns and sheets that staff can choose from.
+/// Attaches the uploaded file's columns and sheets to a problem as `file`, so that staff can
+/// correct the mapping.
 pub(crate) fn refusal(problem: Problem, file: &ImportedFile) -> Problem {
     problem.member("file", serde_json::json!(file))
 }

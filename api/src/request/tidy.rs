@@ -21,7 +21,8 @@ pub(crate) fn value<'t>(name: &str, text: &'t str) -> Cow<'t, str> {
     }
 }
 
-/// Tidies the codes and ids of a body.
+/// Normalises the spelling of the codes and ids in a JSON body, in place. They are recognised by
+/// their field names.
 pub(crate) fn codes(body: &mut Json<'_>) {
     each_text(body, "", &mut |name, member| {
         if let Json::Text(text) = member

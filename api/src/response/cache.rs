@@ -90,7 +90,8 @@ impl ResponseCache {
         is_same.then(|| response.to_response())
     }
 
-    /// Keeps a response that was built at `revision` and `time`, and returns it.
+    /// Caches a response that was built at `revision` and `time`, unless it is too large, and
+    /// returns it.
     pub(crate) fn put(
         &self,
         key: CacheKey<'_>,

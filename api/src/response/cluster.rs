@@ -10,7 +10,7 @@ use firstcome_raft::{
 };
 use firstcome_services::alarm;
 
-/// Shows a member.
+/// Converts a cluster member's status to its API representation.
 pub(crate) fn member_body(member: &Member) -> MemberBody {
     let report = member.report.as_ref();
     MemberBody {
@@ -48,7 +48,7 @@ pub(crate) fn member_body(member: &Member) -> MemberBody {
     }
 }
 
-/// Shows the cluster.
+/// Converts the cluster's status to its API representation, including the raised alarms.
 pub(crate) fn cluster_body(node: &Node, status: &ClusterStatus, now: Millis) -> ClusterBody {
     ClusterBody {
         object: "cluster".into(),
@@ -97,7 +97,7 @@ pub(crate) fn leader_change_body(change: &LeaderChange) -> LeaderChangeBody {
     }
 }
 
-/// Shows the hashes.
+/// Builds the response that lists each node's state hash at `revision`.
 pub(crate) fn hash_body(revision: Revision, nodes: Vec<NodeHash>) -> HashBody {
     let nodes = nodes.into_iter().map(|node| NodeHashBody { name: node.name, hash: node.hash });
     HashBody { object: "cluster_hash".into(), revision: revision.get(), nodes: nodes.collect() }

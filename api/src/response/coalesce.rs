@@ -13,13 +13,13 @@ pub(crate) struct SharedRound<T> {
 }
 
 impl<T: Clone> SharedRound<T> {
-    /// No round has begun.
+    /// Creates the state for sharing results between concurrent requests, with no result yet.
     pub(crate) fn new() -> Self {
         Self { begun: AtomicU64::new(0), last: Mutex::new(None) }
     }
 
-    /// The result of a round that begins now or later: of `round`, or of one that another request
-    /// began meanwhile.
+    /// Runs `round` and returns its result, one caller at a time. If another caller's run both
+    /// started and finished while this one waited, returns that result instead.
     pub(crate) async fn run(&self, round: impl Future<Output = T>) -> T {
         let begun = self.begun.load(Ordering::SeqCst);
         let mut last = self.last.lock().await;

@@ -85,7 +85,8 @@ pub(crate) struct StreamSlot {
 }
 
 impl Streams {
-    /// Derives the shares from the node's connection limits, in total and per address.
+    /// Creates the limits on open streams as fractions of the node's total and per-address
+    /// connection limits.
     pub(crate) fn new(connections: usize, connections_ip: usize) -> Self {
         let share = |max: usize| Share { open: 0, max, refusals: 0 };
         let (watchers, staff) = (share(connections / 2), share(connections.div_ceil(10)));
@@ -96,8 +97,8 @@ impl Streams {
         Self { open: Arc::new(Mutex::new(open)), address_max, network_max }
     }
 
-    /// Takes a slot for a client. Local clients have no per-client limit, and those behind a bare
-    /// proxy are limited only by account.
+    /// Takes a slot for an event stream or download, or fails if a limit is reached. Local clients
+    /// have no per-client limit, and those whose address a proxy hides are limited only by account.
     pub(crate) fn enter(
         &self,
         caller: Option<Caller>,
@@ -178,7 +179,7 @@ impl Drop for StreamSlot {
     }
 }
 
-/// One event; `name` says what happened.
+/// Formats a server-sent event with this id and name, and `data` as JSON.
 pub(crate) fn event(id: &str, name: &str, data: &impl Serialize) -> String {
     // JSON has no line feeds, so one line of data is enough.
     event_of_json(id, name, &serde_json::to_string(data).unwrap_or_default())
@@ -195,7 +196,7 @@ pub(crate) fn heartbeat_event() -> String {
     format!("{}event: heartbeat\ndata: {{}}\n\n", heartbeat())
 }
 
-/// A comment, which keeps the connection open.
+/// Returns a server-sent event comment, which keeps an idle connection open.
 pub(crate) fn heartbeat() -> String {
     ": still here\n\n".to_owned()
 }

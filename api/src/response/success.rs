@@ -104,7 +104,7 @@ impl ApiResponse {
         Ok(Self::media(route, "application/json", body.into()))
     }
 
-    /// Any other response with the route's status.
+    /// Creates a response with this media type and body, and the route's success status.
     pub(crate) fn media(route: &Spec, media: &'static str, body: Bytes) -> Self {
         Self {
             status: StatusCode::from_u16(route.status).unwrap_or(StatusCode::OK),
@@ -146,21 +146,21 @@ impl ApiResponse {
         Self { stream: Some(stream), ..Self::media(route, media, Bytes::new()) }
     }
 
-    /// The revision of the write, or the one the read was served at.
+    /// Sets the revision that the request wrote or read.
     #[must_use]
     pub(crate) fn at(mut self, revision: Revision) -> Self {
         self.revision = Some(revision);
         self
     }
 
-    /// The revision of a write, and whether it is a replay.
+    /// Copies a write's revision, and whether it was replayed, from `reply` to the response.
     #[must_use]
     pub(crate) fn decided(mut self, reply: &Reply) -> Self {
         self.replayed = reply.replayed;
         self.at(reply.decided.revision)
     }
 
-    /// The `Location` of the object.
+    /// Sets the `Location` header.
     #[must_use]
     pub(crate) fn located(mut self, location: String) -> Self {
         self.location = Some(location);
@@ -174,7 +174,7 @@ impl ApiResponse {
         self
     }
 
-    /// The version of the object, for `ETag`.
+    /// Sets the object's version, which is sent as the `ETag`.
     #[must_use]
     pub(crate) fn tagged(mut self, version: u64) -> Self {
         self.version = Some(version);

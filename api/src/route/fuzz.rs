@@ -64,7 +64,8 @@ pub fn read_api_key(text: &str) -> Option<(ApiKeyId, [u8; 32])> {
     api_key::parse(text).map(|claim| (claim.id, claim.secret))
 }
 
-/// The customer that a token of an issuer names, `now` in seconds since 1970.
+/// Verifies an external issuer's token and returns its customer, or `None` if it is invalid. `now`
+/// is in seconds since 1970.
 pub fn issuer_token(issuers: &Issuers, token: &str, now: u64) -> Option<UserId> {
     Some(issuers.verify(token, now).ok()?.id)
 }
@@ -78,7 +79,7 @@ pub fn signed(secret: &[u8], header: &[u8], claims: &[u8]) -> String {
     format!("{message}.{signature}")
 }
 
-/// How many keys of a JSON Web Key Set are used.
+/// Parses a JSON Web Key Set and returns its number of usable keys, or `None` if it is invalid.
 pub fn jwks(bytes: &[u8]) -> Option<usize> {
     let public = [IssuerAlgorithm::Rs256, IssuerAlgorithm::Es256, IssuerAlgorithm::EdDsa];
     IssuerKeys::parse_jwks(bytes, &public).ok().map(|ring| ring.key_count())

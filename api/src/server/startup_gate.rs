@@ -40,7 +40,8 @@ struct Inner {
 }
 
 impl StartupGate {
-    /// A closed gate. `waits_for` says what the node is waiting for.
+    /// Creates a closed gate, which refuses requests with `not_ready` until it is opened.
+    /// `waits_for` describes what the starting node is waiting for.
     pub fn new(waits_for: impl Fn() -> String + Send + Sync + 'static) -> Self {
         let inner = Arc::new(Inner { routes: OnceLock::new(), waits_for: Box::new(waits_for) });
         Self {
@@ -83,7 +84,8 @@ impl StartupGate {
         self.inner.routes.get()
     }
 
-    /// The response of a node that is starting.
+    /// Responds while the node is starting: with 200 to the liveness check, and with `not_ready` to
+    /// everything else.
     pub(crate) fn starting<B>(&self, request: &Request<B>) -> Response<Body> {
         if request.uri().path() == LIVE {
             let mut response = Response::new(Body::from("{\"status\":\"live\"}"));

@@ -45,7 +45,8 @@ impl Drop for Traces {
     }
 }
 
-/// Adds the span of a request that has just been answered.
+/// Records the tracing span of a finished request, but only if `parent` is a valid, sampled
+/// `traceparent` header.
 pub(crate) fn record(route: &Spec, parent: Option<&HeaderValue>, status: u16, took: Duration) {
     let Some(parent) = parent.and_then(context_of) else { return };
     if !parent.is_valid() || !parent.is_sampled() {

@@ -20,7 +20,7 @@ pub fn keep_log_line(line: &str) {
     lines.push_back(line);
 }
 
-/// Oldest first.
+/// Returns a copy of the recent log lines kept in memory, oldest first.
 pub(crate) fn lines() -> Vec<String> {
     LINES.lock().iter().cloned().collect()
 }

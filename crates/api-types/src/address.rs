@@ -62,7 +62,7 @@ impl AddressBody {
         }
     }
 
-    /// Shows a row with its opened body.
+    /// Builds the API representation of a saved address from its row and its decrypted `body`.
     pub fn of(row: &Address, body: DeliveryAddress) -> Self {
         Self {
             object: "address".into(),

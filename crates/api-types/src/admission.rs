@@ -32,7 +32,7 @@ impl Default for OpeningBody {
 }
 
 impl OpeningBody {
-    /// Shows the opening of a sale.
+    /// Describes how a sale opens: first come, first served, or with a draw.
     pub fn of(sale: &Sale) -> Self {
         let Some(plan) = &sale.extra.admission.draw else { return Self::default() };
         let (randomness, commitment) = match plan.randomness {
@@ -48,7 +48,7 @@ impl OpeningBody {
         }
     }
 
-    /// Whether those who enter before the opening are drawn.
+    /// Checks whether the sale opens with a draw.
     pub fn is_draw(&self) -> bool {
         self.mode == words::OpeningMode::Draw
     }
@@ -72,7 +72,7 @@ pub struct NewOpening {
 }
 
 impl NewOpening {
-    /// A draw that buyers can enter at once.
+    /// Creates an opening with a draw that accepts entries immediately.
     pub const fn draw(randomness: RandomnessKind) -> Self {
         Self { mode: OpeningMode::Draw, randomness: Some(randomness), entries_open_at: None }
     }
@@ -114,7 +114,8 @@ pub enum Identity {
     Claim,
 }
 
-/// Reads a `limit_by`. The account counts whether it is listed or not.
+/// Converts a request's `limit_by` list to flags. The account always counts, whether it is listed
+/// or not.
 pub fn limit_by(identities: &[Identity]) -> LimitBy {
     LimitBy {
         mailbox: identities.contains(&Identity::Mailbox),
@@ -122,7 +123,7 @@ pub fn limit_by(identities: &[Identity]) -> LimitBy {
     }
 }
 
-/// Shows a `limit_by`.
+/// Converts `limit_by` flags to the API's list, which always includes `account`.
 pub fn limit_by_words(limit_by: LimitBy) -> Vec<words::Identity> {
     let all = [("account", true), ("mailbox", limit_by.mailbox), ("claim", limit_by.claim)];
     all.into_iter().filter(|(_, counts)| *counts).map(|(word, _)| word.into()).collect()

@@ -12,7 +12,8 @@ use utoipa::ToSchema;
 use crate::address::DeliveryAddress;
 use crate::rfc3339;
 
-/// Reads an entry as the API shows it.
+/// Converts an audit entry from the API's JSON back to the domain type. Returns `None` if it is
+/// malformed.
 pub fn read_audit_entry(shown: &Value) -> Option<AuditEntry> {
     let body = AuditEntryBody::deserialize(shown).ok()?;
     let hash = |text: &str| hex::decode(text).ok()?.try_into().ok();

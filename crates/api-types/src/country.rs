@@ -83,12 +83,13 @@ impl Country {
         CODES.into_iter().map(Self)
     }
 
-    /// Two capital letters.
+    /// Returns the two-letter ISO 3166-1 code, such as `DE`.
     pub const fn code(self) -> &'static str {
         self.0
     }
 
-    /// Whether a form should require a postcode. The API requires none of the three.
+    /// Checks whether address forms should require a postcode in this country. The API never
+    /// requires a postcode, region or city.
     pub fn requires_postcode(self) -> bool {
         self.is_in(WITH_POSTCODE)
     }
@@ -103,13 +104,13 @@ impl Country {
         !self.is_in(WITHOUT_CITY)
     }
 
-    /// See [`LAYOUTS`].
+    /// Returns the template for this country's address lines. See [`LAYOUTS`] for the syntax.
     pub(crate) fn layout(self) -> &'static str {
         let found = LAYOUTS.iter().find(|(_, codes)| self.is_in(codes));
         found.map_or(USUAL_LAYOUT, |(layout, _)| layout)
     }
 
-    /// Spaces separate the codes, so two letters can only match a whole one.
+    /// Checks whether this country is in a space-separated list of two-letter codes.
     fn is_in(self, codes: &str) -> bool {
         codes.contains(self.0)
     }

@@ -60,7 +60,7 @@ pub struct DrawBody {
 }
 
 impl DrawBody {
-    /// Shows the draw of a sale's line, with the signature of its root.
+    /// Builds the API representation of a sale's draw, with the signature of its Merkle root.
     pub fn of(sale: &Sale, draw: &Draw, public_key: &[u8], signature: Option<&[u8]>) -> Self {
         let OpeningBody { round, commitment, .. } = OpeningBody::of(sale);
         let beacon = sale.extra.admission.draw.as_ref().and_then(|plan| match &plan.randomness {
@@ -109,7 +109,7 @@ pub struct BeaconBody {
 }
 
 impl BeaconBody {
-    /// Shows a chain.
+    /// Converts the parameters of a drand randomness chain to their API representation.
     pub fn of(chain: &Chain) -> Self {
         Self {
             public_key: hex::encode(&chain.public_key),
@@ -131,7 +131,7 @@ pub struct LeafBody {
 }
 
 impl LeafBody {
-    /// Shows a leaf.
+    /// Converts a draw's Merkle leaf to its API representation: the index and the hash in hex.
     pub fn of(row: &DrawLeaf) -> Self {
         Self { index: row.index, leaf: hex::encode(row.leaf) }
     }
@@ -159,7 +159,8 @@ pub struct EntryDrawBody {
 }
 
 impl EntryDrawBody {
-    /// What an entry has from the start, with its leaf and the cluster's signature.
+    /// Builds a draw entry's receipt from its lot, its leaf hash and the cluster's signature. The
+    /// place and the Merkle path are left unset.
     pub fn of(lot: Lot, leaf: [u8; 32], signature: &[u8]) -> Self {
         let (leaf, salt) = (hex::encode(leaf), hex::encode(lot.salt));
         Self {

@@ -46,13 +46,13 @@ impl EventBody {
         self.data["order_id"] == order
     }
 
-    /// Shows the events of one log entry, each with its offset.
+    /// Converts the events of one log entry to their API representation, each with its offset.
     pub fn all(entry: &Journal, rows: &impl View) -> impl Iterator<Item = (u32, Self)> {
         let offsets = (0_u16..).zip(&entry.events);
         offsets.map(move |(offset, fact)| (offset.into(), Self::of(entry, offset, fact, rows)))
     }
 
-    /// Shows one event of a log entry.
+    /// Converts the event at `offset` in a log entry to its API representation.
     pub fn of(entry: &Journal, offset: u16, fact: &Event, rows: &impl View) -> Self {
         let order = order_of(fact).and_then(|id| rows.get::<Order>(id));
         let data = event_data::of(fact, entry.stamp, order.as_deref());
@@ -68,7 +68,7 @@ impl EventBody {
         }
     }
 
-    /// Something that only a webhook is told, in the form of an event.
+    /// Builds an event that is only sent to a webhook, and is not in the event log.
     pub fn notice(id: EventId, name: &'static str, at: Stamp, data: Value) -> Self {
         Self {
             object: "event".into(),
@@ -83,7 +83,8 @@ impl EventBody {
     }
 }
 
-/// The order of an event that can follow its payment.
+/// Returns the order that a status, change, carry-over, payment or refund event is about, or `None`
+/// for other events.
 fn order_of(fact: &Event) -> Option<OrderId> {
     match fact {
         Event::OrderStatus { order, .. } | Event::OrderChanged { order, .. } => Some(*order),
@@ -109,7 +110,8 @@ pub fn event_position(text: &str) -> Option<EventPosition> {
     })
 }
 
-/// Writes what [`event_position`] reads.
+/// Formats an event position as `REVISION:OFFSET`, or as `REVISION` if it is after all events of
+/// that revision. [`event_position`] parses both.
 pub fn position_text(place: EventPosition) -> String {
     let EventPosition { revision, offset } = place;
     if place == EventPosition::end_of(revision) {

@@ -64,7 +64,7 @@ impl ImageBody {
     }
 }
 
-/// Where every node serves a picture.
+/// Returns the URL path of an uploaded picture.
 pub fn path(id: ImageId) -> String {
     format!("/v1/images/{id}")
 }

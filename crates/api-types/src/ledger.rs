@@ -39,7 +39,7 @@ pub struct LedgerRowBody {
 }
 
 impl LedgerRowBody {
-    /// Shows a ledger row.
+    /// Converts a row of the stock ledger to its API representation.
     pub fn of(row: &LedgerRow) -> Self {
         Self {
             object: "ledger_row".into(),

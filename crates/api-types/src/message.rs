@@ -38,7 +38,7 @@ pub struct MessageBody {
 }
 
 impl MessageBody {
-    /// Shows a mailing.
+    /// Converts a bulk mailing to its API representation, with its sending status.
     pub fn of(mailing: &Mailing) -> Self {
         let (to, subject, text) = match mailing.content.clone() {
             Content::Message { to, subject, text } | Content::Stopped { to, subject, text } => {

@@ -21,7 +21,7 @@ pub struct MoneyBody {
 }
 
 impl MoneyBody {
-    /// As responses show it.
+    /// Creates the API representation of an amount in minor units.
     pub fn of(amount: i64, currency: Currency) -> Self {
         Self { amount, currency: currency.as_str().to_owned() }
     }

@@ -148,7 +148,8 @@ impl Operation {
         self.features.iter().find(|it| !level.has(it.0) && is_needed(it.1)).map(|it| it.0)
     }
 
-    /// Whether staff change the shop with it. Such operations read [`INTERVENTIONS`].
+    /// Checks whether this operation is a write under `/v1/admin/`. Such operations read the
+    /// [`INTERVENTIONS`] header.
     pub fn is_staff_write(&self) -> bool {
         self.verb != Verb::Get && self.path.starts_with("/v1/admin/")
     }
@@ -170,7 +171,7 @@ impl Operation {
         Request { call, response: PhantomData }
     }
 
-    /// The same with JSON that a form has made from a table of fields.
+    /// Builds a request for this operation with `ids` in its path and `fields` as its JSON body.
     pub fn with_fields<T>(&'static self, ids: &[&str], fields: impl Into<Value>) -> Request<T> {
         self.request(ids, Some(fields.into().to_string().into()))
     }
@@ -188,12 +189,12 @@ impl<T> Request<T> {
         value.into_iter().fold(self, |request, value| request.query(name, value))
     }
 
-    /// Reads what the node has applied, without asking the leader.
+    /// Sets `consistency=local`, so that the node answers without asking the leader.
     pub fn local(self) -> Self {
         self.query("consistency", "local")
     }
 
-    /// Reads what the leader confirms to be current.
+    /// Sets `consistency=linearizable`, so that the response reflects every acknowledged write.
     pub fn linearizable(self) -> Self {
         self.query("consistency", "linearizable")
     }
@@ -204,7 +205,7 @@ impl<T> Request<T> {
         self
     }
 
-    /// The same, if there is a key.
+    /// Sets the idempotency key if `key` is `Some`.
     pub fn key_if_any(self, key: Option<String>) -> Self {
         key.into_iter().fold(self, Self::key)
     }
@@ -242,7 +243,7 @@ impl<T> Clone for Request<T> {
 }
 
 impl Call {
-    /// Whether it may change something.
+    /// Checks whether the call uses any method other than GET.
     pub fn is_write(&self) -> bool {
         self.operation.verb != Verb::Get
     }
@@ -252,7 +253,7 @@ impl Call {
         self.operation.body.map_or(JSON, |(media, _)| media)
     }
 
-    /// The path and the query. No value can change their shape.
+    /// Builds the URL path and query string, percent-encoding the ids and query values.
     pub fn target(&self) -> String {
         let (mut target, mut ids) = (String::new(), self.ids.iter());
         for segment in self.operation.path.split('/').skip(1) {

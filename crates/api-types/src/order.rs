@@ -310,7 +310,7 @@ impl LineBody {
 }
 
 impl OrderBody {
-    /// Shows an order without its address.
+    /// Converts an order to its API representation, leaving out the address.
     pub fn of(order: &Order) -> Self {
         let has_window = order.status == Status::Delivered && order.is_returnable();
         let money = |amount| MoneyBody::of(amount, order.currency);
@@ -386,12 +386,12 @@ impl OrderBody {
         }
     }
 
-    /// What people call it: its number, or else its id.
+    /// Returns the order's number, or its id if it has no number.
     pub fn name(&self) -> &str {
         self.number.as_ref().unwrap_or(&self.id)
     }
 
-    /// Adds the address, for its owner.
+    /// Sets the decrypted delivery address, for a response to the order's buyer.
     #[must_use]
     pub fn with_address(mut self, address: Option<DeliveryAddress>) -> Self {
         self.address = address;

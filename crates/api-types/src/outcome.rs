@@ -53,7 +53,7 @@ pub struct OutcomeBody {
 }
 
 impl OutcomeBody {
-    /// Shows an outcome, not signed yet.
+    /// Builds the API representation of a draw's outcome, without the signature.
     pub fn of(
         row: &DrawReport,
         acts: Option<&DrawActs>,
@@ -132,7 +132,8 @@ impl DrawActBody {
     }
 }
 
-/// What the signature covers of an outcome, also of fields that this release does not know.
+/// Returns the text that a draw outcome's signature covers: its JSON with sorted keys and without
+/// `signature`. Unknown fields are kept.
 pub fn canonical(mut outcome: Value) -> String {
     if let Some(fields) = outcome.as_object_mut() {
         fields.remove("signature");

@@ -239,7 +239,7 @@ pub struct PaymentDetailsBody {
 }
 
 impl PaymentBody {
-    /// Shows the payment of an order.
+    /// Builds the API representation of an order's payment.
     pub fn of(order: &Order) -> Self {
         let payment = &order.payment;
         let money = |amount| MoneyBody::of(amount, order.currency);
@@ -313,7 +313,7 @@ impl PaymentBody {
         }
     }
 
-    /// The same for its buyer.
+    /// Adds the checkout data that the buyer's browser needs to pay.
     #[must_use]
     pub fn with_checkout(self, checkout: CheckoutBody) -> Self {
         Self { checkout: Some(checkout), ..self }
@@ -321,7 +321,8 @@ impl PaymentBody {
 }
 
 impl PaymentDetailsBody {
-    /// Shows the payment of an order to staff.
+    /// Builds the staff view of an order's payment, which adds details such as provider references
+    /// and the amount owed.
     pub fn of(order: &Order) -> Self {
         let captures = order.payment.captures.iter();
         Self {

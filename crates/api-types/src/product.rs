@@ -121,7 +121,7 @@ pub fn image_url(product: &Product) -> Option<String> {
 }
 
 impl ProductBody {
-    /// Shows a product with its stock, and its variants if it has any.
+    /// Builds the API representation of a product with its stock and variants.
     pub fn of(product: &Product, pool: &Pool, variants: &[Variant]) -> Self {
         let extra = &product.extra;
         Self {

@@ -102,7 +102,8 @@ pub struct SaleContext<'a> {
 }
 
 impl SaleContext<'_> {
-    /// Reads the rows that a sale depends on, and shows it. `None` if the caller may not see it.
+    /// Reads a sale's product, stock and variants, and passes them to `show`. Returns `None` if a
+    /// row is missing, or if the product is a draft and `staff` is false.
     pub fn read<R>(
         view: &impl View,
         sale: &Sale,
@@ -117,14 +118,16 @@ impl SaleContext<'_> {
     }
 }
 
-/// The current phase.
+/// Returns a sale's current phase, such as open or sold out, counting the stock of all its
+/// variants.
 pub fn phase(context: &SaleContext<'_>) -> Phase {
     let of_variants = context.variants.iter().map(Variant::available);
     let available = of_variants.fold(context.pool.balances.available, u64::saturating_add);
     context.sale.phase(context.discontinued, available, context.now)
 }
 
-/// The stock, as far as it is disclosed.
+/// Returns a sale's total stock: exact for staff, and otherwise as detailed as its `disclosure`
+/// allows.
 pub fn stock(context: &SaleContext<'_>) -> StockBody {
     let disclosure = if context.staff { Disclosure::Exact } else { context.sale.disclosure };
     StockBody::sale(
@@ -180,14 +183,15 @@ impl SaleVariantBody {
 }
 
 impl SaleBody {
-    /// Whether a new price of its product would leave it as it is.
+    /// Checks whether this sale keeps its price when the product's price changes, because it has
+    /// its own price or has already opened.
     pub fn keeps_its_price(&self) -> bool {
         let has_opened = matches!(self.state, words::SaleState::Open | words::SaleState::SoldOut);
         // A paused sale may have opened too: it was last written after that.
         !self.follows_product || has_opened || self.opens_at <= self.updated_at
     }
 
-    /// Shows a sale.
+    /// Builds the API representation of a sale.
     pub fn of(context: &SaleContext<'_>) -> Self {
         let (sale, admission) = (context.sale, &context.sale.extra.admission);
         Self {

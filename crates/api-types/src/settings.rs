@@ -115,7 +115,7 @@ pub struct SettingsBody {
 }
 
 impl SettingsBody {
-    /// Shows the settings.
+    /// Converts the stored settings to their API representation, with durations in seconds.
     pub fn of(settings: &Settings, extra: &SettingsExtra) -> Self {
         Self {
             object: "settings".into(),

@@ -130,7 +130,8 @@ pub struct LinkBody {
 }
 
 impl LinkBody {
-    /// Reads a label and then its URL, as people type them.
+    /// Parses a link such as `About us https://example.com`: the last word is the URL, and the rest
+    /// is the label.
     pub fn read(text: &str) -> Self {
         let (label, url) =
             text.trim().rsplit_once(char::is_whitespace).unwrap_or_else(|| ("", text.trim()));
@@ -209,7 +210,7 @@ impl ShippingRuleBody {
 }
 
 impl ShopBody {
-    /// Shows the profile, and the settings that pages need.
+    /// Builds the API representation of the shop's profile, with the settings that web pages need.
     pub fn of(shop: &Shop, settings: &SettingsExtra) -> Self {
         let profile = &shop.profile;
         let rule = |(at, rule)| {
@@ -270,7 +271,8 @@ impl ShopBody {
         naming(country).or_else(|| naming(REST_OF_WORLD))
     }
 
-    /// What an order with this subtotal would pay for a parcel; `None` if it would be refused.
+    /// Returns the shipping fee to `country` for an order with this subtotal. Returns `None` if the
+    /// shop does not deliver there, or charges the fee in another currency.
     pub fn shipping_fee(&self, country: &str, subtotal: &MoneyBody) -> Option<MoneyBody> {
         let free = MoneyBody { amount: 0, ..subtotal.clone() };
         if self.shipping.is_empty() {
@@ -300,7 +302,7 @@ pub struct TermsBody {
 }
 
 impl TermsBody {
-    /// Shows a version.
+    /// Converts one version of the shop's terms to its API representation.
     pub fn of(terms: &Terms) -> Self {
         Self {
             object: "terms".into(),
@@ -422,7 +424,7 @@ patch! {
 }
 
 impl SellerBody {
-    /// Shows a seller.
+    /// Converts the seller's legal and contact details to their API representation.
     pub fn of(seller: &Seller) -> Self {
         let Seller { legal_name, address, email, phone, registration } = seller.clone();
         Self { legal_name, address, email, phone, registration }

@@ -67,7 +67,7 @@ impl Numbers {
 }
 
 impl StockBody {
-    /// All numbers.
+    /// Builds the API representation of a pool's stock with exact numbers.
     pub fn exact(pool: &Pool) -> Self {
         Self::sale(pool, Disclosure::Exact, None)
     }

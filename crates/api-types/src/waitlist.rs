@@ -108,7 +108,8 @@ impl WaitlistEntryBody {
         }
     }
 
-    /// An entry in a sale with a draw, where positions have no maximum.
+    /// Builds the API representation of a waitlist entry in a sale with a draw. Unlike in other
+    /// sales, its position is not capped.
     pub fn in_draw(
         entry: &WaitlistEntry,
         ahead: Option<Ahead>,
@@ -122,7 +123,7 @@ impl WaitlistEntryBody {
         }
     }
 
-    /// Adds the address, for its owner.
+    /// Sets the decrypted delivery address, for a response to the entry's buyer.
     #[must_use]
     pub fn with_address(mut self, address: Option<DeliveryAddress>) -> Self {
         self.address = address;
@@ -195,7 +196,7 @@ pub struct StaffEntryBody {
 }
 
 impl StaffEntryBody {
-    /// Shows an entry.
+    /// Builds the staff view of a waitlist entry, which includes the customer's id.
     pub fn of(entry: &WaitlistEntry, place: Option<u32>, removal_reason: Option<String>) -> Self {
         let WaitlistEntryBody {
             object,

@@ -130,7 +130,7 @@ impl DeliveryBody {
         }
     }
 
-    /// An attempt that was a test.
+    /// Builds the API representation of a test delivery to a webhook, which has no event.
     pub fn of_test(delivery: &Delivery) -> Self {
         Self { event: None, ..Self::of(delivery) }
     }

@@ -55,7 +55,7 @@ pub struct WishBody {
 }
 
 impl WishBody {
-    /// Shows an item. Staff see exact stock.
+    /// Builds the API representation of a wishlist item. With `staff`, the stock is exact.
     pub fn of(wish: &Wish, now: Millis, staff: bool) -> Self {
         let Wish { item, pool, discontinued, .. } = wish;
         let sale = wish.sale.as_ref().map(|sale| SaleContext {

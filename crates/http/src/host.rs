@@ -30,7 +30,8 @@ pub trait Host: Send + Sync {
     fn role<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<Role>>;
     /// Returns whether a role has the permission for the operation of this name.
     fn allows(&self, role: Role, operation: &str) -> bool;
-    /// Refuses a click as sold out, if the API would. On `false`, the page has to call the API.
+    /// Checks whether the API would refuse this purchase as sold out, without placing an order. On
+    /// `false`, the page has to call the API.
     fn is_sold_out<'a>(&'a self, click: Click<'a>) -> BoxFuture<'a, bool>;
     /// Waits in the load shedder's queue for a purchase or waitlist entry, and returns its
     /// priority.
@@ -43,7 +44,7 @@ pub trait Host: Send + Sync {
     fn admit_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Option<Priority>>;
     /// Delays the request for a cached page under load. It is never refused.
     fn admit_cached_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, ()>;
-    /// Delays the refusal of a page that was shed.
+    /// Waits before a page request is refused by load shedding, which slows down retries.
     fn hold_back(&self) -> BoxFuture<'_, ()>;
     /// Returns whether the node's threads are overloaded.
     fn is_busy(&self) -> bool;
@@ -71,14 +72,14 @@ pub trait Host: Send + Sync {
     fn shop(&self) -> Option<ShopState>;
     /// The width and height of an uploaded picture in this node's rows.
     fn picture_size(&self, id: ImageId) -> Option<(u32, u32)>;
-    /// What the node's configuration says of the shop.
+    /// Returns the shop's defaults from this node's configuration.
     fn defaults(&self) -> ShopDefaults;
     /// Returns the URL of the shop's address, if this `Host` header has one of the shop's other
     /// names.
     fn redirect_from(&self, host: &str) -> Option<String>;
     /// Fetches the metrics of another node.
     fn peer_metrics<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Bytes>>;
-    /// The public chain of drand.
+    /// Returns the parameters of quicknet, the public drand randomness chain.
     fn quicknet(&self) -> Chain;
 }
 

@@ -25,7 +25,8 @@ pub struct ReadScope {
 }
 
 impl ReadScope {
-    /// Runs a page in a scope that begins now.
+    /// Runs a page's future in a new task-local read scope, which tracks its start time and its
+    /// writes so that its reads can share one consistency check.
     pub fn run<F: Future>(page: F) -> impl Future<Output = F::Output> {
         CURRENT.scope(Cell::new(Self { since: Instant::now(), written: Revision::default() }), page)
     }

@@ -19,7 +19,7 @@ impl Locale {
         if amount < 0 { format!("-{text}") } else { text }
     }
 
-    /// The same without the currency: `1,234.50`.
+    /// Formats an amount of minor units with `exponent` decimals and no currency: `1,234.50`.
     pub fn amount(self, amount: i64, exponent: u8) -> String {
         let number = self.decimal(amount.unsigned_abs(), exponent);
         if amount < 0 { format!("-{number}") } else { number }
@@ -51,7 +51,7 @@ impl Locale {
         self.instant(ms, zone, "%M")
     }
 
-    /// The same to the second.
+    /// Formats an instant as a date and time in `zone`, including seconds and the zone's name.
     pub fn exact_date_time(self, ms: i64, zone: &Zone) -> String {
         self.instant(ms, zone, "%M:%S")
     }

@@ -14,7 +14,8 @@ static SOURCES: &[(&str, &[&str])] = include!(concat!(env!("OUT_DIR"), "/sources
 static BUNDLES: LazyLock<Vec<FluentBundle<FluentResource>>> =
     LazyLock::new(|| SOURCES.iter().map(|(tag, files)| bundle(tag, files)).collect());
 
-/// Keeps what parses. The catalogue's tests report the rest.
+/// Builds a language's Fluent bundle from the contents of its files. Entries with syntax errors are
+/// skipped; the catalogue's tests report them.
 fn bundle(tag: &str, files: &[&str]) -> FluentBundle<FluentResource> {
     let mut bundle = FluentBundle::new_concurrent(vec![tag.parse().unwrap_or_default()]);
     // Isolation marks would end up in mail subjects, links and codes that people copy.
@@ -83,7 +84,8 @@ impl Locale {
         self.lookup(id, args).unwrap_or_else(|| id.to_owned())
     }
 
-    /// Formats a message whose id is computed, such as the name of a status.
+    /// Formats the message `id`, falling back to the base language and then to English. Returns
+    /// `None` if none of them has it.
     pub fn lookup(self, id: &str, args: Option<&Args<'_>>) -> Option<String> {
         let fallbacks = iter::once_with(|| self.base()).chain([Self::ENGLISH]);
         iter::once(self).chain(fallbacks).find_map(|locale| {

@@ -45,7 +45,9 @@ impl Zone {
         &self.0
     }
 
-    /// Reads a local time such as `2026-10-23T10:00`, also with seconds, or a space for the `T`.
+    /// Parses a local time in this zone, such as `2026-10-23T10:00`, into milliseconds since 1970.
+    /// Accepts seconds, and a space for the `T`. Fails if a clock change skips or repeats that
+    /// time.
     pub fn parse_local(&self, text: &str) -> Result<i64, LocalTimeError> {
         use LocalTimeError::{Invalid, Repeated, Skipped};
 
@@ -97,7 +99,7 @@ impl Default for Zone {
     }
 }
 
-/// An instant outside jiff's years, -9999 to 9999, becomes the nearest one inside them.
+/// Converts milliseconds since 1970 to a timestamp, clamped to the years -9999 to 9999.
 fn timestamp(ms: i64) -> Timestamp {
     Timestamp::from_millisecond(ms).unwrap_or(if ms < 0 { Timestamp::MIN } else { Timestamp::MAX })
 }

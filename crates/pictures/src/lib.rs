@@ -82,8 +82,8 @@ impl Error {
     }
 }
 
-/// Makes the sizes of a JPEG, PNG or WebP file, the smallest first. A size is left out if the next
-/// larger file is within its limit on bytes, or would be hardly larger.
+/// Creates the resized copies of a JPEG, PNG or WebP file, smallest first. Skips a size if the next
+/// larger file already fits that size's byte limit, or if it would save no more than a tenth.
 pub fn make_sizes(file: &[u8]) -> Result<Vec<Made>, Error> {
     catching_panics(|| {
         let (source, mut sizes) = (Source::decode(file, &TARGETS[0])?, Vec::new());

@@ -89,7 +89,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The entry that `read` makes of a line.
+    /// Builds an entry with `read`, sets its line number, and marks it as wrong if `read` recorded
+    /// any error.
     pub(super) fn entry(&mut self, line: &Line, read: impl FnOnce(&mut Self) -> Entry) -> Entry {
         let wrong_before = self.fields.count();
         let entry = read(self);
@@ -100,7 +101,8 @@ impl<'a> Reader<'a> {
         self.fields.wrong(pointer(line, column), code, detail);
     }
 
-    /// The value that `read` finds in a cell.
+    /// Parses a cell with `read`. Returns `None` if the cell is empty, or if parsing fails, which
+    /// is recorded as an error with `code`.
     pub(super) fn value<T, E: Display>(
         &mut self,
         line: &Line,
@@ -124,7 +126,8 @@ impl<'a> Reader<'a> {
         self.wrong(line, column, code, &format!("cannot read {shown:?}: {why}"));
     }
 
-    /// A name or a description.
+    /// Cleans and validates a product's name or description, depending on `column`, and records any
+    /// error.
     pub(super) fn text(&mut self, line: &Line, column: &str, text: &str) -> Option<String> {
         let is_multiline = column == "description";
         let max = if is_multiline { DESCRIPTION_CHARS_MAX } else { NAME_CHARS_MAX };
@@ -243,7 +246,7 @@ impl<'a> Reader<'a> {
         Some(self.fields.text(pointer(line, "sku"), line.filled("sku")?, SKU_CHARS_MAX, false))
     }
 
-    /// The options with these names and values.
+    /// Cleans and validates name-value pairs as a variant's options, and records any error.
     pub(super) fn options(&mut self, line: &Line, pairs: &[(String, String)]) -> Options {
         if pairs.is_empty() {
             return Options::new();

@@ -104,7 +104,8 @@ impl Entry {
         self.options.iter().map(|(name, value)| format!("option {name}\n{value}"))
     }
 
-    /// The id that it gets as a new variant of this parent.
+    /// Returns the id for this entry as a new variant: the id in the file, or else one derived from
+    /// `parent` and the entry's options.
     pub(super) fn variant_id(&self, parent: ProductId) -> ProductId {
         let parts = ["variant".to_owned(), parent.to_string()].into_iter();
         self.id.unwrap_or_else(|| id_of(&parts.chain(self.option_texts()).collect::<Vec<_>>()))

@@ -20,12 +20,13 @@ impl Reader<'_> {
         self.text(line, "name", &name)
     }
 
-    /// A description from plain text, which the storefront will read as Markdown.
+    /// Converts a plain-text description from another shop's export to Markdown, and validates it.
     pub(super) fn foreign_description(&mut self, line: &Line, text: &str) -> Option<String> {
         self.text(line, "description", &html::as_markdown(text))
     }
 
-    /// For a foreign file, removes the forbidden characters from a text and cuts it to `max`.
+    /// Trims a text. If the file is another shop's export, also removes forbidden characters and
+    /// shortens the text to `max` characters, noting both in the report.
     pub(super) fn fitted(
         &mut self,
         line: &Line,
@@ -87,7 +88,8 @@ impl Reader<'_> {
         None
     }
 
-    /// Sets a product's picture, unless it has one.
+    /// Sets a product's picture URL from another shop's export. A second picture or an invalid URL
+    /// is skipped and noted in the report.
     pub(super) fn foreign_picture(&mut self, line: &Line, url: &str, product: &mut Entry) {
         let url = encoded(url.trim());
         if url.is_empty() || product.image_url.as_ref() == Some(&url) {
@@ -102,7 +104,8 @@ impl Reader<'_> {
         }
     }
 
-    /// An entry with the stock of a line, which may be oversold or not counted.
+    /// Returns an entry with only the stock of a line from another shop's export. Negative, missing
+    /// or untracked stock is marked as unknown.
     pub(super) fn foreign_stock(&mut self, line: &Line) -> Entry {
         let cell = line.cell("stock");
         let stock = if cell.eq_ignore_ascii_case("parent")
@@ -121,7 +124,8 @@ impl Reader<'_> {
         Entry { stock, is_stock_unknown: stock.is_none(), ..Entry::default() }
     }
 
-    /// Moves the variants' shipping flags to their parent.
+    /// Moves the variants' `no_shipping` flags to their parent. If they disagree, the parent needs
+    /// shipping and the report gets a note.
     pub(super) fn foreign_shipping(&mut self, family: &mut Family) {
         let said: Vec<_> =
             family.variants.iter_mut().filter_map(|it| it.flags.remove("no_shipping")).collect();
@@ -133,7 +137,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Drops each SKU that several products have.
+    /// Removes an SKU from all entries that have it if it occurs more than once in the file, and
+    /// notes that in the report.
     pub(super) fn drop_shared_skus(&mut self, families: &mut [Family]) {
         let mut uses: BTreeMap<String, usize> = BTreeMap::new();
         for sku in families.iter().flat_map(Family::entries).filter_map(|it| it.sku.clone()) {

@@ -41,7 +41,8 @@ pub(super) fn text(html: &str, keeps_lines: bool) -> String {
     text.done
 }
 
-/// Markdown that shows this text. Staff edit it later, so it gets backslashes only if it needs them.
+/// Escapes plain text so that it renders unchanged as Markdown. Staff edit it later, so text
+/// without markup gets no backslashes.
 pub(super) fn as_markdown(text: &str) -> String {
     let lines = text.lines().map(|line| line.split_at(if line.starts_with("- ") { 2 } else { 0 }));
     let mut shown = String::new();

@@ -48,7 +48,9 @@ pub(super) enum Target {
 /// Products by their folded name.
 type Namesakes = BTreeMap<String, VecDeque<Arc<Product>>>;
 
-/// The target of each family, in their order.
+/// Decides for each family (a product with its variants) whether it is new or which stored product
+/// it refers to, matching by id or SKU and then by name. Returns the results in the order of
+/// `families`.
 pub(super) fn targets(
     rows: &ReadView,
     families: &[Family],
@@ -129,8 +131,8 @@ fn fold(name: &str) -> String {
     blank::fold(name).to_lowercase().split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// Adds the products of each name that no other line has taken, in one pass over the catalogue.
-/// Returns the names that any product has.
+/// Scans the catalogue once and fills `namesakes` with the stored products that have each name,
+/// except those in `taken`. Returns the names for which a product exists, taken or not.
 fn find_namesakes(
     rows: &ReadView,
     taken: &BTreeSet<ProductId>,
@@ -153,7 +155,8 @@ fn find_namesakes(
     used
 }
 
-/// Whether a family says nothing new about a product, stock aside.
+/// Checks whether importing `family` would leave `product` and its variants unchanged, ignoring
+/// stock.
 fn is_identical(family: &Family, product: &Product, rows: &ReadView) -> bool {
     let is_same = |entry: &Entry, product: &Product| {
         changes::of(entry, product).columns.is_empty()
@@ -179,7 +182,9 @@ fn has_stock_of(family: &Family, product: &Product, rows: &ReadView) -> bool {
     family.entries().filter_map(|entry| entry.stock).sum::<u64>() == own + of_variants
 }
 
-/// The target of a changed line, if products have its name.
+/// Matches a family to the stored `products` with the same name. Returns the product to update if
+/// there is exactly one and `same_name` allows that. Any other match is recorded as an error.
+/// Returns `None` if `products` is empty.
 fn by_name(
     family: &Family,
     products: &VecDeque<Arc<Product>>,

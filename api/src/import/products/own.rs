@@ -125,7 +125,7 @@ fn family_without_line(parent: &Parent, first: &mut Entry) -> Family {
     Family { is_reference: true, ..Family::of(head) }
 }
 
-/// No product has the id 0, which stands for none.
+/// Parses a product id from a cell. Returns `None` if it is invalid or 0, which no product has.
 fn id_in(cell: &str) -> Option<ProductId> {
     code::id(cell).parse().ok().filter(|id: &ProductId| id.get() != 0)
 }
@@ -256,7 +256,9 @@ fn options_of(table: &Table, line: &Line, named: &Line, reader: &mut Reader<'_>)
     reader.options(line, &pairs)
 }
 
-/// Refuses `S,M,L`, whose stock could be for each size or for all, and notes `Red, white and blue`.
+/// Checks that an option cell holds a single value. An obvious list such as `S,M,L` is an error,
+/// because its stock could be per size or in total. A doubtful case such as `Red, white and blue`
+/// only gets a note.
 fn check_one_value(line: &Line, column: &str, reader: &mut Reader<'_>) {
     let cell = line.cell(column);
     let parts: Vec<_> = cell.split([',', ';', '|']).collect();

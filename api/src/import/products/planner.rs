@@ -40,7 +40,7 @@ impl<'a> Planner<'a> {
         Self { rows, fields, report, ids, skus, planned, steps: Vec::new() }
     }
 
-    /// The commands that were planned since the last call.
+    /// Removes and returns the commands planned since the last call.
     pub(super) fn take_steps(&mut self) -> Vec<Work> {
         std::mem::take(&mut self.steps)
     }
@@ -91,7 +91,8 @@ impl<'a> Planner<'a> {
         Some(Arc::new(Product { discontinued: entry.discontinued == Some(true), ..product }))
     }
 
-    /// Plans the command that creates a product or a variant, and the one that discontinues it.
+    /// Adds `action`, which creates a product or variant, to the plan. If the entry is
+    /// discontinued, also plans that status change.
     pub(super) fn insert(
         &mut self,
         entry: &Entry,
@@ -196,7 +197,8 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Claims a product and its SKU for a line; `None` if another line has claimed the product.
+    /// Records that this entry's line imports product `id`, and reports an error if the product or
+    /// the SKU is already used. Returns `None` if an earlier line imports the same product.
     pub(super) fn claim(&mut self, id: ProductId, entry: &Entry) -> Option<()> {
         if let Some(first) = self.ids.get(&id) {
             let detail = format!("is the same product as in line {first}");

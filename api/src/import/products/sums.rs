@@ -37,7 +37,7 @@ impl Sum {
     }
 }
 
-/// Removes the total rows from a file's entries, which are in line order.
+/// Removes a spreadsheet's total and subtotal rows from `entries`, which must be in line order.
 pub(super) fn remove(entries: &mut Vec<(&Line, Entry)>, reader: &mut Reader<'_>) {
     let last = entries.last().map(|(_, entry)| entry.line);
     let name = |entry: &Entry| entry.name.clone().unwrap_or_default();

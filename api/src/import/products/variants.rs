@@ -54,7 +54,8 @@ pub(super) fn plan(
     }
 }
 
-/// The column, the code and the reason why an entry cannot become a variant.
+/// Checks whether an entry can become a new variant of `parent`. Returns `None` if it can, or else
+/// the column, code and message of the error.
 fn lack_of_room(
     rows: &ReadView,
     entry: &Entry,

@@ -34,7 +34,8 @@ pub(super) fn is_hiding(word: &str) -> Option<bool> {
 }
 
 impl Reader<'_> {
-    /// `None` if the line does not say. `others` are further columns that are read like `published`.
+    /// Checks whether any visibility column of a line marks the product as a draft. Returns `None`
+    /// if the line does not say. `others` are further columns that are read like `published`.
     pub(super) fn is_draft(&mut self, line: &Line, others: &[&str]) -> Option<bool> {
         let mut is_draft = None;
         for &column in [DRAFT.name, PUBLISHED.name].iter().chain(others) {

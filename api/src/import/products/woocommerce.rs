@@ -178,7 +178,8 @@ fn variant(line: &Line, today: Date, reader: &mut Reader<'_>) -> Entry {
     }
 }
 
-/// What products and variations both have.
+/// Reads the SKU, price and stock from the line of a product or variation. Uses the sale price if
+/// it applies `today`.
 fn offer(line: &Line, today: Date, reader: &mut Reader<'_>) -> Entry {
     let mut day = |column| {
         reader.value(line, column, "invalid", |cell| {
@@ -208,7 +209,8 @@ fn pictures(line: &Line, product: &mut Entry, reader: &mut Reader<'_>) {
     }
 }
 
-/// A description, which is HTML with `\n` for the end of a line, and `\\n` for those two characters.
+/// Converts an exported HTML description to plain text. The export writes a line break as `\n`, and
+/// those two characters as `\\n`.
 fn text(cell: &str) -> String {
     let parts: Vec<_> = cell.split(r"\\n").map(|part| part.replace("\n\\n", "\n")).collect();
     let parts: Vec<_> = parts.iter().map(|part| part.replace(r"\n", "\n")).collect();

@@ -67,7 +67,8 @@ impl Step for Work {
     }
 }
 
-/// Proposes the change that `make` finds necessary, and retries on a version conflict.
+/// Reads a product and proposes the action that `make` builds for it, retrying on a version
+/// conflict. `make` returns `None` if nothing needs to change.
 async fn change(
     call: &Call,
     id: ProductId,

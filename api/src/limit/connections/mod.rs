@@ -192,7 +192,8 @@ impl Slots {
         Some(self.slot(self.scope, address))
     }
 
-    /// Takes a spare slot beyond the limits, good for one health check.
+    /// Takes one of the few connection slots beyond the limit, which serve only a health check.
+    /// Returns `None` if all are in use.
     pub(crate) fn take_spare(&self) -> Option<Slot> {
         let mut state = self.connections.state.lock();
         (state.spare < SPARE_SLOTS).then(|| {
@@ -229,7 +230,7 @@ pub(crate) struct Slot {
 }
 
 impl Slot {
-    /// Notified once the slot has gone to another connection.
+    /// Returns the signal that fires when this connection is evicted to make room for another.
     pub(crate) fn eviction(&self) -> Arc<Notify> {
         Arc::clone(&self.eviction)
     }

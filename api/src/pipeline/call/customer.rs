@@ -23,7 +23,8 @@ pub(crate) struct Customer {
 }
 
 impl Customer {
-    /// The caller.
+    /// Returns the authenticated caller as a customer. A first-time user from an external issuer
+    /// gets the name in their token.
     pub(crate) fn caller(call: &Call) -> Result<Self, Problem> {
         let caller = call.caller()?;
         let token = || bearer::sent(&call.headers).ok().flatten();

@@ -65,7 +65,8 @@ pub(crate) struct Call {
 }
 
 impl Call {
-    /// The caller. Routes that are not public always have one.
+    /// Returns the authenticated caller, or fails with `token_missing`, which can happen only on a
+    /// public route.
     pub(crate) fn caller(&self) -> Result<Caller, Problem> {
         self.caller.ok_or_else(|| Problem::new(Code::TokenMissing))
     }
@@ -80,7 +81,8 @@ impl Call {
         self.inner_id.parse().map_err(|_| Problem::new(Code::NotFound))
     }
 
-    /// The typed body. If the request has a key, the same parse gives its fingerprint.
+    /// Deserializes the JSON body. If the request has an idempotency key, also computes and caches
+    /// the request's fingerprint.
     pub(crate) fn json<T: DeserializeOwned>(&self) -> Result<T, Problem> {
         let mac = self.key.as_ref().map(|_| self.fingerprint_key()).transpose()?;
         body::parse(&self.headers, &self.body, self.route.body_optional, |tree| {
@@ -119,7 +121,8 @@ impl Call {
         idempotency::fingerprint(mac, self.route, &self.path_id, body)
     }
 
-    /// The receipt key of a keyed request.
+    /// Returns the scope and fingerprint under which this request's outcome is stored for retries,
+    /// or `None` without an `Idempotency-Key`. `principal` identifies the key's owner.
     fn receipt_key(&self, principal: &[u8]) -> Result<Option<ReceiptKey>, Problem> {
         let Some(key) = self.key.as_deref() else { return Ok(None) };
         let mac = self.fingerprint_key()?;
@@ -200,13 +203,15 @@ impl Call {
         preferred.filter(can_store).unwrap_or(Language::English)
     }
 
-    /// Refuses a request that names an e-mail address too often.
+    /// Counts the request against the rate limit of the e-mail address that it names, and fails if
+    /// that is exceeded.
     pub(crate) fn limit_email(&self, email: EmailIndex, device: Device) -> Result<(), Problem> {
         let checked = self.address.and_then(|_| self.app.limits.check_email(email, device));
         checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)
     }
 
-    /// Refuses a client that has requested too many mails.
+    /// Counts a requested mail against the rate limit of the client's IP address, and fails if that
+    /// is exceeded.
     pub(crate) fn limit_mail(&self) -> Result<(), Problem> {
         let checked = self.address.and_then(|client| self.app.limits.check_mail(client.ip));
         checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)

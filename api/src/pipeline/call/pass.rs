@@ -19,7 +19,9 @@ impl Call {
         self.pass_of(self.caller()?.id, access_code)
     }
 
-    /// The pass of a customer, who is not the caller if staff order for them.
+    /// Builds a customer's credentials for a sale: the hashes of the access code and of the
+    /// identity claim in the caller's token. The claim is left out if staff order for the customer.
+    /// Fails after too many wrong codes.
     pub(crate) fn pass_of(&self, customer: UserId, code: Option<&str>) -> Result<Pass, Problem> {
         let caller = self.caller()?;
         let claim = caller.claim.filter(|_| caller.id == customer);
@@ -44,8 +46,9 @@ impl Call {
         self.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))
     }
 
-    /// Counts a guess before proposing, so that parallel guesses get no more tries than sequential
-    /// ones. The rules still validate the code, because this node may not have applied it yet.
+    /// Applies the rate limit on wrong access codes. It runs before proposing, so that parallel
+    /// guesses get no more tries than sequential ones. The rules still validate the code, because
+    /// this node may not have applied it yet.
     fn limit_guesses(&self, customer: UserId, hash: Digest) -> Result<(), Problem> {
         let exists = self.app.node.read(|rows| rows.get::<AccessCode>(hash).is_some())?;
         let address = self.address.filter(|address| !address.is_shared).map(|address| address.ip);

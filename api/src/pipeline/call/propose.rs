@@ -191,7 +191,8 @@ impl Call {
     }
 }
 
-/// The outcome does not fit the command that was proposed: a bug.
+/// Returns an internal error for a reply whose outcome does not match the proposed command, which
+/// is a bug. Logs the kind of an unexpected success.
 pub(crate) fn unexpected(reply: &Reply) -> Problem {
     // Only the kind is logged: outcomes hold rows, and those may hold personal data.
     let kind = match &reply.outcome {

@@ -106,7 +106,8 @@ impl Call {
         })?)
     }
 
-    /// The consistency of this read.
+    /// Returns the read consistency that the query asks for, or else the default of the route or
+    /// node.
     pub(crate) fn consistency(&self) -> Result<Consistency, Problem> {
         let default = match self.route.reads {
             Reads::Local => Consistency::Local,

@@ -34,7 +34,8 @@ struct ListBody<'a, T> {
 }
 
 impl Call {
-    /// The page of a list that this request asks for. `filters` are query parameters.
+    /// Parses the direction, limit and cursor of a list request. The cursor must have been issued
+    /// for the same list and the same values of the query parameters in `filters`.
     pub(crate) fn page_of<P: Position>(
         &self,
         list: ListName,
@@ -46,7 +47,8 @@ impl Call {
         Ok(PageRequest { list, direction, after, limit })
     }
 
-    /// A page of a list.
+    /// Builds the JSON response for one page of a list, with a signed cursor if there is a `next`
+    /// position.
     pub(crate) fn page<T: Serialize>(
         &self,
         list: &ListName,
@@ -77,8 +79,8 @@ impl Call {
         Ok(ApiResponse::json(self.route, body)?.decided(reply))
     }
 
-    /// The object itself if the caller accepts that, or else its JSON. `T` must be the type that the
-    /// operation declares.
+    /// Builds a response that carries `body` as a Rust value if an in-process caller accepts that,
+    /// or else as JSON. `T` must be the type that the operation declares.
     pub(crate) fn typed<T: Serialize + Send + Sync + 'static>(
         &self,
         body: T,

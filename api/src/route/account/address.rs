@@ -97,7 +97,7 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
     Ok(answer.located(format!("{}/{}", call.route.operation.path, address.id)))
 }
 
-/// The address after a write.
+/// Returns the address row in a write's reply, and the response that shows it with its `ETag`.
 fn answer<'r>(call: &Call, reply: &'r Reply) -> Result<(&'r Address, ApiResponse), Problem> {
     let Outcome::Done(Done::Address(address)) = &reply.outcome else {
         return Err(unexpected(reply));

@@ -106,7 +106,8 @@ async fn verify(call: Call) -> Result<ApiResponse, Problem> {
     limited(&call, (index, Device::Unknown), work).await
 }
 
-/// Asks for a mail with a code.
+/// Proposes the command that stores a one-time code's MAC and queues the mail with the code. Fails
+/// if the client has requested too many mails.
 async fn request(
     call: &Call,
     purpose: CodePurpose,
@@ -203,7 +204,8 @@ async fn refresh(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&tokens_of(&call, decided_session(&reply)?)?, &reply)
 }
 
-/// Verifies the token but not that its session is open, so that logging out twice succeeds.
+/// Closes the session of the request's token. Verifies the token but not that its session is open,
+/// so that logging out twice succeeds.
 async fn log_out(call: Call) -> Result<ApiResponse, Problem> {
     let bearer = pipeline::bearer(&call.app, &call.headers)?;
     let bearer = bearer.ok_or_else(|| Problem::new(Code::TokenMissing))?;

@@ -28,12 +28,13 @@ pub(super) struct CodeScope {
 }
 
 impl CodeScope {
-    /// Signing up with this address.
+    /// Returns the scope of a one-time code for signing up with this e-mail address.
     pub(super) fn sign_up(email: EmailIndex) -> Self {
         Self { purpose: CodePurpose::SignUp, email, address: email, context: "sign_up".to_owned() }
     }
 
-    /// Moving one account to this address, while it keeps its present address and password.
+    /// Returns the scope of a one-time code for changing a user's e-mail address to `email`. The
+    /// code stops working if the account's address or password changes first.
     pub(super) fn email_change(
         email: EmailIndex,
         user: UserId,
@@ -67,7 +68,7 @@ impl CodeScope {
         if matches!(self.purpose, CodePurpose::SignIn | CodePurpose::Withdrawal) { 8 } else { 6 }
     }
 
-    /// A new code, and its MAC.
+    /// Generates a random one-time code, and returns it with its MAC for this scope.
     pub(super) fn draw(&self, call: &Call) -> Result<(OneTimeCode, [u8; 32]), Problem> {
         let code = OneTimeCode::draw(self.digits()).map_err(|_| Problem::new(Code::Internal))?;
         let mac = self.mac(&call.ring()?.own.code.active.1, &code);
@@ -100,7 +101,7 @@ impl CodeScope {
     }
 }
 
-/// A mail for the outbox, sealed for a fresh id.
+/// Builds and encrypts a mail for the outbox. Returns its new effect id and the ciphertext.
 pub(super) fn sealed_letter(
     call: &Call,
     to: &EmailAddress,

@@ -39,7 +39,8 @@ pub(super) fn refund(call: &Call, (email, device): (EmailIndex, Device), problem
     }
 }
 
-/// The address in the field `email`, and its keyed hash.
+/// Parses an e-mail address and returns it with its keyed lookup hash. Errors refer to the field
+/// `email`.
 pub(crate) async fn read_email(
     call: &Call,
     typed: &str,
@@ -107,7 +108,8 @@ pub(crate) struct NewAccount<'b> {
 }
 
 impl NewAccount<'_> {
-    /// Checks every field. The address is `None` only if `fields` has an error for it.
+    /// Validates a new account's e-mail address, password, name and phone number, recording errors
+    /// in `fields`. Returns the address, if it is valid, and the profile.
     pub(crate) fn check(self, call: &Call, fields: &mut Fields) -> (Option<EmailAddress>, Profile) {
         let email = fields.accept("/email", EmailAddress::parse(self.email));
         let local = email.as_ref().map_or("", EmailAddress::local);
@@ -155,7 +157,8 @@ pub(crate) async fn new_password_hash(
     Ok(call.app.passwords.hash(password).await?)
 }
 
-/// Checks a new password for an account.
+/// Fails with a field error at `at` if a new password breaks the password rules, which also compare
+/// it with the account's e-mail address and the shop's name.
 pub(super) fn require_strong(
     call: &Call,
     password: &Password,

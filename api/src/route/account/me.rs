@@ -81,7 +81,8 @@ pub(super) async fn current(call: &Call) -> Result<Arc<User>, Problem> {
     user.ok_or_else(none)
 }
 
-/// Opens the account of a user; 404 without one.
+/// Unlocks a user's data key, so that the account's encrypted fields can be read. Fails with 404 if
+/// the user has no account.
 pub(super) fn unlock<'u>(call: &Call, user: &'u User) -> Result<UnlockedAccount<'u>, Problem> {
     UnlockedAccount::of(&call.app.keys, user)?.ok_or_else(|| Problem::new(Code::NotFound))
 }
@@ -205,7 +206,7 @@ async fn sessions(call: Call) -> Result<ApiResponse, Problem> {
     sessions_of(&call, user).await
 }
 
-/// The open sessions of a user.
+/// Responds with one page of a user's open sessions.
 pub(crate) async fn sessions_of(call: &Call, id: UserId) -> Result<ApiResponse, Problem> {
     let list = ListName::new("sessions").filter("user", Some(&id.to_string()));
     let PageRequest { list, direction, after, limit } = call.page_of(list, &[])?;

@@ -58,7 +58,8 @@ routes! {
     } => remove;
 }
 
-/// Checks a typed code by this machine's clock: apps follow real time, and log time may not.
+/// Checks a second-factor code. Without a `factor`, every code is wrong. Uses this machine's clock,
+/// because authenticator apps follow real time and log time may not.
 pub(super) fn checked(
     key: &DataKey,
     factor: Option<&SecondFactor>,
@@ -126,7 +127,9 @@ async fn remove(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&(), &reply)
 }
 
-/// Checks the password and the code of a request. Returns the caller's data key and the results.
+/// Verifies the request's password and checks its second-factor code. Returns the caller's data key
+/// and a removal command that carries the result of the code check. A wrong code is not an error
+/// here.
 async fn both_factors(call: &Call) -> Result<(DataKey, SecondFactorRemove), Problem> {
     let SecondFactorChangeRequest { current_password, code } = call.json()?;
     let user = current(call).await?;

@@ -80,7 +80,8 @@ async fn log_in(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&LoginBody { tokens, device_token: device::token(&ring.own, email) }, &reply)
 }
 
-/// Uses up a code for the caller's own address, in place of their password.
+/// Verifies and consumes a sign-in code mailed to the caller, as proof of identity in place of a
+/// password.
 pub(super) async fn confirm(
     call: &Call,
     address: &EmailAddress,

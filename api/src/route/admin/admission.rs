@@ -41,7 +41,8 @@ impl AdmissionFields {
     }
 }
 
-/// The draw of an opening, if it has one.
+/// Builds the draw plan from a sale's requested `opening`, recording invalid fields. Returns `None`
+/// for a first-come sale.
 fn draw(
     call: &Call,
     sale: SaleId,

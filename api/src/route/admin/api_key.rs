@@ -115,7 +115,8 @@ fn scopes(names: &[String], fields: &mut Fields) -> Scopes {
     scopes
 }
 
-/// Networks such as `203.0.113.0/24`, and single addresses.
+/// Parses networks such as `203.0.113.0/24` and single IP addresses. Invalid ones are recorded in
+/// `fields` and skipped.
 fn networks(texts: &[String], fields: &mut Fields) -> Vec<Network> {
     let mut networks = Vec::new();
     for (at, text) in texts.iter().enumerate() {

@@ -73,13 +73,15 @@ fn entry_body(call: &Call, entry: &AuditEntry) -> AuditEntryBody {
     }
 }
 
-/// The reason in a request, sealed for its target.
+/// Reads and validates the `reason` in the request body, and encrypts it for the audit entry about
+/// `target`.
 fn reason(call: &Call, target: &str) -> Result<Sealed, Problem> {
     let RevealRequest { reason } = call.json()?;
     sealed_reason(call, target, &reason, Fields::default())
 }
 
-/// A reason, checked together with other fields, and sealed for its target.
+/// Validates a reason and encrypts it for the audit entry about `target`. Also fails if `fields`
+/// already has errors.
 pub(crate) fn sealed_reason(
     call: &Call,
     target: &str,

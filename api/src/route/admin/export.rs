@@ -144,8 +144,8 @@ routes! {
     export_ledger => ledger;
 }
 
-/// Streams a file. `page` adds the rows after a position, up to a revision, and returns the next
-/// position.
+/// Streams a CSV export with `columns` as its header. `page` writes the rows after a position, up
+/// to the revision at which the export began, and returns the next position, or `None` at the end.
 pub(super) async fn file<P: Send + 'static>(
     call: Call,
     columns: Vec<&'static str>,
@@ -185,7 +185,8 @@ fn yielding<S: Stream>(parts: S) -> impl Stream<Item = S::Item> {
     })
 }
 
-/// The response has begun, so an error can only end it.
+/// Converts a problem to an I/O error that aborts a streamed response, whose status is already
+/// sent.
 pub(super) fn cut_off(problem: &Problem) -> io::Error {
     io::Error::other(problem.code().as_str())
 }
@@ -252,7 +253,9 @@ struct FileKind {
     has_numbers: bool,
 }
 
-/// A file with the `lines` of each order that is found.
+/// Streams a CSV export with the rows that `lines` builds for each order matching `search`. Skips
+/// test orders in production and orders whose status changed after `labeled_at`. A file for labels
+/// also skips orders with a payment under review or an open withdrawal.
 async fn order_file(
     call: Call,
     search: OrderSearch,

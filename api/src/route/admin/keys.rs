@@ -93,7 +93,8 @@ fn keyring(rows: &ReadView) -> Keyring {
     rows.get::<Keyring>(()).map(|row| (*row).clone()).unwrap_or_default()
 }
 
-/// The keyring as the cluster has it now, and the version in the path.
+/// Reads the keyring linearizably, and returns it with the master key version that the path names.
+/// Fails with 404 for an unknown version.
 async fn current(call: &Call) -> Result<(Keyring, MasterVersion), Problem> {
     let number: u32 = call.id()?;
     let EmptyBody {} = call.json()?;
@@ -182,7 +183,7 @@ async fn sealed_with<R: Declared>(
 /// Keys of an index looked at in one step.
 const INDEX_STEP: usize = 4096;
 
-/// How many users have a key that a version of the master key wraps.
+/// Counts the users whose data key is encrypted with this version of the master key.
 async fn users_with(call: &Call, number: u32) -> Result<u64, Problem> {
     let last = (number, UserId::new(u128::MAX));
     let (mut first, mut count) = ((number, UserId::new(0)), 0);

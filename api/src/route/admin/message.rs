@@ -65,7 +65,7 @@ type Target = fn(&Call) -> Result<PoolId, Problem>;
 const OF_SALE: Target = |call| call.id().map(PoolId::Sale);
 const OF_PRODUCT: Target = |call| call.id().map(PoolId::Product);
 
-/// The subject and the text as they are stored.
+/// Normalises and validates a message's subject and text, and returns them in that order.
 fn checked(subject: &str, text: &str) -> Result<(String, String), Problem> {
     let mut fields = Fields::default();
     let subject = fields.tidy("/subject", subject, false);

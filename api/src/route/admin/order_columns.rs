@@ -113,7 +113,8 @@ fn name_of(order: &Order) -> Cell {
     order.number().map_or_else(|| text(&order.id), |number| text(&number))
 }
 
-/// The line of an order in that file; `None` if it has no parcel.
+/// Returns an order's row in the parcel export, or `None` if it has no address or nothing left to
+/// ship.
 pub(super) fn parcel(order: &Order, customer: &OrderCustomerBody) -> Option<Vec<Cell>> {
     let address = customer.address.as_ref()?;
     let lines = order.lines.iter().filter(|line| line.units_left() > 0 && !line.extra.no_shipping);
@@ -140,14 +141,15 @@ pub(super) struct OrderColumns {
 }
 
 impl OrderColumns {
-    /// The first line of the file.
+    /// Returns the column names of the order export.
     pub(super) fn names(self) -> Vec<&'static str> {
         let [address, customer]: [&[&str]; 2] =
             if self.with_addresses { [&ADDRESS, &CUSTOMER] } else { [&[], &[]] };
         [ORDER.as_slice(), address, BOOKKEEPING.as_slice(), customer, &["tax_country"]].concat()
     }
 
-    /// The lines of an order.
+    /// Returns an order's export rows, one per order line. For labels, only the units that are left
+    /// count, and lines without any are skipped.
     pub(super) fn lines(
         self,
         order: &Order,
@@ -212,7 +214,8 @@ fn address_cells(address: &DeliveryAddress) -> [Cell; ADDRESS.len()] {
     ]
 }
 
-/// The amounts of the whole order are on its first line only, so that their columns can be summed.
+/// Returns the payment and amount cells for one order line of the export. The amounts of the whole
+/// order are on its first line only, so that their columns can be summed.
 fn bookkeeping_cells(
     order: &Order,
     line: &Line,

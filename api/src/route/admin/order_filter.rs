@@ -85,7 +85,8 @@ pub(crate) struct OrderSearch {
 }
 
 impl OrderSearch {
-    /// Reads the query of a request.
+    /// Builds an order search from the request's query parameters. Fails if filters are invalid or
+    /// conflict.
     pub(crate) async fn of(call: &Call) -> Result<Self, Problem> {
         let query = &call.query;
         let mut customers = ["customer_id", "email", "external_subject"]
@@ -168,7 +169,7 @@ fn today(call: &Call) -> Result<Date, Problem> {
     Ok(Date::of(now.plus(i64::from(offset) * 1_000)))
 }
 
-/// An id in a filter. One of another kind is an invalid value, not an empty list.
+/// Parses an optional query parameter as an id. Fails if it is not an id of type `T`.
 pub(super) fn id_of<T: FromStr>(call: &Call, name: &str) -> Result<Option<T>, Problem> {
     call.query.typed(name, "an ID of the right kind")
 }

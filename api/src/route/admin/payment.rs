@@ -94,7 +94,8 @@ fn resolution_of(body: &NewResolution, fields: &mut Fields) -> Resolution {
     }
 }
 
-/// The order of the payment in the path, and the reason in the body.
+/// Returns the order id for the payment in the path, and the body's reason, validated and encrypted
+/// for the audit log.
 fn with_reason(call: &Call) -> Result<(OrderId, Sealed), Problem> {
     let order = call.id::<PaymentId>()?.order();
     let AuditReason { reason } = call.json()?;

@@ -37,7 +37,7 @@ routes! {
     discontinue_product => discontinue;
 }
 
-/// The command, with a new id, unless a field is wrong.
+/// Validates a request for a new product, and builds the command that creates it with a new id.
 fn product_command(body: NewProduct) -> Result<ProductCreate, Problem> {
     let mut fields = Fields::default();
     fields.check(body.options.is_none(), "/options", "needs_parent", "needs a parent_id");

@@ -119,7 +119,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     call.shown(&body, revision)
 }
 
-/// A free order is paid without a capture.
+/// Checks whether an order was ever paid. This includes free orders, which have no capture.
 fn was_paid(order: &Order) -> bool {
     !order.payment.captures.is_empty() || order.paid_at().is_some()
 }
@@ -173,7 +173,8 @@ fn of_pool(order: &Order, pool: PoolId, parts: &[i64]) -> i64 {
     order.lines.iter().zip(parts).filter(|(line, _)| line.is_from(pool)).map(|(_, it)| it).sum()
 }
 
-/// Takes as much of `amount` as possible from the balances, in proportion. Returns the parts.
+/// Deducts as much of `amount` as `balances` cover, in proportion to each balance, and leaves the
+/// remainder in `amount`. Returns the deduction from each balance.
 fn take(amount: &mut i64, balances: &mut [i64]) -> Vec<i64> {
     let taken = balances.iter().sum::<i64>().min(*amount);
     let parts = split(taken, balances);

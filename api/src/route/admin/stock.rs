@@ -31,7 +31,8 @@ routes! {
     adjust_sale_stock => |call| adjust(call, PoolId::Sale);
 }
 
-/// Adjusts one pool.
+/// Handles a request to add, remove, scrap or unscrap stock of the product or sale in the path.
+/// `pool` converts the path's id to its stock pool.
 async fn adjust<T: FromStr>(call: Call, pool: fn(T) -> PoolId) -> Result<ApiResponse, Problem> {
     let pool = pool(call.id()?);
     let body: StockChange = call.json()?;

@@ -100,7 +100,7 @@ fn url(call: &Call, url: &str, fields: &mut Fields) -> String {
     url
 }
 
-/// Names of events, each once.
+/// Sorts and deduplicates event type names, and records an error for each unknown one.
 fn events(mut names: Vec<String>, fields: &mut Fields) -> Vec<String> {
     for (at, name) in names.iter().enumerate() {
         if !EVENT_NAMES.contains(&name.as_str()) {

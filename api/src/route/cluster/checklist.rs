@@ -38,7 +38,7 @@ routes! {
     send_test_mail { key: KeyRule::Stored, status: 200 } => test_mail;
 }
 
-/// The items, as this node sees them.
+/// Evaluates the shop's setup checklist from this node's rows and configuration.
 pub(super) fn items(call: &Call, cluster: &ClusterStatus, rows: &ReadView) -> Vec<ChecklistItem> {
     let options = &call.app.options;
     let node = Surroundings {
@@ -75,7 +75,8 @@ async fn test_mail(call: Call) -> Result<ApiResponse, Problem> {
     tested(&call, mailer(&call)?.send_test(to.as_str(), locale, &shop.profile)).await
 }
 
-/// The node's mailer, for one test mail within the caller's limit.
+/// Counts a test mail against the client's rate limit and returns the node's mailer. Fails if the
+/// limit is exceeded or there is no mailer.
 pub(crate) fn mailer(call: &Call) -> Result<&Mailer, Problem> {
     call.limit_mail()?;
     call.app.options.mailer.as_deref().ok_or_else(|| Problem::new(Code::NotReady))

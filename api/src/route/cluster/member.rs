@@ -92,7 +92,7 @@ async fn role_of(call: &Call, id: u64) -> Result<&'static str, Problem> {
     Ok(if learns { "learner" } else { "voter" })
 }
 
-/// Records a change, then carries it out.
+/// Records a membership change in the audit log, then applies it to the cluster.
 async fn apply(call: &Call, change: MembershipChange) -> Result<(), Problem> {
     let request = match change {
         MembershipChange::Promote(id) => ClusterRequest::PromoteMember(id),

@@ -118,7 +118,8 @@ async fn status(call: Call) -> Result<ApiResponse, Problem> {
     call.shown(&cluster_body(&call.app.node, &cluster, call.now()), Revision::new(cluster.revision))
 }
 
-/// A list that is short, as clusters are small. It has one page unless the request sends a `limit`.
+/// Responds with a page of the in-memory list `all`. Without a `limit` in the request, the page has
+/// all remaining items.
 fn short_list(call: &Call, all: &[impl Serialize], revision: u64) -> Result<ApiResponse, Problem> {
     let page: PageRequest<u64> = call.page_of(ListName::new(call.route.operation.name), &[])?;
     let limit = if call.query.get("limit").is_some() { page.limit } else { all.len() };
@@ -164,7 +165,8 @@ async fn snapshot(call: Call) -> Result<ApiResponse, Problem> {
     Ok(ApiResponse::json(call.route, &body)?.located("/v1/cluster".to_owned()))
 }
 
-/// The file is made while the client reads it.
+/// Streams a backup of this node, generating it while the client reads. Tries to record the request
+/// in the audit log first, but continues if that fails.
 async fn backup(call: Call) -> Result<ApiResponse, Problem> {
     let place = call.app.streams.enter(call.caller, call.address)?;
     // Continue without the audit entry: a backup is needed most when there is no quorum.

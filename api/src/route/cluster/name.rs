@@ -93,7 +93,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     short_list(&call, &bodies.collect::<Result<Vec<_>, _>>()?, read.revision.get())
 }
 
-/// Reads the list of names linearizably, and creates it first if it does not exist yet.
+/// Reads the shop's domain names linearizably, creating the list if it does not exist yet. Fails
+/// unless the shop orders its own certificates.
 async fn current(call: &Call) -> Result<Arc<ShopNames>, Problem> {
     let site = &call.app.options.site;
     if !site.orders_certificates() {

@@ -206,7 +206,7 @@ fn wanted(view: &ReadView, product: &Product, status: Option<&str>, part: Option
         && status.is_none_or(|status| show_product(view, product, status_of).as_str() == status)
 }
 
-/// Reads the stock and the variants of a product, and shows it.
+/// Reads a product's stock pool and variants, and returns the result of calling `show` with them.
 pub(crate) fn show_product<R>(
     view: &ReadView,
     product: &Product,
@@ -220,7 +220,8 @@ pub(super) fn visible(view: &ReadView, id: ProductId, staff: bool) -> Option<Arc
     view.get::<Product>(id).filter(|product| staff || !product.extra.is_draft)
 }
 
-/// Every product and sale has a pool. A missing one is a bug, and shown as empty.
+/// Reads the stock pool of a product or sale. A missing pool is a bug: it is logged, and an empty
+/// pool is returned.
 pub(crate) fn pool_of(view: &ReadView, id: PoolId) -> Pool {
     let Some(pool) = view.get::<Pool>(id) else {
         tracing::error!(pool = ?id, "a pool row is missing");
@@ -265,7 +266,8 @@ async fn product_stock(call: Call) -> Result<ApiResponse, Problem> {
     .await
 }
 
-/// Shows a sale; `None` if the caller may not see it.
+/// Reads a sale's stock and variants and passes them to `show`. Returns `None` if the caller may
+/// not see the sale.
 fn show_sale<R>(
     view: &ReadView,
     sale: &Sale,

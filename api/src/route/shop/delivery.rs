@@ -17,7 +17,8 @@ pub(crate) struct Delivery {
 }
 
 impl Delivery {
-    /// Checks what needs no rows.
+    /// Normalises and validates a request's delivery address, recording errors in `fields`. Sending
+    /// both `address` and `address_id` is an error. The id is not looked up.
     pub(crate) fn clean(
         call: &Call,
         address_id: Option<String>,

@@ -72,7 +72,8 @@ pub(super) async fn read_sale<R>(
     Ok(Read { value: value.map_err(|problem| problem.at(revision))?, revision })
 }
 
-/// A draw that took place stays public when its product becomes a draft.
+/// Reads a sale, or fails with 404 if it is missing or hidden. The sale of a draft product is
+/// hidden from buyers unless its draw has taken place.
 fn visible_sale(view: &ReadView, id: SaleId, staff: bool) -> Result<Arc<Sale>, Problem> {
     let took_place =
         |id| view.get::<Draw>(id).is_some_and(|it| it.root.is_some() && it.entries > 0);
@@ -157,8 +158,8 @@ async fn leaves(call: Call) -> Result<ApiResponse, Problem> {
     call.page(&list, &items, next.as_ref(), read.revision)
 }
 
-/// Streams the leaves that existed at the time of the request. They never change, so no view stays
-/// open.
+/// Streams a draw's leaves (the hashes of its entries) as text, one per line, as of the time of the
+/// request. Leaves never change, so no read view stays open.
 async fn file(call: Call) -> Result<ApiResponse, Problem> {
     let read = read_sale(&call, |view, sale| draw_of(view, &sale)).await?;
     let Draw { sale, entries, root, .. } = *read.value;
@@ -175,7 +176,8 @@ async fn file(call: Call) -> Result<ApiResponse, Problem> {
     Ok(ApiResponse { stream_bytes, immutable_tag, ..file }.tagged(entries.into()).at(read.revision))
 }
 
-/// Reads lines of the file when the client is ready for them.
+/// Returns the draw's leaves at `indexes` as lines of hex, after waiting for download memory. Fails
+/// if the node has stopped or is overloaded.
 async fn chunk(
     app: Arc<App>,
     holder: Holder,

@@ -73,8 +73,11 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     Ok(ApiResponse { stream_bytes, immutable_tag, cache_control, ..file }.at(read.revision))
 }
 
-/// Returns the smallest file of a picture that has at least the wanted size. A small size that a
-/// client has uploaded takes the place of the one that the leader has made.
+/// Chooses which stored file to serve for picture `id`: the smallest resized copy that is at least
+/// the `wanted` size, or the original if there is no such copy or no size is wanted. An uploaded
+/// small copy is preferred to a generated one. If the exact size is missing, the result may be
+/// cached for only an hour, or a second while resizing is pending. Returns `None` if the picture
+/// does not exist.
 fn find(rows: &ReadView, id: ImageId, wanted: Option<Size>, now: Millis) -> Option<Found> {
     let Image { format, bytes, .. } = *rows.get::<Image>(id)?;
     let Some(wanted) = wanted else {

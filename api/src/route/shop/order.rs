@@ -119,7 +119,8 @@ routes! {
     confirm_order => |call| step(call, |id| Action::OrderConfirm(OrderConfirm { id }));
 }
 
-/// The line of the command; `None` if its target cannot exist.
+/// Validates line number `at` of an order request and converts it for the command, recording errors
+/// in `fields`. Returns `None` unless it has exactly one well-formed sale or product id.
 pub(crate) fn requested_line(
     body: &NewLine,
     at: usize,
@@ -138,7 +139,8 @@ pub(crate) fn requested_line(
     target.map(|target| RequestedLine { target, quantity: body.quantity })
 }
 
-/// Checks everything that needs no rows, and seals the address for the customer.
+/// Builds the command that places an order. Validates what can be checked without stored data, and
+/// encrypts the address with the customer's key.
 pub(crate) fn order_command(
     body: NewOrder,
     call: &Call,
@@ -160,12 +162,12 @@ pub(crate) fn order_command(
     Ok(OrderCreate { id: fresh_id(), lines, address, expected_total, pass })
 }
 
-/// The target does not exist.
+/// Returns the 404 problem for an unknown sale or product.
 pub(crate) fn no_target() -> Problem {
     Problem::new(Code::NotFound).detail("There is no such sale or product.")
 }
 
-/// The address does not exist, or is another customer's.
+/// Returns the 404 problem for an address that is unknown or belongs to another customer.
 pub(crate) fn no_address() -> Problem {
     Problem::new(Code::NotFound).detail("There is no such address, or it is not yours.")
 }
@@ -198,7 +200,8 @@ async fn commit(call: Call) -> Result<ApiResponse, Problem> {
     answer(&call, &reply, "/v1/orders")
 }
 
-/// The order after a write.
+/// Builds the response for the order in a write's reply, with its `ETag` and a `Location` under the
+/// path `list`.
 pub(crate) fn answer(call: &Call, reply: &Reply, list: &str) -> Result<ApiResponse, Problem> {
     let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Err(unexpected(reply)) };
     let body = OrderBody::of(order);
@@ -305,8 +308,8 @@ pub(crate) fn for_owner(key: Option<&DataKey>, order: &Order) -> Result<OrderBod
     Ok(body)
 }
 
-/// Refuses an empty list or an unknown line: without lines, the whole order would be returned or
-/// refunded.
+/// Parses the lines of a partial return or refund. Records an error for a malformed line, and for
+/// an empty list, which would otherwise mean the whole order.
 pub(crate) fn lines_of_order(lines: &[NewLine], fields: &mut Fields) -> Vec<RequestedLine> {
     fields.range("/lines", lines.len(), 1..=LINES_MAX);
     let lines = lines.iter().enumerate().filter_map(|(at, line)| {

@@ -45,7 +45,8 @@ async fn set_any(call: Call) -> Result<ApiResponse, Problem> {
     set(&call, id, Some(&order), || Ok(Customer { id: order.customer, name: None })).await
 }
 
-/// The address that an order has, with its country.
+/// Returns an order's current encrypted address and its country, or `None` if either is missing or
+/// unreadable.
 fn previous(call: &Call, order: &Order) -> Option<(Sealed, CountryCode)> {
     let (sealed, owner) = (order.address.clone()?, call.data_key(order.customer).ok()??);
     let country = call.country_of(&owner.open_address(&sealed)?)?;

@@ -65,7 +65,8 @@ async fn places(call: Call) -> Result<ApiResponse, Problem> {
     call.shown(&page, outcome.read_at)
 }
 
-/// The outcome of the sale in the path: as it is now, or at the revision that is `named`.
+/// Returns the signed draw outcome of the sale in the path, either current or at the revision
+/// `named`. Fails if there is no outcome or it is not disclosed yet.
 async fn signed(call: &Call, named: Option<u64>) -> Result<Arc<SignedOutcome>, Problem> {
     let read = read_sale(call, |view, sale| {
         let draw = draw_of(view, &sale)?;

@@ -261,7 +261,9 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     call.shown(&shown(&call, &read.value)?, read.revision)
 }
 
-/// The attempt that the browser authenticated.
+/// Extracts the payment attempt number from a confirmation's `provider_order_id`. Returns `None` if
+/// neither that nor `payment_key` was sent. Fails if the id is otherwise missing, or is not this
+/// payment's.
 fn confirmed_attempt(body: &Confirmation, payment: PaymentId) -> Result<Option<u32>, Problem> {
     let pointer = "/provider_order_id";
     let Some(order_id) = &body.provider_order_id else {
@@ -345,7 +347,8 @@ async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
     }
 }
 
-/// Waits briefly until an order satisfies `is_done`. Does not wait if too many requests already do.
+/// Polls an order until it satisfies `is_done` or a short timeout passes, and in both cases returns
+/// the order and the revision read. Does not wait if too many requests already do.
 async fn when(
     call: &Call,
     id: OrderId,

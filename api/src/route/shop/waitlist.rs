@@ -119,7 +119,8 @@ async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiRespo
     Ok(call.typed(shown)?.decided(&reply).located(format!("/v1/waitlist-entries/{}", entry.id)))
 }
 
-/// An entry as it was when it joined, behind `position` others: the same for every replay.
+/// Builds the response to joining a waitlist behind `position` others, with a signed receipt for a
+/// draw entry. A replayed request gets the same response.
 async fn joined(
     call: &Call,
     entry: &WaitlistEntry,
@@ -207,7 +208,8 @@ fn positioned(
     Ok(WaitlistEntryBody::in_draw(entry, ahead, entry.lot.map(with_proof).transpose()?))
 }
 
-/// Where the order of an entry would go now.
+/// Returns a waitlist entry's encrypted delivery address: the current version of the saved address
+/// that it refers to, or else its own copy.
 pub(crate) fn address_of(view: &ReadView, entry: &WaitlistEntry) -> Option<Sealed> {
     let saved = entry.saved_address.and_then(|id| view.get::<Address>((entry.customer, id)));
     saved.map(|saved| saved.body.clone()).or_else(|| entry.address.clone())

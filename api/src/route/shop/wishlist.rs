@@ -87,7 +87,7 @@ fn wish(view: &ReadView, item: &WishlistItem) -> Option<Wish> {
     Some(Wish::of(*item, &product, sale.as_deref(), pool_of(view, item.target)))
 }
 
-/// The sale or product of the path. Text that is not an id names none.
+/// Parses the path's id as that of a sale or product, or fails with 404.
 fn target(call: &Call) -> Result<PoolId, Problem> {
     words::pool_of(&call.path_id).ok_or_else(order::no_target)
 }

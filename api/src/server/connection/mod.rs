@@ -379,7 +379,8 @@ fn own_refusal(bytes: &[u8]) -> Option<Code> {
     (is_empty && bytes.ends_with(b"\r\n\r\n")).then_some(code)
 }
 
-/// A whole response, for a client whose request was not read.
+/// Serializes a problem as a raw HTTP/1.1 response with `Connection: close`, for a client whose
+/// request was not read.
 pub(crate) fn whole_refusal(problem: &Problem) -> Vec<u8> {
     let id = format!("{:032x}", rand::random::<u128>());
     let document = problem.to_json("/", &id, Locale::ENGLISH);
@@ -470,8 +471,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for MonitoredStream<S> {
         Poll::Ready(Ok(()))
     }
 
-    /// Closes this side. Closing both while the client still sends would reset the connection, and
-    /// the client might never see the response (RFC 9112, 9.6).
+    /// Shuts down the write side, then discards a bounded amount of any unread request body.
+    /// Closing both sides while the client still sends would reset the connection, and the client
+    /// might never see the response (RFC 9112, 9.6).
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let this = &mut *self;
         if this.phase.closed_since.load(Ordering::Relaxed) == 0 {

@@ -72,7 +72,8 @@ impl Metrics {
         }
     }
 
-    /// Counts one response. A slot beyond the routes stands for a request that matches none.
+    /// Records a response's status, error code and duration in the metrics of the route at index
+    /// `slot`. An index out of range counts as an unknown route.
     pub(crate) fn count(&self, slot: usize, status: u16, code: Option<Code>, took: Duration) {
         let Some(route) = self.routes.get(slot).or(self.routes.last()) else { return };
         let place = STATUSES.iter().position(|known| *known == status);

@@ -10,7 +10,7 @@ pub(crate) fn register(registry: &mut Registry) {
     }
 }
 
-/// Adds nothing.
+/// Does nothing: process metrics are not available on this platform.
 #[cfg(not(target_os = "linux"))]
 pub(crate) fn register(_: &mut Registry) {}
 

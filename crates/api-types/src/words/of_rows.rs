@@ -66,7 +66,7 @@ pub const fn payment_word(status: order::PaymentStatus) -> PaymentStatus {
     }
 }
 
-/// How far the giving back of a capture is.
+/// Converts the refund state of a captured payment to the API's enum.
 pub const fn refund_word(refund: RefundState) -> RefundStatus {
     match refund {
         RefundState::None => RefundStatus::None,
@@ -75,7 +75,7 @@ pub const fn refund_word(refund: RefundState) -> RefundStatus {
     }
 }
 
-/// The word for a source.
+/// Converts an order's source to the API's enum.
 pub const fn source_word(source: Source) -> OrderSource {
     match source {
         Source::Direct => OrderSource::Direct,
@@ -93,7 +93,7 @@ pub const fn end_reason_word(reason: EndReason) -> OrderEnd {
     }
 }
 
-/// The word for a phase.
+/// Converts a sale's phase to the API's enum.
 pub const fn phase_word(phase: Phase) -> SaleState {
     match phase {
         Phase::Closed => SaleState::Closed,
@@ -115,7 +115,7 @@ pub const PHASES: [(&str, Phase); 6] = [
     ("discontinued", Phase::Discontinued),
 ];
 
-/// The word for a disclosure.
+/// Converts a sale's stock disclosure setting to the API's enum.
 pub const fn disclosure_word(disclosure: sale::Disclosure) -> Disclosure {
     match disclosure {
         sale::Disclosure::Exact => Disclosure::Exact,
