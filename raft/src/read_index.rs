@@ -38,7 +38,8 @@ pub(crate) async fn linearize(core: &Arc<Core>) -> Result<Revision, Failure> {
     Ok(core.state.applied().revision.unwrap_or_default())
 }
 
-/// Serves readers, one round at a time, until the node ends.
+/// Gets one confirmed read index for each batch of waiting readers, and sends it to all of them.
+/// Runs until the node stops.
 pub(crate) async fn run(core: Arc<Core>, mut rounds: Rounds) {
     while let Some(waiting) = rounds.next().await {
         let asked_at = Instant::now();

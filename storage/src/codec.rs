@@ -46,7 +46,7 @@ pub enum DecodeError {
 }
 
 impl DecodeError {
-    /// Damage, with what is wrong.
+    /// Creates the error for malformed bytes, with a description of the defect.
     pub fn malformed(text: impl Into<String>) -> Self {
         Self::Malformed(text.into())
     }
@@ -150,7 +150,8 @@ pub fn decode_versioned<T: Versioned>(bytes: &[u8], what: &str) -> Result<T, Dec
     }
 }
 
-/// What an unknown version means. Versions count from 1, so no release, however late, writes 0.
+/// Returns the error for an unknown format version: malformed for 0, which no release writes, and
+/// otherwise written by a newer release.
 fn unknown_version(what: &str, version: u8) -> DecodeError {
     if version == 0 {
         return malformed(format!("{what}: version 0"));

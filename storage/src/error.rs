@@ -76,7 +76,8 @@ impl Error {
         Self::Io { path: path.to_owned(), source }
     }
 
-    /// What it means that bytes of a file cannot be decoded: damage, or a later release.
+    /// Converts a decoding error to a storage error: the file is either corrupt or from a later
+    /// release.
     pub fn undecodable(path: &Path, error: codec::DecodeError) -> Self {
         match error {
             codec::DecodeError::Malformed(detail) => Self::corrupt(path, detail),
@@ -109,7 +110,7 @@ impl Error {
         }
     }
 
-    /// The form in which callbacks take it.
+    /// Converts this error to an `io::Error`, which is what callbacks take.
     pub(crate) fn to_io(&self) -> io::Error {
         match self {
             Self::Io { source, .. } => same_io_error(source),

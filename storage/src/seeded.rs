@@ -25,7 +25,8 @@ pub(crate) fn index_lost_with_snapshot() -> Option<TableId> {
     armed(Bug::ReceiptNotInSnapshot).then_some(ReceiptsByScope::TABLE)
 }
 
-/// [`Bug::ApplyReadsWallClock`]: the time of an entry.
+/// Returns the entry's time `now`, or the wall clock if that is later and
+/// [`Bug::ApplyReadsWallClock`] is armed.
 pub(crate) fn log_time(now: Millis) -> Millis {
     if armed(Bug::ApplyReadsWallClock) {
         return now.max(Millis::new(firstcome_fault::wall_ms()));
@@ -33,12 +34,14 @@ pub(crate) fn log_time(now: Millis) -> Millis {
     now
 }
 
-/// [`Bug::TruncateSkipped`]: the first entry that is dropped.
+/// Returns the index to truncate the log from: `first`, or one past any entry if
+/// [`Bug::TruncateSkipped`] is armed.
 pub(crate) fn first_truncated(first: u64) -> u64 {
     if armed(Bug::TruncateSkipped) { u64::MAX } else { first }
 }
 
-/// [`Bug::PurgeTooFar`]: the last entry that is removed.
+/// Returns the index to purge the log up to: `last`, or a later one if [`Bug::PurgeTooFar`] is
+/// armed.
 pub(crate) fn purged_upto(last: u64) -> u64 {
     if armed(Bug::PurgeTooFar) { last + PURGED_TOO_FAR } else { last }
 }
@@ -48,8 +51,8 @@ pub(crate) fn log_syncs(appends: bool, votes: bool) -> bool {
     !(appends && armed(Bug::AckBeforeFsync) || votes && armed(Bug::VoteNotSynced))
 }
 
-/// [`Bug::AppliedIndexInSecondTransaction`]: the transaction for the position of a checkpoint,
-/// given that of its rows.
+/// Returns the transaction in which a checkpoint writes its log position. That is `txn`, unless
+/// [`Bug::AppliedIndexInSecondTransaction`] is armed, which commits it and begins another.
 pub(crate) fn before_position(
     txn: WriteTransaction,
     db: &Database,

@@ -174,7 +174,7 @@ macro_rules! commands {
                 }
             }
 
-            /// What the actor's role must allow.
+            /// Returns the permission that an actor needs to run this command.
             pub fn needs(&self) -> Needs {
                 match self {
                     $(Self::$name(command) => command.needs(),)*

@@ -361,7 +361,7 @@ fn receipt_key(command: &Command) -> Option<ReceiptKey> {
     command.receipt.filter(|_| command.actor != Actor::Node)
 }
 
-/// A refusal that stores no receipt.
+/// Ends the decision with a refusal, without storing a receipt for retries.
 fn refuse<V: View>(draft: Draft<'_, V>, refusal: Refusal) -> Decision {
     end(draft, Answer::Decided(Outcome::Refused(refusal)), None, None)
 }

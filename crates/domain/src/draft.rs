@@ -87,7 +87,7 @@ impl<'a, V: View> Draft<'a, V> {
         After(self)
     }
 
-    /// The log entry that decides.
+    /// Returns the revision and log time of the log entry that is being decided.
     pub(crate) const fn stamp(&self) -> Stamp {
         self.stamp
     }
@@ -112,7 +112,7 @@ impl<'a, V: View> Draft<'a, V> {
 
     // Reads. Each asks the view at most once per row.
 
-    /// One row as it is now.
+    /// Reads a row by its key, including this draft's own writes.
     pub(crate) fn get<R: Declared>(&mut self, key: R::Key) -> Option<Arc<R>> {
         let slot = self.slot::<R>(key);
         slot.now.as_ref().and_then(R::from_any).cloned()
@@ -195,7 +195,8 @@ impl<'a, V: View> Draft<'a, V> {
         *self.base_next_due.get_or_init(|| self.base.next_due())
     }
 
-    /// The rows of one kind that were written, as they were and as they are.
+    /// Returns each written row of type `R` as `(before, after)`. `before` is `None` for a new row,
+    /// and deleted rows are left out.
     pub(crate) fn written<R: Declared>(&self) -> impl Iterator<Item = (Option<&R>, &R)> {
         self.slots.written_in(R::TABLE).filter_map(|slot| {
             let now = slot.now.as_ref().and_then(R::from_any)?;
@@ -283,7 +284,7 @@ impl<'a, V: View> Draft<'a, V> {
         &self.events
     }
 
-    /// The movements so far.
+    /// Returns the stock movements that this draft has recorded so far.
     pub(crate) fn movements(&self) -> &[LedgerEntry] {
         &self.movements
     }

@@ -41,7 +41,8 @@ pub fn is_due(view: &impl View, now: Millis) -> bool {
         || image::abandoned(view, now).is_some()
 }
 
-/// Drops at most `room` rows, and returns how many it dropped.
+/// Deletes at most `room` expired rows, such as sessions, API keys and e-mail codes. Returns how
+/// many it deleted.
 pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> usize {
     let (now, mut left) = (draft.now(), room);
     for (_, id) in sessions(draft.base(), now, left) {

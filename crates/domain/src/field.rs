@@ -50,7 +50,7 @@ pub struct Invalid {
 }
 
 impl Invalid {
-    /// An error without limits.
+    /// Creates an error for the field at a JSON pointer, without a minimum or maximum.
     pub fn new(pointer: impl Display, code: impl Into<Cow<'static, str>>) -> Self {
         Self { pointer: pointer.to_string(), code: code.into(), ..Self::default() }
     }
@@ -86,7 +86,7 @@ impl Invalid {
         }
     }
 
-    /// The last part of the pointer.
+    /// Returns the field's name, which is the last segment of its JSON pointer.
     pub fn name(&self) -> &str {
         self.pointer.rsplit('/').next().unwrap_or_default()
     }
@@ -99,7 +99,7 @@ impl Invalid {
     }
 }
 
-/// Starts a check.
+/// Returns an empty list of field errors, on which validations can be chained.
 pub fn check() -> Errors {
     Errors(Vec::new())
 }
@@ -115,12 +115,12 @@ impl Errors {
         self
     }
 
-    /// Reports `code` unless `ok`.
+    /// Adds an error with `code` for the field at `pointer`, unless `ok`.
     pub(crate) fn require(self, ok: bool, pointer: &str, code: &'static str) -> Self {
         self.unless(ok, || Invalid::new(pointer, code))
     }
 
-    /// A number within limits.
+    /// Adds an `out_of_range` error if the value is present and outside `limits`.
     pub fn range<T: PartialOrd + TryInto<i64>>(
         self,
         pointer: impl Display,
@@ -139,7 +139,7 @@ impl Errors {
         self.unless(ok, || Invalid::new(pointer, "out_of_range").within(seconds))
     }
 
-    /// A list of at most `max` items.
+    /// Adds a `too_long` error if the list has more than `max` items.
     pub(crate) fn list<T>(self, pointer: &str, items: &[T], max: usize) -> Self {
         self.unless(items.len() <= max, || Invalid::new(pointer, "too_long").within(0..=max))
     }
@@ -174,7 +174,7 @@ impl Errors {
         })
     }
 
-    /// The price of one unit.
+    /// Adds an `out_of_range` error if the price is present and not a valid unit price.
     pub fn price(self, pointer: &str, price: Option<Money>) -> Self {
         self.unless(price.is_none_or(Money::is_unit_price), || {
             Invalid::new(format!("{pointer}/amount"), "out_of_range")
@@ -182,7 +182,7 @@ impl Errors {
         })
     }
 
-    /// An amount that was paid or is paid back.
+    /// Adds an `out_of_range` error at `/amount` if the amount is present and not positive.
     pub fn amount(self, amount: Option<i64>) -> Self {
         let error = || Invalid { min: Some(1), ..Invalid::new("/amount", "out_of_range") };
         self.unless(amount.is_none_or(|amount| amount > 0), error)
@@ -205,12 +205,13 @@ impl Errors {
         self.unless((1..=STOCK_QUANTITY_MAX).contains(&quantity), error)
     }
 
-    /// The tax rate of a product or of the shop.
+    /// Adds an `out_of_range` error at `/tax_basis_points` if the tax rate is above the maximum.
     pub(crate) fn tax_rate(self, basis_points: Option<u16>) -> Self {
         self.range("/tax_basis_points", basis_points, 0..=TAX_BASIS_POINTS_MAX)
     }
 
-    /// An instant that rows may carry.
+    /// Adds an `out_of_range` error if the time is present and outside the range that rows can
+    /// store.
     pub(crate) fn instant(self, pointer: &str, at: Option<Millis>) -> Self {
         self.require(at.is_none_or(Millis::is_valid), pointer, "out_of_range")
     }
@@ -233,7 +234,7 @@ impl Errors {
     }
 }
 
-/// `invalid_field` at `pointer`.
+/// Builds an `invalid_field` refusal for the field at `pointer`.
 pub(crate) fn invalid(pointer: impl Into<String>, code: &str) -> Refusal {
     Refusal::InvalidField { pointer: pointer.into(), code: code.into() }
 }

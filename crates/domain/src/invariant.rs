@@ -470,7 +470,8 @@ impl Check {
         });
     }
 
-    /// S8 for one pool, which takes orders if `is_open`.
+    /// Checks S8 for one pool: reports a violation if it is open and has enough units for a waiting
+    /// entry, unless its timer is due or a restore has paused sales.
     fn no_idle_units(&mut self, pool: PoolId, is_open: bool, due_at: Option<Millis>) {
         let available = self.pools.get(&pool).map_or(0, |pool| pool.balances.available);
         let smallest = self.lines.get(&pool).and_then(|line| line.smallest);

@@ -96,6 +96,7 @@
 //! | label | a shipping label, assumed to exist once the address was exported for one |
 //! | handed over | fulfilled without a parcel, as with a pickup |
 //! | wishlist | the products and sales that a customer keeps for later |
+//! | cart | the storefront's name for the wishlist; it holds no units |
 //! | item | one target on a wishlist, with a quantity |
 //! | order archive | the files that hold old orders and ledger rows |
 //! | carry-forward | the sums of archived rows, which stay in the state |
@@ -115,6 +116,7 @@
 //! | cursor | the next place of a draw to be served |
 //! | draw report | what became of a draw's units and places; "outcome" in the API |
 //! | place status | what became of one place; "fate" in the API |
+//! | intervention | a staff action that can change who gets a frozen draw's units |
 //! | act | a staff intervention in a draw that no other field of its report shows |
 //!
 //! ## Money
@@ -148,6 +150,7 @@
 //! | Term | Meaning |
 //! |---|---|
 //! | other shop | the seller's existing shop, used for checkout; "external" or "elsewhere" in names |
+//! | bridge | the seller's own program that connects this shop to the other shop |
 //! | payment link | an order in the other shop, at which a buyer pays for an order here |
 //! | counterpart | the other shop's report about a payment link |
 //! | flagged link | a link that was paid late or for a wrong total, and must not be shipped |
@@ -158,6 +161,7 @@
 //! | Term | Meaning |
 //! |---|---|
 //! | effect | an entry of the outbox: a mail or a call to a payment provider |
+//! | relay | the SMTP server that sends the shop's mail; in draws, a server of beacon rounds |
 //! | mailing | one pass over the buyers and the waitlist of a sale or product |
 //! | message | a mailing with a text written by staff |
 //! | notice | an automatic mail, or mailing, about something that happened |
@@ -183,6 +187,12 @@
 //! | alarm | a condition that needs an operator |
 //! | all-clear | the mail that says that an alarm has ended |
 //! | hold (restore) | the pause of sales and effects after a restore, until an operator ends it |
+//! | incarnation | one history of a cluster; each restore or recovery starts a new one |
+//! | clone | a running copy of a one-node cluster, which could sell the same stock again |
+//! | budget | the limit on how many requests of one kind a node has in flight |
+//! | visit | one request for a page, with the API calls that it makes |
+//! | watcher | a visitor who is not staff, a winner or purchasing; refused first under load |
+//! | rehearsal | a trial drop on real nodes, with stand-ins for payments and mail |
 
 #![cfg_attr(
     not(test),

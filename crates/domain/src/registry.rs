@@ -200,7 +200,7 @@ pub trait Declared: Row {
 pub trait RowVisitor {
     /// The visitor's result.
     type Output;
-    /// Works on one row.
+    /// Visits a row as its concrete type.
     fn row<R: Declared>(self, row: &R) -> Self::Output;
 }
 
@@ -208,7 +208,7 @@ pub trait RowVisitor {
 pub trait KindVisitor {
     /// The visitor's result.
     type Output;
-    /// Works on one kind.
+    /// Visits the row type `R`, without a row.
     fn kind<R: Declared>(self) -> Self::Output;
 }
 

@@ -20,7 +20,7 @@ pub(crate) trait Rule: Versioned {
         Self::SINCE
     }
 
-    /// What the actor's role must allow.
+    /// Returns the permission that an actor needs to run this command.
     fn needs(&self) -> Needs;
 
     /// Returns the reason that staff gave, for commands that require one.

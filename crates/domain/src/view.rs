@@ -19,7 +19,7 @@ use crate::shop::row::Shop;
 ///
 /// Lists come in key order and stop at `limit`, so the work of a decision is bounded.
 pub trait View {
-    /// One row.
+    /// Reads the row of type `R` with this key, if there is one.
     fn get<R: Declared>(&self, key: R::Key) -> Option<Arc<R>>;
 
     /// Keys of an index from `first` to `last`, both included.

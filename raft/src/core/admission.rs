@@ -18,7 +18,7 @@ pub(crate) struct Admission {
 pub(crate) struct Permit(Arc<Admission>);
 
 impl Admission {
-    /// At most `limit` commands in flight.
+    /// Creates an admission gate that allows at most `limit` commands in flight.
     pub(crate) const fn new(limit: usize) -> Self {
         Self { limit, in_flight: AtomicUsize::new(0), draining: AtomicBool::new(false) }
     }

@@ -45,7 +45,7 @@ pub struct IdleThreads {
 }
 
 impl IdleThreads {
-    /// A thread has run out of work.
+    /// Counts the calling thread as idle, and wakes the tasks that wait for an idle thread.
     pub fn park(&self) {
         self.count.fetch_add(1, Ordering::SeqCst);
         self.parked.notify_waiters();
@@ -56,7 +56,7 @@ impl IdleThreads {
         self.count.fetch_sub(1, Ordering::SeqCst);
     }
 
-    /// Waits until one is idle, for [`FILL_MAX`] at most.
+    /// Waits until some thread is idle, for [`FILL_MAX`] at most.
     async fn any(&self) {
         let parked = self.parked.notified();
         if self.count.load(Ordering::SeqCst) == 0 {
@@ -65,7 +65,8 @@ impl IdleThreads {
     }
 }
 
-/// Passes proposals on in their order, for as long as the node runs.
+/// Collects queued proposals into batches and submits them to Raft in order, until the queue
+/// closes.
 pub(crate) async fn run(
     raft: Raft,
     mut queue: mpsc::Receiver<Queued>,

@@ -48,7 +48,7 @@ impl Clock {
         }
     }
 
-    /// Sets how far log time is ahead of the clocks, as the application's rows say.
+    /// Sets the offset that is added to this clock's timestamps, as when a test clock is advanced.
     pub(crate) fn set_ahead(&self, ms: i64) {
         self.ahead_ms.store(ms, Ordering::Relaxed);
     }
@@ -75,7 +75,8 @@ impl Clock {
         self.wall()
     }
 
-    /// The time to stamp with.
+    /// Returns the timestamp for a new log entry: the clock's time plus the offset from
+    /// `set_ahead`.
     pub(crate) fn now(&self) -> Millis {
         self.now_plus(self.ahead_ms.load(Ordering::Relaxed))
     }

@@ -52,8 +52,8 @@ impl DiskSpace {
         self.is_low_for_majority.store(all * 2 > voters, Ordering::Relaxed);
     }
 
-    /// Records a measurement, and returns whether the verdict changed. Leaving the low state takes
-    /// more free space than entering it, so that the verdict does not flap.
+    /// Records the free disk space, and returns whether the disk entered or left the low state.
+    /// Leaving takes more free space than entering, so that the state does not flap.
     pub(crate) fn measure(&self, free_bytes: u64) -> bool {
         self.free_bytes.store(free_bytes, Ordering::Relaxed);
         let was_low = self.is_low();

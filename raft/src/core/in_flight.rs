@@ -45,7 +45,8 @@ enum Completion {
 }
 
 impl InFlightKeys {
-    /// Registers a copy.
+    /// Registers a request with this idempotency scope as in flight. The guard tells whether
+    /// another one was already registered.
     pub(crate) fn enter(&self, scope: ReceiptScope) -> InFlightGuard<'_> {
         let mut scopes = self.scopes.lock();
         scopes.evict(Instant::now());
@@ -84,7 +85,7 @@ impl Scopes {
 }
 
 impl InFlightGuard<'_> {
-    /// Whether another copy came before, and may not be decided.
+    /// Checks whether an earlier request with the same idempotency scope may still be undecided.
     pub(crate) const fn is_repeat(&self) -> bool {
         self.is_repeat
     }

@@ -54,7 +54,7 @@ pub(crate) struct Leadership {
 }
 
 impl Leadership {
-    /// As node `id` sees it.
+    /// Creates the leadership tracker of node `id`, which watches the metrics of `raft`.
     pub(crate) fn new(id: u64, raft: &Raft, election_max: Duration) -> Self {
         Self {
             id,

@@ -133,7 +133,8 @@ impl Core {
         self.or_fatal(self.state.read(f))
     }
 
-    /// Raft's own row of the state; if it cannot be read, the process ends.
+    /// Returns the Raft metadata that is stored with the state. If it cannot be decoded, the
+    /// process ends.
     pub(crate) fn meta(&self) -> Result<stored::Meta, Failure> {
         self.or_fatal(meta_of(&self.state.applied()))
     }

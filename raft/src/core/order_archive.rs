@@ -34,7 +34,8 @@ impl OrderArchive {
         self.inventory.lock().missing.is_empty()
     }
 
-    /// Reads a file that the rows name, and notes whether it has to be fetched.
+    /// Runs `read` on an order archive file in a blocking task. If that fails, marks the file as
+    /// missing so that it is fetched again, and returns `None`.
     pub(crate) async fn read<T: Send + 'static>(
         &self,
         id: FileId,

@@ -60,7 +60,8 @@ impl Outage {
         (known.at, known.before, known.back) = (Instant::now(), ago, None);
     }
 
-    /// Whether a follower has heard a leader for long enough.
+    /// Checks whether `FOLLOWER_GRACE` has passed since this follower regained a leader. The first
+    /// call after an outage starts that timer.
     pub(crate) fn is_over_for_follower(&self) -> bool {
         let mut known = self.known.lock();
         known.back.get_or_insert_with(Instant::now).elapsed() >= FOLLOWER_GRACE

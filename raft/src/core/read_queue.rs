@@ -21,7 +21,7 @@ pub(crate) type Confirmed = Result<(u64, Instant), Failure>;
 pub(crate) struct PendingRead(oneshot::Sender<Confirmed>);
 
 impl PendingRead {
-    /// Answers it, if it still waits.
+    /// Sends the result of a read index round to this reader, if it is still waiting.
     pub(crate) fn answer(self, confirmed: Confirmed) {
         drop(self.0.send(confirmed));
     }
@@ -54,7 +54,7 @@ pub(crate) struct ReadQueue {
 }
 
 impl ReadQueue {
-    /// With the end that [`crate::read_index::run`] serves.
+    /// Creates the read queue, and the receiving end that [`crate::read_index::run`] serves.
     pub(crate) fn new() -> (Self, Rounds) {
         let (queue, waiting) = mpsc::unbounded_channel();
         (Self { queue, fresh_since: Mutex::new(None) }, Rounds { queue: waiting, not_before: None })

@@ -16,7 +16,8 @@ use crate::membership::admin;
 /// How often a node checks its free disk space.
 const PERIOD: Duration = Duration::from_secs(2);
 
-/// Monitors the disk for as long as the node runs.
+/// Periodically records the free disk space and the state's size, and creates the reserve file when
+/// there is room for it.
 pub(crate) async fn run(core: Arc<Core>) {
     // The first round does not create the reserve, because startup needs the disk's bandwidth.
     let mut has_started = false;

@@ -44,7 +44,7 @@ pub(crate) struct Entry {
 }
 
 impl Entry {
-    /// What is stored and sent.
+    /// Returns the encoded log entry, as it is stored and sent to peers.
     pub(crate) const fn bytes(&self) -> &Bytes {
         &self.bytes
     }

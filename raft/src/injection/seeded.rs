@@ -20,7 +20,8 @@ use crate::format::types::Address;
 use crate::interface::application::Application;
 use crate::interface::result::{Failure, FailureReason, not_executed};
 
-/// [`Bug::MaybeReportedAsNo`]: a command that may run is reported as one that never will.
+/// Fails with "not executed" if [`Bug::MaybeReportedAsNo`] is armed, although the command may still
+/// run.
 pub(crate) fn maybe_reported_as_no() -> Result<(), Failure> {
     if armed(Bug::MaybeReportedAsNo) {
         return Err(not_executed(FailureReason::NoQuorum));
@@ -28,7 +29,8 @@ pub(crate) fn maybe_reported_as_no() -> Result<(), Failure> {
     Ok(())
 }
 
-/// [`Bug::ForwardDropsKey`]: the key is lost on the way to the leader.
+/// Returns the encoded command to forward to the leader. If [`Bug::ForwardDropsKey`] is armed, its
+/// idempotency key is removed.
 pub(crate) fn forwarded(command: Bytes) -> Bytes {
     if !armed(Bug::ForwardDropsKey) {
         return command;
@@ -39,7 +41,8 @@ pub(crate) fn forwarded(command: Bytes) -> Bytes {
     }
 }
 
-/// [`Bug::ExpireByLocalTime`]: each node ends orders by its own clock.
+/// Returns `stamp`. If [`Bug::ExpireByLocalTime`] is armed, a command that runs timers gets this
+/// node's wall clock time instead.
 pub(crate) fn stamped(application: &dyn Application, stamp: Stamp, command: &Command) -> Stamp {
     if armed(Bug::ExpireByLocalTime) && application.is_due_work(command) {
         return Stamp { now: Millis::new(firstcome_fault::wall_ms()), ..stamp };
@@ -47,13 +50,15 @@ pub(crate) fn stamped(application: &dyn Application, stamp: Stamp, command: &Com
     stamp
 }
 
-/// [`Bug::SnapshotMetaAhead`]: a snapshot says that it is further than its rows are.
+/// Returns the log position of a snapshot, or that of the live state if [`Bug::SnapshotMetaAhead`]
+/// is armed.
 pub(crate) fn applied_of(reader: &SnapshotReader, state: &State) -> Applied {
     if armed(Bug::SnapshotMetaAhead) { state.applied() } else { reader.applied().clone() }
 }
 
-/// [`Bug::StaleFollowerRead`]: a follower reads what it has, without asking how far "now" is.
-/// [`Bug::LeaseReadAfterPause`]: so does a node for as long as it believes that it leads.
+/// Returns the locally applied revision, so that a read skips the read index, if
+/// [`Bug::StaleFollowerRead`] is armed on a follower or [`Bug::LeaseReadAfterPause`] on a leader.
+/// Otherwise returns `None`.
 pub(crate) fn stale_read(is_leader: bool, state: &State) -> Option<Revision> {
     let unasked = armed(if is_leader { Bug::LeaseReadAfterPause } else { Bug::StaleFollowerRead });
     unasked.then(|| state.applied().revision.unwrap_or_default())
@@ -65,7 +70,8 @@ pub(crate) fn former_id(founders: &BTreeMap<u64, Address>, name: &str) -> Option
     armed(Bug::WipedNodeKeepsId).then(|| own.map_or(1, |(id, _)| *id))
 }
 
-/// [`Bug::CommitWithoutQuorum`]: as if a peer that cannot be reached had taken everything.
+/// Fakes an unreachable peer's acknowledgement of the first append, for
+/// [`Bug::CommitWithoutQuorum`].
 pub(crate) fn as_if_acknowledged<'s>(
     input: impl Stream<Item = AppendRequest> + OptionalSend + 'static,
 ) -> BoxStream<'s, Result<AppendResult, RpcError>> {

@@ -62,7 +62,8 @@ pub fn wall_ms() -> i64 {
     current().map_or(0, |machine| machine.wall_ms())
 }
 
-/// Does the work of the log and checkpoint threads, as fast as the disk is. Ends with the runtime.
+/// Spawns the tasks that stand in for the log and checkpoint threads in a simulation, with the
+/// simulated disk's delays. They end with the runtime.
 pub(crate) fn work_files(log: &Log, state: &State, checkpoint_interval: Duration) {
     let writer = log.clone();
     tokio::spawn(async move {

@@ -44,13 +44,14 @@ pub trait Application: Send + Sync + 'static {
         false
     }
 
-    /// What to propose before a change of members that no user asked for.
+    /// Returns the command that records an automatic membership change in the audit log, if any. It
+    /// is proposed before the change.
     fn audit(&self, _change: AutomaticChange) -> Option<Command> {
         None
     }
 
-    /// What raises the feature level of a new cluster by one, to `to`. `None` once the cluster is in
-    /// use: from then on that is up to an operator.
+    /// Returns the command that raises a new cluster's feature level by one, to `to`. `None` once
+    /// the cluster is in use: from then on that is up to an operator.
     fn raise_new_cluster(&self, _rows: &ReadView, _to: Level) -> Option<Command> {
         None
     }

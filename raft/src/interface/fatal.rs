@@ -60,12 +60,12 @@ impl FatalErrorSlot {
         self.set(storage_exit_code(error), reason);
     }
 
-    /// What failed first, if anything did.
+    /// Returns the exit code and message of the first fatal error, if there was one.
     pub(crate) fn first(&self) -> Option<(i32, String)> {
         self.0.first.lock().clone()
     }
 
-    /// Resolves once something failed.
+    /// Waits for the first fatal error, and returns its exit code and message.
     pub(crate) async fn wait(&self) -> (i32, String) {
         loop {
             let notified = self.0.filled.notified();

@@ -60,7 +60,8 @@ impl Quorum {
         self.voters / 2 + 1
     }
 
-    /// How many more may fail; `None` if there are too few already.
+    /// Returns how many more voters can fail without losing the majority; `None` if it is already
+    /// lost.
     pub const fn can_lose(self) -> Option<usize> {
         self.available.checked_sub(self.majority())
     }
@@ -74,12 +75,13 @@ impl fmt::Display for Quorum {
 }
 
 impl ClusterStatus {
-    /// The voters as they are.
+    /// Counts the current voters, and how many of them are available.
     pub fn quorum(&self) -> Quorum {
         self.count(None)
     }
 
-    /// The voters after a change, or why it is refused.
+    /// Checks a membership change without making it. Returns the resulting voter counts, or the
+    /// reason for refusing it.
     pub fn plan(&self, change: MembershipChange) -> Result<Quorum, String> {
         let member = self.member(change.member())?;
         match change {

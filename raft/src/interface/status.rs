@@ -193,10 +193,10 @@ impl CertificateUsage {
 
 /// The certificates of a node, kept by the embedding program.
 pub trait CertificateStore: std::fmt::Debug + Send + Sync {
-    /// What is in use. Must not block.
+    /// Describes the TLS certificates that are in use. Must not block.
     fn report(&self) -> TlsReport;
 
-    /// Reads the files again. May block.
+    /// Reloads the TLS certificates from their files. May block.
     fn reload(&self);
 }
 

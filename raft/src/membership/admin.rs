@@ -92,7 +92,8 @@ async fn forward(core: &Core, leader: u64, request: AdminRequest) -> Result<u64,
     }
 }
 
-/// Executes a request; only the leader can.
+/// Executes a membership change or leadership transfer, and returns the id of the member concerned.
+/// Fails unless this node leads and has a quorum.
 pub(crate) async fn execute(core: &Arc<Core>, request: AdminRequest) -> Result<u64, PeerError> {
     if !core.leadership.is_leader() {
         return Err(PeerError::NotLeader);

@@ -50,8 +50,9 @@ pub(crate) async fn become_voter(core: Arc<Core>) {
     tracing::info!("this node is a voter");
 }
 
-/// The duties of a leader. A drained node still stands for election, because it may be the only one
-/// that can win.
+/// Runs the leader's periodic upkeep: removes dead learners, and hands leadership over if this node
+/// is drained. A drained node still stands for election, because it may be the only one that can
+/// win.
 pub(crate) async fn lead(core: Arc<Core>) {
     let mut silent_since = BTreeMap::new();
     loop {

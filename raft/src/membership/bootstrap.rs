@@ -133,7 +133,8 @@ pub(crate) async fn initialize(
     raft.initialize(members).await.map_err(|e| StartError::Raft(e.to_string()))
 }
 
-/// The first node of the list: asks all nodes, then hands out identities.
+/// Forms a new cluster from the first node of the peer list: waits for all other nodes to answer,
+/// and assigns their identities. Returns this node's new data directory.
 async fn form_cluster(options: &Options) -> Result<DataDir, StartError> {
     let others: Vec<(u64, &Peer)> =
         (1..).zip(&options.peers).filter(|(_, p)| p.name != options.name).collect();
@@ -212,7 +213,7 @@ fn refuse_if_outnumbered(
     incompatible.into_iter().next().filter(|_| is_outnumbered).map_or(Ok(()), Err)
 }
 
-/// One request to a node whose identity is not known yet.
+/// Sends one bootstrap request to a peer whose identity is not known yet, and returns its reply.
 pub(crate) async fn contact(
     options: &Options,
     peer: &Peer,
@@ -270,7 +271,8 @@ async fn serve_one_request(
     writer.write_within(&reply(contact), HELLO_MAX).await
 }
 
-/// The first node answers probes of others while it waits for them.
+/// Answers the other nodes' bootstrap probes in a loop, while the first node waits to form the
+/// cluster.
 async fn serve_probes(options: &Options, listener: &mut Listener) -> Result<DataDir, StartError> {
     loop {
         let vacant =
@@ -288,7 +290,8 @@ async fn serve_probes(options: &Options, listener: &mut Listener) -> Result<Data
     }
 }
 
-/// Every other node: waits until the first node, or a running cluster, gives it an identity.
+/// Waits until the first node of the peer list, or a running cluster, gives this empty node an
+/// identity. Returns its new data directory.
 async fn wait_for_adoption(
     options: &Options,
     listener: &mut Listener,
@@ -371,7 +374,8 @@ async fn request_join(options: &Options) -> StartError {
     std::future::pending().await
 }
 
-/// A node that lost its disk must not wait for a first start that has already happened.
+/// Keeps probing the peers, and fails once one already runs a cluster or too many are incompatible.
+/// This stops a node that lost its disk from waiting for a bootstrap that is already over.
 async fn refuse_if_running(options: &Options) -> Result<DataDir, StartError> {
     loop {
         let mut incompatible = Vec::new();

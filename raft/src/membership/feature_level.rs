@@ -30,7 +30,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     core.awaits_first_level.store(false, Ordering::Release);
 }
 
-/// Takes the next step if this node leads. Returns whether none is left.
+/// Raises a new cluster's feature level one step towards `wanted`, if this node leads. Returns
+/// whether no step is left.
 async fn is_settled(core: &Arc<Core>, wanted: Level) -> bool {
     // A new leader may not have applied everything yet.
     let leads = core.leadership.is_leader() && read_index::linearize(core).await.is_ok();

@@ -50,7 +50,7 @@ pub(crate) async fn of_all_members(core: &Core, revision: u64) -> Vec<NodeHash> 
     .await
 }
 
-/// Compares for as long as the node runs.
+/// Periodically compares this node's state hash with those of the voters.
 pub(crate) async fn run(core: Arc<Core>) {
     loop {
         tokio::time::sleep(PERIOD).await;
@@ -58,7 +58,9 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Compares this node's hash with those of the voters, and acts on it.
+/// Compares this node's state hash with those of the voters. If a majority has another hash, stops
+/// this node and forbids its restart. If hashes differ without a majority, marks the state as
+/// disputed.
 pub(crate) async fn compare(core: &Core) {
     let revision = core.applied.get();
     let Some(own) = local(core, revision).await else { return };

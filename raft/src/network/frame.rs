@@ -31,7 +31,7 @@ use crate::network::protocol::{
 
 /// Something that fills one frame.
 pub(crate) trait Frame: Sized {
-    /// Appends the body.
+    /// Encodes this message, and appends it to a frame's body.
     fn put(&self, body: &mut Vec<u8>);
     /// Reads a whole body; refuses trailing bytes.
     fn take(body: Bytes) -> Result<Self, DecodeError>;
@@ -80,7 +80,7 @@ fn put_with_length(body: &mut Vec<u8>, fill: impl FnOnce(&mut Vec<u8>)) {
     body[at..at + LENGTH_BYTES].copy_from_slice(&length.to_le_bytes());
 }
 
-/// Takes a length, and as many bytes.
+/// Splits a length-prefixed byte string off the front of `body`.
 fn take_with_length(body: &mut Bytes) -> Result<Bytes, DecodeError> {
     if body.len() < LENGTH_BYTES {
         return Err(error("cut short"));
@@ -118,9 +118,10 @@ impl Frame for AppendRequest {
     }
 }
 
-/// One of many in a frame: a value, or bytes that go as they are.
+/// A request or response in a batched frame. It is either serialised or sent as raw bytes.
 trait Item: Serialize + DeserializeOwned {
-    /// Appends the bytes, if it is of that kind.
+    /// Appends the item as raw bytes if it carries an already encoded command or outcome. Otherwise
+    /// writes nothing and returns `false`.
     fn put_bytes(&self, body: &mut Vec<u8>) -> bool;
     fn take_bytes(bytes: Bytes) -> Result<Self, DecodeError>;
 }

@@ -28,7 +28,7 @@ pub(crate) struct PeerVersion {
 }
 
 impl PeerVersion {
-    /// This release.
+    /// Returns this build's release and the range of protocol versions that it speaks.
     fn own() -> Self {
         let release = codec::RELEASE.to_owned();
         Self { oldest: PROTOCOL_OLDEST, newest: PROTOCOL, release }

@@ -70,7 +70,8 @@ impl IncompatiblePeers {
         self.0.members.lock().remove(&id);
     }
 
-    /// Why this node cannot take part: if it is incompatible with a majority of the voters.
+    /// If a majority of the voters is incompatible with this node, returns the first cause and a
+    /// message for the operator. Also records whether that cause is a different master key.
     pub(crate) fn majority(&self, voters: &[u64]) -> Option<(Incompatibility, String)> {
         let incompatible_peers = self.0.members.lock();
         let among: Vec<&Incompatibility> =

@@ -66,7 +66,8 @@ pub(crate) struct Dialer {
 }
 
 impl Dialer {
-    /// Connects and introduces itself. Any error means that the peer is unreachable for now.
+    /// Connects to a peer and performs the handshake. Any error means that the peer is unreachable
+    /// for now.
     pub(crate) async fn open(
         &self,
         to: u64,

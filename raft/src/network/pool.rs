@@ -52,7 +52,8 @@ impl ConnectionPool {
         client(self.dialer.clone(), id, address, Channel::Control)
     }
 
-    /// For forwarded commands; `None` if the address of `id` is unknown.
+    /// Returns the client that forwards commands to member `id`, creating it on first use. `None`
+    /// if the member's address is unknown.
     pub(crate) fn forward(
         &self,
         id: u64,

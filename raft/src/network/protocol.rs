@@ -133,7 +133,7 @@ impl AppendReply {
         }
     }
 
-    /// `None`: the peer has stopped.
+    /// Converts the reply to openraft's append result; `None` if it says that the peer has stopped.
     pub(crate) fn into_raft(self) -> Option<type_config::AppendResult> {
         match self {
             Self::Matches(id) => Some(Ok(raft_log_id(id))),

@@ -65,7 +65,7 @@ impl RpcClient {
         Self { calls }
     }
 
-    /// Asks, and waits for the answer until `limit`.
+    /// Sends a request to the peer, and waits at most `limit` for its response.
     pub(crate) async fn call(
         &self,
         request: Request,
@@ -179,8 +179,9 @@ impl ConnectionTask {
     }
 }
 
-/// `first` and everything else in the queue, up to a frame. Calls that timed out are dropped, so
-/// that a command whose caller has given up does not run later.
+/// Collects `first` and further queued calls into one frame's worth of numbered requests, and
+/// registers them in `waiting`. Calls that the peer's protocol lacks fail. Calls that timed out are
+/// dropped, so that a command whose caller has given up does not run later.
 fn batch(
     first: Call,
     queue: &mut mpsc::UnboundedReceiver<Call>,

@@ -116,8 +116,8 @@ impl fmt::Debug for PeerKeys {
 }
 
 impl PeerKeys {
-    /// The keys of a master key with these versions: 32 secret bytes for each, which are used for
-    /// nothing else.
+    /// Derives the TLS keys for peer connections from one 32-byte secret per master key version.
+    /// The secrets must be used for nothing else.
     pub fn new(secrets: &BTreeMap<u32, [u8; 32]>) -> Self {
         let provider = Arc::new(aws_lc_rs::default_provider());
         let keys: BTreeMap<u32, Arc<CertifiedKey>> =
@@ -160,7 +160,8 @@ impl PeerKeys {
         self.certificate.as_ref().map_or(Ok(()), |certificate| certificate.pin(id))
     }
 
-    /// Whether there are none, so that no other node can be talked to.
+    /// Checks whether this node has neither keys nor a certificate, so that it cannot talk to
+    /// peers.
     pub(crate) fn is_empty(&self) -> bool {
         self.connectors.is_empty() && self.certificate.is_none()
     }
@@ -243,7 +244,8 @@ impl PeerKeys {
     }
 }
 
-/// The authority also signs certificates of clients, which must not pass for nodes.
+/// Returns the stream with the node id from the peer's certificate. Fails if that is not a node's
+/// certificate, since the same authority also signs those of clients.
 fn certified(stream: TlsStream<TcpStream>) -> io::Result<Authenticated> {
     let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
     let no_node =
@@ -374,7 +376,7 @@ impl PinnedKeys {
     }
 }
 
-/// Neither end offers TLS 1.2.
+/// Returns the error that rejects TLS 1.2, which neither end offers.
 const fn no_tls12() -> rustls::Error {
     rustls::Error::PeerIncompatible(PeerIncompatible::Tls12NotOffered)
 }

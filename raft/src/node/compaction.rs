@@ -8,7 +8,8 @@ use openraft::async_runtime::WatchReceiver;
 use crate::core::Core;
 use crate::recovery::log_archive;
 
-/// Moves the snapshot mark and purges behind it, with a margin for slow followers.
+/// Compacts the log whenever enough entries or time have passed: moves the snapshot mark and purges
+/// older entries, with a margin for slow followers.
 pub(crate) async fn run(core: Arc<Core>) {
     let options = &core.options;
     let period = options.snapshot_interval.min(Duration::from_secs(1));

@@ -283,7 +283,8 @@ impl Node {
         Box::pin(propose::propose(&self.core, command))
     }
 
-    /// The early answer that [`Self::propose`] would give, if it is wanted. Nothing enters the log.
+    /// Answers a command from local rows, as [`Self::propose`] would, without writing to the log.
+    /// `None` if there is no such early answer, or `is_wanted` rejects it.
     pub async fn answer_early(
         &self,
         command: &Command,
@@ -394,7 +395,7 @@ impl Node {
         self.core.leadership.wait_leader(limit).await.is_some()
     }
 
-    /// The address of this node's REST API, as the list of members has it.
+    /// Returns the REST API address that this node advertises, from its own options.
     pub fn api_address(&self) -> &str {
         &self.core.options.api
     }
@@ -409,7 +410,8 @@ impl Node {
         &self.core.identity.cluster_uuid
     }
 
-    /// Rises when the cluster is restored or recovered; 0 until then.
+    /// Returns the cluster's incarnation, a number that starts at 0 and rises with each restore or
+    /// recovery.
     pub fn incarnation(&self) -> u32 {
         self.core.identity.incarnation
     }
@@ -507,12 +509,13 @@ impl Node {
         admin::send_to_leader(&self.core, AdminRequest::Change(change)).await.map(drop)
     }
 
-    /// Drains this node before it stops, whether or not the cluster can spare it.
+    /// Marks this node as drained, so that clients go to other nodes before it stops. Does not
+    /// check whether the cluster can spare it.
     pub fn drain(&self) {
         self.core.health.set_drained(true);
     }
 
-    /// Whether clients should go to other nodes.
+    /// Checks whether this node is drained, which means that clients should use other nodes.
     pub fn is_drained(&self) -> bool {
         self.core.health.is_drained()
     }
@@ -553,8 +556,8 @@ impl Node {
         Ok(saved.revision.unwrap_or_default())
     }
 
-    /// Everything that is applied here, as the parts of a backup file. The rows stay as they are while
-    /// it is read.
+    /// Opens a consistent snapshot of this node's applied state, and returns a writer that yields
+    /// it as a backup file, part by part.
     pub async fn backup(&self) -> Result<BackupWriter, Failure> {
         backup::open(&self.core).await
     }
@@ -677,7 +680,7 @@ fn check_identity(dir: &DataDir, options: &Options) -> Result<Identity, StartErr
     Ok(identity)
 }
 
-/// openraft's settings.
+/// Builds openraft's configuration from the node's options.
 fn raft_config(options: &Options) -> Result<Arc<openraft::Config>, StartError> {
     let ms = |d: Duration| u64::try_from(d.as_millis()).unwrap_or(u64::MAX);
     let config = openraft::Config {

@@ -51,7 +51,7 @@ pub struct Observed {
 }
 
 impl Node {
-    /// What Raft believes here.
+    /// Returns this node's current view of its Raft state, from openraft's metrics.
     pub fn observe(&self) -> Observed {
         let core = &self.core;
         let metrics = core.leadership.metrics().borrow_watched().clone();

@@ -201,7 +201,8 @@ async fn bootstrap_reply(
     }
 }
 
-/// Appends flow through openraft's own pipeline; answers keep their order.
+/// Serves a leader's replication connection: feeds its append requests to openraft, and writes the
+/// replies in the same order.
 async fn serve_append(
     core: &Core,
     mut reader: FrameReader,
@@ -258,7 +259,8 @@ async fn serve_append(
     }
 }
 
-/// Control and forward connections: many requests at once, answered as they are ready.
+/// Serves a peer's control or forwarding connection. Requests run concurrently, and each is
+/// answered as soon as it is done.
 async fn serve_requests(
     core: &Arc<Core>,
     from: u64,

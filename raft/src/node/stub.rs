@@ -56,7 +56,7 @@ pub(crate) fn identity() -> Identity {
     }
 }
 
-/// A peer port of a test.
+/// Binds a peer listener to a free loopback port, for tests.
 pub(crate) async fn listener() -> Listener {
     Listener::bind("127.0.0.1:0".parse().unwrap(), keys()).await.unwrap()
 }
@@ -96,13 +96,13 @@ async fn serve(name: &str, connection: Connection, transfer_requested: &Notify) 
     serve_and_notify(name, &hello, reader, writer, transfer_requested).await
 }
 
-/// What the dialler said first.
+/// Reads the `Hello` with which a caller opens its connection.
 pub(crate) async fn read_hello(reader: &mut FrameReader) -> io::Result<Hello> {
     let handshake: Handshake<Hello> = reader.expect(DEADLINE).await?;
     handshake.into_payload().map_err(io::Error::other)
 }
 
-/// Accepts a caller.
+/// Sends the handshake reply that accepts a caller.
 pub(crate) async fn welcome(writer: &mut FrameWriter) -> io::Result<()> {
     writer.write_within(&Handshake::of_first_protocol(Welcome::Yes), DEADLINE).await
 }

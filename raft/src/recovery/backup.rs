@@ -14,7 +14,8 @@ use crate::interface::result::{Failure, FailureReason, not_executed};
 use crate::recovery::order_archive;
 use crate::store::state_machine::meta_of;
 
-/// Everything that is applied here, as the parts of a file.
+/// Opens a consistent snapshot of this node's applied state, and returns a writer that yields it as
+/// a backup file, part by part.
 pub(crate) async fn open(core: &Arc<Core>) -> Result<BackupWriter, Failure> {
     // Fetches missing archive files before the snapshot is opened, because an open snapshot keeps
     // pages from being reused.
@@ -28,7 +29,8 @@ pub(crate) async fn open(core: &Arc<Core>) -> Result<BackupWriter, Failure> {
     Ok(backup)
 }
 
-/// `None` if the node has no keys yet.
+/// Saves a checkpoint, and opens a backup writer over it and the order archive. `None` if the
+/// backup must be encrypted and the node has no keys yet.
 fn writer(core: &Core) -> Result<Option<BackupWriter>, Error> {
     let state = &core.state;
     // Reads the key versions before and after the snapshot, because a rotation may be in progress.

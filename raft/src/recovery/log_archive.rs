@@ -24,7 +24,8 @@ const BATCH_BYTES_MAX: usize = 8 << 20;
 /// How long a node that stops waits for its archive, which may be on a network disk that is gone.
 const FLUSH_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// How much of the log up to `wanted` may be purged.
+/// Returns the highest log index up to `wanted` that may be purged. Entries that await archiving
+/// are kept, unless the backlog is too large or the disk is almost full.
 pub(crate) fn purgeable(core: &Core, wanted: u64) -> u64 {
     let options = &core.options.archive;
     let waits = !options.dir.is_empty()
@@ -33,7 +34,7 @@ pub(crate) fn purgeable(core: &Core, wanted: u64) -> u64 {
     if waits { wanted.min(core.log_archive.archived()) } else { wanted }
 }
 
-/// Archives for as long as the node runs.
+/// Keeps copying applied log entries to the log archive, for as long as the node runs.
 pub(crate) async fn run(core: Arc<Core>) {
     let options = &core.options.archive;
     let ms = |span: Duration| i64::try_from(span.as_millis()).unwrap_or(i64::MAX);
@@ -56,7 +57,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Archives the rest, when the node stops.
+/// Copies the remaining applied entries to the log archive at shutdown, within a time limit.
 pub(crate) async fn flush(core: &Arc<Core>) {
     let node = Arc::clone(core);
     let round = files::spawn_blocking(move || catch_up(&node));

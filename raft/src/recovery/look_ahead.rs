@@ -28,7 +28,7 @@ pub struct LaterActions {
     pub unreadable: Vec<Error>,
 }
 
-/// The first id that no member had, as far as a backup and the archive tell.
+/// Returns a node id above all that appear in the backup and in the log archive.
 pub fn next_node_id(backup: &BackupHeader, archive: Option<&Archive>) -> u64 {
     let later = archive.into_iter().flat_map(|own| {
         let successors = own.successors().iter().flat_map(|successor| entries(successor, 0));
@@ -43,7 +43,9 @@ pub fn next_node_id(backup: &BackupHeader, archive: Option<&Archive>) -> u64 {
     later.flatten().flatten().map(|entry| highest(entry) + 1).fold(backup.next_node_id, u64::max)
 }
 
-/// The actions of some kinds that follow the rows of `node`.
+/// Finds the archived commands that match `is_wanted` and come after the state of `node`. Replays
+/// on a scratch copy to learn which took effect; those beyond replay's reach are listed as only
+/// requested.
 pub(crate) fn later_actions(
     node: &OfflineNode,
     archive: &Archive,
@@ -63,7 +65,8 @@ pub(crate) fn later_actions(
     Ok(later)
 }
 
-/// The wanted actions by their revisions.
+/// Returns the archived commands from revision `from` on that match `is_wanted`, by revision. Read
+/// errors are added to `unreadable`.
 fn find(
     archive: &Archive,
     from: u64,

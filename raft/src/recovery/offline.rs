@@ -123,8 +123,8 @@ impl OfflineNode {
         Ok(decided)
     }
 
-    /// The log does not carry files of the order archive, so replay makes them again from the rows
-    /// that are about to be removed.
+    /// Recreates the order archive file of a replayed commit from the rows that it is about to
+    /// remove, because the log does not carry these files.
     fn rebuild_file(&self, commit: &ArchiveCommit) -> Result<(), Error> {
         let Some(contents) = self.state.read(|rows| Contents::load(rows, commit))? else {
             return Ok(());
@@ -188,7 +188,7 @@ pub(crate) fn undecodable(error: codec::DecodeError) -> Error {
     Error::undecodable("log".as_ref(), error)
 }
 
-/// An entry that leaves log time where it is.
+/// Builds a committed entry with a zero timestamp, so that applying it does not advance log time.
 fn unstamped(index: u64, command: Option<Command>) -> Committed {
     Committed { stamp: Stamp { revision: Revision::new(index), now: Millis::default() }, command }
 }

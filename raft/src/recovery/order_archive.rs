@@ -30,7 +30,8 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(4);
 /// Files that are checked in one go.
 const CHECKED_AT_ONCE: usize = 100;
 
-/// What this node has of the files that its rows name.
+/// Counts the order archive files that the state lists, and those that are intact or missing on
+/// this node.
 pub(crate) fn copies(core: &Core) -> OrderArchiveStatus {
     let listed = core.read(|rows| rows.last_archive_file().map_or(0, |file| file.id.number));
     let inventory = core.order_archive.inventory.lock();
@@ -42,7 +43,8 @@ pub(crate) fn copies(core: &Core) -> OrderArchiveStatus {
     }
 }
 
-/// Makes a file and sends it to all members. Returns its id once this node and a majority have it.
+/// Packs an order archive file and sends it to all members. Returns its id once this node and a
+/// majority have it.
 pub(crate) async fn distribute(core: &Core, number: u64, contents: Contents) -> Option<FileId> {
     let level = core.state.level();
     let (id, packed) =
@@ -83,7 +85,8 @@ fn others(core: &Core) -> Vec<u64> {
     core.membership().nodes().map(|(id, _)| *id).filter(|id| *id != core.id()).collect()
 }
 
-/// Stores a file here, and says whether it is durable. The last room on the disk is for the log.
+/// Writes an order archive file to this node's disk, and returns whether it is durable. Refuses
+/// when the disk is almost full, to leave room for the log.
 pub(crate) async fn store(core: &Core, id: FileId, packed: Bytes) -> bool {
     if core.disk_space.is_low() {
         return false;
@@ -99,7 +102,8 @@ pub(crate) async fn store(core: &Core, id: FileId, packed: Bytes) -> bool {
     written.is_ok()
 }
 
-/// Has every member check these files.
+/// Asks every member to verify these order archive files. Returns each member's name and, if it
+/// answered, whether each file is intact.
 pub(crate) async fn check_all(core: &Core, ids: &[FileId]) -> Vec<(String, Option<Vec<bool>>)> {
     let check = async |member| {
         if member == core.id() {
@@ -115,7 +119,8 @@ pub(crate) async fn check_all(core: &Core, ids: &[FileId]) -> Vec<(String, Optio
     seen.nodes().map(|(_, node)| node.name.clone()).zip(found).collect()
 }
 
-/// Keeps the files of this node complete for as long as it runs.
+/// Maintains this node's order archive: each round fetches the missing files, and verifies one file
+/// again.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut scrubbed = 0;
     loop {
@@ -155,7 +160,8 @@ pub(crate) async fn catch_up(core: &Core) {
     }
 }
 
-/// Asks one member after the other. Those that do not answer are taken off the list.
+/// Fetches an order archive file from the first member in `sources` that has it. Members that do
+/// not answer are removed from `sources`.
 async fn fetch(core: &Core, id: FileId, sources: &mut Vec<u64>) -> Option<Bytes> {
     for member in sources.clone() {
         match call(core, member, Request::FetchFile(id)).await {
@@ -167,7 +173,8 @@ async fn fetch(core: &Core, id: FileId, sources: &mut Vec<u64>) -> Option<Bytes>
     None
 }
 
-/// The files that the rows name, after a number.
+/// Returns the ids of up to `limit` order archive files in the state whose numbers are above
+/// `after`.
 fn listed(core: &Core, after: u64, limit: usize) -> Vec<FileId> {
     let files = core.read(|rows| rows.rows::<ArchiveFile>(after + 1, limit));
     files.unwrap_or_default().iter().map(|file| file.id).collect()

@@ -61,7 +61,8 @@ pub enum RestoreError {
 pub struct Restore(OfflineNode);
 
 impl Restore {
-    /// Makes a directory at `dir` for a new member, with the rows at the target.
+    /// Starts a restore: creates a data directory at `dir`, installs the backup, and replays the
+    /// log archive up to the target if one is given. Fails if the backup is newer than the target.
     pub fn begin(
         backup: Backup,
         archive: Option<(&Archive, RestoreTarget)>,
@@ -90,7 +91,7 @@ impl Restore {
         Ok(Self(node))
     }
 
-    /// The point that the rows are from.
+    /// Returns the log position that the restored state has reached.
     pub fn reached(&self) -> Applied {
         self.0.state.applied()
     }
@@ -111,7 +112,7 @@ impl Restore {
         self.0.state.read(f)
     }
 
-    /// The actions of some kinds that the archive has beyond that point.
+    /// Finds the archived commands that match `is_wanted` and come after the restored position.
     pub fn later_actions(
         &self,
         archive: &Archive,

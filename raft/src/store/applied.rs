@@ -34,7 +34,8 @@ impl AppliedIndex {
         self.last.load(Ordering::Acquire)
     }
 
-    /// Wakes the tasks that wait for an index up to this one.
+    /// Records `index` as the last applied one, and wakes the tasks that wait for it or an earlier
+    /// one.
     pub(crate) fn advance(&self, index: u64) {
         self.last.store(index, Ordering::Release);
         self.advanced.notify_waiters();
@@ -73,7 +74,7 @@ impl AppliedIndex {
         self.advanced.notified()
     }
 
-    /// How many wait.
+    /// Counts the tasks that are waiting for an index to be applied.
     pub(crate) fn waiting(&self) -> usize {
         self.waiting.lock().len()
     }

@@ -36,7 +36,7 @@ pub(crate) fn has_known_header(bytes: &[u8]) -> bool {
     codec::is_known_command(bytes)
 }
 
-/// Whether a second copy of this command would find the receipt of the first.
+/// Checks whether the command has an idempotency key, so that sending it again is safe.
 pub(crate) const fn is_keyed(command: &Command) -> bool {
     command.receipt.is_some()
 }

@@ -50,7 +50,8 @@ impl LogStore {
         self.readable(codec::decode(bytes))
     }
 
-    /// Reports a row that cannot be decoded: openraft would keep only the text.
+    /// Passes a decoded value through. A decoding error is recorded as fatal before it becomes an
+    /// I/O error, because openraft would keep only its text.
     fn readable<T>(&self, decoded: Result<T, DecodeError>) -> io::Result<T> {
         decoded.map_err(|error| {
             let error = Error::undecodable("log".as_ref(), error);

@@ -58,7 +58,8 @@ impl Stages {
         u64::try_from(self.started.elapsed().as_micros()).unwrap_or(u64::MAX).max(1)
     }
 
-    /// A command is proposed to openraft.
+    /// Records when a command was proposed, for latency metrics, unless an earlier one is still
+    /// waiting.
     pub(crate) fn proposed(&self) {
         if self.waiting_since.load(Ordering::Relaxed) == 0 {
             self.waiting_since.store(self.now_us(), Ordering::Relaxed);
@@ -84,7 +85,8 @@ impl Stages {
         move || logged.observe(at.elapsed())
     }
 
-    /// Everything up to an index is applied, which began at `began`.
+    /// Records the commit and apply latencies of all batches up to `index`. `began` is when
+    /// applying started.
     pub(crate) fn applied(&self, index: u64, began: Instant) {
         let now = Instant::now();
         let mut batches = self.batches.lock();

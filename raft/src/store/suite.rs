@@ -59,7 +59,7 @@ impl StoreBuilder<TypeConfig, LogStore, StateMachine, (Option<TempDir>, DataDir)
 }
 
 impl OnDisk {
-    /// On this machine's files.
+    /// Creates a builder whose stores use a temporary directory on the real disk.
     pub(crate) const fn real() -> Self {
         Self(|| {
             let folder = tempfile::tempdir().expect("a temporary folder");

@@ -22,7 +22,8 @@ const PERIOD: Duration = Duration::from_millis(50);
 /// The period while there is a quorum.
 const HEALTHY_PERIOD: Duration = Duration::from_millis(200);
 
-/// Follows whether there is a majority, for as long as the node runs.
+/// Tracks when this node last had contact with a quorum. After an outage, the leader reports it to
+/// the application.
 pub(crate) async fn run(core: Arc<Core>) {
     loop {
         let outage = &core.outage;
@@ -65,7 +66,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Saves to disk that there is a quorum, if the end of an outage would matter.
+/// Writes the current time to disk as the last contact with a quorum. Skips this if the application
+/// would do nothing after an outage.
 async fn save(core: &Arc<Core>) -> Result<(), ()> {
     let (ever, now) = (Millis::new(0), core.clock.now());
     let matters = core.read(|rows| core.application.after_outage(rows, ever, now).is_some());

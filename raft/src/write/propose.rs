@@ -91,7 +91,8 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
 /// Which outcomes a caller takes as an early answer.
 pub(crate) type Wanted = fn(&Outcome) -> bool;
 
-/// The early answer that [`propose`] would give, if it is wanted. Nothing enters the log.
+/// Answers a command from local rows, as [`propose`] would, without writing to the log. `None` if
+/// there is no such early answer, or `is_wanted` rejects it.
 pub(crate) async fn only_early(
     core: &Arc<Core>,
     command: &Command,
@@ -242,7 +243,8 @@ pub(crate) async fn propose_first(core: &Arc<Core>, command: &Command) -> bool {
     matches!(tokio::time::timeout(core.options.admission_deadline, rx).await, Ok(Ok(Ok(_))))
 }
 
-/// Hands a command to this node's log, unless something else comes first.
+/// Queues a command for this node's log, and calls `answer` with the result. Refuses while a new
+/// cluster's feature level is being raised, or an outage has yet to be reported.
 async fn append(
     core: &Arc<Core>,
     command: Bytes,
@@ -342,7 +344,7 @@ async fn early(core: &Arc<Core>, command: &Command, is_wanted: Wanted) -> Option
     Some(early_reply(outcome, &applied))
 }
 
-/// An answer that was read from rows.
+/// Builds the reply for an outcome that was decided from local rows, without a log entry.
 fn early_reply(outcome: Outcome, rows: &Applied) -> Reply {
     let decided = Stamp { revision: rows.revision.unwrap_or_default(), now: rows.now };
     Reply { outcome, decided, replayed: false, early: true }

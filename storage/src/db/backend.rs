@@ -71,7 +71,8 @@ impl CoalescingBackend {
         Self { file, pending: RwLock::default() }
     }
 
-    /// Hands what waits to the file. Readers of other pages go on meanwhile.
+    /// Writes the buffered data to the file, without syncing it. Readers of other pages go on
+    /// meanwhile.
     fn flush(&self) -> io::Result<()> {
         let pending = self.pending.upgradable_read();
         pending.write_to(&*self.file)?;
@@ -83,7 +84,8 @@ impl CoalescingBackend {
 }
 
 impl StorageBackend for CoalescingBackend {
-    /// redb sets the length before it writes there, so waiting writes do not change it.
+    /// Returns the file's length. Buffered writes cannot change it, because redb extends the file
+    /// before it writes there.
     fn len(&self) -> io::Result<u64> {
         self.file.len()
     }

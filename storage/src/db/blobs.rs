@@ -44,7 +44,7 @@ const CACHE_BYTES: usize = 4 << 20;
 /// Bytes per transaction. Well below half the cache, or redb would write its pages twice.
 const BATCH_BYTES: usize = 1 << 20;
 
-/// The name of a row's bytes.
+/// Returns the key under which a row is stored as a blob: its table, its key and its hash.
 pub(crate) fn name(table: TableId, key: &[u8], row: &[u8]) -> Bytes {
     let hash = row_hash(&mut Vec::new(), table, key, row);
     [&table.0.to_be_bytes(), key, &hash.to_be_bytes()].concat().into()
@@ -207,7 +207,8 @@ impl BlobFile {
         })
     }
 
-    /// Begins to take the blobs of a snapshot.
+    /// Returns a receiver that stores an incoming snapshot's blobs. No blobs are swept while it
+    /// exists.
     pub(crate) fn receive(self: &Arc<Self>) -> BlobReceiver {
         self.receivers.fetch_add(1, Ordering::SeqCst);
         BlobReceiver(Arc::clone(self))
@@ -215,7 +216,7 @@ impl BlobFile {
 }
 
 impl Drop for BlobFile {
-    /// redb may panic when it closes a file whose page structure is inconsistent.
+    /// Closes the database, and catches the panic that redb may raise if the file is damaged.
     fn drop(&mut self) {
         let db = self.db.get_mut().take();
         if panics::caught(move || drop(db)).is_err() {
@@ -254,7 +255,8 @@ pub(crate) struct BlobReader {
 }
 
 impl BlobReader {
-    /// The row that a state file has under this key and this name.
+    /// Reads the bytes of a row from the blob file. `wanted` is the blob name that the state file
+    /// stores for the row.
     pub(crate) fn get(&self, table: TableId, key: &[u8], wanted: &[u8]) -> Result<Bytes, Error> {
         let path = &self.file.path;
         let row = catch_corruption(path, || {
@@ -282,7 +284,8 @@ impl BlobReceiver {
 }
 
 impl Drop for BlobReceiver {
-    /// Whether the snapshot was installed or given up, some blobs may now be unused.
+    /// Unregisters the receiver and requests a sweep. Some blobs may now be unused, whether the
+    /// snapshot was installed or abandoned.
     fn drop(&mut self) {
         self.0.wants_sweep.store(true, Ordering::SeqCst);
         self.0.receivers.fetch_sub(1, Ordering::SeqCst);

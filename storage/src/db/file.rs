@@ -82,7 +82,8 @@ pub(crate) fn open_overlay(
     open(scratch, path, cache_bytes)
 }
 
-/// Lets redb work on a file; where redb panics, the file is damaged.
+/// Runs `work`, and turns a panic in it into a corruption error for `path`, because redb panics on
+/// damaged pages.
 pub(crate) fn catch_corruption<T>(
     path: &Path,
     work: impl FnOnce() -> Result<T, Error>,
@@ -110,7 +111,7 @@ pub(crate) fn identity(db: &Database, path: &Path) -> Result<FileIdentity, Error
     })
 }
 
-/// What a redb error means for the node.
+/// Converts a redb error to a storage error, such as an I/O failure, corruption or a file in use.
 pub(crate) fn redb_error(path: &Path, error: impl Into<redb::Error>) -> Error {
     match error.into() {
         redb::Error::Io(source)

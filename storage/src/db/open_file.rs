@@ -34,7 +34,7 @@ impl Deref for OpenFile {
 }
 
 impl Drop for OpenFile {
-    /// redb may panic again when it closes a file whose page structure is inconsistent.
+    /// Closes the database, and catches the panic that redb may raise if the file is damaged.
     fn drop(&mut self) {
         let db = self.db.take();
         if panics::caught(move || drop(db)).is_err() {

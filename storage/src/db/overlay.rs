@@ -33,7 +33,8 @@ impl Overlay {
         Ok(Self { file, layer: Mutex::new(Layer { len, below: len, blocks: BTreeMap::new() }) })
     }
 
-    /// Visits the blocks that a range touches: number, place in the block, place in the range.
+    /// Splits a byte range at block boundaries. Yields the block number, offset in the block,
+    /// offset in the range, and length of each part.
     fn blocks(offset: u64, len: usize) -> impl Iterator<Item = (u64, usize, usize, usize)> {
         let mut done = 0;
         std::iter::from_fn(move || {
@@ -47,7 +48,8 @@ impl Overlay {
         })
     }
 
-    /// A block as it is now.
+    /// Returns a block's content: from the in-memory layer if it was written, and otherwise from
+    /// the file.
     fn block(&self, layer: &Layer, number: u64) -> io::Result<Vec<u8>> {
         if let Some(block) = layer.blocks.get(&number) {
             return Ok(block.clone());

@@ -105,12 +105,13 @@ impl Page {
         }
     }
 
-    /// The checksum covers the used part of a page.
+    /// Returns `Some` if the used part of the page, `bytes[..end]`, matches its checksum.
     fn matches(&self, bytes: &[u8], end: usize) -> Option<()> {
         (xxh3_128(bytes.get(..end)?).to_le_bytes() == self.checksum).then_some(())
     }
 
-    /// Eight bytes, the children's checksums, their numbers, the ends of the keys, and the keys.
+    /// Verifies a branch page and returns its children; `None` if it is damaged. The layout is an
+    /// 8-byte header, the children's checksums, their numbers, the ends of the keys, and the keys.
     fn branch(&self, bytes: &[u8], keys: usize) -> Option<Vec<Self>> {
         let children = keys + 1;
         let (numbers, ends) = (8 + 16 * children, 8 + 24 * children);
@@ -122,7 +123,8 @@ impl Page {
         (0..children).map(child).collect()
     }
 
-    /// Four bytes, the ends of the keys, those of the values, the keys, and the values.
+    /// Verifies a leaf page and returns the pages it refers to; `None` if it is damaged. The layout
+    /// is a 4-byte header, the ends of the keys, those of the values, the keys, and the values.
     fn leaf(&self, bytes: &[u8], rows: usize) -> Option<Vec<Self>> {
         let Tree { key_bytes, value_bytes, is_catalogue } = self.tree;
         let ends_bytes = |width: Option<u32>| if width.is_none() { 4 * rows } else { 0 };

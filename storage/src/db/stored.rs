@@ -62,7 +62,7 @@ pub(crate) struct StateMeta {
 }
 
 impl Default for StateMeta {
-    /// A state without rows has every index.
+    /// Returns the metadata of an empty state at level 1, in which every index counts as built.
     fn default() -> Self {
         Self {
             release: RELEASE.to_owned(),
@@ -200,7 +200,8 @@ pub(crate) fn write_table<'a>(
 /// What one cursor appends. It buffers its rows, and large buffers come as fresh pages from the kernel.
 const CURSOR_BYTES: usize = 48 << 10;
 
-/// Most rows come after all that a table has. A cursor appends those without a search for each.
+/// Writes rows in ascending key order; a `None` value deletes. Rows beyond the table's last key,
+/// which are most, are appended with a cursor to avoid a search for each.
 fn write_sorted(
     stored: &mut redb::Table<'_, &'static [u8], &'static [u8]>,
     rows: impl Iterator<Item = (Key, Option<impl AsRef<[u8]>>)>,

@@ -38,7 +38,8 @@ impl Table {
         !matches!(self.kind, Kind::Index(IndexKind::Live))
     }
 
-    /// Bytes of a key's term, if keys of one term are packed into one row of the file.
+    /// Returns the length of the key prefix by which an index packs several keys into one stored
+    /// row. `None` for a table that is not packed.
     pub(crate) const fn packed_term(self) -> Option<usize> {
         match self.kind {
             Kind::Index(IndexKind::Appended { term_bytes }) => Some(term_bytes),
@@ -97,7 +98,8 @@ pub(crate) fn find(id: TableId) -> Option<Table> {
     ALL.get(position(id)?).copied()
 }
 
-/// Whether `state.redb` has only the names of a table's rows; see [`crate::db::blobs`].
+/// Checks whether a table's rows are stored as blobs, with only references in `state.redb`; see
+/// [`crate::db::blobs`].
 pub(crate) fn has_blobs(id: TableId) -> bool {
     position(id).and_then(|at| TABLES.get(at)).is_some_and(|table| table.is_blob)
 }

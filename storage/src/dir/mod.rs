@@ -127,7 +127,7 @@ impl NewState {
         &self.path
     }
 
-    /// Gives it the state file's name; durable when this returns.
+    /// Durably renames this new state file over the current one.
     pub(crate) fn swap_in(self) -> Result<(), Error> {
         let (locked, file) = (&self.locked, self.locked.file(STATE_FILE));
         reach(Point::SnapshotRenameBefore);
@@ -176,7 +176,7 @@ impl DataDir {
         read_identity(&*disk::system(), path).is_ok_and(|it| it.state == IdentityState::Removed)
     }
 
-    /// [`DataDir::is_vacant`] on any disk.
+    /// Checks whether `path` on the given disk holds no node's data, like [`DataDir::is_vacant`].
     pub fn is_vacant_on(disk: &dyn Disk, path: &Path) -> Result<bool, Error> {
         let Some(names) = disk.list(path).map_err(|error| Error::io(path, error))? else {
             return Ok(true);
@@ -191,7 +191,7 @@ impl DataDir {
         Self::create_on(disk::system(), path, identity)
     }
 
-    /// [`DataDir::create`] on any disk.
+    /// Creates a new node's data directory on the given disk, like [`DataDir::create`].
     pub fn create_on(disk: Arc<dyn Disk>, path: &Path, identity: &Identity) -> Result<Self, Error> {
         if identity.format != FORMAT {
             return Err(foreign_format(path, identity.format));
@@ -229,7 +229,7 @@ impl DataDir {
         Self::open_on(disk::system(), path)
     }
 
-    /// [`DataDir::open`] on any disk.
+    /// Opens, locks and verifies a data directory on the given disk, like [`DataDir::open`].
     pub fn open_on(disk: Arc<dyn Disk>, path: &Path) -> Result<Self, Error> {
         Self::open_lazy(disk, path, &PageCheck::default(), true)
     }
@@ -267,7 +267,7 @@ impl DataDir {
         Ok(Self { locked, identity, log: Mutex::new(Some(log)), check: check.clone() })
     }
 
-    /// Whose it is.
+    /// Returns the identity of the node and cluster that the directory belongs to.
     pub fn identity(&self) -> &Identity {
         &self.identity
     }
@@ -289,7 +289,7 @@ impl DataDir {
         Ok(())
     }
 
-    /// Where it is.
+    /// Returns the path of the data directory.
     pub fn path(&self) -> &Path {
         &self.locked.path
     }
@@ -298,12 +298,12 @@ impl DataDir {
         &self.locked
     }
 
-    /// The log as [`DataDir::open`] found it, once.
+    /// Takes the log that [`DataDir::open`] loaded. Later calls return `None`.
     pub(crate) fn take_log(&self) -> Option<chain::LoadedLog> {
         self.log.lock().take()
     }
 
-    /// How far the check of the state file is.
+    /// Returns the checker that verifies the state file's pages.
     pub(crate) const fn check(&self) -> &PageCheck {
         &self.check
     }

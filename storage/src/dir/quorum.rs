@@ -19,7 +19,8 @@ pub struct QuorumFile {
 }
 
 impl QuorumFile {
-    /// The file in a directory; there may be none yet.
+    /// Returns a handle to the file that records the last contact with a quorum. The file need not
+    /// exist yet.
     pub fn of(dir: &DataDir) -> Self {
         Self { locked: Arc::clone(dir.locked()) }
     }

@@ -13,7 +13,8 @@ pub const BYTES: u64 = 32 << 20;
 
 const NAME: &str = "reserve";
 
-/// Makes the reserve, unless it is there as a whole.
+/// Allocates the file that reserves disk space for emergencies, unless it already has its full
+/// size.
 pub fn keep(disk: &dyn Disk, dir: &Path) -> io::Result<()> {
     let path = dir.join(NAME);
     match disk.open_read_only(&path).and_then(|file| file.len()) {
@@ -26,7 +27,7 @@ pub fn keep(disk: &dyn Disk, dir: &Path) -> io::Result<()> {
     file.sync()
 }
 
-/// Gives the reserve up if there is less room than it takes.
+/// Deletes the reserve file if the disk's free space is less than the reserve's size.
 pub(crate) fn release_if_full(disk: &dyn Disk, dir: &Path) -> io::Result<()> {
     if disk.free_bytes(dir)?.is_some_and(|free| free < BYTES) {
         tracing::warn!("the disk is full: the reserve is given up so that this node can start");

@@ -24,13 +24,14 @@ use std::sync::Arc;
 
 pub use real::RealDisk;
 
-/// The disk of a node: the machine's, and in a fault build one that loses what was not synced.
+/// Returns the machine's real file system.
 #[cfg(not(feature = "volatile"))]
 pub fn system() -> Arc<dyn Disk> {
     Arc::new(RealDisk)
 }
 
-/// The disk of a node in a fault build; one per process, because names are kept in it.
+/// Returns the disk of a fault build, which loses unsynced writes when the process dies. There is
+/// one per process, because it keeps directory changes in memory.
 #[cfg(feature = "volatile")]
 pub fn system() -> Arc<dyn Disk> {
     static DISK: std::sync::OnceLock<volatile::VolatileDisk> = std::sync::OnceLock::new();
@@ -87,7 +88,7 @@ pub trait Disk: Send + Sync + Debug {
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
     /// Removes a file; fine if there is none.
     fn remove(&self, path: &Path) -> io::Result<()>;
-    /// Makes names durable.
+    /// Syncs a directory, so that the creations, renames and removals in it are durable.
     fn sync_dir(&self, path: &Path) -> io::Result<()>;
     /// Takes the lock file; `None` if somebody else has it.
     fn try_lock(&self, path: &Path) -> io::Result<Option<Box<dyn DiskLock>>>;

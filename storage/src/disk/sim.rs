@@ -141,7 +141,8 @@ struct Inner {
 }
 
 impl Inner {
-    /// Does a changing call, unless it is the one that fails.
+    /// Counts and performs an operation that modifies the disk, or returns the error that was
+    /// injected for it.
     fn change(&mut self, call: Call) -> io::Result<()> {
         self.calls += 1;
         if let Some(fault) = self.fault.filter(|fault| fault.call == self.calls) {
@@ -237,7 +238,7 @@ impl SimDisk {
         self.inner.lock().free_bytes = Some(bytes);
     }
 
-    /// How many changing calls there were so far.
+    /// Counts the operations so far that modify the disk.
     pub fn calls(&self) -> u64 {
         self.inner.lock().calls
     }
@@ -252,7 +253,7 @@ impl SimDisk {
         self.inner.lock().fault = Some(Fault { call, error: os_error });
     }
 
-    /// Whether the call that was to fail has come.
+    /// Checks whether the operation that `fail_call` selected has been reached.
     pub fn has_failed(&self) -> bool {
         let inner = self.inner.lock();
         inner.fault.is_some_and(|fault| inner.calls >= fault.call)
@@ -286,7 +287,8 @@ impl SimDisk {
         Self { inner: Arc::new(Mutex::new(inner)) }
     }
 
-    /// Replays the journal; begins before its first call.
+    /// Returns a cursor over the recorded disk operations, to simulate a crash after each. It
+    /// starts before the first one.
     pub fn crash_points(&self) -> CrashPoint {
         let inner = self.inner.lock();
         CrashPoint {
@@ -373,7 +375,7 @@ impl CrashPoint {
     }
 }
 
-/// One write as a write of each sector that it touches.
+/// Splits a write into one write per sector, to simulate torn writes.
 fn sectors(call: &Call) -> impl Iterator<Item = Call> {
     let Call::Write(inode, offset, bytes) = call else { unreachable!("only writes are torn") };
     let (inode, mut at, mut rest) = (*inode, *offset, Arc::clone(bytes));

@@ -49,7 +49,8 @@ enum Base {
 }
 
 impl Base {
-    /// Reads what there is from `offset` on; the rest stays as it is.
+    /// Reads the bytes from `offset` up to `end` into `out`, and leaves the rest of `out`
+    /// unchanged.
     fn read(&self, offset: u64, out: &mut [u8], end: u64) -> io::Result<()> {
         let wanted = end.saturating_sub(offset).min(to_u64(out.len()));
         let Some(part) = out.get_mut(..to_usize(wanted)?) else { return Ok(()) };
@@ -370,7 +371,7 @@ impl VolatileDisk {
         Ok(Arc::new(VolatileFile { inode, writable }))
     }
 
-    /// Does one waiting change on the machine.
+    /// Applies one pending creation, rename or removal of a file to the underlying disk.
     fn settle(&self, change: &NameChange) -> io::Result<()> {
         match change {
             NameChange::Create(path, inode) => {
@@ -392,7 +393,8 @@ impl VolatileDisk {
 }
 
 impl Disk for VolatileDisk {
-    /// Directories are made at once: the contract is that they are durable when this returns.
+    /// Creates the directory on the underlying disk at once, because it must be durable when this
+    /// returns.
     fn make_dir(&self, path: &Path) -> io::Result<()> {
         self.machine.make_dir(path)
     }
@@ -471,13 +473,14 @@ impl Disk for VolatileDisk {
         self.machine.free_bytes(dir)
     }
 
-    /// The kernel's lock: it ends with the process, and with nothing else.
+    /// Takes the lock file on the underlying disk, so that the kernel releases it when the process
+    /// dies. `None` if it is held.
     fn try_lock(&self, path: &Path) -> io::Result<Option<Box<dyn DiskLock>>> {
         self.machine.try_lock(path)
     }
 }
 
-/// What a file is, by its name.
+/// Classifies a file by its name, for example as part of the log or of the state.
 fn kind(path: &Path) -> File {
     let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
     if name.starts_with("log.") {

@@ -197,7 +197,7 @@ impl Log {
         &self.guard.shared
     }
 
-    /// What was purged last.
+    /// Returns the mark of the last purged entry; `None` if the log was never purged.
     pub fn purged(&self) -> Option<Mark> {
         self.shared().queue.lock().marks.purged.clone()
     }
@@ -406,8 +406,8 @@ impl Log {
     }
 }
 
-/// Works until nothing is left. A callback that queues more finds the writer taken, and the
-/// outer call picks it up.
+/// Commits queued log operations on the calling thread until none is left. A nested call from a
+/// callback returns at once, and the outer call does its work.
 fn run_inline(shared: &Shared, writer: &Mutex<Writer>) {
     if let Some(mut writer) = writer.try_lock() {
         while shared.has_work(&writer) {
@@ -489,7 +489,8 @@ impl ThreadGuard {
 }
 
 impl Drop for ThreadGuard {
-    /// Only a thread needs ending: without one, what nobody asked to write stays unwritten.
+    /// Closes the log if it has a writer thread. Without a thread, queued operations stay
+    /// unwritten.
     fn drop(&mut self) {
         if matches!(self.worker, Worker::Thread(_)) {
             self.close();

@@ -115,7 +115,8 @@ impl Writer {
         Batch { ops, committed, seq }
     }
 
-    /// One frame. The callbacks land in `done` whatever happens.
+    /// Writes a batch of log operations as one frame, and syncs it. Their callbacks are added to
+    /// `done` even if that fails.
     fn commit(
         &mut self,
         shared: &Shared,
@@ -217,7 +218,8 @@ impl Writer {
     }
 }
 
-/// Adds the entries collected so far.
+/// Moves the entries in `run` into the frame as one record, and adds the matching index update to
+/// `changes`.
 fn append(frame: &mut FrameBuilder, run: &mut Vec<Entry>, changes: &mut Vec<IndexChange>) {
     if let Some(first) = run.first().map(|entry| entry.index) {
         let (count, record) = frame.entries(run);

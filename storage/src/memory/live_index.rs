@@ -47,7 +47,8 @@ impl LiveIndexes {
         self.sets().zip(other.sets()).all(|(one, other)| one.up_from(all).eq(other.up_from(all)))
     }
 
-    /// The sets, to be filled before there is a view.
+    /// Returns each index's key set for the initial load, which must happen before any view is
+    /// opened.
     pub(crate) fn sets_mut(&mut self) -> impl Iterator<Item = &mut KeySet> {
         self.0.iter_mut().map(|(_, index)| &mut index.now)
     }
@@ -64,7 +65,7 @@ impl LiveIndexes {
         keys.take_while(|key| (Bound::Unbounded, high.as_ref()).contains(key))
     }
 
-    /// Adds a key.
+    /// Adds a key to an index, with an undo record that hides it from views older than `revision`.
     pub(crate) fn add(&mut self, table: TableId, key: Key, revision: u64) {
         if let Some(index) = self.index(table) {
             index.now.insert(key);
@@ -72,14 +73,15 @@ impl LiveIndexes {
         }
     }
 
-    /// Adds a key that every view sees.
+    /// Adds a key to an index without an undo record, so that every view sees it.
     pub(crate) fn fill(&mut self, table: TableId, key: &Key) {
         if let Some(index) = self.index(table) {
             index.now.insert(*key);
         }
     }
 
-    /// Removes a key.
+    /// Removes a key from an index, with an undo record that keeps it visible to views older than
+    /// `revision`.
     pub(crate) fn remove(&mut self, table: TableId, key: Key, revision: u64) {
         if let Some(index) = self.index(table)
             && index.now.remove(&key)

@@ -107,7 +107,7 @@ impl BaseLayer {
         Ok(row.map(|(key, _)| key.value().to_vec()))
     }
 
-    /// Rows of a table in the file, packed or not.
+    /// Counts a table's rows in the file. A packed row counts once, however many keys it holds.
     pub(crate) fn file_rows(&self, table: TableId) -> Result<u64, Error> {
         use redb::ReadableTableMetadata as _;
         self.rows(table)
@@ -202,7 +202,7 @@ impl Layers {
     }
 }
 
-/// Where the keys with a prefix end.
+/// Returns the upper bound for scanning all keys that start with `prefix`.
 pub(crate) fn prefix_end(prefix: Key) -> Bound<Key> {
     prefix.successor().map_or(Bound::Unbounded, Bound::Excluded)
 }
@@ -263,7 +263,8 @@ impl MemoryScan {
         }
     }
 
-    /// Takes some rows out under the lock.
+    /// Copies the scan's next batch of rows from the in-memory layer into the `ahead` buffer, under
+    /// a short read lock. Advances the scan, and sets `ended` at the end of its range.
     fn take_some(&mut self) {
         let rows = match &mut self.source {
             MemorySource::Rows(rows) => rows,

@@ -170,7 +170,8 @@ pub(crate) struct ApplyView<'a> {
 }
 
 impl<'a> ApplyView<'a> {
-    /// `applied`: the revision of the last entry whose writes are in the layers.
+    /// Creates the view through which a command reads rows while it is applied. `applied` is the
+    /// revision of the last entry whose writes are in the layers.
     pub(crate) fn new(layers: &'a Layers, cache: &'a RowCache, applied: u64) -> Self {
         Self {
             applied,
@@ -186,8 +187,8 @@ impl<'a> ApplyView<'a> {
         (self.error.into_inner(), ReadSet::of(self.seen.into_inner()))
     }
 
-    /// Reads cannot fail here: the first error is kept, and apply drops everything that was
-    /// concluded from the view.
+    /// Returns a read's value, or `None` if it failed. The first error is kept, so that apply
+    /// discards everything that was concluded from this view.
     fn ok<T>(&self, result: Result<T, Error>) -> Option<T> {
         result.map_err(|error| self.error.set(Some(self.error.take().unwrap_or(error)))).ok()
     }
@@ -280,7 +281,8 @@ impl ReadView {
         self.applied.clone()
     }
 
-    /// The error that a read ran into: nothing that was concluded from the view may be used.
+    /// Takes the error of a failed read, if there was one. In that case, nothing that was concluded
+    /// from the view may be used.
     pub fn error(&self) -> Option<Error> {
         self.error.lock().take()
     }

@@ -116,7 +116,7 @@ impl Inspection {
         Self::open_on(Arc::new(RealDisk), path)
     }
 
-    /// [`Inspection::open`] on any disk.
+    /// Opens a stopped node's directory on the given disk, like [`Inspection::open`].
     pub fn open_on(disk: Arc<dyn Disk>, path: &Path) -> Result<Self, Error> {
         let identity = dir::read_identity(&*disk, path)?;
         let locked = dir::lock(disk, path, &identity)?;
@@ -147,7 +147,7 @@ impl Inspection {
         Ok(&self.layers)
     }
 
-    /// Whose directory it is.
+    /// Returns the identity of the node and cluster that the directory belongs to.
     pub fn identity(&self) -> &Identity {
         &self.identity
     }
@@ -174,7 +174,7 @@ impl Inspection {
         Ok(StateHash(hash_of(&self.sums()?)))
     }
 
-    /// Every table, counted.
+    /// Scans every table, and returns a summary of each with its row counts.
     pub fn tables(&self) -> Result<Vec<TableSummary>, Error> {
         let summary = |(table, sum): (Table, TableDigest)| {
             let file_rows = self.layers.base.file_rows(table.id)?;
@@ -185,7 +185,7 @@ impl Inspection {
         self.sums()?.into_iter().map(summary).collect()
     }
 
-    /// What the log holds; walks all of it.
+    /// Reads the whole log, and returns a summary with its number of entries and bytes.
     pub fn log(&self) -> Result<LogSummary, Error> {
         let (mut entries, mut bytes) = (0, 0);
         self.entries(0..u64::MAX, &mut |entry| {
@@ -313,7 +313,7 @@ impl Inspection {
         Ok(sums)
     }
 
-    /// What the indexes should hold, from the primary rows.
+    /// Computes from the primary rows the digest that each index should have.
     fn derived_sums(&self) -> Result<BTreeMap<TableId, TableDigest>, Error> {
         let mut sums: BTreeMap<TableId, TableDigest> = BTreeMap::new();
         let mut scratch = Vec::new();

@@ -35,7 +35,8 @@ pub struct OrderFiles {
     writing: Arc<Mutex<()>>,
 }
 
-/// Makes the file with this number.
+/// Encodes and compresses orders and journal rows as the archive file `number`. Returns its id and
+/// bytes.
 pub fn pack(number: u64, contents: &Contents, level: Level) -> Result<(FileId, Bytes), Error> {
     let mut content =
         codec::encode(&(encode(&contents.orders, level), encode(&contents.journal, level)));
@@ -59,7 +60,7 @@ pub fn repack(id: FileId, contents: &Contents, level: Level) -> Result<Option<By
 }
 
 impl OrderFiles {
-    /// The files of a data directory.
+    /// Returns a handle to the order archive files of a data directory.
     pub fn of(dir: &DataDir) -> Self {
         Self::within(dir.locked())
     }
@@ -107,7 +108,8 @@ impl OrderFiles {
     }
 }
 
-/// The encoded rows, if these bytes are that file.
+/// Decompresses an order archive file, and returns its encoded rows. Fails unless they match the
+/// checksum in `id`.
 fn unpack(path: &Path, id: FileId, packed: &[u8]) -> Result<Vec<u8>, Error> {
     let content = zstd::bulk::decompress(packed, DECODE_BYTES_MAX).ok();
     let content = content.filter(|content| FileId::of(id.number, content) == id);

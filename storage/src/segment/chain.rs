@@ -96,8 +96,8 @@ impl Tail {
         self.at + frame.size() > segment_bytes
     }
 
-    /// Continues in a new segment. `earlier` is the first index and the count of the entries so
-    /// far.
+    /// Creates the next segment file, seals the current one, and continues in the new one.
+    /// `earlier` is the first index and the count of the entries so far.
     pub(crate) fn rotate(
         &mut self,
         disk: &dyn Disk,
@@ -188,13 +188,13 @@ impl LoadedLog {
         &self.tail.identity
     }
 
-    /// Where the log begins, for messages about the log as a whole.
+    /// Returns the path of the newest segment, for messages about the log as a whole.
     pub(crate) fn path(&self) -> &Path {
         &self.tail.segment.path
     }
 
-    /// Undoes what was not completed and makes the rest durable: afterwards the log can be written,
-    /// and what it shows can be told to others.
+    /// Prepares a loaded log for writing after a possible crash: removes a half-created segment,
+    /// zeroes a torn tail, and rewrites and syncs the last frames.
     pub(crate) fn repair(self, disk: &dyn Disk) -> Result<(Marks, Index, Tail), Error> {
         if let Some(path) = &self.abandoned {
             disk.remove(path).map_err(|error| Error::io(path, error))?;
@@ -294,7 +294,8 @@ struct Replay {
 }
 
 impl Replay {
-    /// Whether the next frame is in the next segment.
+    /// Checks whether another segment may come next: the last one read is sealed, or none was read
+    /// yet.
     fn may_follow(&self) -> bool {
         self.is_sealed || self.index.segments.is_empty()
     }

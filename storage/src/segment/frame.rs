@@ -90,7 +90,7 @@ impl FrameBuilder {
         self.bytes.len() <= HEADER_BYTES
     }
 
-    /// What the finished frame takes in a segment.
+    /// Returns the size of the finished frame in bytes, including padding.
     pub(crate) fn size(&self) -> u64 {
         to_u64((self.bytes.len() + 1).next_multiple_of(ALIGN))
     }
@@ -173,7 +173,7 @@ impl FrameBuilder {
         &self.bytes
     }
 
-    /// The finished payload alone.
+    /// Appends the end marker, and returns the frame's payload without its header.
     pub(crate) fn payload(&mut self) -> &[u8] {
         self.bytes.put_u8(END);
         self.bytes.get(HEADER_BYTES..).unwrap_or_default()
@@ -203,7 +203,7 @@ impl Header {
         bytes
     }
 
-    /// `None` if these are not the bytes of a header of this segment.
+    /// Decodes a frame header; `None` if the bytes are not a valid header for this segment.
     fn decode(bytes: &[u8; HEADER_BYTES], segment: u64) -> Option<Self> {
         let mut rest = Reader(bytes);
         if rest.u32() != Some(MAGIC) {
@@ -265,7 +265,8 @@ pub(crate) fn find(segment: &[u8], at: usize, number: u64) -> FrameLookup<'_> {
     FrameLookup::Damage("a frame does not match its checksum")
 }
 
-/// The payload of a frame that was read from where one is known to be.
+/// Verifies the frame at the start of `bytes`, and returns its payload or a description of the
+/// damage.
 pub(crate) fn open(bytes: &[u8], segment: u64) -> Result<&[u8], &'static str> {
     let header = bytes.first_chunk().and_then(|header| Header::decode(header, segment));
     let header = header.ok_or("the header of a frame is damaged")?;
@@ -339,7 +340,7 @@ impl<'a> Reader<'a> {
         self.take(to_usize(len))
     }
 
-    /// `None` at the end of the payload.
+    /// Decodes the next record; `None` at the end of the payload.
     fn record(&mut self) -> Result<Option<Record<'a>>, &'static str> {
         const SHORT: &str = "a record is cut short";
         let record = match self.u8().ok_or(SHORT)? {

@@ -20,7 +20,7 @@ pub(crate) struct Extent {
 }
 
 impl Extent {
-    /// The first index that is not in it.
+    /// Returns the log index after the extent's last entry.
     fn end(&self) -> u64 {
         self.first.saturating_add(self.count.into())
     }
@@ -116,8 +116,8 @@ impl Index {
     }
 }
 
-/// Reads the entries of an extent. Their frame was whole when the file was opened, so anything else
-/// is damage.
+/// Passes each log entry of an extent to `keep`, and returns `false` as soon as `keep` does. An
+/// invalid frame counts as corruption, because it was intact when the file was opened.
 pub(crate) fn read(
     segment: &Segment,
     extent: &Extent,

@@ -42,7 +42,8 @@ impl Shared {
         self.checkpoint_into(&mut saved)
     }
 
-    /// [`Shared::checkpoint`] for a caller that holds the lock of the file.
+    /// Saves a checkpoint and drops unused blobs, like [`Shared::checkpoint`], for a caller that
+    /// already holds the file's lock.
     pub(super) fn checkpoint_into(&self, saved: &mut StateFile) -> Result<Applied, Error> {
         self.check()?;
         let applied = self.save(saved).map_err(|error| self.fail(error))?;
@@ -50,7 +51,7 @@ impl Shared {
         Ok(applied)
     }
 
-    /// New views begin with the same rows in other layers.
+    /// Makes new read views use the applier's current layers. The rows that they see do not change.
     fn publish_layers(&self, applier: &Applier) {
         self.published.write().layers = applier.layers.clone();
     }

@@ -323,7 +323,8 @@ impl State {
         self.shared().has_room()
     }
 
-    /// The rows as the last applied entry left them. They stay as they are, and apply goes on.
+    /// Returns a consistent read view of the rows as of the last applied entry. Later entries
+    /// neither change it nor wait for it.
     pub fn view(&self) -> Result<ReadView, Error> {
         let shared = self.shared();
         shared.check()?;
@@ -473,7 +474,8 @@ impl State {
     }
 }
 
-/// The rows of a file, with the indexes that live in memory; those are rebuilt unless they are given.
+/// Creates the applier for a state file. Its in-memory indexes are `live` if given, and otherwise
+/// rebuilt from the rows.
 fn load_applier(
     db: &Arc<OpenFile>,
     path: &Path,
@@ -600,7 +602,8 @@ impl Shared {
         self.unsaved_bytes.load(Ordering::Relaxed) <= backlog
     }
 
-    /// Waits while far too much is unsaved.
+    /// Blocks while too many applied writes await a checkpoint. Returns at once without a
+    /// checkpoint thread.
     fn wait_for_room(&self, threaded: bool) {
         if !threaded || self.has_room() {
             return;

@@ -99,7 +99,7 @@ impl SnapshotReader {
         })
     }
 
-    /// What it holds.
+    /// Returns the log position at which the snapshot was taken.
     pub fn applied(&self) -> &Applied {
         &self.applied
     }
@@ -301,7 +301,8 @@ impl SnapshotWriter {
         Error::corrupt(&self.path, format!("snapshot chunk {}: {detail}", self.sequence))
     }
 
-    /// What its head says it contains; `None` until the head has arrived.
+    /// Returns the log position in the incoming snapshot's header; `None` until the header has
+    /// arrived.
     pub fn applied(&self) -> Option<Applied> {
         self.meta.as_ref().map(StateMeta::applied)
     }
@@ -419,7 +420,8 @@ impl SnapshotWriter {
         Ok(())
     }
 
-    /// Checks the whole and makes it durable, still under its temporary name.
+    /// Verifies the received snapshot as a whole, and makes its file durable, still under its
+    /// temporary name.
     pub(crate) fn finish(mut self) -> Result<(Database, StateMeta, NewState), Error> {
         let wrong = |detail: &str| Error::corrupt(&self.path, format!("snapshot: {detail}"));
         let (Some(txn), Some(meta), Some(trailer)) =

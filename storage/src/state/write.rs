@@ -230,7 +230,7 @@ impl Applier {
         Ok(row_hash(&mut self.scratch, table, key.as_slice(), found.bytes()))
     }
 
-    /// Forgets what no reader sees any more.
+    /// Drops the undo records of the in-memory indexes that no open view needs any more.
     pub(crate) fn prune(&mut self, horizon: ReadHorizon) {
         self.layers.live.write().prune(horizon);
     }

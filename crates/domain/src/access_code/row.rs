@@ -41,7 +41,7 @@ pub struct KeptUse {
     /// For the total over all accounts, the code's hash. For one account, that hash XOR the user
     /// id.
     pub holder: Digest,
-    /// How many.
+    /// The number of uses that are reserved.
     pub uses: u32,
 }
 

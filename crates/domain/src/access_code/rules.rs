@@ -16,7 +16,8 @@ use crate::sale::variant::require_whole;
 use crate::view::View;
 
 impl AccessCodesAdd {
-    /// The invalid fields of a batch, before its codes are made.
+    /// Validates the number of codes in a new batch and the uses per code. Returns the invalid
+    /// fields.
     pub fn check(count: usize, uses: u32) -> Errors {
         field::check().range("/count", count, 1..=CODES_MAX).range("/uses", uses, 1..=USES_MAX)
     }

@@ -42,7 +42,8 @@ pub(crate) fn require_left<V: View>(
     }
 }
 
-/// Takes a use (1) or gives one back (-1).
+/// Adds `change` to the use count of the access code with this hash, if there is one: 1 takes a
+/// use, and -1 gives one back.
 pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, hash: Option<Digest>, change: i32) {
     if let Some(code) = hash.and_then(|hash| draft.get::<AccessCode>(hash)) {
         draft.put(AccessCode { used: code.used.saturating_add_signed(change), ..*code });
@@ -77,7 +78,8 @@ fn kept<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, holder: Digest) -> u32 {
     row.flatten().map_or(0, |row| row.uses)
 }
 
-/// See [`KeptUse::holder`].
+/// Returns the two [`KeptUse::holder`] keys of an access code: the one for the total over all
+/// accounts, then the one for this customer.
 const fn holders(hash: Digest, customer: UserId) -> [Digest; 2] {
     [hash, (u128::from_be_bytes(hash) ^ customer.get()).to_be_bytes()]
 }

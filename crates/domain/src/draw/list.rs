@@ -63,7 +63,8 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
     }
 }
 
-/// Adds 1 or -1 to the count of entries that the cursor has not reached.
+/// Adds `change` (1 or -1) to the number of entries for `quantity` units that the cursor of the
+/// pool's draw has not reached.
 pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u32, change: i32) {
     let PoolId::Sale(sale) = pool else { return };
     let mut draw = Arc::unwrap_or_clone(draft.get::<Draw>(sale).expect("W2: a lot has a draw"));

@@ -43,7 +43,8 @@ pub struct Chain {
 }
 
 impl Chain {
-    /// The round of a sale: the first that comes [`BEACON_DELAY_MS`] or more after its opening.
+    /// Returns the beacon round that seeds a sale's draw: the first that is published
+    /// [`BEACON_DELAY_MS`] or more after the opening.
     pub fn round_for(&self, opens_at: Millis) -> u64 {
         let since_ms = opens_at.plus(BEACON_DELAY_MS).get().saturating_sub(self.genesis.get());
         u64::try_from(since_ms).unwrap_or(0).div_ceil(self.period_ms()).saturating_add(1)
@@ -61,7 +62,8 @@ impl Chain {
 }
 
 impl DrawPlan {
-    /// The round of the beacon, if it has one.
+    /// Returns the beacon round that seeds a draw with this opening; `None` if it uses local
+    /// randomness.
     pub fn round_for(&self, opens_at: Millis) -> Option<u64> {
         match &self.randomness {
             Randomness::Beacon(chain) => Some(chain.round_for(opens_at)),

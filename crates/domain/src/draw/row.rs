@@ -78,7 +78,7 @@ impl Draw {
         }
     }
 
-    /// Its order, once it is drawn.
+    /// Returns the permutation that orders the draw's entries; `None` until it is drawn.
     pub fn shuffle(&self) -> Option<Shuffle> {
         Some(Shuffle::new(shuffle::seed(self.sale, &self.root?, &self.randomness?), self.entries))
     }

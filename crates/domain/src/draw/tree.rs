@@ -10,7 +10,7 @@ use crate::kernel::id::WaitlistEntryId;
 /// A SHA-256.
 pub type Hash = [u8; 32];
 
-/// The leaf of an entry.
+/// Computes an entry's Merkle leaf: the SHA-256 of its id and its salt.
 pub fn leaf(entry: WaitlistEntryId, salt: &[u8; 32]) -> Hash {
     Sha256::new_with_prefix(entry.to_string()).chain_update(salt).finalize().into()
 }
@@ -30,7 +30,8 @@ pub trait Tree {
     /// The hash of the `2^height` leaves that end with index `last`.
     fn subtree(&self, last: u32, height: u32) -> Option<Hash>;
 
-    /// The subtrees that end with a new leaf, from height 1 up.
+    /// Returns the hashes of the subtrees that a new leaf at `index` completes, from height 1 up.
+    /// `None` if an earlier subtree is missing.
     fn completed_by(&self, index: u32, leaf: &Hash) -> Option<Vec<Hash>> {
         let mut hash = leaf_hash(leaf);
         let join = |height: u32| {
@@ -79,7 +80,7 @@ fn split(start: u32, end: u32) -> Option<u32> {
     start.checked_add(1_u32 << height)
 }
 
-/// The hash of a list that is all in memory, straight from its definition.
+/// Computes the Merkle root of these leaves recursively, without stored subtrees.
 pub fn root_of(leaves: &[Hash]) -> Hash {
     let middle = u32::try_from(leaves.len()).ok().and_then(|end| split(0, end));
     let halves = middle.and_then(|at| leaves.split_at_checked(at.try_into().ok()?));

@@ -30,7 +30,7 @@ impl Priority {
     /// The most urgent first.
     pub const ALL: [Self; 4] = [Self::Alarm, Self::Urgent, Self::Normal, Self::Bulk];
 
-    /// Its number in indexes.
+    /// Returns the number that stands for this variant in keys.
     pub const fn number(self) -> u8 {
         match self {
             Self::Urgent => 0,
@@ -51,7 +51,8 @@ pub enum MailBlocker {
 }
 
 impl MailBlocker {
-    /// What the code of a failed attempt means; `None` if it is about that mail alone.
+    /// Classifies a failed mail's error code as a problem with the relay's account or with its
+    /// server. `None` if it concerns only that mail.
     pub fn of(code: &str) -> Option<Self> {
         if ACCOUNT_CODES.contains(&code) {
             Some(Self::Account)

@@ -31,7 +31,7 @@ pub enum Lane {
 }
 
 impl Lane {
-    /// Its number in indexes.
+    /// Returns the number that stands for this variant in keys.
     pub const fn number(self) -> u8 {
         match self {
             Self::Mail => 0,
@@ -56,7 +56,8 @@ pub struct PaymentCall {
 }
 
 impl PaymentCall {
-    /// The queue of a provider's calls of one kind. Calls of level 1 name no provider.
+    /// Returns the index key prefix under which a provider's calls of one kind are queued. Calls of
+    /// level 1 name no provider.
     pub fn queue(provider: Option<Provider>, kind: CallKind) -> (u8, u8) {
         (provider.map_or(u8::MAX, Provider::number), kind.number())
     }
@@ -227,7 +228,7 @@ indexes! {
 }
 
 impl Effect {
-    /// Its lane.
+    /// Returns the outbox lane that runs this effect: mail or payment.
     pub const fn lane(&self) -> Lane {
         match self.work {
             Work::Mail(_) => Lane::Mail,

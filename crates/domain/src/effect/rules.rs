@@ -137,7 +137,8 @@ pub(super) fn give_up_at(mail: &Mail, now: Millis) -> Millis {
     }
 }
 
-/// Drops what is kept of a failed effect: first the content of a letter, later the row.
+/// Cleans up a failed effect in two steps: erases a letter's sealed content if it still has any,
+/// and otherwise deletes the row.
 pub(crate) fn expire<V: View>(draft: &mut Draft<'_, V>, id: EffectId) {
     if let Some(effect) = draft.get::<Effect>(id)
         && let Work::Mail(Mail::Letter { sealed, expires_at }) = &effect.work
@@ -201,7 +202,8 @@ fn add<V: View>(draft: &mut Draft<'_, V>, id: EffectId, work: Work, give_up_at: 
     });
 }
 
-/// Records an attempt. A duplicate report changes nothing.
+/// Records that an attempt to send a mail or call a provider has begun, succeeded or failed. A sent
+/// mail leaves the outbox. A duplicate result changes nothing.
 fn report<V: View>(draft: &mut Draft<'_, V>, command: &EffectReport) -> Result<Done, Refusal> {
     let now = draft.now();
     let effect = draft.get::<Effect>(command.id);

@@ -67,7 +67,8 @@ pub(crate) fn request_for<V: View>(
 }
 
 impl Sends {
-    /// Counts one more request, if the limits allow it.
+    /// Returns the counters after one more request for a code. Refuses a request that comes too
+    /// soon after the last one, or exceeds the limit.
     fn next(before: Option<Self>, now: Millis) -> Result<Self, Refusal> {
         let first = Self { last_at: now, counted_from: now, count: 1 };
         let Some(before) = before else { return Ok(first) };

@@ -139,12 +139,12 @@ impl EmailCode {
         Self { sent_at: last_at, counted_from, sends: count, ..self }
     }
 
-    /// Whether the code can be tried.
+    /// Checks whether the code is unexpired and has attempts left.
     pub fn is_live(&self, now: Millis) -> bool {
         now < self.expires_at && self.attempts < ATTEMPTS_MAX
     }
 
-    /// Whether this is the code.
+    /// Checks in constant time whether `mac` is the MAC of the code that was sent.
     pub fn matches(&self, mac: &[u8; 32]) -> bool {
         constant_time_eq(&self.mac, mac)
     }

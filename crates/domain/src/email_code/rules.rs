@@ -59,7 +59,7 @@ impl Rule for EmailCodeConfirm {
     }
 }
 
-/// Exchanges the right code for a proof, once.
+/// Uses up a correct sign-up code, and stores a proof that its e-mail address is verified.
 fn confirm<V: View>(draft: &mut Draft<'_, V>, command: &EmailCodeConfirm) -> Result<Done, Refusal> {
     let typed = TypedCode::of(CodePurpose::SignUp, command.email, command.mac);
     typed.require(draft)?;

@@ -153,7 +153,7 @@ pub fn file_of(view: &impl View, image: &Image) -> Vec<u8> {
     file
 }
 
-/// Counts the pictures that use this one as their small size, up to two.
+/// Counts the pictures that use this one as their thumbnail, and stops counting at two.
 pub fn full_sizes(view: &impl View, id: ImageId) -> usize {
     view.scan::<ImagesBySmall>((id, ImageId::new(0)), (id, ImageId::new(u128::MAX)), 2).len()
 }

@@ -27,7 +27,8 @@ pub struct InvalidId {
     pub prefix: &'static str,
 }
 
-/// Writes the id in a single call, so that a `String` is allocated once.
+/// Writes an id as text: its prefix, then its encoded bits. Uses a single write, so that a `String`
+/// is allocated once.
 fn encode(prefix: &str, mut bits: u128, out: &mut impl fmt::Write) -> fmt::Result {
     let mut text = [0; PREFIX_CHARS + ENCODED_CHARS];
     let (start, letters) = text.split_at_mut(PREFIX_CHARS);

@@ -146,7 +146,7 @@ impl fmt::Debug for Key {
 pub trait KeyPart: Sized {
     /// Its fixed width in bytes.
     const WIDTH: usize;
-    /// Appends the bytes.
+    /// Appends the encoding of this key part to `key`.
     fn put(&self, key: &mut Key);
     /// Decodes the part from the front of `bytes`, and advances past it.
     fn take(bytes: &mut &[u8]) -> Option<Self>;

@@ -29,7 +29,7 @@ pub fn versions_in_use(rows: &impl View) -> Vec<MasterVersion> {
     keyring.versions.iter().filter(is_used).cloned().collect()
 }
 
-/// The versions that queued mails are sealed with.
+/// Returns the master key versions that queued mails are sealed with.
 fn of_letters(rows: &impl View) -> BTreeSet<u32> {
     let (mut versions, mut from) = (BTreeSet::new(), Some(0));
     while let Some(first) = from {

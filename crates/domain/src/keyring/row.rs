@@ -180,12 +180,12 @@ pub struct Keyring {
 }
 
 impl Keyring {
-    /// A version.
+    /// Looks up a master key version by its number.
     pub fn version(&self, number: u32) -> Option<&MasterVersion> {
         self.versions.iter().find(|version| version.number == number)
     }
 
-    /// The version that signs and seals.
+    /// Returns the master key version that is currently used to sign and seal.
     pub fn active(&self) -> Option<&MasterVersion> {
         self.versions.iter().find(|version| version.state == MasterState::Active)
     }

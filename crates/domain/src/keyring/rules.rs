@@ -223,7 +223,8 @@ impl Rule for ClusterKeysStep {
     }
 }
 
-/// The next key becomes active, and the active one retires.
+/// Advances a key by one step of a rotation. A `Next` key becomes active. An active key starts
+/// retiring, and is kept for as long as sessions or codes may need it.
 fn step(kept: &mut KeyringEntry, (session_ms, code_ms): (i64, i64), now: Millis) {
     (kept.state, kept.until) = match kept.state {
         KeyState::Next => (KeyState::Active, None),
@@ -312,7 +313,7 @@ fn complete<V: View>(
     Ok(put(draft, keyring))
 }
 
-/// The first key of its purpose.
+/// Creates the keyring entry for the first key of a purpose, which is active at once.
 const fn first_key(key: ClusterKey) -> KeyringEntry {
     KeyringEntry { key, state: KeyState::Active, until: None }
 }

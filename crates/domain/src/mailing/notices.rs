@@ -26,7 +26,8 @@ use crate::view::View;
 use crate::waitlist::queue;
 use crate::waitlist::row::WaitlistEntry;
 
-/// Starts the notices that follow from this decision.
+/// Starts the automatic mailings that tell buyers and waitlists what this decision changed about a
+/// product or sale.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     if draft.changes() == 0 || !draft.has(Feature::Mailings) {
         return;

@@ -35,7 +35,8 @@ pub fn pools_of(view: &impl View, target: PoolId) -> Option<Vec<PoolId>> {
     Some(pools.collect())
 }
 
-/// The orders of a pool from a position on, up to a ticket.
+/// Returns the positions of up to `limit` orders of a pool, oldest first, from the given position
+/// to the revision `until`. Includes orders that were exchanged into the pool.
 pub fn orders(
     view: &impl View,
     pool: PoolId,

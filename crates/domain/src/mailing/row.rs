@@ -286,7 +286,7 @@ pub struct MailingQuota {
 }
 
 impl MailingQuota {
-    /// The mails of this hour and of the 24 before it.
+    /// Counts the mails that were queued in this hour and in the 24 hours before it.
     pub fn used(&self, now: Millis) -> u32 {
         self.queued.range(first_hour(now)..).map(|(_, count)| *count).fold(0, u32::saturating_add)
     }

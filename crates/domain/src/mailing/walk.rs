@@ -51,7 +51,8 @@ pub(crate) fn count_queued<V: View>(draft: &mut Draft<'_, V>, mails: u32) {
     }
 }
 
-/// Moves the cursor as far as one log entry may, and queues at most `room` mails.
+/// Advances a mailing through its orders and waitlist entries, as far as one log entry allows.
+/// Queues at most `room` mails.
 pub(super) fn step<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing, room: u32) {
     let mut walk = Walk { mailing, looks: LOOKED_AT_MAX, orders: STEP_MAX, mails: room };
     while walk.stage(draft) {

@@ -32,7 +32,7 @@ pub enum ShipTo {
 }
 
 impl ShipTo {
-    /// An address that was sent, with its country if the feature level keeps that.
+    /// Wraps a shipping address that came with the request, and its country if that is given.
     pub fn sent(sealed: Sealed, country: Option<CountryCode>) -> Self {
         match country {
             Some(country) => Self::SentTo(sealed, country),
@@ -40,7 +40,7 @@ impl ShipTo {
         }
     }
 
-    /// The feature level of a command that has this address.
+    /// Returns the lowest feature level that accepts a command with this shipping address.
     pub(crate) const fn since(address: Option<&Self>) -> Level {
         Level::second_if(matches!(address, Some(Self::Later | Self::SentTo(..))))
     }

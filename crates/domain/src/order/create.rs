@@ -88,7 +88,8 @@ pub(super) fn require_active<V: View>(
     field::require(is_active, "/customer_id", "blocked")
 }
 
-/// What an order of these lines touches; `hold` is the customer's unpaid order on a sale.
+/// Lists the sales, holds and stock whose due timers must run before these lines are ordered.
+/// `hold` names the customer's unpaid order on a sale.
 pub(crate) fn touches(lines: &[RequestedLine], hold: impl Fn(SaleId) -> Touch) -> Vec<Touch> {
     let sums = sums(lines);
     let sales = sums.iter().filter_map(|(pool, _)| match pool {
@@ -113,7 +114,8 @@ impl ResolvedLine {
     }
 }
 
-/// Sets units aside for the customer, or refuses with the first rule that says no.
+/// Places an unpaid order that holds units for the customer, or returns the refusal of the first
+/// check that fails.
 fn create<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -220,7 +222,8 @@ pub(crate) fn sums(lines: &[RequestedLine]) -> Vec<(PoolId, u32)> {
     sums
 }
 
-/// The rows of a target that buyers can name: not a draft, and not the parent of variants.
+/// Loads the product of a pool, and its sale if it has one. Refuses a target that is missing, a
+/// draft, or a parent of variants.
 pub(crate) fn target<V: View>(
     draft: &mut Draft<'_, V>,
     target: PoolId,
@@ -274,7 +277,8 @@ fn resolve_lines<V: View>(
     Ok((wanted, address))
 }
 
-/// Runs the business checks in order. Each check covers all lines before the next one starts.
+/// Checks whether the customer may order these lines now, and returns the order's terms. Each check
+/// covers all lines before the next one starts.
 fn check<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -365,12 +369,13 @@ pub(crate) fn require_open<'a, V: View>(
     if restore::is_closed(draft) { Err(Refusal::ShopClosed) } else { Ok(()) }
 }
 
-/// `sale_only` for the general stock of a product that is sold only in sales.
+/// Refuses with `sale_only` if there is no sale and the product is sold only in sales.
 pub(crate) const fn require_sale(product: &Product, sale: Option<&Sale>) -> Result<(), Refusal> {
     if product.extra.is_sale_only && sale.is_none() { Err(Refusal::SaleOnly) } else { Ok(()) }
 }
 
-/// The terms of the lines alone, without shipping.
+/// Computes the total of the lines without shipping, and the shortest of their times to pay.
+/// Refuses mixed currencies and a total that overflows.
 fn price(wanted: &[ResolvedLine], pay_within_ms: i64) -> Result<Terms, Refusal> {
     let first = wanted.first().map(ResolvedLine::unit_price);
     let currency = first.ok_or_else(|| field::invalid("/lines", "required"))?.currency;
@@ -416,7 +421,7 @@ pub(super) fn check_customer<'a, V: View>(
     })
 }
 
-/// `already_holding` if the customer has an unpaid order on the sale.
+/// Refuses with `already_holding` if the customer has an unpaid order on the sale.
 pub(crate) fn require_no_hold<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,

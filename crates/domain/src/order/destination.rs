@@ -45,7 +45,8 @@ impl Destination {
         draft.get::<Shop>(())?.profile.shipping_tax_of(self.country?)
     }
 
-    /// What a parcel with goods of this value costs, or why it cannot be sent there.
+    /// Returns the shipping fee to this destination for goods worth `subtotal`, or refuses if they
+    /// cannot be shipped there.
     pub(crate) fn fee<V: View>(
         &self,
         draft: &mut Draft<'_, V>,

@@ -96,7 +96,7 @@ fn cancel<V: View>(
 /// Records that the parcel left, or corrects what was recorded. Level 1 can only add a tracking number
 /// that is missing.
 impl OrderShip {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
         field::check().line("/tracking_no", self.tracking_no.as_deref(), TRACKING_CHARS_MAX).line(
             "/carrier",

@@ -235,17 +235,17 @@ pub(super) fn reachable<V: View>(
     Ok((order, is_own))
 }
 
-/// `wrong_status` unless the order is in this one.
+/// Refuses with `wrong_status` unless the order has the status `wanted`.
 pub(super) fn require_status(order: &Order, wanted: Status) -> Result<(), Refusal> {
     if order.status == wanted { Ok(()) } else { Err(Refusal::WrongStatus { status: order.status }) }
 }
 
-/// Any customer's order.
+/// Loads an order without checking who owns it. Refuses if it is not found.
 pub(crate) fn load<V: View>(draft: &mut Draft<'_, V>, id: OrderId) -> Result<Order, Refusal> {
     find(draft, id, |_| true)
 }
 
-/// The customer's own order.
+/// Loads an order of this customer. Another customer's order is refused as not found.
 pub(crate) fn load_own<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,

@@ -32,7 +32,7 @@ impl ShippingFee {
 }
 
 impl Order {
-    /// The price of its lines.
+    /// Returns the order's total without the shipping fee.
     pub const fn subtotal(&self) -> i64 {
         self.total.saturating_sub(self.extra.shipping.amount)
     }

@@ -171,7 +171,8 @@ fn requested(
     Ok((units, amount))
 }
 
-/// The shipping fee, if these units are the last that a paid order has to ship.
+/// Returns the shipping fee to refund if removing these units leaves a paid order with nothing to
+/// ship, and otherwise 0.
 pub(super) fn needless_fee(order: &Order, units: &[u32]) -> i64 {
     let mut parcel = order.lines.iter().zip(units).filter(|(line, _)| !line.extra.no_shipping);
     let is_emptied =
@@ -197,7 +198,8 @@ pub(super) fn named_units(order: &Order, asked: &[RequestedLine]) -> Result<Vec<
     Ok(units)
 }
 
-/// The line that a sale or a product names.
+/// Returns the index of the order line for `target`. A product also matches a line from a sale, if
+/// that is the product's only line.
 pub(super) fn position_of(order: &Order, target: PoolId) -> Option<usize> {
     let of_product = || {
         let lines = order.lines.iter().enumerate();
@@ -252,7 +254,8 @@ pub(super) struct PartialRefund {
 }
 
 impl PartialRefund {
-    /// Moves the units, requests the money, and tells the customer. The caller writes the order.
+    /// Carries out a refund: releases its units, requests the repayment, and notifies the customer.
+    /// The caller writes the order.
     pub(super) fn apply<V: View>(self, draft: &mut Draft<'_, V>, order: &mut Order) {
         let Self { units, scrapped, amount, movement, reason, note } = self;
         let lines = order.lines.iter().zip(&units).filter(|(_, quantity)| **quantity > 0);

@@ -212,7 +212,8 @@ pub(crate) fn touches(expired: &Order) -> Vec<Touch> {
     touches
 }
 
-/// The pool that has the free units of a line.
+/// Returns the pool to take a reinstated line's units from: its own pool, or the product's if the
+/// sale has closed.
 fn source_of(line: &Line, (product, sale): &Offer) -> PoolId {
     if sale.as_ref().is_some_and(|sale| sale.closed) {
         PoolId::Product(product.id)

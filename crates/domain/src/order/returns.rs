@@ -173,7 +173,7 @@ fn narrow(order: &mut Order, received: &[ReceivedLine]) -> Result<Vec<u32>, Refu
 }
 
 impl ReturnReject {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
         field::check().line("/reason", Some(&self.reason), NOTE_CHARS_MAX)
     }

@@ -381,7 +381,7 @@ impl Concern {
     pub const ALL: [Self; 4] =
         [Self::Withdrawal, Self::LabelOutdated, Self::CalledOff, Self::RefundHeld];
 
-    /// Its number in keys.
+    /// Returns the number that stands for this variant in keys.
     pub const fn number(self) -> u8 {
         match self {
             Self::Withdrawal => 0,
@@ -417,7 +417,7 @@ impl Order {
         self.id.payment()
     }
 
-    /// Its short name. Orders of level 1 have none.
+    /// Returns the short order number that people use. Orders of level 1 have none.
     pub fn number(&self) -> Option<OrderNumber> {
         self.extra.position.map(|position| OrderNumber { ticket: self.ticket.revision, position })
     }
@@ -518,7 +518,8 @@ impl Order {
         self.status == Status::PaymentPending && self.is_uncommitted()
     }
 
-    /// Whether it cannot be paid yet, because its address is to follow.
+    /// Checks whether the order needs shipping but has no address yet. It cannot be paid until it
+    /// has one.
     pub fn lacks_address(&self) -> bool {
         self.address.is_none() && self.needs_shipping()
     }

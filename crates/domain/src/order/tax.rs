@@ -141,7 +141,8 @@ impl Order {
         if amount > 0 { split(amount, &self.gross()) } else { ByRate::new() }
     }
 
-    /// The price of this many units of each line, and the shipping fee if it `has_fee`.
+    /// Sums the gross price of the given units of each line by tax rate, with the shipping fee if
+    /// `has_fee`.
     pub(super) fn gross_of(&self, units: impl Iterator<Item = u32>, has_fee: bool) -> ByRate {
         let prices = self.lines.iter().zip(units);
         let prices =

@@ -57,7 +57,8 @@ impl Rule for ArchiveCommit {
     }
 }
 
-/// The rows of the file, if they are as they were written and may still be archived.
+/// Loads the rows that an archive commit would delete. Refuses if they have changed since the file
+/// was written, or may not be archived.
 fn removable(view: &impl View, command: &ArchiveCommit, now: Millis) -> Result<Contents, Refusal> {
     let fits = command.orders.len() <= LINES_MAX && command.journal.len() <= MOVEMENTS_MAX;
     field::require(fits, "/file", "too_long")?;

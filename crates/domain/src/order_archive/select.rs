@@ -66,7 +66,8 @@ pub struct Search {
 }
 
 impl Search {
-    /// The rows for the next file. There may be none although the search is not done.
+    /// Continues the search for old orders and journal rows, and returns those for the next archive
+    /// file. The result may be empty before the search is done.
     pub fn step(&mut self, view: &impl View, now: Millis) -> Contents {
         let cutoff = order_cutoff(view, now);
         if cutoff != self.cutoff {

@@ -170,7 +170,7 @@ pub(crate) fn unpaid(order: Order) -> Result<Order, Refusal> {
     Ok(order)
 }
 
-/// Refuses to pay for an order whose address is still to follow.
+/// Refuses with `address_required` if an unpaid order still needs a shipping address.
 pub(crate) fn require_address(order: &Order) -> Result<(), Refusal> {
     let waits = order.status == Status::PaymentPending && order.lacks_address();
     if waits { Err(Refusal::AddressRequired) } else { Ok(()) }

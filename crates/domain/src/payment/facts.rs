@@ -38,7 +38,7 @@ impl RefundEntry {
         self.status == RefundStatus::Pending && self.failure_code.as_deref() == Some(HELD)
     }
 
-    /// Whether the provider has yet to be asked for it.
+    /// Checks whether this refund is pending and has no reference from the provider yet.
     pub const fn is_unsent(&self) -> bool {
         matches!(self.status, RefundStatus::Pending) && self.provider_ref.is_none()
     }

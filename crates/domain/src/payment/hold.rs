@@ -17,7 +17,8 @@ pub const ANSWER_WAIT_MS: i64 = 15 * 60 * 1_000;
 /// How far `pay_by` moves at once.
 const STEP_MS: i64 = 60 * 1_000;
 
-/// The instant until which a confirming order holds its units, if the provider takes that long.
+/// Returns until when an order holds its units while it awaits the provider's answer: its payment
+/// deadline or `ANSWER_WAIT_MS` after confirmation, whichever is later.
 pub fn answer_by(order: &Order) -> Option<Millis> {
     order.pay_by.max(order.extra.confirmed_at.map(|at| at.plus(ANSWER_WAIT_MS)))
 }

@@ -46,7 +46,7 @@ pub(crate) fn adopt(order: &mut Order) {
     order.payment.extra.refunds = listed(order).into_owned();
 }
 
-/// The money of an order's own payment that a further refund can give back.
+/// Returns how much of the capture that paid for the order can still be refunded.
 pub fn refundable(order: &Order) -> i64 {
     let is_payment = reason_for(order, 0) != RefundReason::Unwanted || order.status.is_sold();
     if is_payment && !order.payment.is_unlisted(0) { order.payment.uncovered(0) } else { 0 }

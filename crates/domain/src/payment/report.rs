@@ -98,7 +98,8 @@ impl Rule for PaymentReport {
 }
 
 impl Order {
-    /// The provider's object with which the buyer can pay now, if no attempt is under way.
+    /// Returns the provider's reference for the order's two-phase payment, if the order is unpaid
+    /// and no attempt is in progress.
     pub fn unused_reference(&self, provider: Provider) -> Option<&str> {
         let waits =
             (self.status, self.payment.status) == (Status::PaymentPending, PaymentStatus::Pending);

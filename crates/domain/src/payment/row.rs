@@ -48,7 +48,7 @@ impl Provider {
     /// Every provider.
     pub const ALL: [Self; 4] = [Self::Sandbox, Self::Toss, Self::Stripe, Self::External];
 
-    /// Its number in keys.
+    /// Returns the number that stands for this variant in keys.
     pub const fn number(self) -> u8 {
         match self {
             Self::Sandbox => 0,
@@ -284,7 +284,7 @@ impl Call {
         }
     }
 
-    /// Its kind.
+    /// Returns the kind of this provider call, which selects its queue.
     pub const fn kind(self) -> CallKind {
         match self {
             Self::Create | Self::Link { call: LinkCall::Open, .. } => CallKind::Create,

@@ -141,7 +141,8 @@ pub(super) const CODE_CHARS_MAX: usize = 64;
 /// The decline code for an attempt that staff resolved from the provider's transaction list.
 const RESOLVED: &str = "resolved_by_staff";
 
-/// Records what became of a payment.
+/// Applies the reported result of a payment to its order, such as a capture, a decline or a payment
+/// made outside the shop.
 fn settle<V: View>(draft: &mut Draft<'_, V>, command: &PaymentSettle) -> Result<Done, Refusal> {
     require_fields(&command.settlement)?;
     let mut order = order::load(draft, command.order)?;

@@ -46,7 +46,8 @@ pub(crate) fn usages<V: View>(
     mailbox.into_iter().chain(claim).map(usage).collect()
 }
 
-/// Stores the claim from a buyer's token, for later orders that are placed without a token.
+/// Stores the identity claim from a buyer's token on their user row, for later orders that are
+/// placed without a token.
 pub(crate) fn keep_claim<V: View>(draft: &mut Draft<'_, V>, buyer: Buyer) {
     let Some(claim) = buyer.claim else { return };
     let user = draft.get::<User>(buyer.id);

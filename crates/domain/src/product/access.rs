@@ -45,7 +45,7 @@ pub(super) fn done<V: View>(draft: &mut Draft<'_, V>, product: &Product) -> Done
     Done::Product(Box::new(product.clone()), pool)
 }
 
-/// Like [`Variant::all_of`], as this decision leaves them.
+/// Returns a product's variants with their general stock, including this draft's writes.
 fn current_variants<V: View>(draft: &mut Draft<'_, V>, parent: &Product) -> Vec<Variant> {
     let rows = variant_rows(draft, parent).into_iter();
     rows.map(|row| Variant::of(&row, row.price, *pool_of(draft, PoolId::Product(row.id)))).collect()

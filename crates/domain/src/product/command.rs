@@ -101,7 +101,7 @@ impl ProductUpdate {
         }
     }
 
-    /// Sets the fields that it names.
+    /// Copies the fields that this update sets into `product`.
     pub fn apply(&self, product: &mut Product) {
         let (changes, extra) = (&self.extra, &mut product.extra);
         set(&mut product.name, &self.name);

@@ -15,7 +15,7 @@ use crate::outcome::Refusal;
 use crate::view::View;
 
 impl ProductCreate {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
         let extra = &self.extra;
         let errors = texts(Some(&self.name), self.description.as_ref(), self.image_url.as_ref())
@@ -30,7 +30,7 @@ impl ProductCreate {
 }
 
 impl ProductUpdate {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
         let Self { name, description, image_url, extra, .. } = self;
         let errors = texts(
@@ -52,7 +52,7 @@ impl ProductUpdate {
 }
 
 impl VariantCreate {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
         let errors = field::check().price("/price", self.price).units("/stock", self.stock);
         pictures(errors, &self.extra.images).line("/sku", self.sku.as_deref(), SKU_CHARS_MAX)

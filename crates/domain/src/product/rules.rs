@@ -107,7 +107,8 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &ProductCreate) -> Result<
     Ok(insert(draft, product, command.stock))
 }
 
-/// Changes what is offered; existing orders keep their copies.
+/// Validates and applies an edit of a product. Existing orders keep the values they were placed
+/// with.
 fn update<V: View>(draft: &mut Draft<'_, V>, command: &ProductUpdate) -> Result<Done, Refusal> {
     let (errors, changes) = (command.check(), &command.extra);
     errors.refuse_except(&["/images/", "/sku"])?;

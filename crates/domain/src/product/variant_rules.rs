@@ -113,7 +113,7 @@ pub(super) fn require_own_fields<V: View>(
     options.as_ref().map_or(Ok(()), |options| require_distinct(draft, &parent, product.id, options))
 }
 
-/// Rewrites the variants of a parent that has changed.
+/// Copies the inherited fields of a changed parent product to its variants.
 pub(super) fn follow<V: View>(draft: &mut Draft<'_, V>, parent: &Product, what: ProductEvent) {
     for before in variant_rows(draft, parent) {
         let variant = inheriting(&before, parent);

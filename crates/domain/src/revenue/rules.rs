@@ -16,7 +16,8 @@ use crate::view::View;
 /// A currency, and whether the sums are from sandbox payments.
 type Account = (Currency, bool);
 
-/// Adds the money that this decision has moved.
+/// Updates the revenue records with the payments and refunds of the orders that this decision
+/// wrote.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     let may_have_money =
         |it: &Order| it.status != Status::PaymentPending || it.payment.extra.balance.is_some();

@@ -62,7 +62,7 @@ pub(crate) fn follow_order<V: View>(draft: &mut Draft<'_, V>, product: &Product)
 }
 
 impl SaleVariantAdd {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
         field::check().units("/units", self.units).price("/price", self.price)
     }
@@ -116,7 +116,7 @@ impl Rule for SaleVariantAdd {
 }
 
 impl SaleCallOff {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
         field::check().line("/reason", Some(&self.reason), NOTE_CHARS_MAX)
     }

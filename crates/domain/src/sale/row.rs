@@ -132,7 +132,8 @@ impl Sale {
         }
     }
 
-    /// The derived phase; the first that matches.
+    /// Returns the sale's phase at `now`, which is the first that applies of: closed, discontinued,
+    /// paused, scheduled, sold out, open.
     pub fn phase(&self, discontinued: bool, available: u64, now: Millis) -> Phase {
         if self.is_over(now) {
             Phase::Closed

@@ -51,7 +51,7 @@ const FORGET_CHANGES_MAX: usize = 1_000;
 const DAY: i64 = 24 * 60 * 60 * 1000;
 
 impl SaleCreate {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
         let errors = field::check()
             .line("/title", Some(&self.title), TITLE_CHARS_MAX)
@@ -93,7 +93,7 @@ impl Rule for SaleCreate {
 }
 
 impl SaleUpdate {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
         let errors = field::check()
             .line("/title", self.title.as_deref(), TITLE_CHARS_MAX)
@@ -141,7 +141,7 @@ impl Rule for SaleUpdate {
 }
 
 impl SaleAllot {
-    /// Its invalid fields, under the names that they have in a request.
+    /// Validates the command's fields. The errors use the field names of the API request.
     pub fn check(&self) -> Errors {
         self.check_as("/delta", "/reason")
     }
@@ -497,7 +497,7 @@ pub(super) fn done<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Done {
     Done::Sale(Box::new(sale.clone()), pool, discontinued)
 }
 
-/// `sale_closed` once the sale's window is over.
+/// Refuses with `sale_closed` once the sale's window is over.
 pub(crate) fn require_not_over(sale: &Sale, now: Millis) -> Result<(), Refusal> {
     if sale.is_over(now) {
         return Err(Refusal::SaleClosed { closes_at: sale.closes_at });

@@ -46,7 +46,7 @@ pub fn total(own: &Pool, variants: &[Variant]) -> Pool {
     })
 }
 
-/// Like [`all_of`], as this decision leaves them.
+/// Returns a sale's variants with their stock, including this draft's writes.
 pub(super) fn current<V: View>(draft: &mut Draft<'_, V>, parent: &Sale) -> Vec<Variant> {
     let variants = rows(draft, parent).into_iter().map(|sale| {
         let pool = *pool_of(draft, PoolId::Sale(sale.id));
@@ -118,7 +118,7 @@ pub(super) fn inheriting(own: &Sale, parent: &Sale, price: Option<Money>) -> Sal
     }
 }
 
-/// `part_of_sale` for a variant's sale, which changes only with its parent.
+/// Refuses with `part_of_sale` if this is a variant's sale, which changes only with its parent.
 pub(crate) fn require_whole(sale: &Sale) -> Result<(), Refusal> {
     sale.extra.parent.map_or(Ok(()), |sale| Err(Refusal::PartOfSale { sale }))
 }

@@ -19,7 +19,8 @@ pub fn must_set_up(
         && session.is_some_and(|session| covers(&settings(), session))
 }
 
-/// Whether the setting applies to a session.
+/// Checks whether `require_second_factor` applies to a session: the setting is on, and the session
+/// is a login from after it was turned on.
 pub(super) fn covers(settings: &Settings, session: &Session) -> bool {
     settings.require_second_factor
         && session.kind == SessionKind::Login

@@ -57,7 +57,7 @@ impl SecondFactor {
         Self { credentials, begun, is_confirmed, last_step: 0, failures: 0, wait_until: None }
     }
 
-    /// When a setup that began at a log entry ends, unless it is confirmed.
+    /// Returns the deadline for confirming a second factor whose setup started at `begun`.
     pub fn confirm_by(begun: Stamp) -> Millis {
         begun.now.plus(SETUP_MS)
     }

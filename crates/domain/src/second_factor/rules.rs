@@ -214,7 +214,7 @@ fn require_fits(recovery_codes: &[[u8; 32]]) -> Result<(), Refusal> {
     field::require(recovery_codes.len() <= RECOVERY_CODES, "", "too_many")
 }
 
-/// Stores a change, and tells its user.
+/// Sets or removes a user's second factor, publishes the update, and notifies them by mail.
 fn change<V: View>(draft: &mut Draft<'_, V>, user: &User, factor: Option<SecondFactor>) -> Done {
     put(draft, user, factor);
     draft.publish(Event::User { user: user.id, what: UserEvent::Updated });

@@ -9,22 +9,24 @@ pub(crate) fn trusts_the_node() -> bool {
     armed(Bug::EmailCheckedOutsideLog)
 }
 
-/// [`Bug::GraceForgotten`]: how long the previous refresh token stays valid.
+/// Returns `right`, the grace period of the previous refresh token, or 0 if [`Bug::GraceForgotten`]
+/// is armed.
 pub(crate) fn grace_ms(right: i64) -> i64 {
     if armed(Bug::GraceForgotten) { 0 } else { right }
 }
 
-/// [`Bug::TriesPerNode`]: how many tries the log counts for a wrong code.
+/// Returns how many attempts a wrong code counts as: 1, or 0 if [`Bug::TriesPerNode`] is armed.
 pub(crate) fn one_try() -> u32 {
     u32::from(!armed(Bug::TriesPerNode))
 }
 
-/// [`Bug::ResetKeepsEpoch`]: the user after a reset.
+/// Returns `next`, the user after a password reset, or the unchanged `user` if
+/// [`Bug::ResetKeepsEpoch`] is armed.
 pub(crate) fn after_reset(user: &User, next: User) -> User {
     if armed(Bug::ResetKeepsEpoch) { user.clone() } else { next }
 }
 
-/// [`Bug::ResetKeepsEpoch`]: a reset also closes the sessions, which would hide the bug.
+/// Calls `close_sessions` unless [`Bug::ResetKeepsEpoch`] is armed, since that would hide the bug.
 pub(crate) fn at_reset(close_sessions: impl FnOnce()) {
     if !armed(Bug::ResetKeepsEpoch) {
         close_sessions();

@@ -31,7 +31,8 @@ pub(crate) fn to_freeze<V: View>(draft: &mut Draft<'_, V>, mut draw: Draw) -> Dr
     Draw { entries: last, ..draw }
 }
 
-/// [`Bug::DrawTakesLateEntry`]: the lot of an entry that comes after the freeze.
+/// If [`Bug::DrawTakesLateEntry`] is armed, adds an entry to a frozen draw, resets the cursor, and
+/// returns the entry's lot. Otherwise returns `None`.
 pub(crate) fn late_lot<V: View>(
     draft: &mut Draft<'_, V>,
     sale: SaleId,
@@ -64,7 +65,8 @@ pub(crate) fn throw_again<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) {
     }
 }
 
-/// [`Bug::RemovedWinnerUnpaid`]: the place status of a winner whose order staff have ended.
+/// Returns the status of a winner whose order staff ended: `RemovedByShop`, or `Unpaid` if
+/// [`Bug::RemovedWinnerUnpaid`] is armed.
 pub(crate) fn removed_winner() -> PlaceStatus {
     if armed(Bug::RemovedWinnerUnpaid) { PlaceStatus::Unpaid } else { PlaceStatus::RemovedByShop }
 }

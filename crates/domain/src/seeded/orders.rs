@@ -33,8 +33,8 @@ pub(crate) fn may_go_on(status: Status) -> bool {
     status == Status::Expired && armed(Bug::LateCaptureRevivesOrder)
 }
 
-/// [`Bug::LateCaptureRevivesOrder`]: an expired order holds its units again, as far as there are
-/// any.
+/// If [`Bug::LateCaptureRevivesOrder`] is armed, holds an expired order's units again, provided
+/// that all are available. Returns whether it did.
 pub(crate) fn revive<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     let mut covered =
         |line: &Line| pool_of(draft, line.pool).balances.available >= u64::from(line.quantity);
@@ -58,7 +58,8 @@ pub(crate) fn forgets_refund() -> bool {
     armed(Bug::RefundForgotten)
 }
 
-/// [`Bug::PartialRefundSendsRest`]: the amount of a partial refund.
+/// Returns the refund amount `asked`, or all that is `left` if that is more and
+/// [`Bug::PartialRefundSendsRest`] is armed.
 pub(crate) fn partial_amount(asked: i64, left: i64) -> i64 {
     if asked < left && armed(Bug::PartialRefundSendsRest) { left } else { asked }
 }
@@ -74,7 +75,7 @@ pub(crate) fn settles_twice() -> bool {
     armed(Bug::SettleTwice)
 }
 
-/// [`Bug::FenceIgnored`]: treats an order that has ended as payable.
+/// If [`Bug::FenceIgnored`] is armed, returns a copy of an ended order to be treated as payable.
 pub(crate) fn behind_the_fence(order: &Order) -> Option<Order> {
     armed(Bug::FenceIgnored).then(|| Order { pay_by: None, ..order.clone() })
 }
@@ -88,7 +89,8 @@ pub(crate) fn announce<V: View>(draft: &mut Draft<'_, V>, command: &OrderCreate)
     }
 }
 
-/// [`Bug::TimerFromCreation`]: the instant from which a status's timer runs.
+/// Returns when a status's timer starts: at `entered_at`, or at the order's creation if
+/// [`Bug::TimerFromCreation`] is armed.
 pub(crate) fn timer_start(entered_at: Millis, order: &Order) -> Millis {
     if armed(Bug::TimerFromCreation) { order.ticket.now } else { entered_at }
 }

@@ -7,12 +7,13 @@ pub(crate) fn time_goes_back() -> bool {
     armed(Bug::StampGoesBack)
 }
 
-/// [`Bug::OversellOffByOne`]: one unit more than there is.
+/// Returns `units`, or one more if [`Bug::OversellOffByOne`] is armed.
 pub(crate) fn available(units: u64) -> u64 {
     if armed(Bug::OversellOffByOne) { units.saturating_add(1) } else { units }
 }
 
-/// [`Bug::OversellOffByOne`]: a bucket that does not cover a movement is empty after it.
+/// Returns a bucket's remaining `units` unchanged. If [`Bug::OversellOffByOne`] is armed, an
+/// underflow (`None`) becomes 0.
 pub(crate) fn left(units: Option<u64>) -> Option<u64> {
     if units.is_none() && armed(Bug::OversellOffByOne) { Some(0) } else { units }
 }
@@ -30,7 +31,8 @@ pub(crate) fn reorder<T>(rows: &mut [T]) {
     }
 }
 
-/// [`Bug::LimitPerVariant`]: the parent sale, as far as the limit per customer is concerned.
+/// Returns the parent sale that the per-customer limit counts under, or `None` if
+/// [`Bug::LimitPerVariant`] is armed.
 pub(crate) fn parent_sale<T>(parent: Option<T>) -> Option<T> {
     parent.filter(|_| !armed(Bug::LimitPerVariant))
 }

@@ -2,8 +2,8 @@
 
 use firstcome_fault::{Bug, armed};
 
-/// [`Bug::WaiterOvertaken`]: picks the next entry from those that can be served, given in waitlist
-/// order.
+/// Returns the first of the waitlist entries that can be served, or the last if
+/// [`Bug::WaiterOvertaken`] is armed.
 pub(crate) fn next<T>(mut fitting: impl DoubleEndedIterator<Item = T>) -> Option<T> {
     if armed(Bug::WaiterOvertaken) { fitting.next_back() } else { fitting.next() }
 }

@@ -7,7 +7,7 @@ use crate::kernel::id::{SessionId, UserId};
 use crate::kernel::row::REVISIONS;
 use crate::view::View;
 
-/// Closes every session of a user but one.
+/// Closes all sessions of a user, except `but` if it is given.
 pub(crate) fn close_all<V: View>(draft: &mut Draft<'_, V>, user: UserId, but: Option<SessionId>) {
     let logins = open_of(draft, user, SessionKind::Login);
     let issued = open_of(draft, user, SessionKind::Issued);
@@ -16,7 +16,7 @@ pub(crate) fn close_all<V: View>(draft: &mut Draft<'_, V>, user: UserId, but: Op
     }
 }
 
-/// Closes some of the logins of a user.
+/// Closes the user's login sessions for which `is_meant` returns `true`.
 pub(crate) fn close_logins<V: View>(
     draft: &mut Draft<'_, V>,
     user: UserId,

@@ -68,12 +68,14 @@ pub struct Session {
 }
 
 impl Session {
-    /// When it ends by itself.
+    /// Returns when the session expires: at its idle timeout or its absolute limit, whichever is
+    /// first.
     pub fn ends_at(&self) -> Millis {
         self.idle_until.min(self.expires_at)
     }
 
-    /// Whether it is open. Its user may have no row.
+    /// Checks whether the session is neither expired nor revoked by a new token epoch. `user` is
+    /// `None` for a user without a row.
     pub fn is_open(&self, user: Option<&User>, now: Millis) -> bool {
         self.epoch == user.map_or(0, |user| user.token_epoch) && now < self.ends_at()
     }

@@ -125,8 +125,8 @@ fn require_active(user: Option<&User>) -> Result<(), Refusal> {
     if user.is_none_or(User::is_active) { Ok(()) } else { Err(Refusal::UserBlocked) }
 }
 
-/// Opens a session. The password may have changed, and the user may have been blocked, since the
-/// node checked.
+/// Completes a password login: checks throttling and the second factor, and opens a session.
+/// Refuses if the password changed or the user was blocked since the node verified it.
 fn open<V: View>(
     draft: &mut Draft<'_, V>,
     command: &SessionOpen,

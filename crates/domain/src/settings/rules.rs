@@ -52,7 +52,8 @@ impl Rule for SettingsExtraUpdate {
     }
 }
 
-/// Replaces all settings; statuses entered from now on follow them.
+/// Validates and replaces all settings. An order follows the new ones from its next change of
+/// status.
 fn update<V: View>(
     draft: &mut Draft<'_, V>,
     command: &SettingsUpdate,

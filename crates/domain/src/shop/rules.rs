@@ -80,7 +80,7 @@ impl Rule for ShopUpdate {
 }
 
 impl Profile {
-    /// Its invalid fields.
+    /// Validates the profile's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
         let Self { seller, pages, look, .. } = self;
         let mut errors = field::check()
@@ -138,7 +138,8 @@ impl Profile {
     }
 }
 
-/// Each country has one rule, and all fees are in one currency: the shop's, if it has one.
+/// Refuses invalid shipping rules. A country may appear only once, and all fees must be in one
+/// currency: the shop's, if it has one.
 fn require_shipping(profile: &Profile, errors: &Errors) -> Result<(), Refusal> {
     field::require(
         profile.shipping.len().max(profile.shipping_tax.len()) <= SHIPPING_RULES_MAX,

@@ -16,7 +16,7 @@ use crate::sale::rules::require_not_over;
 use crate::view::View;
 
 impl StockAdjust {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
         let errors = field::check().delta("/delta", self.quantity);
         errors.line("/reason", self.note.as_deref(), NOTE_CHARS_MAX)

@@ -29,7 +29,7 @@ impl Cause {
         Self { order: Some(id), note: None, party: Party::Shop }
     }
 
-    /// The units are those of this line of the order.
+    /// Creates the cause for a stock movement of this order line's units.
     pub(crate) const fn line(id: OrderId, line: &Line) -> Self {
         Self { order: Some(id), note: None, party: Party::of(line) }
     }
@@ -111,7 +111,7 @@ pub(crate) fn open_pool<V: View>(draft: &mut Draft<'_, V>, id: PoolId) {
     draft.put(Pool { id, balances: Balances::default(), waiting: 0, row });
 }
 
-/// `not_enough_units` unless the bucket covers the quantity.
+/// Refuses with `not_enough_units` unless the bucket has at least `quantity` units.
 pub(crate) fn require_units(pool: &Pool, bucket: Bucket, quantity: u64) -> Result<(), Refusal> {
     let available = pool.balances.units(bucket);
     if available < quantity { Err(Refusal::NotEnoughUnits { available }) } else { Ok(()) }

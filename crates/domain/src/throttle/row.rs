@@ -38,7 +38,8 @@ pub struct LoginFailures {
 }
 
 impl LoginFailures {
-    /// The slot of an address.
+    /// Returns the key of the row that counts failed logins for this e-mail address and kind of
+    /// device. Several addresses may share a row.
     pub fn slot_of(email: EmailIndex, device: Device) -> u32 {
         let [a, b, c, d, ..] = email.0;
         let slot = u32::from_be_bytes([a, b, c, d]) & SLOTS.wrapping_sub(1);

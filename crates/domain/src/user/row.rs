@@ -85,7 +85,7 @@ optional_fields! {
 }
 
 impl User {
-    /// A user without a row.
+    /// Returns the default for a user who has no stored row: an active customer without an account.
     pub fn unknown(id: UserId) -> Self {
         Self {
             id,
@@ -121,7 +121,7 @@ impl User {
         self.is_active() && self.role == Role::Customer && self.second_factor().is_none()
     }
 
-    /// Whether they may act.
+    /// Checks whether the user is active, that is, neither blocked nor erased.
     pub fn is_active(&self) -> bool {
         self.status == UserStatus::Active
     }

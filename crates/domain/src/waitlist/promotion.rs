@@ -248,7 +248,8 @@ fn had_its_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
     pace.is_some_and(|(pace, _)| id <= pace.line)
 }
 
-/// The pace of a sale that has one, with its turns per second.
+/// Returns a sale's rate limiter for promotions, and the promotions it allows per second. `None` if
+/// the sale has no such limit.
 fn pace_of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Option<(Pace, u32)> {
     let (per_second, sale) = (sale.extra.admission.per_second?, sale.whole());
     Some((

@@ -238,7 +238,8 @@ pub(crate) fn follow_hold<V: View>(
     }
 }
 
-/// A customer who buys from a pool no longer waits for it.
+/// Ends the customer's entry on a pool's waitlist, if they have one, because they have bought from
+/// that pool.
 pub(crate) fn leave_by_buying<V: View>(draft: &mut Draft<'_, V>, customer: UserId, pool: PoolId) {
     if pool_of(draft, pool).waiting == 0 {
         return;

@@ -117,7 +117,7 @@ impl WaitlistEntry {
         matches!(self.status, EntryStatus::Waiting | EntryStatus::PassedOver)
     }
 
-    /// Whether it is served when its turn comes.
+    /// Checks whether the entry is waiting and is not being passed over.
     pub fn is_ready(&self) -> bool {
         self.status == EntryStatus::Waiting
     }

@@ -100,7 +100,7 @@ impl Rule for WaitlistLower {
 }
 
 impl WaitlistRemove {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
         field::check().line("/reason", Some(&self.reason), NOTE_CHARS_MAX)
     }

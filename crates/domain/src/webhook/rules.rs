@@ -119,7 +119,7 @@ impl Rule for WebhookRemove {
 }
 
 impl WebhookRotate {
-    /// Its invalid fields.
+    /// Validates the command's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
         field::check().span("/overlap_seconds", Some(self.overlap_ms), 0..=OVERLAP_MAX_MS)
     }
@@ -149,7 +149,8 @@ impl Rule for WebhookTest {
         WRITE
     }
 
-    /// Only the audit log changes.
+    /// Returns the webhook and its progress unchanged. The command exists to leave an entry in the
+    /// audit log.
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let (webhook, progress) = existing(draft, self.id)?;
         Ok(Done::Webhook(webhook, progress))
@@ -231,8 +232,8 @@ fn report<V: View>(draft: &mut Draft<'_, V>, command: &WebhookReport) -> Result<
     Ok(Done::Accepted)
 }
 
-/// The attempts that stay on record. Successes, of which there may be many a second, do not push out
-/// failures.
+/// Appends `more` to the delivery history, and keeps the newest `DELIVERIES_MAX` successes and as
+/// many failures. Frequent successes thus cannot push out failures.
 fn kept(before: &[Delivery], more: &[Delivery]) -> Vec<Delivery> {
     let (mut succeeded, mut failed) = (0_usize, 0_usize);
     let newest = before.iter().chain(more).rev().filter(|delivery| {

@@ -45,7 +45,7 @@ pub struct Wish {
 }
 
 impl Wish {
-    /// An item with the rows of its target.
+    /// Combines a wishlist item with the name, price and stock of its product or sale.
     pub fn of(item: WishlistItem, product: &Product, sale: Option<&Sale>, pool: Pool) -> Self {
         Self {
             item,

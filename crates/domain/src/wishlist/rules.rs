@@ -114,8 +114,8 @@ pub(crate) fn clear<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
     }
 }
 
-/// Orders everything on the list, or refuses with the first rule that says no. `create` takes what
-/// was bought off the list.
+/// Places one order for the whole wishlist, with the checks of any order. What was bought is taken
+/// off the list.
 pub(crate) fn order<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,

@@ -47,7 +47,8 @@ impl NodeCertificate {
         [Self::DOMAIN.to_owned(), format!("{id}.{}", Self::DOMAIN)]
     }
 
-    /// `None` if `own` is not the certificate of a node, or there are no authorities.
+    /// Builds a node's TLS configuration from its certificate and the trusted authorities. `None`
+    /// if `own` is not the certificate of a node, or there are no authorities.
     pub fn new(authorities: RootCertStore, own: CertifiedKey) -> Option<Self> {
         let id = node_id(own.cert.first()?)?;
         let (authorities, own) = (Arc::new(authorities), Arc::new(SingleCertAndKey::from(own)));
@@ -80,7 +81,8 @@ impl NodeCertificate {
         Ok(())
     }
 
-    /// Fails unless it is for node `id`. From then on, every renewal must be too.
+    /// Pins the certificate to node `id`, so that renewals must be for that node too. Fails if it
+    /// is for another node.
     pub(super) fn pin(&self, id: u64) -> Result<(), String> {
         let mut holder = self.holder.lock();
         require_id(Some(holder.id), id)?;

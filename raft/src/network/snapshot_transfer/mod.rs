@@ -50,7 +50,8 @@ pub(crate) struct TransferGuard<'t> {
 }
 
 impl SnapshotTransfers {
-    /// A snapshot up to `index` goes to `member`.
+    /// Registers that a snapshot up to `index` is being sent to `member`, and returns the
+    /// transfer's guard.
     pub(crate) fn begin(&self, member: u64, index: u64) -> TransferGuard<'_> {
         let mut numbered = self.numbered.lock();
         let number = numbered.last_key_value().map_or(0, |(last, _)| last + 1);

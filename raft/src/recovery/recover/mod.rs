@@ -50,7 +50,8 @@ pub struct Survivor {
 }
 
 impl Survivor {
-    /// Reads a directory without changing it.
+    /// Reads a stopped node's log position, log time and members from its data directory, without
+    /// changing it.
     pub fn read(dir: &Inspection) -> Result<Self, Error> {
         let applied = dir.applied();
         let meta = meta_of(&applied)?;

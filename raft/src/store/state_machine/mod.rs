@@ -79,7 +79,8 @@ pub(crate) fn block_in_place<T>(work: impl FnOnce() -> T) -> T {
     }
 }
 
-/// Raft's own row of the state.
+/// Decodes the Raft metadata that is stored with the state, such as the last log id and the
+/// members. Returns the default for a new state.
 pub(crate) fn meta_of(applied: &Applied) -> Result<stored::Meta, Error> {
     if applied.meta.is_empty() {
         return Ok(stored::Meta::default());

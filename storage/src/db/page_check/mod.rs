@@ -87,7 +87,7 @@ impl PageCheck {
         Ok(())
     }
 
-    /// The file is not needed any more.
+    /// Stops checking the current file, and forgets any damage found in it.
     pub(crate) fn end(&self) {
         *self.0.lock() = Current::default();
     }
@@ -151,7 +151,8 @@ impl CheckedFile {
         Ok(())
     }
 
-    /// From the front of the file to its back, so that the kernel can read ahead.
+    /// Verifies about `STEP_BYTES` of unchecked pages, in file order so that the kernel can read
+    /// ahead. Returns whether more may be left.
     fn step(&self) -> io::Result<bool> {
         let (mut bytes, mut done) = (Vec::new(), 0);
         while done < STEP_BYTES {
@@ -170,7 +171,8 @@ impl CheckedFile {
         Ok(true)
     }
 
-    /// redb may free a page without reading it, and use its place again.
+    /// Removes the pages that overlap this byte range from those still to be verified, because redb
+    /// may free a page unread and reuse its space.
     fn forget(&self, place: Range<u64>) {
         let mut frontier = self.frontier.lock();
         while let Some((&start, page)) = frontier.range(..place.end).next_back()

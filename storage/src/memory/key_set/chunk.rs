@@ -57,7 +57,8 @@ impl Chunk {
         (&self.last, self.kept, &self.bytes[at * self.stride()..])
     }
 
-    /// The inverse of [`Chunk::parts_from`]. The caller has verified a checksum.
+    /// Rebuilds a chunk from what [`Chunk::parts_from`] returned. The caller has verified a
+    /// checksum.
     pub(crate) fn from_parts(last: Key, kept: Columns, bytes: &[u8]) -> Self {
         Self { last, kept, bytes: bytes.to_vec() }
     }
@@ -151,7 +152,7 @@ impl Chunk {
         }
     }
 
-    /// Removes one of at least two keys.
+    /// Removes the key at position `at`. The chunk must have at least two keys.
     pub(super) fn remove(&mut self, at: usize) {
         let stride = self.stride();
         self.bytes.drain(at * stride..(at + 1) * stride);
@@ -187,7 +188,8 @@ impl Chunk {
         columns.filter(|(_, bits)| *bits != 0).map(|(at, _)| 1 << at).sum()
     }
 
-    /// Changes the set of kept columns, which must include all that vary.
+    /// Re-encodes the chunk to store only the byte positions in `kept`, which must include all in
+    /// which its keys differ.
     fn keep(&mut self, kept: Columns) {
         if kept != self.kept {
             let mut new = Self { last: self.last, kept, bytes: Vec::new() };

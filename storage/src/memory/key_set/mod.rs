@@ -121,7 +121,7 @@ impl KeySet {
         }
     }
 
-    /// Returns whether the key was there.
+    /// Removes a key, and returns whether it was in the set.
     pub(crate) fn remove(&mut self, key: &Key) -> bool {
         let Ok((at, position)) = self.find(key) else { return false };
         let chunk = &mut self.chunks[at];

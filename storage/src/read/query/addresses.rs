@@ -17,7 +17,8 @@ use crate::read::scan::Direction;
 use crate::read::view::{ReadView, RowReader};
 
 impl RowReader<'_> {
-    /// Like [`Self::load`], for a customer's default address.
+    /// Reads a customer's default address from the layers, as a cache entry valid since revision
+    /// `since`. The entry is empty if they have none.
     pub(crate) fn default_address(&self, customer: UserId, since: u64) -> Result<CachedRow, Error> {
         let end =
             |revision, id| Bound::Included(Key::of(&(customer, revision, AddressId::new(id))));
@@ -43,7 +44,7 @@ impl ReadView {
         cached.or_else(|| self.ok(rows.default_address(customer, rows.revision)))?.typed()
     }
 
-    /// A customer's saved addresses, by the entry that added them.
+    /// Returns a page of a customer's saved addresses, ordered by creation.
     pub fn addresses(
         &self,
         customer: UserId,

@@ -13,7 +13,7 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// API keys, by the entry that created them.
+    /// Returns a page of API keys, ordered by creation.
     pub fn api_keys(
         &self,
         direction: Direction,

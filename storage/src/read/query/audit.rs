@@ -10,7 +10,7 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// The audit log.
+    /// Returns a page of the audit log, ordered by sequence number.
     pub fn audit(
         &self,
         direction: Direction,

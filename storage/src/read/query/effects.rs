@@ -15,7 +15,8 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// Effects that are not done, by the entry that asked for them; failed ones or others, or all.
+    /// Returns a page of unfinished outbox effects, ordered by creation. `failed` selects only the
+    /// failed ones or only the others.
     pub fn effects(
         &self,
         failed: Option<bool>,

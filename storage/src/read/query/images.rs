@@ -12,7 +12,7 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// Pictures, by the entry that added them.
+    /// Returns a page of pictures, ordered by creation.
     pub fn images(
         &self,
         direction: Direction,

@@ -96,7 +96,7 @@ impl ReadView {
         builder.finish()
     }
 
-    /// The tickets of all orders that the filter can match.
+    /// Returns the range of creation revisions in which orders can match the filter.
     fn tickets(&self, filter: &OrderFilter) -> TicketRange {
         let first = filter.ticket_after.map_or(0, |ticket| ticket.get().saturating_add(1));
         let placed_after = filter.placed_after.map(|at| self.first_ticket(|now| now > at));

@@ -22,7 +22,8 @@ pub enum Attention {
 }
 
 impl ReadView {
-    /// Orders whose payment needs attention, by ticket.
+    /// Returns a page of the orders whose payment needs this kind of attention, ordered by
+    /// creation.
     pub fn payments(
         &self,
         attention: Attention,

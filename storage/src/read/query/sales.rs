@@ -15,8 +15,8 @@ use crate::read::scan::{Direction, prefix_end};
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// Sales that `keep` accepts, by the entry that created them; only closed ones or only others if
-    /// `closed` says so.
+    /// Returns a page of the sales that `keep` accepts, ordered by creation. `closed` selects only
+    /// the closed ones or only the others.
     pub fn sales(
         &self,
         closed: Option<bool>,

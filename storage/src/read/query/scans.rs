@@ -42,7 +42,8 @@ impl ReadView {
         Ok(())
     }
 
-    /// Rows of which a customer has at most `most`, by the entry that created them.
+    /// Returns a page of a customer's rows from the index `I`, ordered by creation. `most` is the
+    /// most such rows that a customer can have.
     pub(super) fn own_rows<I, R, T>(
         &self,
         customer: UserId,

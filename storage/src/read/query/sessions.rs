@@ -13,7 +13,7 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// A user's sessions, by the entry that opened them.
+    /// Returns a page of a user's sessions, ordered by creation.
     pub fn sessions(
         &self,
         user: UserId,

@@ -13,7 +13,7 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// Users by the entry that created their row; of one role, or all.
+    /// Returns a page of users, ordered by creation, and optionally only those with one role.
     pub fn users(
         &self,
         role: Option<Role>,

@@ -12,7 +12,7 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// Webhooks, by the entry that created them. There are few, so they need no index.
+    /// Returns a page of webhooks, ordered by creation. There are few, so they need no index.
     pub fn webhooks(
         &self,
         direction: Direction,

@@ -13,7 +13,7 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// A customer's wishlist, by the entry that put the item on it.
+    /// Returns a page of a customer's wishlist, ordered by when each item was added.
     pub fn wishlist(
         &self,
         customer: UserId,

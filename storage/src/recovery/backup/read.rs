@@ -56,7 +56,7 @@ impl Backup {
         Ok(Self { head, head_json, input, cipher, sealed_parts: 0, checksum: Box::default() })
     }
 
-    /// What it says about itself.
+    /// Returns the backup's header.
     pub const fn head(&self) -> &BackupHeader {
         &self.head
     }
@@ -78,7 +78,8 @@ impl Backup {
         open().map(Some).ok_or_else(|| Error::corrupt(path, "its attachment cannot be decrypted"))
     }
 
-    /// Checks all of it, replaces the rows of `state`, and stores its archive files.
+    /// Verifies the whole backup, replaces the rows of `state` with its rows, and stores its order
+    /// archive files. Returns the log position of the rows.
     pub fn install(mut self, state: &State, files: &OrderFiles) -> Result<Applied, Error> {
         let applied = self.install_rows(state)?;
         if self.head.format >= PLAIN {
@@ -158,7 +159,8 @@ struct Input {
 }
 
 impl Input {
-    /// Takes a length, and as many bytes.
+    /// Reads the next length-prefixed part of the file. A length above `bytes_max` counts as
+    /// corruption.
     fn part(&mut self, bytes_max: u32) -> Result<Vec<u8>, Error> {
         let length = u32::from_le_bytes(self.array()?);
         if length > bytes_max {

@@ -109,7 +109,8 @@ impl BackupWriter {
         packed.map_err(|error| Error::Invariant(format!("zstd: {error}")))
     }
 
-    /// Skips a file that cannot be read: one lost file must not prevent all further backups.
+    /// Returns the next order archive file, encoded for the backup, or no bytes when none is left.
+    /// Skips unreadable files, because one lost file must not prevent all further backups.
     fn next_file(&mut self) -> Vec<u8> {
         for id in self.files_left.by_ref() {
             match self.files.read(id) {

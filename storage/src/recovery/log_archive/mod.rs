@@ -66,7 +66,8 @@ pub struct ArchiveWriter {
 }
 
 impl ArchiveWriter {
-    /// The folder of a node in `dir`. It leaves `reserve_bytes` free: the disk may be the node's own.
+    /// Creates the writer for a node's log archive folder in `dir`. It leaves `reserve_bytes` free,
+    /// because the disk may be the node's own.
     pub fn new(dir: &Path, node: &Identity, reserve_bytes: u64) -> Self {
         let history = history(&node.cluster_uuid, node.incarnation);
         Self { folder: dir.join(format!("{history}.{}", node.name)), history, reserve_bytes }
@@ -80,7 +81,8 @@ impl ArchiveWriter {
         Ok(files(&self.folder)?.last().map(|file| *file.revisions.end()))
     }
 
-    /// Adds a file, whole or not at all. None of its entries is later than `time`.
+    /// Atomically writes a batch of log entries as one archive file, encrypted if `encryption` is
+    /// given. None of the entries is later than `time`.
     pub fn write(
         &self,
         batch: &Batch,
@@ -243,7 +245,7 @@ impl ArchiveFile {
         Some(Self { path: folder.join(name), revisions, time: Millis::new(time.parse().ok()?) })
     }
 
-    /// Its bytes, without the checksum that they match.
+    /// Reads the file, verifies its trailing checksum, and returns the bytes before it.
     fn checked(&self) -> Result<Vec<u8>, Error> {
         let mut bytes = RealDisk.read(&self.path).map_err(|error| Error::io(&self.path, error))?;
         let whole = bytes.split_last_chunk();

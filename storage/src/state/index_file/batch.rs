@@ -36,7 +36,8 @@ static BUILD: LazyLock<u64> = LazyLock::new(|| {
     xxh3_64(&codec::encode(&(bytes, time.duration_since(UNIX_EPOCH).unwrap_or_default())))
 });
 
-/// Called at the start, because the program may be replaced while it runs.
+/// Computes and caches the identifier of the running build. Call this at startup, because the
+/// executable may be replaced while it runs.
 pub(super) fn note_build() {
     LazyLock::force(&BUILD);
 }
@@ -46,7 +47,8 @@ pub(super) fn note_build() {
 pub(crate) struct Changes(Vec<u8>);
 
 impl Changes {
-    /// `index` is a position in [`LiveIndexes::sets`].
+    /// Records that a key was added to or removed from an index. `index` is a position in
+    /// [`LiveIndexes::sets`].
     pub(crate) fn push(&mut self, index: u8, key: &Key, is_added: bool) {
         put_head(&mut self.0, if is_added { ADDED } else { REMOVED }, index, key);
     }
@@ -115,7 +117,8 @@ impl Batch {
     }
 }
 
-/// Ends a batch: whether the file is complete with it, and which rows it belongs to.
+/// Returns the hash that ends a batch. It identifies the checkpoint `meta`, and whether the file is
+/// complete with this batch.
 fn mark(is_complete: bool, meta: &StateMeta) -> [u8; 16] {
     xxh3_128(&codec::encode(&(is_complete, meta))).to_le_bytes()
 }
@@ -172,7 +175,8 @@ impl BatchFile {
         Ok(())
     }
 
-    /// Reads up to the batch that belongs to `meta`.
+    /// Rebuilds the in-memory indexes by replaying the file's batches up to the checkpoint `meta`.
+    /// Fails if the file is damaged, or is from other rows or another build.
     pub(super) fn load(&mut self, meta: &StateMeta) -> io::Result<LiveIndexes> {
         let other = || io::Error::other("the file is damaged, or of other rows or another build");
         let (wanted, file_bytes) = (mark(true, meta), self.file.len()?);
@@ -202,7 +206,8 @@ impl BatchFile {
     }
 }
 
-/// Returns how many of the bytes were chunks.
+/// Applies a batch's chunks, additions and removals to the key sets. Returns how many of its bytes
+/// were chunks, or `None` if it is malformed.
 fn replay(mut rest: &[u8], sets: &mut [&mut KeySet]) -> Option<usize> {
     let (all, mut chunk_bytes) = (rest.len(), 0);
     while !rest.is_empty() {

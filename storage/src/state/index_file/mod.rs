@@ -51,14 +51,16 @@ pub(crate) struct IndexFile {
 /// Chunks that were copied for the next file.
 pub(crate) struct Slice(Batch);
 
-/// The indexes of the rows that `meta` describes, if the directory has them. Writes nothing.
+/// Loads the in-memory indexes of the checkpoint `meta` from the index file, without writing.
+/// `None` if the file is missing or unusable.
 pub(crate) fn read(dir: &LockedDir, meta: &StateMeta) -> Option<LiveIndexes> {
     let file = dir.disk.open_read_only(&dir.file(INDEX_FILE)).ok()?;
     BatchFile::new(file).load(meta).ok()
 }
 
 impl IndexFile {
-    /// Writes a first file with the next checkpoints.
+    /// Creates a writer that has no index file yet. The next checkpoints write one, a slice at a
+    /// time.
     pub(crate) fn new(dir: &Arc<LockedDir>, slice_bytes: usize) -> Self {
         let slice_bytes = slice_bytes.min(SLICE_BYTES_MAX);
         Self { dir: Arc::clone(dir), slice_bytes, current: None, next: None, pause: 0 }
@@ -76,13 +78,14 @@ impl IndexFile {
         indexes.ok()
     }
 
-    /// Whether a start would find nothing, and more checkpoints would change that.
+    /// Checks whether there is no usable index file yet, while one is being written.
     pub(crate) const fn is_incomplete(&self) -> bool {
         self.current.is_none() && self.next.is_some()
     }
 
-    /// The first step of a checkpoint, before it takes the changes: they must include all that the
-    /// slice has seen.
+    /// Copies the next slice of the indexes for a new index file, and starts such a file if one is
+    /// needed. `None` if none is being written. A checkpoint calls this before it takes the
+    /// changes, which must include all that the slice has seen.
     pub(crate) fn slice(&mut self, indexes: &RwLock<LiveIndexes>) -> Option<Slice> {
         self.pause = self.pause.saturating_sub(1);
         let is_long = |file: &BatchFile| {
@@ -98,8 +101,9 @@ impl IndexFile {
         Some(Slice(Batch::of_chunks(indexes, cursor, self.slice_bytes)))
     }
 
-    /// The second step, before the rows that `meta` describes are committed. There are no `changes` if
-    /// they are those of the last checkpoint.
+    /// Appends a checkpoint's slice and index changes to the index files, before its rows are
+    /// committed. `changes` is `None` if the rows are those of the last checkpoint. An error
+    /// discards the files.
     pub(crate) fn append(
         &mut self,
         slice: Option<Slice>,
@@ -126,7 +130,8 @@ impl IndexFile {
         Ok(())
     }
 
-    /// The last step, after the commit: the next file takes over once it is complete.
+    /// Replaces the current index file with the new one, if that is complete. A checkpoint calls
+    /// this after its commit.
     pub(crate) fn switch(&mut self) -> Result<(), Error> {
         let Some((file, _)) = self.next.take_if(|(_, cursor)| *cursor == Cursor::END) else {
             return Ok(());

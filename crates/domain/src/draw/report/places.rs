@@ -111,7 +111,8 @@ pub(crate) fn lower<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, qu
     }
 }
 
-/// Records that a line of a new order holds its units.
+/// Marks the draw place behind a new order's line, if there is one, as holding units. If staff had
+/// removed that place, this also counts as an intervention.
 pub(crate) fn hold<V: View>(draft: &mut Draft<'_, V>, line: &Line) {
     if let Some(place) = of_line(draft, line) {
         if place.fate == PlaceStatus::RemovedByShop {

@@ -64,7 +64,8 @@ pub fn interventions(
     found
 }
 
-/// The rows of a kind that were written, as they were and as they are.
+/// Returns each written row of type `R` as `(before, after)`. `before` is `None` for a new row, and
+/// deleted rows are left out.
 fn written<R: Declared>(changes: &[Change]) -> impl Iterator<Item = (Option<&R>, &R)> {
     changes.iter().filter_map(|change| {
         let before = change.before.as_ref().and_then(R::from_any).map(|row| &**row);

@@ -104,7 +104,8 @@ pub struct Units {
 }
 
 impl Units {
-    /// The rest: what is available, or what a closed sale has given back to its product.
+    /// Returns the units that were neither withdrawn nor given to buyers. They are still available,
+    /// or went back to the product when the sale closed.
     pub const fn free(&self) -> u64 {
         let gone = self.withdrawn.saturating_add(self.to_the_draw).saturating_add(self.to_others);
         self.at_freeze.saturating_add(self.added).saturating_sub(gone)

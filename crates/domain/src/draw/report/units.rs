@@ -60,7 +60,8 @@ pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
     act_writes::begin(draft, sale);
 }
 
-/// Counts a movement that is about to change a pool.
+/// Adds a stock movement into or out of `available` to the unit counts of the pool's draw report,
+/// if it has one. Call this before the pool changes.
 pub(crate) fn count<V: View>(
     draft: &mut Draft<'_, V>,
     pool: &Pool,
