@@ -37,7 +37,8 @@ pub(crate) fn read_text(path: &Path, bytes_max: usize) -> anyhow::Result<String>
     Ok(text.into_owned())
 }
 
-/// Rounded up to a tenth, so that a size above a limit never looks like the limit.
+/// Formats a size in KiB or MiB. It is rounded up to a tenth, so that a size above a limit never
+/// looks like the limit.
 fn size(bytes: u64) -> String {
     let (unit, name) = if bytes >= 1 << 20 { (1 << 20, "MiB") } else { (1 << 10, "KiB") };
     let tenths = bytes.saturating_mul(10).div_ceil(unit);

@@ -54,7 +54,8 @@ pub(crate) fn read_secret(file: &Path) -> anyhow::Result<Password> {
 }
 
 impl Current {
-    /// Sends a request with the password and, if that is wrong, once more with its file as it is.
+    /// Calls `send` with the password. If the login is refused and the password's file had a byte
+    /// order mark or extra line ends, tries once more with those included.
     pub(crate) async fn send(
         self,
         send: impl AsyncFn(Password) -> anyhow::Result<Response>,

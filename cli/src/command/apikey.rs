@@ -108,7 +108,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// The key on a line of its own, to be copied.
+/// Formats a new API key for the terminal, with the secret on its own line for copying.
 fn created(created: &NewApiKeyBody<'_>) -> String {
     let (id, until, key) = (&created.api_key.id, &created.api_key.expires_at, &created.key);
     format!("{id} is valid until {until}; keep the key, it is not shown again:\n{key}\n")

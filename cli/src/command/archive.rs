@@ -147,7 +147,7 @@ async fn verify(client: &Client, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// Members, as a phrase.
+/// Joins member names with commas, or returns "no member" for an empty list.
 fn names(members: &[String]) -> String {
     if members.is_empty() { "no member".to_owned() } else { members.join(", ") }
 }

@@ -9,8 +9,8 @@ use serde_json::{Map, Value, json};
 
 use super::price::Price;
 
-/// A request with one field set to what the user typed, so that the node checks it and names the
-/// mistake.
+/// Serializes `request` and, if `raw` is given, sets the field `name` to that unvalidated value, so
+/// that the node reports any mistake in it.
 pub(super) fn with_raw(request: &impl Serialize, name: &str, raw: Option<Value>) -> Value {
     let mut body = json!(request);
     if let (Some(fields), Some(raw)) = (body.as_object_mut(), raw) {
@@ -19,7 +19,7 @@ pub(super) fn with_raw(request: &impl Serialize, name: &str, raw: Option<Value>)
     body
 }
 
-/// All changes; an error if a name comes twice.
+/// Collects name-value pairs into a JSON object. Fails if a name occurs twice.
 pub(super) fn each_once(changes: Vec<(String, Value)>) -> Result<Map<String, Value>, ExitError> {
     let mut all = Map::new();
     for (name, value) in changes {
@@ -31,8 +31,8 @@ pub(super) fn each_once(changes: Vec<(String, Value)>) -> Result<Map<String, Val
     Ok(all)
 }
 
-/// `--amount` as the API takes it: in minor units of the currency that was paid. It says how much
-/// that is, so that `500` does not pass for cents.
+/// Converts `--amount` to minor units of the currency of `paid`. If the user named no currency,
+/// prints how the amount was read, so that `500` is not mistaken for cents.
 pub(super) fn minor_units(
     amount: &Price,
     paid: &MoneyBody,
@@ -48,7 +48,7 @@ pub(super) fn minor_units(
     Ok(units)
 }
 
-/// A `limit_by` such as `account,mailbox`.
+/// Parses a `limit_by` value such as `account,mailbox` into a JSON array.
 pub(super) fn identities(text: &str) -> Result<Value, String> {
     let text = text.to_lowercase();
     let names: Vec<_> = text.split(',').map(str::trim).collect();
@@ -60,12 +60,12 @@ pub(super) fn identities(text: &str) -> Result<Value, String> {
     }
 }
 
-/// The new value of an optional field. An empty text removes it.
+/// Returns `None` for an empty text, which is how users clear an optional field.
 pub(super) fn or_null(text: String) -> Option<String> {
     Some(text).filter(|text| !text.is_empty())
 }
 
-/// Seconds as the API takes them. The node refuses a number that had to be clamped.
+/// Converts seconds to `i64`, saturating. The node refuses a number that had to be clamped.
 pub(super) fn signed(seconds: u64) -> i64 {
     i64::try_from(seconds).unwrap_or(i64::MAX)
 }

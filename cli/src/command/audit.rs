@@ -132,7 +132,8 @@ impl Chain {
         }
     }
 
-    /// What is wrong with the whole log.
+    /// Describes the fault found in the audit log, or else reports that the log ends before the
+    /// expected head. Returns `None` if the log is intact.
     fn broken(&self) -> Option<String> {
         let missing = self.head.filter(|head| self.entries < head.seq);
         let missing = missing.map(|head| format!("entry {} is missing", head.seq));

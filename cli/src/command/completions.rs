@@ -15,7 +15,7 @@ pub(crate) struct Args {
     shell: Shell,
 }
 
-/// Prints the script for the command line `cli`.
+/// Prints the shell completion script for `cli`.
 pub(crate) fn run(args: &Args, mut cli: clap::Command) -> Exit {
     let mut script = Vec::new();
     generate(args.shell, &mut cli, "firstcome", &mut script);

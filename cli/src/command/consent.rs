@@ -16,7 +16,8 @@ pub(super) struct Consent {
 }
 
 impl Consent {
-    /// Fails if the user at the terminal does not agree.
+    /// Asks the user to confirm, and fails if they decline. Succeeds without asking with `--yes`,
+    /// or without a terminal.
     pub(super) fn confirm(&self, question: &str) -> anyhow::Result<()> {
         confirm(self.yes, question)
     }

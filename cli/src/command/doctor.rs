@@ -57,7 +57,8 @@ fn leader_change(change: &LeaderChangeBody) -> String {
     format!("leader: {leader} {how} at {at}, in term {term}\n")
 }
 
-/// The checklist in one line; the advice has the details. An older node has none.
+/// Formats one line with the number of finished checklist items and the names of the open ones.
+/// Returns an empty string if there are no items, as with an older node.
 fn checklist(items: &[ChecklistItem]) -> String {
     if items.is_empty() {
         return String::new();

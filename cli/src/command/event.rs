@@ -64,7 +64,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// Prints events until it is stopped.
+/// Polls the event feed and prints each event until interrupted. Starts after `after`, or else at
+/// the current revision.
 async fn tail(client: &Client, after: Option<String>, format: Format) -> anyhow::Result<Exit> {
     let mut after = match after {
         Some(after) => after,

@@ -82,7 +82,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// Uploads a file. Any refusal is an error that names it.
+/// Uploads an image file. If the node refuses it, the error names the file.
 pub(super) async fn upload(client: &Client, file: &Path) -> anyhow::Result<ImageBody> {
     let response = send(client, file).await?;
     response.parse_success()?.ok_or_else(|| response.refusal()).with_context(|| failed(file))

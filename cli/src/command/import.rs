@@ -113,7 +113,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     Ok(if is_partial { Exit::Refused } else { exit })
 }
 
-/// The counts come last, where a long list does not push them off the screen.
+/// Formats the result of an import for the terminal. The counts come last, where a long list does
+/// not push them off the screen.
 fn done(import: &ImportBody) -> String {
     let mut lines: Vec<_> = import.lines.iter().map(described).collect();
     lines.extend(import.notes.iter().map(|note| match note.lines.len() {

@@ -138,7 +138,8 @@ pub(super) fn check(inspection: &Inspection, json: bool) -> anyhow::Result<Exit>
     report(inspection, revision, json)
 }
 
-/// Prints what does not hold in these rows, which are those of a revision.
+/// Runs the consistency checks on the inspected rows and prints each finding. Returns
+/// `Exit::Corrupt` if there are any. `revision` is only shown in the summary.
 pub(super) fn report(inspection: &Inspection, revision: u64, json: bool) -> anyhow::Result<Exit> {
     let findings = inspection.check()?;
     for finding in &findings {

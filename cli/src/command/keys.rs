@@ -129,7 +129,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// The name of a key in a path. Only letters and `_` can be one.
+/// Validates a key's name for use in a URL path: only lower-case letters and `_` are allowed.
 fn path_segment(name: &str) -> Result<&str, ExitError> {
     let is_name = |byte: u8| byte.is_ascii_lowercase() || byte == b'_';
     if !name.is_empty() && name.bytes().all(is_name) {
@@ -138,7 +138,7 @@ fn path_segment(name: &str) -> Result<&str, ExitError> {
     Err(ExitError::new(Exit::Usage, format!("no key is called {name:?}")))
 }
 
-/// The keys of the cluster.
+/// Formats the cluster's keys as a table, without their secrets.
 fn cluster_keys(keyring: &KeyringBody) -> String {
     table_of(&keyring.keys, &["KEY", "NUMBER", "STATE", "UNTIL", "WRAPPED BY"], |it| {
         cells![it.name, it.number, it.state, it.until, it.wrapped_by]

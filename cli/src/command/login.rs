@@ -110,7 +110,8 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// The code that was given, or else a new one from the mail; `None` if there is no terminal to ask at.
+/// Returns the `given` sign-in code, or else has one mailed and prompts for it. Returns `None`
+/// after requesting the mail if it cannot prompt: with `json`, or without a terminal.
 async fn mailed_code(
     client: &Client,
     email: &str,
@@ -145,7 +146,8 @@ async fn forget_superseded(client: &Client, file: &SessionFile) -> anyhow::Resul
     Ok(())
 }
 
-/// Sends the login until the node has had time for it, with backoff and jitter.
+/// Sends a login request, and retries with backoff and jitter for up to `wait` while the node is
+/// busy. Returns the last response.
 async fn log_in(
     client: &Client,
     body: &LoginRequest,

@@ -15,7 +15,7 @@ pub(crate) struct Args {
     dir: PathBuf,
 }
 
-/// Writes a page for each command of the command line `cli`.
+/// Writes a man page for each command of `cli` to the directory in `args`.
 pub(crate) fn run(args: &Args, cli: clap::Command) -> anyhow::Result<Exit> {
     let dir = args.dir.display();
     std::fs::create_dir_all(&args.dir).with_context(|| format!("cannot create {dir}"))?;

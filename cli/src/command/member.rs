@@ -29,7 +29,8 @@ pub(super) enum Change {
 }
 
 impl Target {
-    /// The member that was named, or else the node that the client asks.
+    /// Selects the `named` member, or else the node that the client is connected to. Fails if none
+    /// is named and the client has several nodes.
     pub(super) async fn or_connected(
         client: &Client,
         named: Option<String>,
@@ -83,14 +84,14 @@ fn quorum_change(plan: &PlanBody) -> String {
     format!("now:    {}\nafter:  {}\n", quorum(&plan.before), quorum(&plan.after))
 }
 
-/// The voters in one line.
+/// Formats one line with the voters available, the majority needed and the failures tolerated.
 pub(super) fn quorum(counts: &QuorumBody) -> String {
     let QuorumBody { available, voters, majority, can_lose } = counts;
     let tolerates = tolerates(*can_lose as u64);
     format!("{available} of {voters} voters available, {majority} needed: {tolerates}")
 }
 
-/// The field `can_lose` in words.
+/// Formats a phrase such as "tolerates 2 node failures".
 pub(super) fn tolerates(can_lose: u64) -> String {
     match can_lose {
         1 => "tolerates 1 node failure".to_owned(),
@@ -98,7 +99,7 @@ pub(super) fn tolerates(can_lose: u64) -> String {
     }
 }
 
-/// The id of the member with this name, or else the number itself.
+/// Resolves a member's name to its id. A number that is no member's name is taken as the id.
 pub(super) async fn id_of(client: &Client, member: &str) -> anyhow::Result<u64> {
     let cluster = known_cluster(client).await?;
     let found = cluster.members.iter().find(|it| it.name == member);
@@ -108,7 +109,7 @@ pub(super) async fn id_of(client: &Client, member: &str) -> anyhow::Result<u64> 
     })
 }
 
-/// The cluster as the node that is asked knows it.
+/// Fetches the cluster's status from the connected node's local state.
 pub(super) async fn known_cluster(client: &Client) -> anyhow::Result<ClusterBody> {
     client.get(op::get_cluster().local()).await
 }

@@ -30,7 +30,8 @@ impl FromStr for Price {
 }
 
 impl Price {
-    /// The price in its own currency, or else in this one.
+    /// Converts the price to money, using `currency` if the price names none. Fails if there is
+    /// neither.
     pub(super) fn or_in(self, currency: Option<&str>) -> Result<MoneyBody, ExitError> {
         let Self { typed, price } = self;
         let message = match price.settle(currency.and_then(Currency::new)) {
@@ -44,7 +45,8 @@ impl Price {
         Err(ExitError::new(Exit::Usage, message))
     }
 
-    /// The same, with a currency that is looked up only if it is needed.
+    /// Converts the price to money. Awaits the default `currency` only if the price does not name
+    /// its own.
     pub(super) async fn resolve(
         self,
         currency: impl Future<Output = anyhow::Result<Option<String>>>,
@@ -53,7 +55,8 @@ impl Price {
         Ok(self.or_in(currency.as_deref())?)
     }
 
-    /// `--amount` as the API takes it: in minor units of the currency that was paid.
+    /// Converts `--amount` to minor units of the currency of `paid`. Fails if it names another
+    /// currency.
     pub(super) fn minor_units(&self, paid: &MoneyBody) -> Result<i64, ExitError> {
         let wanted = &paid.currency;
         let MoneyBody { amount, currency } = self.clone().or_in(Some(wanted))?;

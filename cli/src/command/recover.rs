@@ -134,7 +134,8 @@ impl Plan {
         Ok(Self { survivors, chosen })
     }
 
-    /// Fails unless `own` is the one to continue, and all other members are silent.
+    /// Plans a recovery on this node, `own`. Fails if the plan picks another survivor, or if
+    /// another member still listens on its peer port. An interrupted recovery skips these checks.
     fn for_node(own: &Survivor, mut survivors: Vec<Survivor>) -> anyhow::Result<Self> {
         if own.identity.state == IdentityState::Recovering {
             // It passed these checks before it was interrupted, and there is no way back.

@@ -3,7 +3,8 @@
 use clap::{ArgMatches, Command};
 use firstcome_terminal::parse::{DURATION, bare_seconds};
 
-/// A remark for each duration without a unit. `command` is the one that made `matches`.
+/// Returns a note for each duration argument typed without a unit, saying that it was read as
+/// seconds. `matches` must come from `command`.
 pub(crate) fn units(command: &Command, matches: &ArgMatches) -> Vec<String> {
     if let Some((name, inner)) = matches.subcommand() {
         return command.find_subcommand(name).map(|verb| units(verb, inner)).unwrap_or_default();

@@ -87,7 +87,8 @@ pub(super) struct NodeArgs {
 }
 
 impl NodeArgs {
-    /// Its data directory and its addresses, for commands that work while it is stopped.
+    /// Reads the node's data directory, name and addresses from its settings, for commands that run
+    /// while it is stopped.
     pub(super) fn locate(&self) -> anyhow::Result<(PathBuf, Peer)> {
         let mut config = self.begin()?;
         config.read_variables(variables()?.into_iter())?;
@@ -101,7 +102,8 @@ impl NodeArgs {
         Ok((settings.data_dir(), Peer { name: settings.node_name().to_owned(), api, peer }))
     }
 
-    /// The lowest layers of its settings: defaults and file.
+    /// Loads the defaults and the settings file or, without a file, the settings of a development
+    /// node.
     pub(super) fn begin(&self) -> anyhow::Result<Config> {
         let mut config = Config::default();
         if let Some(file) = &self.config {
@@ -114,7 +116,7 @@ impl NodeArgs {
         Ok(config)
     }
 
-    /// The highest layer: these arguments.
+    /// Applies `--node` and `--data-dir` to `config`, overriding all other sources.
     pub(super) fn finish(&self, config: &mut Config) -> anyhow::Result<()> {
         for (name, key, value) in
             [("--node", "node.name", &self.node), ("--data-dir", "node.data_dir", &self.data_dir)]
@@ -210,7 +212,8 @@ fn start(
     node::run(config, launch, join)
 }
 
-/// The environment. A variable that is not UTF-8 is an error only if it is a setting.
+/// Returns the environment variables. One that is not UTF-8 is skipped, or is an error if it is a
+/// setting.
 fn variables() -> Result<Vec<(String, String)>, ExitError> {
     let mut all = Vec::new();
     for (name, value) in std::env::vars_os() {
@@ -226,7 +229,8 @@ fn variables() -> Result<Vec<(String, String)>, ExitError> {
     Ok(all)
 }
 
-/// Applies the four layers of settings.
+/// Builds the settings from the defaults, the file, the environment and the arguments. Later
+/// sources override earlier ones.
 fn configure(args: &Args) -> anyhow::Result<Config> {
     let mut config = args.node.begin()?;
     config.read_variables(variables()?.into_iter())?;

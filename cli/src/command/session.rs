@@ -47,7 +47,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// Open sessions, for people.
+/// Formats a page of sessions as a table.
 pub(super) fn list(page: &List<SessionBody>) -> String {
     page_table(page, &["ID", "KIND", "CURRENT", "CREATED", "LAST USED", "EXPIRES"], |it| {
         cells![it.id, it.kind, it.current, it.created_at, it.last_used_at, it.expires_at]

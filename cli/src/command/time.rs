@@ -17,7 +17,8 @@ use super::shop;
 const BEGINNINGS: [&str; 4] =
     ["--opens-at", "--entries-open-at", "--placed-after", "--received-at"];
 
-/// The value of `flag` in RFC 3339.
+/// Converts the time typed for `flag` to RFC 3339, asking the shop for its clock or time zone if
+/// needed. Returns `None` if nothing was typed.
 ///
 /// What cannot be read gets a note with the cause and goes to the node as it is, because scripts
 /// expect the node's refusal and its problem document.
@@ -64,7 +65,8 @@ pub(super) async fn resolve(
     Ok(Some(rfc3339::format(at.get())))
 }
 
-/// Parses a time for a command that has no shop to ask for its clock or its zone.
+/// Parses an absolute time with a UTC offset, for commands that cannot ask a shop for its clock or
+/// time zone.
 pub(super) fn parse_instant(text: &str) -> Result<Millis, String> {
     let read = rfc3339::parse(text).map(|ms| Time::Instant(Millis::new(ms)));
     match read.map_or_else(|| time::read(text), Ok) {
@@ -76,7 +78,8 @@ pub(super) fn parse_instant(text: &str) -> Result<Millis, String> {
     }
 }
 
-/// The offset of a zone at a local time. One that daylight saving skips or repeats has two.
+/// Returns the UTC offset of the zone `name` at a local time. Fails if the zone is unknown, or if
+/// daylight saving skips or repeats that time.
 fn offset_in(name: &str, local: DateTime) -> Result<Offset, String> {
     let zone =
         TimeZone::get(name).map_err(|_| format!("unknown time zone {name}: add an offset"))?;

@@ -165,7 +165,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// The secret on a line of its own, to be copied.
+/// Formats a webhook for the terminal, with its signing secret on its own line for copying.
 fn with_secret(created: &WebhookWithSecret<'_>) -> String {
     let (id, url, secret) = (&created.webhook.id, &created.webhook.url, &created.secret);
     format!("{id} sends to {url}; keep the secret, it is not shown again:\n{secret}\n")

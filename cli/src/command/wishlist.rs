@@ -118,7 +118,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// The currency of the items; an order has only one.
+/// Fetches the currency of the wishlist's first item, since an order has only one currency. Fails
+/// if the wishlist is empty.
 async fn currency(client: &Client) -> anyhow::Result<Option<String>> {
     let items = client.get(op::list_wishlist().query("limit", 1)).await?;
     let item = items.data.into_iter().next();

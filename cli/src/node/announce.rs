@@ -45,7 +45,8 @@ pub(super) fn announce(
     }
 }
 
-/// Says where the shop is and, for a development node on a terminal, what to do next.
+/// Logs the storefront's URL and, for a development node on a terminal, prints commands to try
+/// next.
 pub(super) fn welcome(settings: &Settings, url: &str, shop_url: Option<String>) {
     if settings.faces().store {
         let shop = settings.https_listen().and(shop_url);

@@ -42,7 +42,8 @@ pub(crate) fn is_in_use(data_dir: &Path) -> anyhow::Result<bool> {
     Ok(is_any(data_dir) || !DataDir::is_vacant(data_dir)?)
 }
 
-/// Removes the permit to join once the node votes: a restart must not undo a later demotion.
+/// Waits until the node is a voter, then deletes the file that permits it to join, so that a
+/// restart cannot undo a later demotion.
 pub(super) async fn spend_when_joined(node: Node, data_dir: PathBuf) {
     let is_own_vote = |it: &Member| it.id == node.id() && it.role == MemberRole::Voter;
     while !node.cluster(true).await.is_ok_and(|all| all.members.iter().any(is_own_vote)) {

@@ -22,8 +22,8 @@ pub(crate) fn check(config: &Config, launch: Launch) -> Result<(), ExitError> {
     Err(ExitError::config(format!("not fit for production:{}", lines.concat())))
 }
 
-/// What of a node is for development only. Whatever is added to the program for development gets a
-/// line here.
+/// Lists the node's settings that are unfit for production, each with its remedy. Every new
+/// development feature needs a check here.
 fn development_settings(config: &Config, launch: Launch) -> Vec<String> {
     let settings = &config.settings;
     let mut found = Vec::new();

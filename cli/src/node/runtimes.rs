@@ -25,7 +25,7 @@ pub(super) struct Runtimes {
 }
 
 impl Runtimes {
-    /// Starts the threads of both.
+    /// Starts the Raft and API runtimes, and turns off transparent huge pages on Linux.
     pub(super) fn start(settings: &Settings) -> anyhow::Result<Self> {
         // With huge pages, the allocator's sparse regions of each thread are resident in full: about
         // 30 MiB more at rest and 20 more after uploads, for no gain in speed (decision record 18).
@@ -57,7 +57,7 @@ impl Runtimes {
         self.raft.spawn(work).await.context("a task of the node ended early")
     }
 
-    /// Abandons whatever still runs, the users of the node before the node.
+    /// Shuts down the API runtime and then the Raft runtime, without waiting for their tasks.
     pub(super) fn shutdown(self) {
         self.api.shutdown_background();
         self.raft.shutdown_background();

@@ -22,7 +22,8 @@ use firstcome_terminal::exit::ExitError;
 use super::Launch;
 use crate::host::settings::browser_ports;
 
-/// The services, once the files that the settings name have been read.
+/// Builds the node's services (token issuers, mail, payments, certificates and others), reading the
+/// files that the settings name.
 pub(super) fn services(settings: &Settings) -> Result<Services, ExitError> {
     let issuers = Issuers::load(&settings.issuers)
         .map_err(|error| ExitError::config(format!("auth.issuers: {}", with_causes(error))))?;

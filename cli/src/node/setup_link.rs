@@ -48,7 +48,8 @@ impl Link {
         Self { bases, as_json }
     }
 
-    /// Prints it once it is certain that the cluster has no admin.
+    /// Prints the link for creating the first admin to stderr, once an up-to-date read confirms
+    /// that there is no admin. Never returns.
     pub(super) async fn print_if_needed(self, node: Node, keyring: KeyLoader) -> Infallible {
         let token = || firstcome_api::setup_token(&node, &keyring.keys());
         if !self.bases.is_empty() && token().is_some() {

@@ -12,7 +12,8 @@ use sd_notify::NotifyState::{self, Ready, Status, Stopping};
 /// Time between two checks.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// Reports what keeps the node from being ready, and when it is, for as long as this is polled.
+/// Polls `not_ready`, and notifies systemd whenever the node becomes ready or its reasons for not
+/// being ready change. Never returns.
 pub(super) async fn tell(not_ready: impl Fn() -> Vec<String>) -> Infallible {
     if std::env::var_os("NOTIFY_SOCKET").is_none() {
         return pending().await;
@@ -32,7 +33,7 @@ pub(super) async fn tell(not_ready: impl Fn() -> Vec<String>) -> Infallible {
     }
 }
 
-/// Reports that the node is stopping in order.
+/// Notifies systemd that the node is shutting down gracefully.
 pub(super) fn stopping() {
     notify(&[Stopping, Status("finishing in-flight requests")]);
 }

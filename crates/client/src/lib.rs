@@ -32,7 +32,8 @@ pub trait Client: Sync {
         async move { decode(response.await?.body()).map_err(|why| Self::unreadable(is_write, why)) }
     }
 
-    /// The same with the `ETag` of the response, which a later change names.
+    /// Sends a request, and returns the decoded body and its `ETag` (empty if absent), for use in a
+    /// later `If-Match`.
     fn send_tagged<T: DeserializeOwned>(
         &self,
         request: Request<T>,
@@ -82,7 +83,7 @@ pub fn decode<T: DeserializeOwned>(body: &[u8]) -> serde_json::Result<T> {
     serde_json::from_slice(if body.is_empty() { b"null" } else { body })
 }
 
-/// The version of what a response carries.
+/// Returns the `ETag` header, if present.
 pub fn etag(headers: &HeaderMap) -> Option<&str> {
     headers.get(header::ETAG)?.to_str().ok()
 }

@@ -57,7 +57,7 @@ impl<'a> File<'a> {
         File { path, text, config }.section("", table.get_ref())
     }
 
-    /// Descends into a table; its leaves are settings.
+    /// Applies the settings in a TOML table and its subtables. `above` is the table's dotted path.
     fn section(&mut self, above: &str, table: &DeTable<'_>) -> Result<(), ExitError> {
         self.require_distinct(table)?;
         // In file order, so that the first error is the topmost.
@@ -99,7 +99,8 @@ impl<'a> File<'a> {
         Ok(())
     }
 
-    /// Keys are read in any letter case, so two that differ only in that would overwrite each other.
+    /// Fails if two keys of the table differ only in letter case, because they would overwrite each
+    /// other.
     fn require_distinct(&self, table: &DeTable<'_>) -> Result<(), ExitError> {
         let mut seen = BTreeSet::new();
         match table.keys().find(|key| !seen.insert(key.get_ref().to_ascii_lowercase())) {
@@ -147,7 +148,7 @@ impl<'a> File<'a> {
         }
     }
 
-    /// One entry of `cluster.nodes`.
+    /// Parses one entry of `cluster.nodes`, and adds it to the settings.
     fn node(&mut self, node: &Spanned<DeValue<'_>>, origin: &Origin) -> Result<(), ExitError> {
         let at = node.span().start;
         let DeValue::Table(fields) = node.get_ref() else {
@@ -186,7 +187,7 @@ impl<'a> File<'a> {
         self.config.add_node(entry, origin.clone()).map_err(|wrong| self.error(at, &wrong))
     }
 
-    /// One entry of `auth.issuers`.
+    /// Parses one entry of `auth.issuers`, and adds it to the settings.
     fn issuer(&mut self, entry: &Spanned<DeValue<'_>>, origin: &Origin) -> Result<(), ExitError> {
         let at = entry.span().start;
         let DeValue::Table(fields) = entry.get_ref() else {

@@ -59,7 +59,7 @@ struct Entry {
     jwks_private: Option<bool>,
 }
 
-/// Parses an entry.
+/// Parses and validates one entry of `auth.issuers`.
 pub(super) fn parse(fields: &DeTable<'_>) -> Result<IssuerOptions, IssuerError> {
     let mut entry = Entry::default();
     let mut fields: Vec<_> = fields.iter().collect();
@@ -74,7 +74,8 @@ pub(super) fn parse(fields: &DeTable<'_>) -> Result<IssuerOptions, IssuerError> 
     entry.finish().map_err(|what| IssuerError::entry(format!("auth.issuers: {what}")))
 }
 
-/// What keeps an issuer from standing beside others, if anything does.
+/// Returns why `new` cannot be added to `others`: a duplicate issuer, or too many entries. Returns
+/// `None` if it can.
 pub(super) fn conflict(others: &[IssuerOptions], new: &IssuerOptions) -> Option<String> {
     if others.iter().any(|other| other.issuer == new.issuer) {
         return Some(format!("auth.issuers: two entries have the issuer {:?}", new.issuer));
@@ -83,7 +84,7 @@ pub(super) fn conflict(others: &[IssuerOptions], new: &IssuerOptions) -> Option<
 }
 
 impl Entry {
-    /// Sets one key.
+    /// Parses `value`, and stores it in the issuer's field `name`.
     fn put(&mut self, name: &str, value: &DeValue<'_>) -> Result<(), String> {
         match name {
             "issuer" => self.issuer = Some(name_of_issuer(text(value)?)?),
@@ -176,7 +177,8 @@ fn texts(value: &DeValue<'_>) -> Result<Vec<String>, String> {
     }
 }
 
-/// Refuses what no browser sends as its `Origin`, because it would never match.
+/// Parses a list of web origins. Refuses what no browser sends as its `Origin`, because it would
+/// never match.
 fn origins(value: &DeValue<'_>) -> Result<Vec<String>, String> {
     let origins = texts(value)?;
     let is_origin = |text: &str| {

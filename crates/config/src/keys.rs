@@ -20,7 +20,7 @@ pub(super) fn check(path: &str) -> Result<(), String> {
     Err(format!("unknown key {path:?}{}", nearest(path, known)))
 }
 
-/// A key as the table spells it. The name of a node in `network.dial` keeps its case.
+/// Converts a setting's key to lower case, except for the node name in `network.dial.NAME`.
 pub(super) fn in_lower_case(path: &str) -> String {
     let lower = path.to_ascii_lowercase();
     match lower.strip_prefix("network.dial.") {

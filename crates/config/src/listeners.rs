@@ -3,8 +3,8 @@
 use super::address::{has_port, invalid, is_loopback};
 use super::settings::Settings;
 
-/// The setting whose address is not `host:port`, or with which other machines can reach REST without
-/// encryption although `tls.insecure` does not allow it. Peers always encrypt what they say.
+/// Validates the network addresses, and returns the first wrong setting with the reason. For
+/// example, an address must be `host:port`, and exposing REST without TLS needs `tls.insecure`.
 pub(super) fn contradiction(settings: &Settings) -> Option<(&'static str, String)> {
     let nodes = settings.nodes.iter().flat_map(|node| [&node.api, &node.peer]);
     let mut addresses = nodes

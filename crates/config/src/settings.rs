@@ -405,7 +405,7 @@ impl Settings {
         self.tls.peers.files(&self.node_name)
     }
 
-    /// Whether the master key is enough for a peer.
+    /// Checks whether peers may authenticate with the master key alone, without a certificate.
     pub const fn accepts_master_key(&self) -> bool {
         self.tls.accept_master_key || self.tls.peers.cert.is_empty()
     }
@@ -490,7 +490,7 @@ impl Settings {
         &self.payments
     }
 
-    /// `backup`.
+    /// Returns the `backup` settings, with the low-disk threshold as the space to keep free.
     pub fn backups(&self) -> BackupOptions {
         BackupOptions { reserve: self.disk_low, ..self.backups.clone() }
     }
@@ -504,7 +504,7 @@ impl Settings {
             .collect()
     }
 
-    /// `mail`; the shop is called like the cluster unless it has a name.
+    /// Returns the `mail` settings. The shop's name defaults to the cluster's name.
     pub fn mail(&self) -> MailOptions {
         let mut mail = self.mail.clone();
         mail.shop_name = mail.shop_name.or(&self.cluster_name);
@@ -542,7 +542,8 @@ impl Settings {
         if self.reads == "local" { Consistency::Local } else { Consistency::Linearizable }
     }
 
-    /// Why these settings cannot work together, if they cannot, with the one to change.
+    /// Returns the key of the first invalid or conflicting setting and the reason, or `None` if
+    /// there is none.
     pub(super) fn contradiction(&self) -> Option<(&'static str, String)> {
         for (key, workers) in
             [("runtime.raft_workers", self.raft_workers), ("runtime.api_workers", self.api_workers)]

@@ -4,7 +4,8 @@ use firstcome_input::blank;
 
 pub(super) const BACKSLASH: &str = "a backslash between double quotes starts an escape: write paths with /, as in \"/etc/firstcome\"";
 
-/// What an editor or a habit has put into the line with the error at this byte, if anything.
+/// Guesses the cause of the TOML syntax error at byte `at`, such as curly quotes or a backslash.
+/// Returns `None` if the line has no known mistake.
 pub(super) fn cause(text: &str, at: usize) -> Option<String> {
     let (before, after) = text.split_at(text.floor_char_boundary(at));
     let start = before.rfind('\n').map_or(0, |end| end + 1);

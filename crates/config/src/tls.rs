@@ -23,7 +23,8 @@ pub(super) struct Paths {
 }
 
 impl Paths {
-    /// The files of the node with this name: all nodes may share one settings file.
+    /// Returns the TLS file paths with `{name}` replaced by `node`, so that nodes can share a
+    /// settings file. Returns `None` if no path is set.
     pub(super) fn files(&self, node: &str) -> Option<TlsFiles> {
         let path = |text: &str| PathBuf::from(text.replace("{name}", node));
         (*self != Self::default()).then(|| TlsFiles {

@@ -79,7 +79,7 @@ pub fn quote(text: &str) -> String {
     quoted
 }
 
-/// `a, b or c`.
+/// Joins words in the form `a, b or c`.
 pub(super) fn one_of(words: &[&str]) -> String {
     match words {
         [first @ .., last] if !first.is_empty() => format!("{} or {last}", first.join(", ")),

@@ -40,7 +40,7 @@ macro_rules! named {
             /// Every one, with its name.
             pub const ALL: &'static [(&'static str, Self)] = &[$(($text, Self::$variant),)*];
 
-            /// Finds one by its name; otherwise says which there are.
+            /// Parses a variant's name. The error lists the valid names.
             pub fn named(text: &str) -> Result<Self, String> {
                 let found = Self::ALL.iter().find(|(name, _)| *name == text);
                 found.map(|(_, found)| *found).ok_or_else(|| {
@@ -49,7 +49,7 @@ macro_rules! named {
                 })
             }
 
-            /// Its name.
+            /// Returns the variant's name, as `named` accepts it.
             pub fn name(self) -> &'static str {
                 let found = Self::ALL.iter().find(|(_, other)| *other == self);
                 found.map_or("", |(name, _)| name)

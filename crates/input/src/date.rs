@@ -83,7 +83,8 @@ pub fn read(text: &str) -> Result<Date, DateError> {
     day_of(year, month, day).ok_or(DateError::NoSuchDay)
 }
 
-/// What precedes `T00:00:00Z`, `0:00`, `12:00 am` or `오전 12:00`.
+/// Strips a trailing midnight such as `t00:00:00z`, `0:00` or `12:00 am` (also in Korean) from a
+/// lower-case date. Fails on any other time of day.
 fn without_midnight(text: &str) -> Result<&str, DateError> {
     let Some((head, tail)) = text.split_once(':') else { return Ok(text) };
     let date = head.trim_end_matches(|c: char| c.is_ascii_digit());

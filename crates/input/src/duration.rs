@@ -76,7 +76,8 @@ pub(crate) fn split(text: &str, fits: impl Fn(char) -> bool) -> (&str, &str) {
     text.split_at(text.find(|c| !fits(c)).unwrap_or(text.len()))
 }
 
-/// A decimal number of units.
+/// Multiplies a decimal `number` by `unit`, which is in milliseconds. Fails unless the result is
+/// whole and fits.
 fn milliseconds(number: &str, unit: u64) -> Result<u64, DurationError> {
     let (whole, decimals) = number.split_once(['.', ',']).unwrap_or((number, "0"));
     if decimals.is_empty() || decimals.contains(['.', ',']) {

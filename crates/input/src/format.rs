@@ -1,6 +1,7 @@
 //! Names the format of a file that was sent in place of a picture or a text.
 
-/// The usual name of a format that the shop takes neither as a picture nor as text.
+/// Detects a file format that the shop accepts neither as a picture nor as text, and returns its
+/// name, such as "HEIC". Returns `None` for any other file.
 pub fn unsupported(file: &[u8]) -> Option<&'static str> {
     let text = String::from_utf8_lossy(&file[..file.len().min(1024)]).to_ascii_lowercase();
     let text = crate::blank::trim(&text);

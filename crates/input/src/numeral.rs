@@ -99,7 +99,7 @@ impl Numeral {
         self.lone_mark == Some(',') && self.decimals.len() != 3
     }
 
-    /// The reading in which the separator groups thousands.
+    /// Reinterprets the decimal separator as a thousands separator, so that `1.250` becomes 1250.
     pub(crate) fn grouped(&self) -> Self {
         Self::whole(format!("{}{}", self.whole, self.decimals))
     }

@@ -60,7 +60,7 @@ pub fn read(text: &str) -> Result<String, PhoneError> {
     Ok(format!("{}x{extension}", number(main.trim_end_matches([' ', ',', '(']))?))
 }
 
-/// A number without an extension.
+/// Validates and normalizes a phone number that has no extension.
 fn number(text: &str) -> Result<String, PhoneError> {
     // The zero of `+44 (0)20` is not dialled from abroad.
     let is_international = text.trim_start_matches('(').starts_with('+') || text.starts_with("00");

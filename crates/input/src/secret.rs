@@ -90,7 +90,8 @@ pub fn lines(text: &str) -> impl Iterator<Item = &str> {
     text::lines(text).map(|line| line.trim_matches(|c| blank::is_blank(c) || c == END_OF_FILE))
 }
 
-/// A key or token that a program made: one word of visible ASCII.
+/// Extracts a generated key or token from a file's text. Fails unless it is one word of visible
+/// ASCII, without quotes or `NAME=`.
 pub fn key(text: &str) -> Result<&str, SecretError> {
     let key = phrase(text)?;
     let is_quote = |c| QUOTES.contains(c);
@@ -107,7 +108,8 @@ pub fn key(text: &str) -> Result<&str, SecretError> {
     }
 }
 
-/// A secret that a person may have chosen: one line of visible text, without the blanks around it.
+/// Extracts a passphrase from a file's text: its only non-blank line, trimmed. Fails if it contains
+/// invisible characters.
 pub fn phrase(text: &str) -> Result<&str, SecretError> {
     let phrase = only(lines(text).filter(|line| !line.is_empty()))?;
     let is_invisible = |c: char| c.is_control() || blank::is_invisible(c);

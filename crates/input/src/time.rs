@@ -117,7 +117,7 @@ impl<'a> Rest<'a> {
         civil::Time::new(hour, minute, second, ms * 1_000_000).map_err(|_| TimeError::NoSuchTime)
     }
 
-    /// `z`, `utc`, `+09`, `+0900`, `+09:00` or `gmt+9`, up to the end.
+    /// Parses the remaining text as a UTC offset: `z`, `utc`, `+09`, `+0900`, `+09:00` or `gmt+9`.
     fn offset(&mut self) -> Option<Offset> {
         if ["z", "utc", "gmt"].into_iter().any(|name| self.take(name)) && self.0.is_empty() {
             return Some(Offset::UTC);

@@ -89,7 +89,8 @@ pub fn read(text: &str) -> Result<String, TrackingError> {
     Ok(number)
 }
 
-/// Reads the tracking number in a cell of a file, which a spreadsheet has probably held as a number.
+/// Parses a tracking number from a spreadsheet cell. Unlike `read`, this also refuses dates,
+/// remarks, and long numbers that seem to have been rounded.
 pub fn read_cell(text: &str) -> Result<String, TrackingError> {
     let plain = blank::fold(text);
     let text = plain.as_str();

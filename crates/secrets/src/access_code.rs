@@ -8,7 +8,8 @@ use firstcome_domain::kernel::identity::Digest;
 use crate::fairness::FairnessKeys;
 use crate::typed_code::{normalize, spell};
 
-/// The first `count` codes of a batch.
+/// Derives the first `count` access codes of a batch. The same keys and batch always give the same
+/// codes.
 pub fn codes(keys: &FairnessKeys, batch: [u8; 16], count: u32) -> impl Iterator<Item = String> {
     (0..count).map(move |index| {
         let bits = keys.digest("access_code.text", &[&batch, &index.to_be_bytes()]);

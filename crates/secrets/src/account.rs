@@ -72,7 +72,8 @@ pub fn seal(
     })
 }
 
-/// Seals an e-mail address, and finds the number of the key that its hash is made with.
+/// Encrypts an e-mail address. Returns the number of the cluster key that produced `index`, and the
+/// ciphertext.
 pub fn seal_email(
     keys: &Keys,
     key: &DataKey,
@@ -113,18 +114,19 @@ pub struct UnlockedAccount<'u> {
 }
 
 impl<'u> UnlockedAccount<'u> {
-    /// Opens the key of a user's account; `None` if they have none.
+    /// Unwraps a user's data key, so that their account's fields can be decrypted. Returns `None`
+    /// if the user has no account or no key.
     pub fn of(keys: &Keys, user: &'u User) -> Result<Option<Self>, SealError> {
         let key = DataKey::of(keys, Some(user))?;
         Ok(user.account.as_ref().zip(key).map(|(account, key)| Self { account, key }))
     }
 
-    /// The e-mail address.
+    /// Decrypts the account's e-mail address.
     pub fn email(&self) -> Result<EmailAddress, SealError> {
         self.text(AccountField::Email, &self.account.email).map(EmailAddress::stored)
     }
 
-    /// Name and phone number.
+    /// Decrypts the account's name and phone number.
     pub fn profile(&self) -> Result<Profile, SealError> {
         let plain = self.key.open_field(AccountField::Profile, &self.account.profile)?;
         serde_json::from_slice(&plain).map_err(|_| SealError::Failed)

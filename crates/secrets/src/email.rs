@@ -28,7 +28,8 @@ impl fmt::Debug for EmailAddress {
 }
 
 impl EmailAddress {
-    /// An address that was normalised before it was stored.
+    /// Wraps a stored address without validating it, because it was normalised before it was
+    /// stored.
     pub fn stored(text: String) -> Self {
         Self(Zeroizing::new(text))
     }
@@ -109,7 +110,7 @@ impl EmailAddress {
         })
     }
 
-    /// As staff see it: `h***@e***.com`.
+    /// Masks the address for display to staff: `h***@e***.com`.
     pub fn mask(&self) -> String {
         let (local, domain) = self.0.split_once('@').unwrap_or_default();
         let first = |part: &str| part.chars().next().map(String::from).unwrap_or_default();

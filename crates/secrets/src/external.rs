@@ -58,7 +58,7 @@ pub struct ExternalName {
 }
 
 impl ExternalName {
-    /// The id that the user has here.
+    /// Derives the local user id from the external issuer and subject.
     pub fn id(&self) -> UserId {
         user_id(&self.issuer, &self.subject)
     }

@@ -54,7 +54,7 @@ pub enum Statement {
 }
 
 impl Statement {
-    /// Whether this is its signature under an Ed25519 public key.
+    /// Verifies an Ed25519 signature of this statement.
     pub fn is_signed(&self, public_key: &[u8], signature: &[u8]) -> bool {
         UnparsedPublicKey::new(&ED25519, public_key).verify(&self.bytes(), signature).is_ok()
     }
@@ -93,12 +93,14 @@ impl FairnessKeys {
         self.signing.sign(&statement.bytes()).as_ref().to_vec()
     }
 
-    /// The local randomness of a whole sale. It must stay secret until the lists are frozen.
+    /// Derives the secret that a sale's draws use as local randomness. It must stay secret until
+    /// the entry lists are frozen.
     pub fn draw_secret(&self, sale: SaleId) -> Hash {
         self.hash("draw.secret", &[sale.to_string().as_bytes()])
     }
 
-    /// What a sale publishes of that secret.
+    /// Returns the SHA-256 hash of the sale's draw secret, which is published in advance as a
+    /// commitment.
     pub fn commitment(&self, sale: SaleId) -> Hash {
         Sha256::digest(self.draw_secret(sale)).into()
     }

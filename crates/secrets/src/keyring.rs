@@ -95,7 +95,8 @@ impl fmt::Debug for KeyLoader {
 }
 
 impl KeyLoader {
-    /// The keyring of a node with these keys. The node encrypts its backups and its log archive with them.
+    /// Creates a keyring loader, and installs `keys` as the node's cipher for backups and the log
+    /// archive.
     pub fn new(node: Node, keys: &Keys) -> Self {
         let keys = Arc::new(keys.for_node());
         node.set_cipher(keys.clone());
@@ -217,13 +218,15 @@ impl KeyLoader {
         Err(mismatch)
     }
 
-    /// The versions of this node, ascending.
+    /// Returns the number and check value of each master key version that this node has, in
+    /// ascending order.
     fn versions(&self) -> Vec<MasterCheck> {
         self.keys.checks(self.node.cluster_uuid())
     }
 
-    /// A first keyring. Its keys are wrapped by the oldest version, because every node has that, or
-    /// by the active one if there is a keyring that lacks keys.
+    /// Builds the command that creates the keyring, with a random key for each purpose. The keys
+    /// are wrapped by the oldest master key version, which every node has, or by the active one if
+    /// an incomplete keyring exists. Returns `None` on failure.
     fn first(&self) -> Option<KeyringCreate> {
         let row = self.node.read(|rows| rows.get::<keyring::Keyring>(())).ok()?;
         let active = row.and_then(|row| row.active().map(|version| version.number));
@@ -255,7 +258,8 @@ impl KeyLoader {
         }
     }
 
-    /// Proposes as the node. The reply may be a refusal, which is logged.
+    /// Proposes a key change to the cluster, with this node as the actor. A refusal is logged, and
+    /// returned as `Ok`.
     pub async fn propose(&self, action: Action) -> Result<Reply, Failure> {
         let name = action.name();
         let reply = self.node.propose(Command::by_node(action)).await?;
@@ -266,7 +270,8 @@ impl KeyLoader {
     }
 }
 
-/// A new key that follows the newest one of its purpose. `None` if this node cannot make it.
+/// Generates the next cluster key for `purpose`, wrapped by the active master key version. Returns
+/// `None` if this node cannot, for example because it lacks that version.
 pub fn next_key(keys: &Keys, row: &keyring::Keyring, purpose: Purpose) -> Option<ClusterKey> {
     let newest = row.keys_of(purpose).map(|kept| kept.key.number).max()?;
     let version = keys.version(row.active()?.number)?;

@@ -32,22 +32,23 @@ impl AppSecret {
         Ok(Self::of(Secret::from(&random()?[..SECRET_BYTES])))
     }
 
-    /// Reads the key that a person would type into an app.
+    /// Parses a TOTP secret in base32, as typed into an authenticator app.
     pub fn from_base32(key: &str) -> Option<Self> {
         Secret::try_from_base32(key).ok().map(Self::of)
     }
 
-    /// The builder's defaults are the parameters above, and one step of tolerance either way.
+    /// Creates a TOTP generator for `secret` with the library's defaults, which tolerate one time
+    /// step either way.
     fn of(secret: Secret) -> Self {
         Self(Builder::new().with_secret(secret).build_noncompliant())
     }
 
-    /// Seals it for its user's row.
+    /// Encrypts the TOTP secret with the user's data key.
     pub fn seal(&self, key: &DataKey) -> Result<Sealed, SealError> {
         key.seal(AccountField::SecondFactor, self.0.secret().as_bytes())
     }
 
-    /// The key that a person types into an app.
+    /// Returns the TOTP secret in base32, for typing into an authenticator app.
     pub fn base32(&self) -> String {
         self.0.secret().to_base32()
     }
@@ -60,7 +61,7 @@ impl AppSecret {
         format!("otpauth://totp/{issuer}:{account}?secret={}&issuer={issuer}", self.base32())
     }
 
-    /// What the app shows at a time, in seconds since 1970.
+    /// Computes the TOTP code for a time in seconds since 1970.
     pub fn code_at(&self, seconds: u64) -> String {
         self.0.generate(seconds).to_string()
     }
@@ -87,7 +88,8 @@ impl RecoveryCodes {
     }
 }
 
-/// Checks a typed code at a time, in seconds since 1970. Case, spaces and hyphens do not matter.
+/// Verifies a TOTP or recovery code at `seconds` since 1970, and returns `CheckedCode::Wrong` if it
+/// is not accepted. Case, spaces and hyphens do not matter.
 pub fn check(
     key: &DataKey,
     factor: &SecondFactor,

@@ -4,7 +4,7 @@
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 const GROUP_CHARS: usize = 4;
 
-/// A code with one character, and so five bits, for each byte.
+/// Encodes the low five bits of each byte as one character, in groups separated by hyphens.
 pub(crate) fn spell(bytes: &[u8]) -> String {
     let letter = |byte: &u8| char::from(ALPHABET[usize::from(byte % 32)]);
     let groups = bytes.chunks(GROUP_CHARS).map(|group| group.iter().map(letter).collect());

@@ -103,7 +103,8 @@ impl Application for Shop {
         rows.next_due().is_some_and(|at| at <= now).then_some(TICK)
     }
 
-    /// Removes receipts, old events, sessions and the like that are over, when nothing else is due.
+    /// Returns a tick command if expired receipts, events, sessions or similar rows are due for
+    /// removal.
     fn housekeeping(&self, rows: &ReadView, now: Millis) -> Option<Command> {
         (retention::is_due(rows, now) || expiry::is_due(rows, now)).then_some(TICK)
     }

@@ -12,7 +12,7 @@ use firstcome_raft::Node;
 
 const PERIOD: Duration = Duration::from_hours(1);
 
-/// Logs the head every hour, for as long as the node runs. Never returns.
+/// Logs the number and hash of the newest audit log entry every hour. Never returns.
 pub(crate) async fn log_audit_head(node: Node) {
     loop {
         if let Ok(Some(head)) = node.read(|rows| rows.get::<AuditHead>(())) {

@@ -56,13 +56,14 @@ struct Awaited {
 }
 
 impl DrawWorker {
-    /// The worker of a node that gets rounds from this beacon.
+    /// Creates the worker that supplies draws with randomness.
     pub fn new(node: Node, keys: &Keys, beacon: Arc<Beacon>) -> Self {
         let keyring = KeyLoader::new(node.clone(), keys);
         Self { node, keyring, beacon }
     }
 
-    /// Draws for as long as the node runs. Never returns.
+    /// Proposes the randomness for each draw that is due, while this node leads and no restore is
+    /// on hold. Never returns.
     pub async fn run(self) {
         let worker = Arc::new(self);
         let node = &worker.node;
@@ -145,7 +146,8 @@ fn awaited(rows: &ReadView, now: Millis) -> BTreeSet<Awaited> {
     lines.into_iter().filter_map(of_line).collect()
 }
 
-/// The alarm: a sale should have been drawn by now. After a restore, draws wait on purpose.
+/// Returns the alarm text for draws whose randomness is overdue. Returns `None` if there are none,
+/// or after a restore, when draws wait on purpose.
 pub(crate) fn late(rows: &ReadView, now: Millis) -> Option<String> {
     let mut late = awaited(rows, now);
     late.retain(|draw| draw.due.plus(ALARM_AFTER_MS) <= now);

@@ -58,7 +58,8 @@ impl<const WIDTH: usize> Lane<WIDTH> {
         self.0.available_permits() == 0
     }
 
-    /// Waits for [`HELD_BACK`] at most, so that nobody starves.
+    /// Waits for admission through this FIFO queue, but for [`HELD_BACK`] at most, so that no
+    /// request starves.
     async fn pass(&self) {
         let permit = tokio::time::timeout(HELD_BACK, Arc::clone(&self.0).acquire_owned()).await;
         // A yield ends once the ready tasks have run and the sockets were polled. The caller cannot
@@ -87,25 +88,29 @@ pub struct LoadShedder {
 }
 
 impl LoadShedder {
-    /// Counts a request.
+    /// Counts a request towards flood detection, and wakes the measuring task if it is idle.
     pub fn count(&self) {
         if self.requests.fetch_add(1, Ordering::Relaxed) == 0 {
             self.asked.notify_one();
         }
     }
 
-    /// Notes a request that has priority over watchers: a write, or a call of the API with a token.
+    /// Records a priority request: a write, or an API call with a token. For about a second,
+    /// watchers (visitors who only read) may then be delayed or refused under load.
     pub fn give_way(&self) {
         self.gives_way.store(GIVE_WAY_PERIODS, Ordering::Relaxed);
     }
 
-    /// Notes a request that has priority over purchases too: from a winner, or from staff.
+    /// Records a top-priority request, from staff or a buyer who has won units. For about a second,
+    /// new purchases and reads then yield under load.
     pub fn put_first(&self) {
         self.give_way();
         self.purchases_give_way.store(GIVE_WAY_PERIODS, Ordering::Relaxed);
     }
 
-    /// Waits for the turn of a purchase, if winners need the threads.
+    /// Delays a new purchase in a FIFO queue, for up to a second, while the node is overloaded and
+    /// serves winners or staff, or while that queue is full. Also gives purchases priority over
+    /// reads.
     pub async fn queue_purchase(&self) {
         self.give_way();
         let is_needed = self.purchases_give_way.load(Ordering::Relaxed) > 0 && self.load() > 0;
@@ -118,24 +123,27 @@ impl LoadShedder {
         }
     }
 
-    /// Whether watchers have to wait for their turn.
+    /// Checks whether low-priority reads must queue: there was a recent priority request, and the
+    /// node is overloaded or their queue is full.
     pub fn slows_watchers(&self) -> bool {
         self.gives_way.load(Ordering::Relaxed) > 0 && (self.load() > 0 || self.watchers.is_full())
     }
 
-    /// Waits for the turn of a watcher who is going to be served.
+    /// Delays a low-priority read that was not refused, so that purchases run first. Under load it
+    /// waits in a FIFO queue for up to a second. Otherwise it returns at once.
     pub async fn queue_watcher(&self) {
         if self.slows_watchers() {
             self.watchers.pass().await;
         }
     }
 
-    /// How far the threads are behind, from 0 to 1000.
+    /// Returns the overload level of the API's threads in thousandths. 0 means that they keep up.
     pub fn load(&self) -> u32 {
         self.refused.load(Ordering::Relaxed)
     }
 
-    /// How many of a thousand watchers are refused now.
+    /// Returns the share of low-priority reads to refuse now, in thousandths. It is 0 without
+    /// recent priority requests.
     pub fn refused(&self) -> u32 {
         if self.gives_way.load(Ordering::Relaxed) == 0 {
             0
@@ -144,21 +152,23 @@ impl LoadShedder {
         }
     }
 
-    /// Decides at random whether to refuse a watcher. If so, call [`Self::hold_back`] before
-    /// sending the refusal.
+    /// Decides at random, by the current load, whether to refuse a low-priority read. If so, call
+    /// [`Self::hold_back`] before sending the refusal.
     pub fn refuses_watcher(&self) -> bool {
         let refused = self.refused();
         refused > 0 && rand::random_range(0..1000) < refused
     }
 
-    /// Waits before a refusal is sent, if the threads are behind.
+    /// Sleeps for a second if the node is overloaded, so that a refused client cannot retry at
+    /// once.
     pub async fn hold_back(&self) {
         if self.refused.load(Ordering::Relaxed) > 0 {
             tokio::time::sleep(HELD_BACK).await;
         }
     }
 
-    /// Measures how late the timer of this runtime fires, for as long as the node runs.
+    /// Keeps the overload level current by measuring how late this runtime's timer fires. Never
+    /// returns.
     pub async fn run(&self, node: &Node) {
         let mut applied = None;
         loop {
@@ -189,7 +199,8 @@ impl LoadShedder {
         self.gives_way.load(Ordering::Relaxed) == 0 && self.refused.load(Ordering::Relaxed) == 0
     }
 
-    /// Takes note of how late the timer was after a period.
+    /// Ends a measuring period: raises the share of refused reads if the timer was `late` during a
+    /// flood of requests, and lowers it otherwise.
     pub fn measured(&self, late: Duration) {
         for periods in [&self.gives_way, &self.purchases_give_way] {
             periods.update(Ordering::Relaxed, Ordering::Relaxed, |left| left.saturating_sub(1));

@@ -40,7 +40,9 @@ pub async fn fill_mailboxes(node: Node, keyring: KeyLoader) {
     }
 }
 
-/// A batch, and the user with whom the next one starts.
+/// Computes the mailbox hashes for a batch of users who lack one, starting at `from`. Also returns
+/// the first user of the next batch, if any. Returns `None` without a keyring, or below feature
+/// level 2.
 fn batch_from(
     rows: &ReadView,
     keys: &Keys,
@@ -56,7 +58,7 @@ fn batch_from(
     Some((MailboxesFill { users: users.collect() }, ids.get(MailboxesFill::ROWS_MAX).copied()))
 }
 
-/// Whether the batch was applied.
+/// Proposes a batch of mailbox hashes to the cluster, and returns whether it was applied.
 async fn propose(node: &Node, batch: MailboxesFill) -> bool {
     let action = Action::MailboxesFill(batch);
     let outcome = node.propose(Command::by_node(action)).await.map(|reply| reply.outcome);

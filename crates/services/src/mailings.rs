@@ -50,7 +50,8 @@ fn under_way(rows: &ReadView, limit: usize) -> Vec<MessageId> {
     rows.scan::<MailingsUnderWay>(MessageId::new(0), MessageId::new(u128::MAX), limit)
 }
 
-/// The mailings that a step would move.
+/// Returns the unfinished mailings that can advance now. Those that would queue mail are left out
+/// while the outbox or the daily limit has no room.
 fn ready(rows: &ReadView, now: Millis, per_day: Option<u32>) -> Vec<MessageId> {
     let mut ids = under_way(rows, usize::MAX);
     // Waits until there is room for a full step: one step per sent mail would double the log

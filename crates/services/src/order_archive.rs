@@ -37,7 +37,8 @@ enum StepError {
     Node(#[from] Failure),
 }
 
-/// Archives for as long as the node runs, but not while a restore awaits its operator.
+/// Moves old orders to archive files while this node leads, unless a restore awaits its operator.
+/// Never returns.
 pub async fn archive_orders(node: Node) {
     let mut search = Search::default();
     loop {
@@ -57,7 +58,8 @@ pub async fn archive_orders(node: Node) {
     }
 }
 
-/// Archives at most one file, and says whether there may be more.
+/// Writes the next batch of old orders to an archive file, and commits it. Returns whether there
+/// may be more to archive.
 async fn step(node: &Node, search: &mut Search) -> Result<bool, StepError> {
     let now = node.log_time();
     let (contents, last) = node.read(|rows| (search.step(rows, now), rows.last_archive_file()))?;
@@ -85,7 +87,7 @@ pub enum ReadError {
     Node(#[from] Failure),
 }
 
-/// The rows of a file.
+/// Reads the contents of an order archive file.
 pub async fn read_file(node: &Node, id: FileId) -> Result<Contents, ReadError> {
     node.read_archive_file(id).await.ok_or(ReadError::Missing(id.number))
 }

@@ -113,7 +113,8 @@ fn merge_hosts(file: &Path, hosts: &[String]) -> anyhow::Result<Vec<String>> {
     Ok(all)
 }
 
-/// The authority in a directory, and when it ends. `ca.pem` may hold others as well.
+/// Loads the certificate authority from `ca.key` and `ca.pem` in `dir`, with its expiry time. Fails
+/// if it has expired. `ca.pem` may hold other authorities too.
 fn open(dir: &Path) -> anyhow::Result<(Issuer<'static, KeyPair>, OffsetDateTime)> {
     let key = secret::read_pem(&dir.join("ca.key")).context("cannot read ca.key")?;
     let key = KeyPair::from_pem(&key).context("cannot read ca.key")?;
@@ -129,7 +130,7 @@ fn open(dir: &Path) -> anyhow::Result<(Issuer<'static, KeyPair>, OffsetDateTime)
     Ok((issuer, OffsetDateTime::from_unix_timestamp(end / 1000)?))
 }
 
-/// An authority is named after its key, so that two never have the same name.
+/// Derives a certificate authority's name from its public key, so that names are unique.
 fn name_of(key: &KeyPair) -> String {
     let tail = key.public_key_raw().rchunks(8).next().unwrap_or_default();
     format!("firstcome CA {}", hex::encode(tail))
@@ -145,7 +146,8 @@ fn params(name: &str, names: Vec<String>, days: u16) -> Result<CertificateParams
     Ok(params)
 }
 
-/// Both files are complete before either is replaced, so a full disk leaves the old pair.
+/// Writes a certificate and its key to `NAME.pem` and `NAME.key` in `dir`. Both files are complete
+/// before either is replaced, so a full disk leaves the old pair.
 fn save(
     dir: &Path,
     name: &str,

@@ -76,7 +76,8 @@ pub fn find(key_file: Option<&PathBuf>) -> Result<Option<Keys>, ExitError> {
     find_master(key_file)?.map(|key| derive(&key)).transpose()
 }
 
-/// The master key of [`find`].
+/// Loads the master key from `key_file`, or else from the environment, or else from the development
+/// key file. Returns `None` if there is none.
 pub(crate) fn find_master(key_file: Option<&PathBuf>) -> Result<Option<MasterKey>, ExitError> {
     let key = match key_file {
         Some(file) => Some(load(file)?),

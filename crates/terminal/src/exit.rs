@@ -89,7 +89,7 @@ impl Exit {
         }
     }
 
-    /// Maps the code with which a running node failed.
+    /// Converts the numeric exit code of a failed node to an `Exit`. Unexpected codes become `Bug`.
     pub fn of_code(code: i32) -> Self {
         let named =
             [Self::Corrupt, Self::Io, Self::Temporary, Self::Identity, Self::Removed, Self::Config];

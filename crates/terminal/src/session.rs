@@ -156,7 +156,7 @@ impl SessionFile {
         })
     }
 
-    /// Forgets the session at a node.
+    /// Deletes the stored session for the node at `url` from the session file.
     pub fn remove(&self, url: &str) -> anyhow::Result<()> {
         self.change(self.reserve()?, |sessions| {
             sessions.remove(url);
@@ -217,7 +217,8 @@ impl SessionFile {
         Ok(())
     }
 
-    /// Waits until no other process changes the file.
+    /// Takes an exclusive lock on the session file, waiting for other processes. Dropping the
+    /// returned file releases it.
     fn lock(&self) -> std::io::Result<File> {
         let mut path = self.0.clone().into_os_string();
         path.push(".lock");

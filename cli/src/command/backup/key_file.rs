@@ -43,7 +43,8 @@ impl KeyFile {
         self.0.clone().map(|keys| keys as Arc<dyn Cipher>)
     }
 
-    /// Compares it with the versions that a backup of a cluster needs.
+    /// Checks this key file against the master key versions that a backup of `cluster` needs, and
+    /// lists those that are missing or different.
     pub(super) fn compare(&self, cluster: &str, needed: &[KeyVersion]) -> Fit {
         let misfits = |keys: &Keys| {
             let misfit = |KeyVersion { version, check }: &KeyVersion| match keys.version(*version) {
@@ -71,12 +72,14 @@ pub(super) struct Fit {
 }
 
 impl Fit {
-    /// `None` without a key file.
+    /// Checks whether the key file has every master key version that the backup needs. Returns
+    /// `None` if there is no key file.
     pub(super) fn fits(&self) -> Option<bool> {
         self.misfits.as_ref().map(Vec::is_empty)
     }
 
-    /// Fails if there is a key file that does not fit.
+    /// Fails if the key file lacks a needed version or has a different key for it. Having no key
+    /// file is not an error.
     pub(super) fn require_no_misfit(self) -> Result<Self, ExitError> {
         if self.fits() == Some(false) { Err(self.error()) } else { Ok(self) }
     }

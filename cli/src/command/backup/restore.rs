@@ -188,7 +188,9 @@ impl Choices {
         Err(ExitError::new(Exit::Usage, message).into())
     }
 
-    /// What the archive has taken away since. Fails without the keys to read it or to apply it.
+    /// Collects the erasures and revocations that the log archive records after the restore point,
+    /// so that they can be applied again. Without an archive, or with `--no-reapply`, only adds a
+    /// warning. Fails if a master key version needed to read or apply them is missing.
     fn revocations(
         &self,
         restore: &Restore,

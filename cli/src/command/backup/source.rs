@@ -105,12 +105,14 @@ impl Source {
         self.backup()?.attachment().map_err(with_advice)
     }
 
-    /// How the key file fits the versions that the head names, if it does.
+    /// Checks the key file against the master key versions in the backup's header. Returns `None`
+    /// if the header has no such list.
     pub(super) fn fit_of_head(&self) -> Option<Fit> {
         Some(self.key_file.compare(&self.head.cluster_uuid, self.head.keys.as_ref()?))
     }
 
-    /// How the key file fits restored rows.
+    /// Checks the key file against the master key versions that the restored rows use, and the one
+    /// that encrypts the backup.
     pub(super) fn fit_of(&self, restore: &Restore) -> anyhow::Result<Fit> {
         let mut needed: Vec<_> =
             restore.read(versions_in_use)?.into_iter().map(KeyVersion::from).collect();
@@ -122,7 +124,8 @@ impl Source {
         Ok(self.key_file.compare(&self.head.cluster_uuid, &needed))
     }
 
-    /// Up to when the archive has history that began with another restore or recovery.
+    /// Returns the newest time in the archived histories that a later restore or recovery started,
+    /// or `None` if there are none.
     pub(super) fn other_history(&self) -> Option<Millis> {
         self.archive.as_ref()?.successors().iter().filter_map(Archive::newest).max()
     }
@@ -171,7 +174,8 @@ impl Source {
         }
     }
 
-    /// Fails without the key that decrypts the backup. Others may not be needed any more after the replay.
+    /// Fails if the key file lacks the master key version that encrypts the backup. Other versions
+    /// are not checked here, because replaying the log may retire them.
     fn require_key(&self) -> Result<(), ExitError> {
         let BackupHeader { cluster_uuid, keys: Some(keys), encrypted_with, .. } = &self.head else {
             return Ok(());
@@ -219,7 +223,7 @@ fn other_history(newest: Millis) -> String {
     )
 }
 
-/// What a backup says about itself.
+/// Reads the header of a backup file, which needs no key.
 pub(super) fn head_of(file: &Path) -> anyhow::Result<BackupHeader> {
     Ok(Backup::open(file, None).map_err(with_advice)?.head().clone())
 }

@@ -34,7 +34,8 @@ pub(super) fn verify(source: &Source, json: bool) -> anyhow::Result<Exit> {
     Ok(exit)
 }
 
-/// What can be checked of encrypted files without their key.
+/// Verifies the checksums of an encrypted backup and its archive without their key, and warns that
+/// the rows were not checked.
 fn verify_checksums(source: &Source, json: bool) -> anyhow::Result<Exit> {
     source.check_sealed()?;
     if !json {
@@ -56,7 +57,8 @@ pub(super) fn inspect(source: &Source, json: bool) -> Exit {
     Exit::Done
 }
 
-/// Prints what a backup is of.
+/// Prints a backup's header (cluster, node, revision, time, keys), and whether the key file
+/// matches.
 pub(super) fn show(head: &BackupHeader, fit: Option<&Fit>, json: bool) {
     let named = || Some(head.keys.as_ref()?.iter().map(|it| it.version).collect());
     let shown: Value = json!({

@@ -51,7 +51,8 @@ pub(super) fn run(args: &Args, json: bool) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// The microseconds of each write with its sync.
+/// Benchmarks synced block writes to a temporary file in the data directory, and returns their
+/// latencies in microseconds.
 fn measure(args: &Args) -> io::Result<Histogram<u64>> {
     let mut file = tempfile::tempfile_in(&args.data_dir)?;
     file.write_all(&vec![0; FILE_BYTES])?;

@@ -190,7 +190,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     bench::run(plan).await
 }
 
-/// Parses the target of a request line.
+/// Validates an HTTP request path: it must start with `/` and contain only visible ASCII.
 fn parse_path(text: &str) -> Result<String, String> {
     if text.starts_with('/') && text.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Ok(text.to_owned());

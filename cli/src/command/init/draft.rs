@@ -23,7 +23,8 @@ pub(super) struct Draft {
 }
 
 impl Draft {
-    /// `target` must be absolute.
+    /// Creates a private temporary directory for files that `finish` later moves to `target`, which
+    /// must be absolute.
     pub(super) fn begin(target: &Path) -> anyhow::Result<Self> {
         // On the same file system as the target.
         let near = target.ancestors().find(|dir| dir.exists()).unwrap_or(target);

@@ -222,7 +222,8 @@ fn write(plan: &Plan, draft: &Draft) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Reads the files as each node will.
+/// Validates the generated settings in `dir` once for each planned node, as that node will at
+/// startup.
 fn check(plan: &Plan, dir: &Path) -> Result<(), ExitError> {
     let mut config = Config::default();
     config.read_file(&dir.join(SETTINGS_FILE))?;

@@ -76,7 +76,8 @@ impl Plan {
         self.answers.hosts.iter().any(|host| host.parse::<Ipv4Addr>().is_err())
     }
 
-    /// Where the proxy listens; `None` if browsers go straight to a node on this machine.
+    /// Returns the shop's URL if a reverse proxy has to serve it. Returns `None` if there is no
+    /// URL, or if it points straight at a node on this machine.
     pub(super) fn proxied_url(&self) -> Option<&ShopUrl> {
         let is_node = |url: &ShopUrl| {
             let port = format!(":{}", url.port);
@@ -113,7 +114,7 @@ pub(super) fn require_three(hosts: &[String]) -> Result<(), &'static str> {
     fits.then_some(()).ok_or("name three different machines, separated by commas")
 }
 
-/// Whether no host is a name.
+/// Checks whether all hosts are IP addresses and not DNS names.
 pub(super) fn are_addresses(hosts: &[String]) -> bool {
     hosts.iter().all(|host| host.parse::<IpAddr>().is_ok())
 }

@@ -12,7 +12,7 @@ pub(super) enum Proxy {
 }
 
 impl Proxy {
-    /// The name of its program and of its service.
+    /// Returns the name of the proxy's executable and system service.
     pub(super) const fn name(self) -> &'static str {
         match self {
             Self::Caddy => "caddy",
@@ -29,7 +29,7 @@ impl Proxy {
         }
     }
 
-    /// Where Debian's package reads it.
+    /// Returns the path of the proxy's configuration file on Debian.
     pub(super) const fn installed(self) -> &'static str {
         match self {
             Self::Caddy => "/etc/caddy/Caddyfile",
@@ -38,7 +38,8 @@ impl Proxy {
         }
     }
 
-    /// Where it expects the certificate for buyers, unless it gets one by itself.
+    /// Returns the path at which the proxy expects the TLS certificate for `host`, or `None` for
+    /// Caddy, which obtains its own.
     pub(super) fn certificate(self, host: &str) -> Option<String> {
         match self {
             Self::Caddy => None,

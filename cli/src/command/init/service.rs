@@ -31,7 +31,7 @@ pub(super) fn unit(plan: &Plan) -> anyhow::Result<String> {
     Ok(unit.into_text())
 }
 
-/// The owner of the new files, by name if it has one here.
+/// Returns the effective user's name from `/etc/passwd`, or else the numeric user id.
 fn user() -> String {
     let id = rustix::process::geteuid().as_raw().to_string();
     let users = std::fs::read_to_string("/etc/passwd").unwrap_or_default();

@@ -181,7 +181,7 @@ fn mail(builder: &mut Builder, answers: &Answers) -> Result<(), ExitError> {
     }
 }
 
-/// `no-reply@` the shop's domain.
+/// Returns `no-reply@` followed by the shop's domain, or `None` if the shop has no HTTPS URL.
 pub(super) fn default_sender(answers: &Answers) -> Option<Sender> {
     let url = answers.url.as_ref().filter(|url| url.is_encrypted)?;
     format!("no-reply@{}", url.host.trim_start_matches("www.")).parse().ok()
@@ -204,7 +204,8 @@ fn payments(builder: &mut Builder, provider: &Provider) -> Result<(), ExitError>
     builder.set_some(&format!("payments.{name}.client_key"), provider.client_key.as_ref())
 }
 
-/// Reads a file without checking its permissions, because the copy is private.
+/// Reads a secret file without checking its permissions, because `init` stores its own private
+/// copy.
 fn read_secret(path: &Path) -> Result<String, ExitError> {
     let text = firstcome_input::secret::read_file(path)
         .map_err(|error| usage(format!("cannot read {}: {error}", path.display())))?;

@@ -79,7 +79,8 @@ fn steps(plan: &Plan) -> Vec<Step> {
     steps
 }
 
-/// The program as it was called, if the shell has found it by its name.
+/// Returns how printed commands should call this program: `firstcome` if it was started by that
+/// name, or else its shell-quoted path.
 fn program(plan: &Plan) -> String {
     let is_on_path = std::env::args_os().next().is_some_and(|called| called == "firstcome");
     if is_on_path { "firstcome".to_owned() } else { word(&plan.program) }
@@ -93,7 +94,8 @@ fn login(plan: &Plan) -> Step {
     step(text, vec![format!("{} login --url {urls} --ca {authority}", program(plan))])
 }
 
-/// A development node, which shares no file and no port with the shop.
+/// Builds the instruction for starting a trial shop, which shares no file and no port with the real
+/// one.
 fn trial(plan: &Plan) -> Step {
     let text = "To try a purchase without money or mail, start a trial shop and open its link.\n\
                 The second command shows the code that a buyer needs to sign in:";
@@ -159,7 +161,8 @@ fn proxy(plan: &Plan) -> Option<Step> {
     Some(step(format!("Serve {url} with {} on {place}{needs}{alone}:", proxy.name()), commands))
 }
 
-/// The path of a file for a shell: from here or, for other machines, from anywhere.
+/// Returns the shell-quoted path of a generated file. The path is made absolute if the nodes run on
+/// separate machines.
 fn file(plan: &Plan, name: &str) -> String {
     let dir = if plan.is_distributed() { Path::new(&plan.absolute_dir) } else { &plan.dir };
     let dir = if dir == Path::new(".") { Path::new("") } else { dir };

@@ -72,7 +72,7 @@ impl Args {
     }
 }
 
-/// Orders, for people. Those that were paid through the sandbox are marked as tests.
+/// Formats orders as a table. Orders paid through the sandbox are marked as tests.
 pub(crate) fn table(orders: &[OrderBody]) -> String {
     let order = ["ID", "NUMBER", "STATUS", "CUSTOMER", "TOTAL", "PLACED AT"];
     let parts = ["SUBTOTAL", "SHIPPING", "TAX", "ITEMS"];
@@ -84,7 +84,7 @@ pub(crate) fn table(orders: &[OrderBody]) -> String {
     })
 }
 
-/// The first line of an order, and how many follow.
+/// Summarizes an order's items, as in "Lamp x 2 and 3 more". Returns `None` if it has no lines.
 fn items(order: &OrderBody) -> Option<String> {
     let (first, others) = order.lines.split_first()?;
     let more =

@@ -273,7 +273,8 @@ struct Target {
 }
 
 impl Verb {
-    /// The order that its buyer does something with.
+    /// Returns the target order if this subcommand is a buyer's action on an existing order, or
+    /// else `None`.
     const fn own_order(&self) -> Option<&OrderName> {
         match self {
             Self::Show(Target { staff: false, id })
@@ -289,7 +290,7 @@ impl Verb {
         }
     }
 
-    /// Whether staff gave an idempotency key.
+    /// Checks whether this is a staff command with an idempotency key that the user supplied.
     const fn has_key_of_staff(&self) -> bool {
         match self {
             Self::Create(order) => order.is_for_another() && order.key.is_some(),
@@ -299,7 +300,7 @@ impl Verb {
         }
     }
 
-    /// The role that it needs, unless a buyer acts on their order.
+    /// Returns the role to run this subcommand with. Only meaningful if `own_order` returns `None`.
     const fn role(&self) -> Role {
         match self {
             Self::Create(order) if !order.is_for_another() => Role::Customer,
@@ -422,7 +423,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     show(&client, call, format, object).await
 }
 
-/// The body of an extension.
+/// Builds the request that extends an order's payment deadline, by `add` seconds or to `pay_by`.
 pub(super) async fn extension(
     client: &Client,
     add: Option<u64>,

@@ -24,12 +24,13 @@ impl FromStr for OrderName {
 }
 
 impl OrderName {
-    /// Its path for staff.
+    /// Returns the id or order number as text. Staff routes accept either.
     pub(crate) fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The path of its payment for staff. The payment's own id names it too.
+    /// Looks up the id of the order's payment, as staff. If the user gave a payment id, returns it
+    /// unchanged.
     pub(crate) async fn payment_id(&self, client: &Client) -> anyhow::Result<String> {
         if self.0.starts_with(PaymentId::PREFIX) {
             return Ok(self.0.clone());
@@ -37,7 +38,8 @@ impl OrderName {
         Ok(client.get(op::get_any_order(&self.0)).await?.payment.id)
     }
 
-    /// Its path for its customer. That takes only ids, so a number is looked up among their orders.
+    /// Returns the order's id. Customer routes accept only ids, so an order number is looked up
+    /// among the customer's orders.
     pub(super) async fn own_id(&self, client: &Client) -> anyhow::Result<String> {
         let Ok(number) = self.0.parse::<OrderNumber>() else {
             return Ok(self.0.clone());

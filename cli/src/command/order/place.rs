@@ -70,7 +70,8 @@ impl Args {
         self.customer.is_some() || self.for_subject.is_some()
     }
 
-    /// The currency of what is ordered.
+    /// Fetches the currency of the sale or product being ordered. Returns `None` if neither is
+    /// given.
     async fn currency(&self, client: &Client) -> anyhow::Result<Option<String>> {
         let price = match (&self.sale, &self.product) {
             (Some(id), _) => client.get(op::get_sale(id)).await?.price,
@@ -111,7 +112,7 @@ impl Args {
     }
 }
 
-/// A new order, for people.
+/// Formats the confirmation of a new order: its id, total, payment deadline and next step.
 pub(crate) fn placed(order: &OrderBody) -> String {
     let OrderBody { id, ticket, .. } = order;
     let number = order.number.as_ref().map(|it| format!("number {it}, ")).unwrap_or_default();

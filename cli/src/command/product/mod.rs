@@ -140,7 +140,8 @@ fn options(given: Vec<(String, String)>) -> Result<Option<Options>, ExitError> {
     Ok((!options.is_empty()).then_some(options))
 }
 
-/// A product for people, with its variants as a table. Those of its sales are left to `sale show`.
+/// Formats a product for the terminal, with its variants as a table. The product's sales are
+/// printed without their own `variants` lists, which `sale show` prints.
 fn shown(product: &Value) -> String {
     let mut product = product.clone();
     let sales = product.get_mut("sales").and_then(Value::as_array_mut);

@@ -70,7 +70,8 @@ impl Flags {
         self.opening == Some(Opening::Draw)
     }
 
-    /// Adds what was given to a request. `opening` is sent whole, so the rest of it is `current`'s.
+    /// Adds the given admission options to a sale request. The API replaces `opening` as a whole,
+    /// so its unspecified fields are copied from `current`.
     pub(super) async fn add_to(
         self,
         request: &mut Value,

@@ -111,7 +111,8 @@ fn parse_variant(text: &str) -> Result<(String, u64), &'static str> {
     variant.ok_or("use the id or the SKU of a variant and a number of units, for example RUN-42=10")
 }
 
-/// Finds each variant by its id or SKU.
+/// Resolves pairs of a variant's id or SKU and a number of units into the variants of a new sale.
+/// Fails if the product has no such variant.
 fn variants(
     product: &ProductBody,
     wanted: &[(String, u64)],

@@ -325,7 +325,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// A sale for people, with its variants as a table.
+/// Formats a sale for the terminal, with its variants as a table.
 fn shown(sale: &Value) -> String {
     let headers = ["SALE", "OPTIONS", "SKU", "PRICE", "STATE", "AVAILABLE", "HELD", "SOLD"];
     object_with_table(sale, "variants", &headers, |it: &SaleVariantBody| {

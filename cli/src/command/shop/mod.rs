@@ -82,7 +82,8 @@ pub(super) async fn profile(client: &Client) -> anyhow::Result<Option<ShopBody>>
     Ok(Some(shop.parse_success()?.ok_or_else(|| shop.refusal())?))
 }
 
-/// Prints a field as `shop set` takes it back: a text as it is, and nothing for null.
+/// Prints one field of the shop's profile, named by a dotted path. Text is printed unquoted and
+/// null as nothing, so that the output can be passed to `shop set`.
 fn print_field(shop: &Value, name: &str, format: Format) -> anyhow::Result<Exit> {
     let Some(value) = name.split('.').try_fold(shop, |at, name| at.get(name)) else {
         let message = format!("the profile has no field {name}; `firstcome shop show` lists them");
@@ -98,7 +99,8 @@ fn print_field(shop: &Value, name: &str, format: Format) -> anyhow::Result<Exit>
     Ok(Exit::Done)
 }
 
-/// The profile for people: the length of each page, and the shipping rules as a table.
+/// Formats the shop's profile for the terminal. Legal pages are shown only by their length, and
+/// shipping rules as a table.
 fn shown(shop: &Value) -> String {
     let mut shop = shop.clone();
     let pages = shop.get_mut("pages").and_then(Value::as_object_mut);

@@ -193,7 +193,8 @@ impl<'a> Host<'a> {
         }
     }
 
-    /// Saves the old program and unit. If the old program is this one, an earlier run has saved its predecessor.
+    /// Saves the installed program and systemd unit for a rollback. Keeps an earlier run's copies
+    /// if the installed program is already the running one.
     fn save_previous(&self, old_program: &Path) -> anyhow::Result<()> {
         let [saved_program, saved_unit] = previous_files();
         if !old_program.exists()

@@ -25,7 +25,8 @@ pub(super) struct Evidence {
     pub(super) beacon_key: Option<Vec<u8>>,
 }
 
-/// Checks all that the state of a draw allows.
+/// Verifies a draw, and reports the result of each check. Checks whose data the draw has not
+/// published yet are skipped.
 pub(super) fn check(
     draw: &Document,
     list: &[Hash],
@@ -177,8 +178,8 @@ fn committed(secret: &Hash, commitment: &Hash) -> Finding {
     }
 }
 
-/// Compares what both documents know, so one that a cache kept for a moment is not held against the
-/// shop.
+/// Checks that the shop has not altered a draw since the `earlier` document was saved. Only facts
+/// that both documents contain are compared, so a briefly cached document causes no false alarm.
 fn unchanged(earlier: &Document, now: &Document) -> Finding {
     let root = |draw: &Document| draw.root.map(|(root, _)| root);
     // Until somebody has entered, staff may change the opening.

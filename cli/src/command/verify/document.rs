@@ -95,19 +95,21 @@ impl Document {
         })
     }
 
-    /// The seed, once it is drawn.
+    /// Computes the draw's shuffle seed, or returns `None` before the draw has taken place.
     pub(super) fn seed(&self) -> Option<Hash> {
         Some(shuffle::seed(self.sale, &self.root?.0, &self.randomness?))
     }
 
-    /// The order, once it is drawn.
+    /// Returns the permutation that assigns places to entries, or `None` before the draw has taken
+    /// place.
     pub(super) fn shuffle(&self) -> Option<Shuffle> {
         self.seed().map(|seed| Shuffle::new(seed, self.entries))
     }
 }
 
 impl Receipt {
-    /// `None` for an entry that has no part in a draw.
+    /// Parses the draw receipt in a waiting list entry's JSON. Returns `None` if the entry is not
+    /// in a draw.
     pub(super) fn read(json: &Value) -> Result<Option<Self>, String> {
         let entry = Entry::deserialize(json).map_err(|why| why.to_string())?;
         let Some(draw) = entry.draw else { return Ok(None) };
@@ -136,7 +138,7 @@ fn chain(beacon: &BeaconBody) -> Result<Chain, String> {
     })
 }
 
-/// A field that some states have, and the others do not.
+/// Decodes a hex field of `N` bytes, which must be present if `is_due` and absent otherwise.
 fn field<const N: usize>(
     name: &str,
     text: Option<&str>,

@@ -110,7 +110,8 @@ pub(super) async fn run(args: Args, remote: &Remote, format: Format) -> anyhow::
     Ok(verdict.exit(&reports, args.strict))
 }
 
-/// Refuses a file that is about none of the draws: passing over it would look like having checked it.
+/// Fails unless one of `sales` is the sale of one of `documents`. `what` names the input file,
+/// which would look verified if it were silently ignored.
 fn require_among(documents: &[Document], sales: &[SaleId], what: &str) -> Result<(), ExitError> {
     if documents.iter().any(|document| sales.contains(&document.sale)) {
         return Ok(());

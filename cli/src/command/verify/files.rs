@@ -107,7 +107,8 @@ pub(super) fn outcome(document: &Path, entries: u32) -> anyhow::Result<Reported>
     Ok(Ok(Outcome { json, body, places: places.collect::<anyhow::Result<_>>()? }))
 }
 
-/// Streams a list that is plain ASCII. One that was saved in another encoding is decoded first.
+/// Reads up to `leaves_max` leaf hashes from a file. ASCII is streamed, and other encodings are
+/// decoded in memory first.
 pub(super) fn leaves(file: &Path, leaves_max: usize) -> anyhow::Result<Vec<Hash>> {
     let read = || -> io::Result<Vec<Hash>> {
         let (mut input, mut reader) = (BufReader::new(File::open(file)?), Reader::new(leaves_max));
@@ -130,7 +131,8 @@ pub(super) fn leaves(file: &Path, leaves_max: usize) -> anyhow::Result<Vec<Hash>
     read().with_context(|| cannot_read(file))
 }
 
-/// Never replaces a document with another one: the first may be the only proof of a change.
+/// Saves the draw documents under `directory`. Fails if a different document is already saved
+/// there, because that may be the only proof of a change.
 pub(super) fn save_documents(directory: &Path, documents: &[Document]) -> anyhow::Result<()> {
     let files: Vec<_> = folders(directory, documents).map(|it| it.join(DOCUMENT)).collect();
     for (file, document) in files.iter().zip(documents) {
@@ -155,7 +157,7 @@ pub(super) fn save_documents(directory: &Path, documents: &[Document]) -> anyhow
     Ok(())
 }
 
-/// Saves the lists that are frozen.
+/// Saves the leaf hashes of each draw whose entry list is frozen, in hex and one per line.
 pub(super) fn save_lists(
     directory: &Path,
     documents: &[Document],
@@ -171,7 +173,8 @@ pub(super) fn save_lists(
     Ok(())
 }
 
-/// An outcome moves on, so one that is there already is kept, under a numbered name.
+/// Saves each draw's outcome and places under `directory`. Outcomes change over time, so a
+/// different earlier one is kept under a numbered name.
 pub(super) fn save_outcomes(
     directory: &Path,
     documents: &[Document],

@@ -9,7 +9,8 @@ use firstcome_domain::draw::tree::Hash;
 
 use super::document::Document;
 
-/// Writes one row for each entry, by line and place. Each list must be its document's.
+/// Writes the drawn order as CSV: one row per entry, grouped by sale and sorted by place.
+/// `lists[i]` must hold the leaves of `documents[i]`.
 pub(super) fn write(
     file: &Path,
     documents: &[Document],

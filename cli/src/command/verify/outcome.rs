@@ -27,7 +27,8 @@ pub(super) struct Outcome {
 pub(super) type Reported = Result<Outcome, String>;
 
 impl Outcome {
-    /// Its checks, by name.
+    /// Verifies the outcome's signature, list of places and totals. Returns each check's name and
+    /// result.
     pub(super) fn check(&self, draw: &Document) -> [(&'static str, Finding); 3] {
         [
             ("outcome_signature", self.signed(draw)),
@@ -87,7 +88,7 @@ impl Outcome {
         Ok("The fates and the units add up.".into())
     }
 
-    /// What became of the units, and of the places.
+    /// Summarizes in sentences who got the draw's units and what happened to the entrants.
     pub(super) fn summary(&self) -> String {
         let OutcomeBody { units, fates, reached, state, .. } = &self.body;
         let mut text = format!(
@@ -118,7 +119,8 @@ impl Outcome {
         text
     }
 
-    /// A sentence for each kind of intervention, and for each change.
+    /// Describes how the shop intervened in the draw, with a sentence for each kind of intervention
+    /// and each change of terms.
     pub(super) fn interventions(&self) -> Vec<String> {
         let OutcomeBody { units, changes, earlier_draws, acts, .. } = &self.body;
         let (removed, closed) = self.body.removed_and_closed();
@@ -147,13 +149,15 @@ impl Outcome {
             .collect()
     }
 
-    /// The fate of a place; `None` if it has not had its turn.
+    /// Returns what happened to the entrant at `place` in the draw, or `None` if their turn has not
+    /// come.
     pub(super) fn fate(&self, place: u32) -> Option<Fate> {
         self.places.get(place as usize).map(|it| it.fate.clone())
     }
 }
 
-/// What the shop says of a buyer's own place.
+/// Describes to a buyer what happened to their place in the draw. `None` means that their turn has
+/// not come.
 pub(super) fn own_place(fate: Option<&Fate>) -> &str {
     match fate {
         None => "it has not had its turn",
@@ -211,7 +215,7 @@ fn act(DrawActBody { at, kind, count: number }: &DrawActBody) -> String {
     format!("At {at}, the shop {what}.")
 }
 
-/// A number with the word that fits it.
+/// Formats a number followed by the singular `one` or the plural `more`.
 pub(super) fn count(number: impl Into<u64>, one: &str, more: &str) -> String {
     let number = number.into();
     format!("{number} {}", if number == 1 { one } else { more })

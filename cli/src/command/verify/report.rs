@@ -62,12 +62,13 @@ pub(super) struct Placed {
 }
 
 impl Verdict {
-    /// The worst of all lines.
+    /// Returns the worst result among the reports, or `Failed` if there are none.
     pub(super) fn of(reports: &[Report]) -> Self {
         reports.iter().map(|report| report.result).max().unwrap_or(Self::Failed)
     }
 
-    /// If it `is_strict`, only a draw with an outcome and no intervention passes.
+    /// Maps the verification result to an exit code. With `is_strict`, a draw passes only if it has
+    /// an outcome without interventions.
     pub(super) fn exit(self, reports: &[Report], is_strict: bool) -> Exit {
         match (self, is_strict.then(|| interventions(reports))) {
             (Self::Failed, _) | (_, Some(Some(1..))) => Exit::Corrupt,
@@ -83,7 +84,8 @@ impl Check {
     }
 }
 
-/// Those of all lines; `None` if one has no outcome and the others have no intervention.
+/// Sums the shop's interventions over all reports. Returns `None` if none are known but some draw
+/// has no outcome, so that zero is not certain.
 fn interventions(reports: &[Report]) -> Option<u64> {
     let known = reports.iter().filter_map(|it| it.interventions).fold(0, u64::saturating_add);
     (known > 0 || reports.iter().all(|it| it.interventions.is_some())).then_some(known)

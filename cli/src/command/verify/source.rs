@@ -33,7 +33,8 @@ pub(super) enum Source {
 }
 
 impl Source {
-    /// Reads the arguments. A path that exists is never taken for an address.
+    /// Decides whether `text` names a sale in a shop (a URL or id) or saved files. An existing path
+    /// always means files.
     pub(super) fn of(text: &str, leaves: Option<&Path>, remote: &Remote) -> anyhow::Result<Self> {
         let path = Path::new(text);
         let usage = |message: &str| Err(ExitError::new(Exit::Usage, message).into());
@@ -55,7 +56,8 @@ impl Source {
         Ok(Self::Files(files::document_paths(path)?.into_iter().map(with_list).collect()))
     }
 
-    /// The document of the sale, or one for each of its variants.
+    /// Loads the sale's draw document, or one for each of its variants, from the shop or from
+    /// files.
     pub(super) async fn documents(&self) -> anyhow::Result<Vec<Document>> {
         match self {
             Self::Shop(client, sale) => fetch_documents(client, *sale).await,
@@ -63,7 +65,8 @@ impl Source {
         }
     }
 
-    /// The list of each of these documents; empty for one that is not frozen.
+    /// Loads the leaf hashes of each draw. The list is empty for a draw whose entries are not
+    /// frozen yet.
     pub(super) async fn lists(&self, documents: &[Document]) -> anyhow::Result<Vec<Vec<Hash>>> {
         let (mut lists, mut room) = (Vec::new(), LEAVES_MAX);
         for (at, document) in documents.iter().enumerate() {
@@ -78,7 +81,7 @@ impl Source {
         Ok(lists)
     }
 
-    /// The outcome of each of these documents.
+    /// Loads the published outcome of each draw, or the reason why it is unavailable.
     pub(super) async fn outcomes(&self, documents: &[Document]) -> anyhow::Result<Vec<Reported>> {
         let mut outcomes = Vec::new();
         for (at, document) in documents.iter().enumerate() {
@@ -94,7 +97,8 @@ impl Source {
     }
 }
 
-/// The shop, unless the text is only an id, and the sale.
+/// Parses a sale's URL or id into the shop's base URL (`None` for a bare id) and the sale id.
+/// Returns `None` if the text is neither.
 fn address(text: &str) -> Option<(Option<String>, SaleId)> {
     if let Ok(sale) = code::id(text).parse() {
         return Some((None, sale));

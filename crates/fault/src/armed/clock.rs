@@ -35,7 +35,7 @@ pub fn wall_ms() -> i64 {
     i64::try_from(since.as_millis()).unwrap_or(i64::MAX).saturating_add(clock_offset_ms())
 }
 
-/// Has bugs read this clock, in ms since 1970: a simulation has no machine's clock to read.
+/// Replaces the system clock behind `wall_ms` with `source` (ms since 1970), for simulations.
 pub fn clock_from(source: fn() -> i64) {
     *locked(&SOURCE) = Some(source);
 }

@@ -25,14 +25,15 @@ type Hook = Box<dyn Fn() -> Result<(), String> + Send>;
 /// What a trigger does; the node says so when it starts.
 static HOOKS: Mutex<Vec<(Trigger, Hook)>> = Mutex::new(Vec::new());
 
-/// Says what a trigger does in this process; the last one counts.
+/// Registers the hook that runs when a test fires `trigger`, replacing any earlier one.
 pub fn on_trigger(trigger: Trigger, hook: impl Fn() -> Result<(), String> + Send + 'static) {
     let mut hooks = locked(&HOOKS);
     hooks.retain(|(known, _)| *known != trigger);
     hooks.push((trigger, Box::new(hook)));
 }
 
-/// Makes the control socket and answers on it; without one a fault build does not serve.
+/// Opens the fault control socket, and serves it on a background thread. Fails if the environment
+/// names no socket, which keeps a fault build from serving by accident.
 pub fn listen() -> Result<(), String> {
     let Some(path) = std::env::var_os(SOCKET_VARIABLE).map(PathBuf::from) else {
         return Err(format!(
@@ -80,7 +81,7 @@ fn serve_client(stream: UnixStream) {
     }
 }
 
-/// Does what one line asks for.
+/// Executes one JSON command from the control socket, and returns the fault injection status.
 fn handle_request(line: &str) -> Result<Value, String> {
     let request: Value =
         serde_json::from_str(line).map_err(|error| format!("not a JSON object: {error}"))?;
@@ -146,7 +147,8 @@ fn trigger(wanted: Trigger) -> Result<(), String> {
     hook()
 }
 
-/// What is armed and planned, and what happened so far.
+/// Returns the fault injection status: the seed, enabled bugs, clock offset, and how often each
+/// fault has fired.
 fn status() -> Value {
     let bugs = armed_bugs();
     let fired = |all: &[(&str, u64)]| -> Value {

@@ -43,7 +43,8 @@ struct Disk {
 static PLANNED: AtomicBool = AtomicBool::new(false);
 static DISK: Mutex<Disk> = Mutex::new(Disk { plan: None, calls: 0, fired: [0; 3] });
 
-/// Called ahead of every call that changes something on the disk.
+/// Injects the planned disk fault for `file`, if one is due: an I/O error or a delay. Call it
+/// before each operation that changes the disk.
 pub fn disk_call(file: File) -> io::Result<()> {
     if !PLANNED.load(Ordering::Relaxed) {
         return Ok(());
@@ -75,7 +76,7 @@ fn take(file: File) -> Option<Action> {
     Some(plan.action)
 }
 
-/// Plans what goes wrong; `None`: nothing any more.
+/// Sets the disk fault to inject, and resets the call counter. `None` turns disk faults off.
 pub(super) fn plan(plan: Option<Plan>) {
     let mut disk = locked(&DISK);
     disk.plan = plan;

@@ -30,7 +30,7 @@ static BUGS: OnceLock<AtomicU64> = OnceLock::new();
 /// How often an armed bug was asked for.
 static BUGS_FIRED: [AtomicU64; Bug::ALL.len()] = [const { AtomicU64::new(0) }; Bug::ALL.len()];
 
-/// Whether the product shall be wrong here.
+/// Checks whether this deliberate bug is enabled, and if so counts it as fired.
 pub fn armed(bug: Bug) -> bool {
     let is_armed = bugs().load(Ordering::Relaxed) & bit(bug) != 0;
     if is_armed && let Some(fired) = BUGS_FIRED.get(bug as usize) {
@@ -39,18 +39,18 @@ pub fn armed(bug: Bug) -> bool {
     is_armed
 }
 
-/// Reads the environment; the message says what is wrong with it. `main` calls it first.
+/// Validates the names of the bugs that the environment enables. `main` calls it first.
 pub fn start() -> Result<(), String> {
     named_bugs()?;
     Ok(())
 }
 
-/// Where the randomness of this process begins.
+/// Returns the fault injection seed from the environment, or 0.
 pub fn seed() -> u64 {
     std::env::var(SEED_VARIABLE).ok().and_then(|text| text.parse().ok()).unwrap_or(0)
 }
 
-/// Puts items in an order of this process and this moment.
+/// Shuffles items without using the seed, so that the order differs between processes and calls.
 pub fn shuffle<T>(items: &mut [T]) {
     for place in (1..items.len()).rev() {
         let drawn = RandomState::new().build_hasher().finish();
@@ -63,7 +63,8 @@ const fn bit(bug: Bug) -> u64 {
     1 << bug as u64
 }
 
-/// The bugs of this process; those of the environment to begin with.
+/// Returns the bit set of enabled bugs, initialized from the environment. Panics on an unknown bug
+/// name.
 fn bugs() -> &'static AtomicU64 {
     BUGS.get_or_init(|| match named_bugs() {
         Ok(bits) => AtomicU64::new(bits),
@@ -96,7 +97,7 @@ fn armed_bugs() -> Vec<(&'static str, u64)> {
     armed.map(|(name, bug)| (*name, fired(*bug))).collect()
 }
 
-/// A failpoint panics, perhaps while something is locked: what it protects is still whole.
+/// Locks a mutex, ignoring poisoning: a failpoint's panic leaves the protected data intact.
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -35,7 +35,7 @@ static PLANNED: AtomicBool = AtomicBool::new(false);
 static POINTS: Mutex<Points> =
     Mutex::new(Points { plans: BTreeMap::new(), fired: BTreeMap::new() });
 
-/// Passes a point: most often without noticing.
+/// Runs the action planned for this failpoint, a sleep or a panic. Does nothing if none is planned.
 pub fn reach(point: Point) {
     if !PLANNED.load(Ordering::Relaxed) {
         return;
@@ -60,7 +60,8 @@ fn take(point: Point) -> Option<Action> {
     Some(action)
 }
 
-/// Plans what happens at a point; `None` for the action: nothing.
+/// Sets a failpoint's action for the next `times` hits, or for all if `times` is `None`. An
+/// `action` of `None` clears the failpoint.
 pub(super) fn plan(point: Point, action: Option<Action>, times: Option<u64>) {
     let mut points = locked(&POINTS);
     match action {
@@ -70,7 +71,7 @@ pub(super) fn plan(point: Point, action: Option<Action>, times: Option<u64>) {
     PLANNED.store(!points.plans.is_empty(), Ordering::Relaxed);
 }
 
-/// How often each point did something.
+/// Returns the name of each failpoint that has fired, with its count.
 pub(super) fn fired() -> Vec<(&'static str, u64)> {
     locked(&POINTS).fired.iter().map(|(point, times)| (point.name(), *times)).collect()
 }

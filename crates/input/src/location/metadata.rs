@@ -27,7 +27,8 @@ pub(super) fn scrub(bytes: &mut [u8]) {
     }
 }
 
-/// Empties the GPS directory if it has coordinates, and takes it out of the first directory.
+/// Erases the GPS directory of EXIF data in place, and removes the pointer to it. Returns `None` if
+/// the data has no coordinates or is malformed.
 fn exif(tiff: &mut [u8]) -> Option<()> {
     let is_big_endian = tiff[0] == b'M';
     let number = |at: usize, width: usize| {

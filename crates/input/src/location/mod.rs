@@ -16,7 +16,8 @@ use self::metadata::scrub;
 /// How much compressed text of one PNG is unpacked. Chunks past that are dropped unread.
 const INFLATED_BYTES_MAX: u64 = 16 << 20;
 
-/// The file without its location; `None` if it has none.
+/// Returns a copy of a JPEG, PNG or WebP file without its GPS metadata, or `None` if nothing was
+/// removed.
 pub fn removed(file: &[u8]) -> Option<Vec<u8>> {
     let mut clean = file.to_vec();
     match file {
@@ -60,7 +61,8 @@ fn webp(file: &mut [u8]) {
     }
 }
 
-/// Each chunk is a length, a type, the data and a checksum.
+/// Copies a PNG file without the GPS coordinates in its EXIF and text chunks. Returns `None` if it
+/// is truncated. Each chunk is a length, a type, the data and a checksum.
 fn png(file: &[u8]) -> Option<Vec<u8>> {
     let (signature, mut rest) = file.split_at_checked(8)?;
     let (mut clean, mut budget) = (signature.to_vec(), INFLATED_BYTES_MAX);

@@ -92,7 +92,8 @@ impl FromStr for Price {
 }
 
 impl Price {
-    /// Whether [`Self::settle`] gives the same result with every currency, and with none.
+    /// Checks whether the price identifies its currency unambiguously, so that [`Self::settle`]
+    /// needs no default.
     pub fn names_its_currency(&self) -> bool {
         self.sign.as_ref().is_some_and(Sign::is_certain)
     }
@@ -138,7 +139,8 @@ impl Price {
     }
 }
 
-/// The currency that is meant, with its number of decimals.
+/// Resolves a price's currency from its `sign`, with `given` as the default. Returns the currency
+/// and its number of decimals.
 fn currency_of(
     sign: Option<&Sign>,
     given: Option<Currency>,

@@ -78,7 +78,8 @@ pub(super) struct Sign {
 }
 
 impl Sign {
-    /// Reads what is on one side of the amount: `usd`, `$`, `USD $` or nothing.
+    /// Parses the currency code or symbol beside an amount, such as `usd`, `$` or `USD $`. Returns
+    /// `None` for a blank text.
     pub(super) fn read(text: &str) -> Result<Option<Self>, PriceError> {
         let is_padding = |c: char| c.is_whitespace() || matches!(c, '(' | ')');
         let text = text.trim_matches(is_padding);
@@ -115,7 +116,7 @@ impl Sign {
         Ok(self)
     }
 
-    /// Whether it stands for one currency in every shop.
+    /// Checks whether this symbol or code can mean only one currency, unlike `$`.
     pub(super) const fn is_certain(&self) -> bool {
         self.codes.len() == 1
     }

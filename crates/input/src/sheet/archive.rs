@@ -76,7 +76,7 @@ pub(super) fn check(file: &[u8]) -> Result<(), Cause> {
     Ok(())
 }
 
-/// The name of a part as calamine compares it.
+/// Normalizes a ZIP entry's name as calamine does: lower case, with forward slashes.
 fn normal(name: &str) -> String {
     name.replace('\\', "/").to_ascii_lowercase()
 }

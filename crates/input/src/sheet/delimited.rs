@@ -15,7 +15,8 @@ use super::table::{self, Table};
 
 const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
 
-/// Reads a text with the separator that gives the best header.
+/// Parses CSV-like text into a table, using the separator whose header row best matches the
+/// expected columns.
 pub(super) fn read(
     text: &str,
     mut search: Search<'_>,
@@ -44,7 +45,7 @@ pub(super) fn read(
     table::read(fit, rows(separator), Some(char::from(separator)))
 }
 
-/// The separator that a first line such as `sep=;` names for Excel. Otherwise that line is a title.
+/// Returns the separator that an Excel-style first line such as `sep=;` declares, if there is one.
 fn declared_separator(text: &str) -> Option<u8> {
     let (word, rest) = text.trim_start_matches('"').split_at_checked(4)?;
     let separator = rest.bytes().next().filter(|_| word.eq_ignore_ascii_case("sep="))?;

@@ -26,12 +26,13 @@ impl Default for Writer {
 }
 
 impl Writer {
-    /// No lines yet.
+    /// Creates an empty in-memory CSV writer with CRLF line ends.
     pub fn new() -> Self {
         Self(csv::WriterBuilder::new().terminator(csv::Terminator::CRLF).from_writer(Vec::new()))
     }
 
-    /// Adds a line. All lines have the same number of cells.
+    /// Appends a CSV row, escaping cells that a spreadsheet would run as formulas. All rows must
+    /// have the same number of cells.
     pub fn line<'a>(&mut self, cells: impl IntoIterator<Item = Cow<'a, str>>) -> io::Result<()> {
         Ok(self.0.write_record(cells.into_iter().map(|cell| harmless(&cell)))?)
     }
@@ -53,7 +54,7 @@ impl Writer {
         Ok(self.0.write_record(cells)?)
     }
 
-    /// The lines.
+    /// Returns the CSV written so far.
     pub fn into_bytes(self) -> io::Result<Vec<u8>> {
         self.0.into_inner().map_err(csv::IntoInnerError::into_error)
     }
@@ -88,7 +89,8 @@ fn needs_mark(part: &str) -> bool {
     part.trim_start_matches('\'').starts_with(FORMULA_STARTS)
 }
 
-/// Two digits after an apostrophe are a year.
+/// Checks whether a cell is three or more digits marked as text by an apostrophe, such as `'0123`.
+/// Two digits, as in `'24`, are taken for a year.
 fn is_marked_number(cell: &str) -> bool {
     let digits = cell.trim_start_matches('\'');
     cell.starts_with('\'') && digits.len() > 2 && digits.bytes().all(|byte| byte.is_ascii_digit())

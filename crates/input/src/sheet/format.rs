@@ -20,7 +20,8 @@ pub(super) fn unsupported(file: &[u8]) -> Option<Cause> {
     })
 }
 
-/// What a text without a header is, if not CSV. Some sites name an HTML table ".xls".
+/// Detects HTML, XML or rich text in a file where no CSV header was found, and returns the error
+/// for it. Some sites name an HTML table ".xls".
 pub(super) fn unsupported_text(text: &str) -> Option<Cause> {
     let kind = match text.trim_start().as_bytes() {
         [b'<', ..] => "HTML or XML",

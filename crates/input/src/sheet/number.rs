@@ -16,7 +16,8 @@ const DAYS_END: f64 = 2_958_466.0;
 /// Excel allows no longer format.
 const FORMAT_BYTES_MAX: usize = 1024;
 
-/// A number in this format, such as `General` or `#,##0.00 "€"`.
+/// Converts a workbook's number to cell text and its kind. Keeps the percent sign, currency or zero
+/// padding that its Excel `format` shows.
 pub(super) fn number(value: f64, format: &str) -> (String, Kind) {
     if value.is_nan() || value.abs() >= EXACT_BELOW {
         return (format!("{value:e}"), Kind::LongNumber);
@@ -44,7 +45,8 @@ pub(super) fn number(value: f64, format: &str) -> (String, Kind) {
     (text + &unit, Kind::Text)
 }
 
-/// A day, with its time unless that is midnight.
+/// Formats a workbook's date as ISO 8601, omitting a time of midnight. A date out of range gives an
+/// error cell.
 pub(super) fn date(date: &ExcelDateTime) -> (String, Kind) {
     if !(0.0..DAYS_END).contains(&date.as_f64()) {
         // A spreadsheet shows this for a date that is out of range.
@@ -87,7 +89,8 @@ fn decimal(value: f64) -> String {
     (rounded + 0.0).to_string()
 }
 
-/// The format for positive numbers: its placeholders, and the text that it shows beside them.
+/// Splits the first section of an Excel number format into its digit placeholders and its literal
+/// text.
 fn split(format: &str) -> (String, String) {
     let (mut pattern, mut literal) = (String::new(), String::new());
     let mut chars = format.chars();

@@ -9,7 +9,8 @@ thread_local! {
     static CAUGHT: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Whether a panic on this thread, now, becomes the error that a workbook is damaged.
+/// Checks whether this thread is inside `caught`, where a panic is reported as a damaged workbook
+/// and must not end the process.
 pub fn is_caught() -> bool {
     CAUGHT.get()
 }

@@ -81,7 +81,8 @@ pub(super) struct Fit {
 }
 
 impl Fit {
-    /// Whether there is no need to look further. A single title may be a heading.
+    /// Checks whether this row is certainly the header: it has all required and mapped columns, and
+    /// at least two known titles. A single title may be a heading.
     pub(super) fn is_certain(&self) -> bool {
         self.missing.is_empty() && self.absent.is_empty() && self.known > 1
     }
@@ -106,7 +107,8 @@ impl Fit {
         outline.fields = self.layout.columns().map(|column| column.name).collect();
     }
 
-    /// Why the lines below it cannot be read; nothing if they can.
+    /// Lists the errors of this header row, such as missing, unknown or duplicate columns. The list
+    /// is empty if the header is usable.
     pub(super) fn faults(&self) -> Vec<Fault> {
         let line = self.header.number;
         if let Some(title) = self.absent.first() {
@@ -164,7 +166,7 @@ impl<'l> Search<'l> {
         Self { layouts, mapped, meanings: meanings.collect(), stopped: None }
     }
 
-    /// The best header among the first of these rows.
+    /// Finds the row among the first `HEADER_ROWS_MAX` that best matches a layout's column titles.
     pub(super) fn among<'a>(
         &mut self,
         rows: impl Iterator<Item = Result<Row<'a>, Fault>>,
@@ -205,7 +207,8 @@ impl<'l> Search<'l> {
         })
     }
 
-    /// `None` if the layout lacks a column that is mapped.
+    /// Matches a candidate header row against the layout at `index`. Returns `None` if the user
+    /// mapped a title to a column that this layout lacks.
     fn fit(&self, row: &Row<'_>, titles: &[Title], index: usize) -> Option<Fit> {
         let (layout, meanings) = (*self.layouts.get(index)?, self.meanings.get(index)?);
         let mut header = Header { number: row.number, width: row.width, ..Header::default() };
@@ -295,7 +298,8 @@ fn listed(mut titles: impl Iterator<Item = String>) -> String {
     }
 }
 
-/// The key of a title, without the currency of a price: `Price (CAD)` is a price.
+/// Normalizes a column title for matching, and drops a price's currency, so that `Price (CAD)`
+/// matches `Price`.
 fn title_key(title: &str) -> String {
     let parts = title.trim().strip_suffix(')').and_then(|rest| rest.rsplit_once('('));
     let head = parts.filter(|(_, unit)| is_currency(unit.trim())).map(|(head, _)| key(head));

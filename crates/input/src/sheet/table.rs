@@ -106,7 +106,8 @@ impl Size {
     }
 }
 
-/// Why the cells of a row are not below their titles.
+/// Returns a fault if a row's cells do not line up with the header, for example because of an extra
+/// cell or a stray quote.
 fn misplaced(
     row: &Row<'_>,
     header: &Header,
@@ -161,7 +162,9 @@ fn disagreement(
     })
 }
 
-/// The first cell of a known column whose value a spreadsheet has lost. Minor ones move to `lost`.
+/// Returns a fault for the first cell of a known column that holds a spreadsheet error or a number
+/// too long to be exact. In minor columns, such a cell is removed instead, and its fault is added
+/// to `lost`.
 fn destroyed(row: &mut Row<'_>, header: &Header, lost: &mut Vec<Fault>) -> Option<Fault> {
     header.columns.iter().find_map(|(place, column)| {
         let cell = row.at(*place)?;

@@ -23,14 +23,15 @@ static IS_FREQUENT: LazyLock<Vec<bool>> = LazyLock::new(|| {
     table
 });
 
-/// The text, if it is valid and plausible.
+/// Decodes CP949. Returns `None` if the bytes are invalid, or the result does not look like Korean.
 pub(super) fn decode(bytes: &[u8]) -> Option<Cow<'_, str>> {
     let text = EUC_KR.decode_without_bom_handling_and_without_replacement(bytes)?;
     is_plausible(&text).then_some(text)
 }
 
-/// A few Korean words are valid UTF-8 by chance, and read as Latin letters that spell nothing: a small
-/// letter before a capital, with no ASCII letter next to any of them. Gives the Korean text.
+/// Detects CP949 text that is valid UTF-8 by chance, and returns it decoded as Korean. Such text
+/// reads as accented Latin letters with a small letter before a capital, and no ASCII letter next
+/// to them.
 pub(super) fn mistaken_for_utf8(text: &str) -> Option<String> {
     if text.is_ascii() {
         return None;
@@ -77,7 +78,8 @@ fn syllable_index(c: char) -> Option<usize> {
     (index < SYLLABLE_COUNT).then_some(index)
 }
 
-/// Cyrillic, kana, old Hangul letters and Hanja.
+/// Checks whether a character is unusual in modern Korean: Cyrillic, kana, old Hangul letters or
+/// Hanja.
 const fn is_foreign(c: char) -> bool {
     matches!(c,
         '\u{400}'..='\u{4ff}'

@@ -130,7 +130,8 @@ pub fn detect(bytes: &[u8]) -> Result<(Cow<'_, str>, Encoding), TextError> {
     Ok((text, encoding))
 }
 
-/// The same as [`detect`], but valid UTF-8 is never doubted: a password need not look like a word.
+/// Like [`detect`], but never reinterprets valid UTF-8 as CP949, because a password need not look
+/// like a word.
 pub(crate) fn detect_keeping_utf8(bytes: &[u8]) -> Result<(Cow<'_, str>, Encoding), TextError> {
     let (text, encoding) = match wide_form(bytes) {
         Some((encoding, form)) => match form.decode(bytes) {
@@ -177,7 +178,8 @@ fn wide_form(bytes: &[u8]) -> Option<(Encoding, Form)> {
     })
 }
 
-/// Reads UTF-8 or a code page.
+/// Decodes bytes as UTF-8, or else as CP949 or Windows-1252, whichever is plausible. Fails on
+/// binary, damaged or ambiguous input.
 fn narrow(bytes: &[u8]) -> Result<(Cow<'_, str>, Encoding), TextError> {
     let line = match str::from_utf8(bytes) {
         Ok(text) => return Ok((Cow::Borrowed(text), Encoding::Utf8)),

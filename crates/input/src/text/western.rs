@@ -24,7 +24,8 @@ const JOINERS: &str = "\u{a0}\u{ad}’‘´·–—…®™×";
 /// Symbols that are rarer in Western text than in misread text.
 const RARE_SYMBOLS: &str = "‚ƒˆ‰‹›˜†‡¤¦¨¬¯¶¸¹÷";
 
-/// The text, if it is plausible.
+/// Decodes Windows-1252. Returns `None` if the result does not look like a Western European
+/// language.
 pub(super) fn decode(bytes: &[u8]) -> Option<Cow<'_, str>> {
     let (text, _) = WINDOWS_1252.decode_without_bom_handling(bytes);
     is_plausible(&text).then_some(text)
@@ -45,13 +46,15 @@ fn is_plausible(text: &str) -> bool {
     odd * GOOD_PER_ODD <= good
 }
 
-/// Unassigned bytes, or four in a row beyond ASCII: one such word is enough to refuse a file.
+/// Checks whether a word decoded as Windows-1252 must be in another encoding: it has control
+/// characters, or four non-ASCII characters in a row.
 fn is_other_script(word: &str) -> bool {
     word.contains(char::is_control)
         || word.split(|c: char| c.is_ascii()).any(|run| run.chars().nth(3).is_some())
 }
 
-/// Judges a run of letters.
+/// Checks whether a word's accented letters are plausible in a Western European language. ASCII
+/// words always pass.
 fn is_spelled_well(letters: &str) -> bool {
     if letters.is_ascii() {
         return true;
@@ -76,7 +79,8 @@ fn is_spelled_well(letters: &str) -> bool {
         && has_usual_case(letters)
 }
 
-/// No accented capital follows a small letter, and no accented small letter follows two capitals.
+/// Checks that no accented capital follows a small letter, and no accented small letter follows two
+/// capitals.
 fn has_usual_case(letters: &str) -> bool {
     let (mut before, mut capitals) = (' ', 0);
     letters.chars().all(|c| {

@@ -40,7 +40,7 @@ impl<K> KeySet<K> {
         Some(Self { active: active?, others })
     }
 
-    /// All of them with their numbers, the active one first.
+    /// Iterates over the keys with their numbers, the active key first.
     pub fn all(&self) -> impl Iterator<Item = &(u32, K)> {
         std::iter::once(&self.active).chain(&self.others)
     }
@@ -85,7 +85,7 @@ pub struct ClusterKeys {
 }
 
 impl ClusterKeys {
-    /// `None` if a purpose has no active key.
+    /// Groups the unwrapped cluster keys by purpose. Returns `None` if a purpose has no active key.
     pub fn of(keys: &[UnwrappedKey]) -> Option<Self> {
         let macs = |purpose| KeySet::of(keys, purpose, |it| mac(&it.key));
         let token = |it: &UnwrappedKey| TokenKey::new(format!("k{}", it.number), &it.key);
@@ -102,7 +102,7 @@ impl ClusterKeys {
         })
     }
 
-    /// A set for tests.
+    /// Creates fixed keys for every purpose, for tests.
     #[cfg(test)]
     pub(crate) fn for_tests() -> Self {
         let key = |purpose: Purpose| {

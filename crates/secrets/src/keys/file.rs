@@ -7,7 +7,8 @@ use zeroize::Zeroizing;
 
 use super::KeyError;
 
-/// Reads a file that nobody but the process has access to, in whichever encoding it was saved.
+/// Reads a secret file in any supported text encoding. Fails if its permissions expose it to other
+/// users.
 pub fn read_secret_file(path: &Path) -> Result<Zeroizing<String>, KeyError> {
     require_private(path)?;
     secret::read_file(path).map_err(|source| KeyError::Io { path: path.to_owned(), source })

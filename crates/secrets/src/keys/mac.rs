@@ -7,7 +7,7 @@ use sha2::Sha256;
 /// HMAC-SHA256. Keyed once, then cloned for each use.
 pub type Mac = Hmac<Sha256>;
 
-/// Keys a MAC.
+/// Creates an HMAC with this key.
 pub fn mac(key: &[u8]) -> Mac {
     // HMAC accepts keys of any length; the fallback is unreachable.
     Mac::new_from_slice(key).unwrap_or_else(|_| Mac::new(&hmac::digest::Key::<Mac>::default()))

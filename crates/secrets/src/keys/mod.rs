@@ -105,7 +105,7 @@ impl Keys {
         self.ring.read().as_ref().is_some_and(|ring| ring.retired.contains(&number))
     }
 
-    /// Every version, newest first.
+    /// Iterates over this node's master key versions, newest first.
     pub fn versions(&self) -> impl Iterator<Item = &Version> {
         self.versions.iter().rev()
     }
@@ -116,7 +116,7 @@ impl Keys {
         self.versions.iter().map(check).collect()
     }
 
-    /// One version.
+    /// Returns the master key version with this number, if this node has it.
     pub fn version(&self, number: u32) -> Option<&Version> {
         self.versions.iter().find(|version| version.number == number)
     }
@@ -129,7 +129,7 @@ impl Keys {
 }
 
 impl Version {
-    /// The key that seals what is kept for one target, such as a mail.
+    /// Derives the encryption key for the data of one `owner`, such as a queued mail.
     pub fn data_key(&self, owner: &str) -> [u8; 32] {
         derive(&self.master, &format!("data|{owner}"))
     }

@@ -36,7 +36,7 @@ impl TokenKey {
         }
     }
 
-    /// Whether this is its HS256 signature of a message (RFC 7515, A.1), compared in constant time.
+    /// Verifies a message's HS256 signature under this key, in constant time (RFC 7515, A.1).
     pub fn signed(&self, message: &[u8], signature: &str) -> bool {
         let mac = self.mac.clone().chain_update(message);
         URL_SAFE_NO_PAD

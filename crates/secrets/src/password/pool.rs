@@ -88,8 +88,8 @@ impl PasswordPool {
         }
     }
 
-    /// Takes every slot, after those who are waiting already, until the result is dropped. Tests make
-    /// a node busy with this.
+    /// Waits for all hashing slots, and holds them until the permit is dropped. Tests make a node
+    /// busy with this.
     pub async fn occupy(&self) -> Option<OwnedSemaphorePermit> {
         Arc::clone(&self.slots).acquire_many_owned(u32::try_from(self.size).ok()?).await.ok()
     }

@@ -34,7 +34,7 @@ pub(crate) fn unwrap(keys: &Keys, key: &ClusterKey) -> Option<[u8; 32]> {
     open(BY_MASTER, &version?.wrapping, &names, &key.wrapped)?.try_into().ok()
 }
 
-/// Kind, purpose and number of a key of the cluster.
+/// Returns the associated data that binds a wrapped cluster key to its purpose and number.
 const fn cluster_key(purpose: Purpose, number: &[u8; 4]) -> [&[u8]; 3] {
     [b"cluster_key", purpose.as_str().as_bytes(), number]
 }

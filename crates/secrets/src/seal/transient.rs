@@ -6,7 +6,8 @@ use firstcome_domain::value::{SEALED_BYTES_MAX, Sealed};
 use super::{BY_MASTER, BY_REQUEST, SealError, open, seal};
 use crate::keys::Keys;
 
-/// Seals a mail for its effect.
+/// Encrypts a mail for the outbox, bound to the id of the effect that sends it. Fails if it is too
+/// large.
 pub fn seal_letter(keys: &Keys, effect: EffectId, plain: &[u8]) -> Result<Sealed, SealError> {
     let owner = effect.to_string();
     let names = [b"effect".as_slice(), owner.as_bytes(), b"letter"];
@@ -31,7 +32,8 @@ pub fn seal_form(keys: &Keys, action: &str, plain: &[u8]) -> Option<Sealed> {
     seal(BY_MASTER, &version.data_key("form"), version.number, &form_for(action), plain)
 }
 
-/// Opens such a form. `None` if it is damaged, or for another action.
+/// Decrypts a form from `seal_form`. Returns `None` if it is damaged, or was sealed for another
+/// action.
 pub fn open_form(keys: &Keys, action: &str, sealed: &Sealed) -> Option<Vec<u8>> {
     let version = keys.version(sealed.master_version()?)?;
     open(BY_MASTER, &version.data_key("form"), &form_for(action), sealed)

@@ -96,7 +96,8 @@ impl DataKey {
         seal(BY_USER, &self.key, Self::VERSION, &names, plain).ok_or(SealError::Failed)
     }
 
-    /// Opens the name in one of the owner's statements of withdrawal.
+    /// Decrypts the name with which the user signed a withdrawal from a purchase. Returns `None` if
+    /// it is damaged.
     pub fn open_signature(&self, sealed: &Sealed) -> Option<String> {
         let names = [b"user".as_slice(), self.owner.as_bytes(), AccountField::Signature.as_bytes()];
         String::from_utf8(open(BY_USER, &self.key, &names, sealed)?).ok()
@@ -154,7 +155,7 @@ impl DataKey {
     }
 }
 
-/// Kind, owner and field of the address of an order.
+/// Returns the associated data that binds an encrypted delivery address to its owner.
 const fn address_of(owner: &str) -> [&[u8]; 3] {
     [b"address", owner.as_bytes(), b"body"]
 }

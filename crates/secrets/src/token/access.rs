@@ -260,7 +260,8 @@ pub fn verify_at(keys: &Keys, token: &str, now: u64) -> Result<Bearer, TokenErro
     Ok(Bearer::Tool { id, role })
 }
 
-/// The key that a header names.
+/// Returns the `kid` of an encoded JWT header, or `None` unless the header has our algorithm and
+/// token type.
 fn key_id(header: &str) -> Option<String> {
     let header = URL_SAFE_NO_PAD.decode(header).ok()?;
     let header: Header = serde_json::from_slice(&header).ok()?;

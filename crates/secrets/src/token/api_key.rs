@@ -27,7 +27,8 @@ pub struct KeyClaim {
     pub secret: [u8; 32],
 }
 
-/// Makes a key from 256 secret bits. Its text goes to the client, and its row stores the claim.
+/// Builds an API key from 256 secret bits. Returns its text for the client, and its id and hashed
+/// secret for storage.
 pub fn from_secret(id: ApiKeyId, bits: [u8; 32]) -> (Zeroizing<String>, KeyClaim) {
     let secret = Zeroizing::new(URL_SAFE_NO_PAD.encode(bits));
     (text_of(id, &secret), KeyClaim { id, secret: hash_of(&secret) })

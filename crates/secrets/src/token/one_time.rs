@@ -60,7 +60,8 @@ impl OneTimeCode {
     }
 }
 
-/// The code of 32 random bits; `None` for the few at the top that would favour low codes.
+/// Maps 32 random bits to a code of `digits` digits. Returns `None` for the highest values, which
+/// would cause modulo bias.
 fn code_of(drawn: u32, digits: u8) -> Option<u32> {
     let codes = 10_u32.pow(digits.into());
     (drawn < u32::MAX - u32::MAX % codes).then_some(drawn % codes)

@@ -47,7 +47,8 @@ pub struct Challenge<'c> {
 }
 
 impl Challenge<'_> {
-    /// The proof of a node that makes refresh tokens with `key`. It tells nothing about the token.
+    /// Answers this challenge with a MAC which proves that the node can derive the session's
+    /// refresh token from `key`, without revealing the token.
     pub fn prove(self, key: Mac, session: &str, generation: u32) -> String {
         let session = session.strip_prefix(SESSION_PREFIX).unwrap_or(session);
         let tag = fed(key, session, generation).finalize().into_bytes().into();

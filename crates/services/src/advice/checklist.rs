@@ -40,7 +40,8 @@ pub struct Surroundings<'a> {
     pub now: Millis,
 }
 
-/// Every item, done or not.
+/// Evaluates the shop's setup checklist (payments, mail, backups and so on), and returns all items,
+/// including finished ones.
 pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
     let run = if rows.level() < Level::SECOND { "Finalize the upgrade, then run" } else { "Run" };
     let shop = rows.shop();

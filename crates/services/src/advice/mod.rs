@@ -13,7 +13,7 @@ use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 /// enough.
 const SEARCHED_MAX: usize = 1000;
 
-/// Advice on the members.
+/// Returns a warning if the cluster has fewer than three voters, or an even number.
 pub fn on_cluster(cluster: &ClusterStatus) -> Vec<String> {
     let mut advice = Vec::new();
     match cluster.quorum().voters {
@@ -26,12 +26,12 @@ pub fn on_cluster(cluster: &ClusterStatus) -> Vec<String> {
     advice
 }
 
-/// Advice on the shop's orders.
+/// Returns a warning if a production shop has sandbox-paid orders waiting to be shipped.
 pub fn on_shop(rows: &ReadView, is_production: bool) -> Vec<String> {
     is_production.then(|| test_orders(rows)).flatten().into_iter().collect()
 }
 
-/// Orders that wait to be shipped, though they were paid through the sandbox.
+/// Returns a warning about sandbox-paid orders that wait to be shipped, or `None` if it finds none.
 fn test_orders(rows: &ReadView) -> Option<String> {
     let paid = OrderFilter { status: Some(Status::Paid), ..OrderFilter::default() };
     let page = rows.orders(paid, Direction::Ascending, None, SEARCHED_MAX);

@@ -84,7 +84,9 @@ impl AfterRestore {
         }
     }
 
-    /// The next commands; none at the end.
+    /// Returns the next batch of commands that make a restored shop safe: they hold effects, end
+    /// sessions, revoke API keys, pause sales and discontinue products. Returns an empty list when
+    /// done.
     pub fn next(&mut self, rows: &ReadView) -> Vec<Command> {
         if let Some(hold) = self.hold.take() {
             return [by_staff(Action::EffectsHold(hold))]

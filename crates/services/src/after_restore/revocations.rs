@@ -74,7 +74,8 @@ pub struct Revoked {
 }
 
 impl Revocations {
-    /// Whether [`Revocations::of`] looks at an action.
+    /// Checks whether an action may have to be repeated after a restore, such as an erasure or a
+    /// key rotation. [`Revocations::of`] needs only these.
     pub const fn concerns(action: &Action) -> bool {
         matches!(
             action,
@@ -128,7 +129,8 @@ impl Revocations {
         all
     }
 
-    /// Users who may have been erased, and are only blocked.
+    /// Returns the users whose erasure after the restore point is uncertain, and who are therefore
+    /// blocked instead of erased.
     pub fn doubtful(&self) -> impl Iterator<Item = &UserId> {
         self.doubtful.iter()
     }
@@ -174,7 +176,8 @@ impl Revocations {
         &self.rotated
     }
 
-    /// The version of the master key that new keys are wrapped by, if any are.
+    /// Returns the master key version needed to repeat key rotations and retirements after a
+    /// restore, or `None` if none is needed.
     pub fn needs_version(&self, rows: &impl View) -> Option<u32> {
         let keyring = keyring(rows);
         if self.retired.is_empty() {
@@ -184,8 +187,8 @@ impl Revocations {
         }
     }
 
-    /// The next commands for the member `node` of `cluster`; none at the end. Without `keys`, only those
-    /// about users and webhooks.
+    /// Returns the next batch of commands that repeat the revocations on the restored member
+    /// `node`, or an empty list when done. Without `keys`, key changes are skipped.
     pub fn next(
         &mut self,
         rows: &impl View,
@@ -240,7 +243,8 @@ impl Revocations {
         self.missing_in(rows).webhooks.into_iter().map(change).map(by_staff).collect()
     }
 
-    /// A version can be retired only once another has taken over.
+    /// Returns the commands that activate a new master key version, which must happen before old
+    /// ones are retired. The list is empty if none is to be retired, or a key is missing.
     fn activate(&self, rows: &impl View, keys: &Keys, add: MasterVersionAdd) -> Vec<Command> {
         let keyring = keyring(rows);
         let number = self.active_in(&keyring).filter(|_| !self.retired.is_empty());
@@ -256,7 +260,8 @@ impl Revocations {
         ]
     }
 
-    /// Moves the next users off the versions that are to be retired.
+    /// Returns the commands that rewrap the next batch of users' data keys with the active master
+    /// key version, and the next step. `from` is the old version and user id to resume at.
     fn rewrap(&self, rows: &impl View, keys: &Keys, from: (u32, UserId)) -> (Vec<Command>, Step) {
         let active = keyring(rows).active().and_then(|it| keys.version(it.number));
         let is_other = |number: &&u32| active.is_some_and(|it| it.number != **number);
@@ -283,7 +288,8 @@ impl Revocations {
         (rekey.into_iter().collect(), next)
     }
 
-    /// Retires versions of the master key, and replaces keys of the cluster by new ones.
+    /// Returns the commands that retire master key versions and rotate cluster keys, as had
+    /// happened after the restore point.
     fn retire(&self, rows: &impl View, keys: &Keys) -> Vec<Command> {
         let keyring = keyring(rows);
         let retire = |number| Action::MasterVersionRetire(MasterVersionRetire { number });

@@ -17,7 +17,9 @@ pub(super) struct BackupId {
 }
 
 impl BackupId {
-    /// Sorts by time, and has no colon, which some file systems refuse.
+    /// Returns this backup's file name: `NODE.TIME.backup`, or `NODE.TIME.INCARNATION.backup` after
+    /// a restore or recovery. The names sort by time and have no colons, which some file systems
+    /// refuse.
     pub(super) fn name(self, node: &str) -> String {
         let time = rfc3339::format(self.time).replace(':', "-");
         match self.incarnation {
@@ -26,7 +28,7 @@ impl BackupId {
         }
     }
 
-    /// `None` unless it names a backup of this node.
+    /// Parses a backup's file name. Returns `None` unless it names a backup of `node`.
     pub(super) fn parse(node: &str, name: &str) -> Option<Self> {
         let middle = name.strip_prefix(node)?.strip_prefix('.')?.strip_suffix(".backup")?;
         let (time, incarnation) = middle.split_once("Z.").unwrap_or((middle, "0"));

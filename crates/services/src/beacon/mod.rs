@@ -62,7 +62,8 @@ impl Beacon {
         Self::new(BeaconOptions { relays: Relays(Vec::new()), ..BeaconOptions::default() })
     }
 
-    /// The verified signature of a round that is due, however long that takes. Cancel safe.
+    /// Fetches and verifies the signature of a beacon round, retrying until a relay has it.
+    /// Concurrent callers share one fetch. Cancel safe.
     pub async fn signature(&self, public_key: &[u8], round: u64) -> Vec<u8> {
         let fetch = self.shared_fetch(public_key, round);
         fetch.get_or_init(|| self.race(public_key, round)).await.clone()

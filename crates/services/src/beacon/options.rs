@@ -50,7 +50,7 @@ impl Default for BeaconOptions {
 }
 
 impl BeaconOptions {
-    /// The chain, as a new sale names it.
+    /// Returns the configured beacon's public key and schedule, in the form that a new sale stores.
     pub fn chain(&self) -> Chain {
         let genesis_ms = self.genesis_time.saturating_mul(1000);
         Chain {

@@ -37,7 +37,8 @@ pub struct TlsFiles {
 }
 
 impl TlsFiles {
-    /// For the peer port. A node checks its own certificate as its peers will.
+    /// Loads the node's certificate for the peer port, and validates it as its peers will. Also
+    /// returns the details of the certificates that were read.
     pub(super) fn for_peers(&self) -> Result<(NodeCertificate, Vec<CertificateInfo>), String> {
         let authorities = self.authorities(Usage::Ca)?;
         let (mut own, key) = self.own(Usage::Node, "tls.key")?;

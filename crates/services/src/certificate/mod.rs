@@ -71,7 +71,8 @@ impl Certificates {
         Ok(all)
     }
 
-    /// Sets the `host:port` of this member's REST API.
+    /// Records the host of this member's REST `address` (`host:port`), to check that the API
+    /// certificate covers it.
     #[must_use]
     pub fn serving_at(self, address: Option<&str>) -> Self {
         let host = address.and_then(|address| address.rsplit_once(':'));

@@ -156,7 +156,8 @@ impl Claims {
         }
     }
 
-    /// A time in whole seconds. RFC 7519 allows fractions, but not text.
+    /// Reads a timestamp claim as whole seconds since 1970, or `None` if it is absent. RFC 7519
+    /// allows fractions, but not text.
     fn seconds(&self, claim: &str) -> Result<Option<u64>, Refusal> {
         let Some(value) = self.0.get(claim) else { return Ok(None) };
         let fraction = |value: f64| Duration::try_from_secs_f64(value).ok().map(|at| at.as_secs());
@@ -178,7 +179,7 @@ impl Claims {
         }
     }
 
-    /// The id of the user in the shop.
+    /// Reads the external user id from `claim`. Fails unless it is a string of 1 to 255 bytes.
     pub(super) fn subject(&self, claim: &str) -> Result<&str, Refusal> {
         let subject = self
             .text(claim)

@@ -48,7 +48,7 @@ pub(super) fn ed25519_jwk(kid: &str) -> Value {
     json!({ "kty": "OKP", "crv": "Ed25519", "x": ED25519_PUBLIC.trim(), "kid": kid })
 }
 
-/// Signs whatever it is given, with the key of one algorithm.
+/// Builds a JWT from any header and claims, signed with the test key for `algorithm`.
 pub(super) fn sign(algorithm: IssuerAlgorithm, header: &Value, claims: &Value) -> String {
     let message = unsigned(header, claims);
     let signature =
@@ -64,7 +64,7 @@ pub(super) fn sign_with_secret(secret: &[u8], header: &Value, claims: &Value) ->
     format!("{message}.{signature}")
 }
 
-/// Header and claims.
+/// Encodes the `header.claims` part of a JWT, without a signature.
 pub(super) fn unsigned(header: &Value, claims: &Value) -> String {
     let encode = |part: &Value| URL_SAFE_NO_PAD.encode(part.to_string());
     format!("{}.{}", encode(header), encode(claims))

@@ -111,7 +111,8 @@ impl IssuerKeys {
         })
     }
 
-    /// The key that a token names. A key without a `kid` is meant if no other has its algorithm.
+    /// Finds the verification key for a token's algorithm and `kid`. If the token or the key has no
+    /// `kid`, the key must be the only one of that algorithm.
     pub(super) fn find(
         &self,
         algorithm: IssuerAlgorithm,
@@ -167,8 +168,8 @@ fn usable(jwk: &Jwk) -> Option<Key> {
     })
 }
 
-/// Some issuers put a zero byte before an RSA number, which the verifier refuses (RFC 7518, section
-/// 6.3.1.1).
+/// Strips leading zero bytes from an RSA key's modulus and exponent. Some issuers add one, which
+/// the verifier refuses (RFC 7518, section 6.3.1.1).
 fn without_leading_zeros(key: DecodingKey) -> DecodingKey {
     let DecodingKeyKind::RsaModulusExponent { n, e } = key.kind() else { return key };
     let [n, e]: [Vec<u8>; 2] =

@@ -125,7 +125,7 @@ impl Issuers {
         futures_util::future::join_all(self.issuers.iter().map(each)).await;
     }
 
-    /// Whether there are none.
+    /// Checks whether no issuer is configured.
     pub const fn is_empty(&self) -> bool {
         self.issuers.is_empty()
     }
@@ -195,7 +195,7 @@ impl Issuer {
         Arc::clone(&self.ring.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Uses other keys from now on.
+    /// Replaces the keys that verify this issuer's tokens.
     fn replace(&self, ring: IssuerKeys) {
         *self.ring.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(ring);
     }

@@ -168,7 +168,7 @@ pub(super) struct KeyCache {
 }
 
 impl KeyCache {
-    /// Uses what an earlier run has fetched, if it did.
+    /// Loads the issuer's keys from the cache file of an earlier run, if that exists and is valid.
     fn restore(&self, issuer: &Issuer) {
         let Ok(bytes) = read_key_set(&self.file) else { return };
         match IssuerKeys::parse_jwks(&bytes, &issuer.options.algorithms) {

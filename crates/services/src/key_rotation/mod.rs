@@ -63,13 +63,14 @@ impl Pass {
 }
 
 impl KeyRotation {
-    /// For a node with these keys.
+    /// Creates the key rotation worker.
     pub fn new(node: Node, keys: &Keys) -> Self {
         let keyring = KeyLoader::new(node.clone(), keys);
         Self { node, keys: keyring.keys(), keyring }
     }
 
-    /// Runs for as long as the node does. Never returns.
+    /// Advances cluster key rotations and re-encrypts users with the active keys, while this node
+    /// leads. Never returns.
     pub async fn run(&self) {
         let mut pass = Pass::after(Duration::ZERO);
         loop {
@@ -141,7 +142,7 @@ impl KeyRotation {
         Some(RekeyedUser { user: id, if_version: user.row.version, data_key, email })
     }
 
-    /// Proposes as the node; returns whether the command succeeded.
+    /// Proposes a key change to the cluster, and returns whether it succeeded.
     async fn propose(&self, action: Action) -> bool {
         match self.keyring.propose(action).await {
             Ok(reply) => matches!(reply.outcome, Outcome::Done(_)),

@@ -15,7 +15,8 @@ const ALARM_AFTER_MS: i64 = 60_000;
 /// How many held mails of each priority are checked.
 const HELD_MAX: usize = 32;
 
-/// Why all mail is held, if it is.
+/// Returns the alarm text if the mail server refuses the shop's mail, or has been failing for a
+/// while. Returns `None` otherwise.
 pub fn held(rows: &ReadView, now: Millis) -> Option<String> {
     if is_on_hold(rows) {
         return None;

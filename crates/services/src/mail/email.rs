@@ -72,7 +72,8 @@ impl fmt::Debug for Email {
     }
 }
 
-/// The logo, or else the name. A mail program that loads no pictures shows the name too.
+/// Renders the shop's logo as HTML with its name as the alt text, or only the name if there is no
+/// logo.
 fn brand(shop: &Storefront) -> String {
     let name = escape(&shop.name);
     let Some(url) = shop.logo_url() else { return name };
@@ -97,7 +98,8 @@ struct Footer {
 }
 
 impl Footer {
-    /// Below a rule, unless there is nothing to say. Not a signature: mail programs may hide those.
+    /// Renders the footer as plain text below a rule, or returns `None` if it is empty. It avoids
+    /// the signature separator, because mail programs may hide signatures.
     fn plain(&self) -> Option<String> {
         let pages = self.links.iter().map(|(label, url)| format!("{label}: {url}"));
         let lines: Vec<_> = self.lines.iter().cloned().chain(pages).collect();

@@ -129,23 +129,24 @@ impl MailError {
         Self { permanent: true, ..Self::new(Cause::Mail, code) }
     }
 
-    /// The transport is `none`.
+    /// Creates the error for a mail that cannot be sent because `mail.transport` is `none`.
     pub(super) const fn not_configured() -> Self {
         Self::setup("not_configured")
     }
 
-    /// No attempt was made.
+    /// Creates the error for a mail that was not attempted because the circuit breaker is open.
     pub(super) fn breaker_open(retry_in: Duration) -> Self {
         Self::server("breaker_open").without_verdict(retry_in)
     }
 
-    /// Marks an error that happened while connecting, when an overloaded server may just hang up or
-    /// stay silent.
+    /// Marks a server failure while connecting as overload, because an overloaded server may just
+    /// hang up or stay silent.
     pub(super) fn in_greeting(self) -> Self {
         Self { is_overload: self.cause == Cause::Server, ..self }
     }
 
-    /// Marks an error that happened after the mail transaction began.
+    /// Narrows a connection-wide error to one that delays only this mail, for failures after the
+    /// SMTP transaction began.
     pub(super) fn in_transaction(self) -> Self {
         if self.scope == Scope::Connection {
             Self { scope: Scope::DelaysOne, ..self }

@@ -61,7 +61,8 @@ struct Offer {
 }
 
 impl Writer<'_> {
-    /// `None` if the mail is out of date.
+    /// Writes the subject and body of a mailing, or of the notice that a place in a waiting list
+    /// has ended. Returns `None` if the mail is out of date.
     pub(super) fn write(&self, topic: Topic) -> Option<Written> {
         let ((subject, mut body), about) = match topic {
             Topic::Mailing(mail) => (self.of_mailing(&mail)?, mail.about),
@@ -281,7 +282,8 @@ impl Writer<'_> {
         }
     }
 
-    /// The terms on which an entry would be served now.
+    /// Builds the mail block with the current purchase terms for a waiting list entry, such as
+    /// price, shipping fee and time to pay.
     fn terms(&self, offer: &Offer, entry: &WaitlistEntry) -> Block {
         let (l, product, sale) = (self.locale, &offer.product, offer.sale.as_deref());
         let price = sale.map_or(product.price, |sale| sale.price);
@@ -323,7 +325,8 @@ impl Writer<'_> {
         }
     }
 
-    /// What `firstcome verify draw --receipt` reads.
+    /// Builds the signed `receipt.json` attachment that `firstcome verify draw --receipt` reads.
+    /// Returns `None` if the entry is not in a draw.
     fn receipt(&self, entry: &WaitlistEntry) -> Option<Block> {
         let (PoolId::Sale(sale), Some(lot)) = (entry.pool, entry.lot) else { return None };
         let (index, leaf) = (lot.index, tree::leaf(entry.id, &lot.salt));

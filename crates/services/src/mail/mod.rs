@@ -130,7 +130,8 @@ impl Mailer {
     /// some sooner.
     pub const IDLE_TIME: Duration = Duration::from_secs(30);
 
-    /// Reads the files that the settings name. Mail that goes into files goes to `data_dir`.
+    /// Validates the mail settings, and creates the mailer with their transport. The file transport
+    /// writes under `data_dir`.
     pub fn new(options: &MailOptions, data_dir: &Path) -> Result<Self, MailSetupError> {
         if let Some((key, what)) = options.contradiction() {
             return Err(MailSetupError::Contradiction { key, what });
@@ -265,7 +266,7 @@ impl Mailer {
         }
     }
 
-    /// Whether mail is held back.
+    /// Returns the state of the circuit breaker that holds mail back after failures.
     pub fn breaker(&self) -> BreakerView {
         self.breaker.lock().view(Instant::now())
     }

@@ -260,7 +260,7 @@ impl fmt::Display for ShopName {
 pub struct ResetUrl(String);
 
 impl ResetUrl {
-    /// The URL for a token.
+    /// Inserts `token` into this URL template. Returns `None` if no template is set.
     pub(super) fn with(&self, token: &str) -> Option<String> {
         (!self.0.is_empty()).then(|| self.0.replace(TOKEN, token))
     }

@@ -50,7 +50,8 @@ impl Pacer {
         self.limited_since.get_or_insert(now);
     }
 
-    /// Records a successful attempt that started at `began`.
+    /// Records a successful send that started at `began`. If it ends a period of rate limiting,
+    /// sets a slower sending pace from that period's length.
     pub(super) fn accepted(&mut self, began: Instant, now: Instant) {
         let took = now.saturating_duration_since(began);
         self.send_time = Some(self.send_time.map_or(took, |average| (average * 15 + took) / 16));

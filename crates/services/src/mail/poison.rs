@@ -42,7 +42,8 @@ struct FailedMail {
 }
 
 impl PoisonDetector {
-    /// Records a successful attempt that started at `began`.
+    /// Records that the relay accepted the mail `effect`, sent at `began`. Forgets the recent
+    /// refusals that suggested a relay-wide failure.
     pub(super) fn accepted(&mut self, effect: &str, began: Instant) {
         self.take(effect);
         self.accepted = self.accepted.max(Some(began));

@@ -12,7 +12,8 @@ use super::letter::{Letter, Template};
 use super::storefront::{Page, Storefront};
 
 impl Letter {
-    /// Renders it in its language, or in English if this node has no texts for that.
+    /// Renders this mail in its language, or in English if this node has no texts for that
+    /// language.
     pub fn render(&self, shop: &Storefront) -> Email {
         let locale = shop.locale(self.language);
         let (subject, body) = content(&self.template, locale, shop);

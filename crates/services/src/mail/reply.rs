@@ -57,7 +57,8 @@ const RECIPIENT: &[&str] = &["recipient", "mailbox", "user unknown", "unknown us
 const MESSAGE: &[&str] =
     &["too long", "too large", "too big", "size", "virus", "illegal", "invalid address", "content"];
 
-/// What a negative reply to this step means.
+/// Classifies a negative SMTP reply at `step`, for example as a failure of one mail, a rate limit
+/// or an account problem.
 pub(super) fn classify(step: Step, code: u16, text: &str) -> MailError {
     let reply = Reply::new(text);
     let is_final = code >= 500;

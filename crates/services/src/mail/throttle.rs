@@ -41,8 +41,8 @@ impl Throttle {
         self.limit = self.allowed(now);
     }
 
-    /// Backs off because an attempt in flight was turned away. Returns false if it was the only one,
-    /// so that fewer connections cannot help.
+    /// Lowers the limit on concurrent sends after the server turned one away. Returns `false` if no
+    /// other send was in flight, so that fewer connections cannot help.
     pub(super) fn back_off(&mut self, now: Instant) -> bool {
         let others = self.in_flight.saturating_sub(1);
         self.limit = self.limit.min(others).max(1);

@@ -102,7 +102,8 @@ impl Breaker {
         Self { phase: Phase::Closed, failures: 0, openings: 0, round: 0, pause_min, pause_max }
     }
 
-    /// Permits an attempt, or says when to come back.
+    /// Asks the circuit breaker to permit an attempt. The error is the time to wait before asking
+    /// again.
     fn admit(&mut self, now: Instant) -> Result<Permit, Duration> {
         match self.phase {
             Phase::Open { until } if now < until => return Err(until - now),
@@ -113,7 +114,8 @@ impl Breaker {
         Ok(Permit { round: self.round })
     }
 
-    /// Takes note of an attempt that ended at `now`. `chance` is from 0 to 1.
+    /// Records an attempt's result, and opens or closes the breaker accordingly. Ignores permits
+    /// from before its last state change. `chance`, from 0 to 1, sets the pause's jitter.
     #[expect(clippy::needless_pass_by_value, reason = "an attempt is settled once")]
     fn settle(&mut self, ticket: Permit, verdict: Verdict, now: Instant, chance: f64) {
         if ticket.round != self.round {
@@ -166,7 +168,8 @@ impl Breaker {
         self.round = self.round.wrapping_add(1);
     }
 
-    /// The pause of the next opening.
+    /// Returns how long the breaker stays open next time: exponential backoff, plus up to 25% of
+    /// jitter set by `chance`.
     fn pause(&self, chance: f64) -> Duration {
         let doubled = 1_u32.checked_shl(self.openings).unwrap_or(u32::MAX);
         let pause = self.pause_min.saturating_mul(doubled).min(self.pause_max);
@@ -182,7 +185,8 @@ pub struct Attempt<'b> {
 }
 
 impl<'b> Attempt<'b> {
-    /// Begins an attempt, or says when to come back.
+    /// Begins an attempt if the circuit breaker permits it. The error is the time to wait before
+    /// asking again.
     pub fn begin(breaker: &'b Mutex<Breaker>) -> Result<Self, Duration> {
         let ticket = breaker.lock().admit(Instant::now())?;
         Ok(Self { breaker, ticket: Some(ticket) })

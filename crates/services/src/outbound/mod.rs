@@ -77,7 +77,7 @@ impl WebUrl {
         })
     }
 
-    /// The root of a host that is known to be valid.
+    /// Builds the URL `https://HOST` without validating `host`.
     pub fn https(host: &str) -> Self {
         Self {
             text: format!("https://{host}"),
@@ -114,7 +114,7 @@ impl WebUrl {
         Self { path: path.to_owned(), ..self.clone() }
     }
 
-    /// The host, if it is an address. What a name stands for is known once it is resolved.
+    /// Returns the host as an IP address, or `None` if it is a DNS name.
     pub fn address(&self) -> Option<IpAddr> {
         self.host.parse().ok()
     }

@@ -11,7 +11,7 @@ use zeroize::Zeroizing;
 
 use super::options::{PaymentSetupError, SECRET_IN_CLIENT_KEY, is_kind, is_secret};
 
-/// The one key of a file.
+/// Reads a file that holds exactly one secret. `key` names its setting in errors.
 pub(super) fn read_secret(
     key: &'static str,
     path: &str,
@@ -21,7 +21,8 @@ pub(super) fn read_secret(
     Ok(Zeroizing::new(secret.to_owned()))
 }
 
-/// The keys of a file, at least one, with blanks or line ends between them.
+/// Reads one or more secrets, separated by white space, from a file. `key` names its setting in
+/// errors.
 pub(super) fn read_secrets(
     key: &'static str,
     path: &str,
@@ -55,7 +56,8 @@ fn unusable(key: &'static str, path: &str, why: SecretError) -> PaymentSetupErro
     }
 }
 
-/// Checks that a secret key and a key for the browser are what their settings ask for, and a pair.
+/// Checks that a provider's secret key and publishable key are of the right kinds and fit together.
+/// Each tuple is a setting's name and the key.
 pub(super) fn check_pair(
     (secret_setting, secret): (&'static str, &str),
     (client_setting, client): (&'static str, &str),

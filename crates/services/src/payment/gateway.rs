@@ -43,12 +43,14 @@ pub(super) trait Gateway: Send + Sync {
         true
     }
 
-    /// What a callback says about a payment, if anything.
+    /// Parses a provider's webhook body into a payment update. Returns `None` for an irrelevant
+    /// event, and by default.
     fn read_callback<'a>(&'a self, _: &'a Limiter, _body: &'a [u8]) -> CallbackResponse<'a> {
         Box::pin(ready(Ok(None)))
     }
 
-    /// What has failed or worked since it was last recorded.
+    /// Returns the provider's recent failures and recoveries that are yet to be recorded as
+    /// incidents, or `None` if it tracks none.
     fn notes(&self) -> Option<&Notes> {
         None
     }
@@ -73,7 +75,7 @@ pub(super) trait Gateway: Send + Sync {
         Box::pin(ready(Err(CallError::refused("not_supported"))))
     }
 
-    /// Takes the money of the current attempt.
+    /// Asks the provider to capture the money for the order's current payment attempt.
     fn confirm<'a>(&'a self, request: &'a ProviderRequest<'a>) -> Response<'a, Progress>;
 
     /// Reads the provider's full record of a payment.

@@ -197,7 +197,8 @@ impl HttpClient {
         Self { url: url.clone(), tls, headers: HeaderMap::new(), policy, notes: Notes::default() }
     }
 
-    /// Sends a request when it is its turn. A 429 is an error, and slows its endpoint down.
+    /// Waits for the rate limiter, then sends a request to the provider. A 429 is an error, and
+    /// lowers the endpoint's rate.
     pub(super) async fn send(
         &self,
         permit: &Permit<'_>,
@@ -252,7 +253,8 @@ impl HttpClient {
         Ok(reply)
     }
 
-    /// The typed body of a reply.
+    /// Parses a reply's JSON body, and notes the success or failure for the provider's incident
+    /// reports.
     pub(super) fn json<T: DeserializeOwned>(&self, reply: &Reply) -> Result<T, CallError> {
         serde_json::from_slice(&reply.body).inspect(|_| self.notes.worked(REPLY)).map_err(|_| {
             self.notes.failed(REPLY, &format!("http_{}", reply.status.as_u16()));

@@ -132,14 +132,14 @@ impl fmt::Debug for Providers {
 }
 
 impl Default for Providers {
-    /// Only the sandbox.
+    /// Creates a set of payment providers that contains only the sandbox.
     fn default() -> Self {
         Self::of(&PaymentOptions::default(), None, None)
     }
 }
 
 impl Providers {
-    /// Reads the files that the settings name, and checks the keys.
+    /// Sets up the configured payment providers, reading and validating their key files.
     pub fn new(options: &PaymentOptions) -> Result<Self, PaymentSetupError> {
         if let Some((key, what)) = options.contradiction() {
             return Err(PaymentSetupError::Contradiction { key, what });
@@ -266,7 +266,8 @@ impl Providers {
         self.gateway(provider).is_some_and(|gateway| gateway.is_authentic(headers, body, now))
     }
 
-    /// What a callback says about a payment, if anything.
+    /// Parses a provider's webhook body into a payment update. Returns `None` if the event is
+    /// irrelevant, or the provider is not configured.
     pub async fn read_callback(
         &self,
         provider: Provider,
@@ -276,7 +277,8 @@ impl Providers {
         gateway.read_callback(&self.link(provider).limiter, body).await
     }
 
-    /// Whether the provider says promptly that it has canceled its object for a payment.
+    /// Asks the provider whether the payment `reference` is canceled. Returns `false` on an error
+    /// or timeout, or if the limiter has no room.
     pub async fn has_canceled(&self, provider: Provider, reference: &str) -> bool {
         let permit = self.link(provider).limiter.try_permit(CallKind::Check);
         let Some((gateway, permit)) = self.gateway(provider).zip(permit) else { return false };

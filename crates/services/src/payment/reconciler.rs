@@ -87,12 +87,12 @@ impl From<CallError> for ReconcileError {
 }
 
 impl Reconciler {
-    /// For a node that can ask these providers.
+    /// Creates the worker that reconciles orders with the payment providers' records.
     pub const fn new(node: Node, providers: Arc<Providers>) -> Self {
         Self { node, providers }
     }
 
-    /// Compares for as long as the node runs. Never returns.
+    /// Reconciles each due day's payments with Toss and Stripe. Never returns.
     pub async fn run(&self) {
         tokio::join!(self.follow(Provider::Toss), self.follow(Provider::Stripe));
     }
@@ -160,7 +160,8 @@ impl Reconciler {
         })
     }
 
-    /// Compares a day, and keeps the report.
+    /// Compares one day's charges at the provider with the shop's orders. Records the payment
+    /// changes that the shop had missed, and stores the report of differences.
     async fn reconcile(&self, provider: Provider, day: u32) -> Result<(), ReconcileError> {
         let begun_at = self.node.log_time();
         let period = Reconciliation::start_of(day)..Reconciliation::start_of(day + 1);
@@ -198,8 +199,8 @@ impl Reconciler {
         Ok(())
     }
 
-    /// Captures of orders that were placed in a period: the list of the provider may have them on the
-    /// next day, or not at all.
+    /// Lists the provider reference and payment id of each capture by `provider` for orders placed
+    /// in `period`. The provider's own list may have them on the next day, or not at all.
     async fn captures(
         &self,
         provider: Provider,

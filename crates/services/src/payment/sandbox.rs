@@ -86,12 +86,14 @@ impl Gateway for Sandbox {
     }
 }
 
-/// How often the provider calls back before it answers a confirmation.
+/// Returns how many webhooks the sandbox simulates before it answers a confirmation: 3 for the
+/// token `duplicate_webhook`, otherwise 0.
 pub(super) fn callbacks(order: &Order) -> usize {
     if token(order) == "duplicate_webhook" { 3 } else { 0 }
 }
 
-/// Empty if the buyer chose another provider.
+/// Returns the order's sandbox token, which selects the simulated behaviour, or an empty string if
+/// it has none.
 fn token(order: &Order) -> &str {
     let method = order.payment.method.as_ref().filter(|it| it.provider == Provider::Sandbox);
     method.and_then(|method| method.reference.as_deref()).unwrap_or_default()

@@ -9,7 +9,8 @@ pub(crate) fn calls_before_logging() -> bool {
     armed(Bug::DeposedLeaderActs)
 }
 
-/// [`Bug::FenceIgnored`]: whether money is asked for although the order holds no units.
+/// Checks whether the deliberate [`Bug::FenceIgnored`] is enabled, which charges an order that no
+/// longer holds its units.
 pub(crate) fn ignores_fence() -> bool {
     armed(Bug::FenceIgnored)
 }

@@ -89,7 +89,9 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    /// `None` if this node cannot open the secret.
+    /// Builds a webhook's delivery target: its URL and decrypted signing secrets, including a
+    /// previous secret that is still valid. Returns `None` if the current secret cannot be
+    /// decrypted, or the URL is invalid.
     pub fn of(keys: &Keys, webhook: &Webhook, now: Millis) -> Option<Self> {
         let open = |sealed| open_webhook_secret(keys, webhook.id, sealed);
         let mut secrets = vec![open(&webhook.secret)?];
@@ -217,7 +219,7 @@ impl WebhookSender {
     }
 }
 
-/// An attempt as it is kept.
+/// Converts a delivery attempt to the record that the webhook's history stores.
 pub fn delivery(event: EventId, place: EventPosition, at: Millis, attempt: &Attempt) -> Delivery {
     Delivery {
         event,
@@ -229,7 +231,7 @@ pub fn delivery(event: EventId, place: EventPosition, at: Millis, attempt: &Atte
     }
 }
 
-/// The text of a secret, as its owner keeps it.
+/// Formats a webhook secret for its owner: the prefix followed by base64.
 pub fn secret_text(secret: &[u8; WEBHOOK_SECRET_BYTES]) -> String {
     format!("{SECRET_PREFIX}{}", STANDARD.encode(secret))
 }

@@ -57,13 +57,14 @@ impl std::fmt::Debug for WebhookWorker {
 }
 
 impl WebhookWorker {
-    /// The worker of a node with these keys.
+    /// Creates the worker that delivers webhooks.
     pub fn new(node: Node, keys: &Keys, sender: Arc<WebhookSender>) -> Self {
         let keyring = KeyLoader::new(node.clone(), keys);
         Self { node, keys: keyring.keys(), keyring, sender }
     }
 
-    /// Runs for as long as the node does. Never returns.
+    /// Delivers pending events to all due webhooks concurrently, one batch at a time for each.
+    /// Never returns.
     pub async fn run(&self) {
         let mut rounds = FuturesUnordered::new();
         let mut busy = BTreeSet::new();
@@ -193,8 +194,8 @@ impl WebhookWorker {
         self.report(report).await;
     }
 
-    /// Reports a round. Only the report is repeated, not the round: otherwise events would go out
-    /// again and again while the cluster takes no writes.
+    /// Records a batch of deliveries in the cluster, retrying while this node leads. Only the
+    /// report is repeated, so that events are not resent while the cluster takes no writes.
     async fn report(&self, report: WebhookReport) {
         let mut failures = 0;
         while self.node.is_leader() {
@@ -218,7 +219,8 @@ impl WebhookWorker {
     }
 }
 
-/// What an attempt means for the next one.
+/// Classifies a delivery attempt as successful, gone (410), or failed. A failure's wait grows with
+/// `failures`, and respects `Retry-After` up to a limit.
 fn end_of(attempt: &Attempt, failures: u32) -> RoundEnd {
     match attempt.code {
         None => RoundEnd::Fine,

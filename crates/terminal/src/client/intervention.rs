@@ -17,7 +17,8 @@ pub(crate) enum Interventions {
     Refuse,
 }
 
-/// Fails if the user at the terminal does not go ahead. With `--json`, stderr is for errors alone.
+/// Warns that a request intervenes in a draw and, on a terminal, asks for confirmation and fails if
+/// the user declines. Does nothing with `--json`, where stderr is for errors alone.
 pub(super) fn confirm(problem: &ProblemBody) -> anyhow::Result<()> {
     if output::is_json() {
         return Ok(());

@@ -102,8 +102,8 @@ impl Endpoint {
         Ok(found.map(|(place, stored)| client.with_session(place, stored)))
     }
 
-    /// Asks the nodes which session is of their cluster, and waits for that. It takes a thread, since
-    /// this one may be running the command's own runtime.
+    /// Finds the stored session that belongs to the nodes' cluster, with the index of the node to
+    /// use. Blocks on a separate thread, because this one may already be inside a runtime.
     fn find_session(
         &self,
         all: Vec<StoredSession>,

@@ -18,7 +18,8 @@ pub async fn show<T: DeserializeOwned>(
     print(&client.send(request).await?, format, human)
 }
 
-/// Prints a response.
+/// Prints a response as JSON, as ids, or as the text from `human`. A refusal is an error, except
+/// with `--json`, where it is printed and sets the exit code.
 pub fn print<T: DeserializeOwned>(
     response: &Response,
     format: Format,

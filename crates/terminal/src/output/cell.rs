@@ -8,7 +8,8 @@ use firstcome_domain::kernel::currency::format_price;
 
 /// A value that fits a table cell.
 pub trait Cell {
-    /// The text: `-` for a missing value, and money as it is written on the command line.
+    /// Formats the value for a table cell: `-` if it is missing, and money as it is written on the
+    /// command line.
     fn cell(&self) -> String;
 }
 

@@ -19,7 +19,8 @@ pub fn escape(text: &str) -> Cow<'_, str> {
     escaped.into()
 }
 
-/// The same on one line, so that a value cannot pass for a row of its own.
+/// Like `escape`, but also replaces line feeds and tabs with spaces, so that a value cannot fake a
+/// table row.
 pub(crate) fn escape_line(text: &str) -> String {
     escape(text).replace(['\n', '\t'], " ")
 }
@@ -34,7 +35,8 @@ fn is_unsafe(c: char) -> bool {
 pub(crate) struct LineBuffer(Vec<u8>);
 
 impl LineBuffer {
-    /// The lines that this part completes.
+    /// Buffers a chunk of a stream, and returns the lines that it completes, with control
+    /// characters escaped.
     pub(crate) fn push(&mut self, part: &[u8]) -> String {
         let end = part.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1);
         let (complete, open) = part.split_at(end);
@@ -44,7 +46,7 @@ impl LineBuffer {
         lines
     }
 
-    /// What is left.
+    /// Empties the buffer, and returns its text with control characters escaped.
     pub(crate) fn finish(&mut self) -> String {
         escape(&String::from_utf8_lossy(&std::mem::take(&mut self.0))).into_owned()
     }

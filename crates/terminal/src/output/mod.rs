@@ -111,7 +111,8 @@ pub fn note(text: &str) {
     drop(writeln!(io::stderr().lock(), "{}", escape(text)));
 }
 
-/// Says on stderr how an argument was read. With `--json`, scripts expect only an error there.
+/// Prints a note on stderr, such as how an argument was read. Prints nothing with `--json`, where
+/// scripts expect only errors there.
 pub fn remark(format: Format, text: &str) {
     if !format.is_json() {
         note(&format!("note: {text}"));
@@ -138,7 +139,7 @@ pub fn flush_deferred() {
     }
 }
 
-/// Fails if the user at the terminal does not agree.
+/// Asks a yes/no question on the terminal, and fails unless the answer is yes.
 pub fn confirm(question: &str) -> anyhow::Result<()> {
     match ask(&format!("{question} [y/N] "))?.to_lowercase().as_str() {
         "y" | "yes" => Ok(()),

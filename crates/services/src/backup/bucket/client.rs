@@ -95,7 +95,7 @@ impl Client {
     }
 }
 
-/// Signs an action. The request has the headers that were signed.
+/// Builds the presigned URL and the HTTP request for an S3 action.
 fn request<'a, A: S3Action<'a>>(
     action: &mut A,
     body: Bytes,
@@ -122,7 +122,8 @@ fn is_transient(reply: &Response<String>) -> bool {
         || error_code(reply).is_some_and(|code| TRANSIENT_CODES.contains(&code))
 }
 
-/// Status and error code only: the rest of the body may repeat the signature.
+/// Converts a failed S3 response to an error with only its status and error code, because the body
+/// may repeat the signature.
 fn refusal(reply: &Response<String>) -> io::Error {
     let otherwise = if reply.status().is_success() { "no usable result" } else { "no error code" };
     let code = error_code(reply).unwrap_or(otherwise);

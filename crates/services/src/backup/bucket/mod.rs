@@ -57,7 +57,8 @@ pub(crate) struct Bucket {
 }
 
 impl Bucket {
-    /// Reads the secret; `None` if no bucket is set. Fails with the setting to correct.
+    /// Creates the S3 client from the settings, reading its secret file. Returns `None` if no
+    /// bucket is set. The error names the setting to correct.
     pub(super) fn new(options: &BucketOptions) -> Result<Option<Self>, String> {
         if *options == BucketOptions::default() {
             return Ok(None);
@@ -125,7 +126,7 @@ impl Bucket {
         if exists { Ok(()) } else { Err(error) }
     }
 
-    /// The names that begin with `prefix`.
+    /// Lists the objects in the bucket's backup folder whose names begin with `prefix`.
     pub(super) async fn list(&self, prefix: &str) -> io::Result<Vec<String>> {
         let mut names = Vec::new();
         let mut action = self.s3.list_objects_v2(Some(&self.credentials));

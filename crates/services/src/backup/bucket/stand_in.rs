@@ -77,7 +77,8 @@ pub(super) async fn start(state: Arc<Mutex<State>>) -> String {
     url
 }
 
-/// An error closes the connection without a response.
+/// Handles one request to the fake S3 server, with any planned fault. An error closes the
+/// connection without a response.
 async fn serve(state: Arc<Mutex<State>>, request: Request<Incoming>) -> io::Result<Reply> {
     let (head, body) = request.into_parts();
     let mut body = body.collect().await.map_err(io::Error::other)?.to_bytes().to_vec();

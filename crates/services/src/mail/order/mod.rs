@@ -89,7 +89,8 @@ impl OrderFacts {
         })
     }
 
-    /// The mail on a topic; `None` if that is no longer of use to the customer.
+    /// Renders the order's mail about `topic`. Returns `None` if the mail is out of date and should
+    /// not be sent.
     pub(super) fn render(
         &self,
         topic: Topic,

@@ -37,12 +37,12 @@ impl<'a> Writer<'a> {
         Self { order, products, locale, shop, body: Vec::new() }
     }
 
-    /// Adds a message.
+    /// Appends the translated message `id` to the mail as a paragraph.
     pub(super) fn say(&mut self, id: &str) {
         self.body.push(Block::Text(self.message(id, None)));
     }
 
-    /// Adds a message with one more variable.
+    /// Appends the translated message `id`, with its variable `name` set to `value`.
     pub(super) fn say_with(&mut self, id: &str, name: &str, value: &str) {
         self.body.push(Block::Text(self.message(id, Some((name, value)))));
     }
@@ -103,7 +103,8 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Adds how to pay by transfer, if the shop says so.
+    /// Appends the amount due and the shop's bank transfer instructions, unless it has none or the
+    /// order is paid in another shop.
     pub(super) fn transfer(&mut self) {
         if let Some(instructions) =
             self.shop.payment_instructions.as_ref().filter(|_| !self.order.is_external())
@@ -208,7 +209,8 @@ impl<'a> Writer<'a> {
         self.body.extend(self.shop.button(self.message(label, None), Page::Order(self.order.id)));
     }
 
-    /// The mail with this subject, marked if the order is a test.
+    /// Builds the finished mail. `subject` is a message id. Subject and body are marked if the
+    /// order is a test.
     pub(super) fn finish(mut self, recipient: String, subject: &str) -> Email {
         let mut subject = self.message(subject, None);
         if self.order.is_test() {

@@ -50,7 +50,7 @@ impl MailWorker {
         }
     }
 
-    /// A mail to the address that a user has now.
+    /// Renders the mail for `notice`, addressed to the user's current e-mail address.
     fn notice(&self, id: UserId, notice: Notice, shop: &Storefront) -> Result<Email, ComposeError> {
         let user = self.read(|rows| rows.get::<User>(id))?;
         let user = user.ok_or(ComposeError::Failed("no_account"))?;

@@ -77,7 +77,7 @@ enum Next {
 }
 
 impl MailWorker {
-    /// The outbox of a node with these keys.
+    /// Creates the worker that sends queued mail.
     pub fn new(node: Node, keys: &Keys, mailer: Arc<Mailer>) -> Self {
         let keyring = KeyLoader::new(node.clone(), keys);
         Self { node, keys: keyring.keys(), keyring, mailer }
@@ -257,7 +257,8 @@ impl MailWorker {
             && !self.node.read(|rows| rows.level() >= Level::SECOND).unwrap_or(false)
     }
 
-    /// Ends when the mail may be taken again.
+    /// Finishes a send attempt as `next` says: waits before a retry, or records the result in the
+    /// cluster. Returns the mail's id once the worker may pick it up again.
     async fn settle(&self, effect: Arc<Effect>, next: Next) -> EffectId {
         match next {
             Next::Requeue(wait) => sleep(wait).await,
@@ -275,8 +276,9 @@ impl MailWorker {
         effect.id
     }
 
-    /// Reports until the rows show this attempt, or one of another leader. Only the report is repeated:
-    /// otherwise a mail would go out again and again while the cluster takes no writes.
+    /// Records a send attempt in the cluster, retrying until this or another leader's report is
+    /// stored. Only the report is repeated, so that the mail is not resent while the cluster takes
+    /// no writes.
     async fn record(&self, report: EffectReport) {
         let (id, attempts) = (report.id, report.attempts);
         let action = Action::EffectReport(report);

@@ -216,7 +216,8 @@ fn envelope(action: &str, payment: PaymentId, link: u32, order_number: Option<&s
     json!({ "action": action, "payment_id": payment.to_string(), "link": link, "order_number": order_number })
 }
 
-/// Adds what the action `open` needs to make an order.
+/// Adds the cart's lines and totals and the buyer's details to the body of the bridge's `open`
+/// request.
 fn add_order(body: &mut Value, cart: &Cart, buyer: &Buyer) {
     let money = |amount| json!(MoneyBody::of(amount, cart.currency));
     let line = |it: &CartLine| {

@@ -113,7 +113,7 @@ impl Limiter {
 }
 
 impl Permit<'_> {
-    /// Waits until a request to this endpoint may leave.
+    /// Waits until the endpoint's and the provider's rate limits both allow a request.
     pub(super) async fn turn(&self, endpoint: &'static str) {
         let is_urgent = is_urgent(self.kind);
         self.limiter.gate(endpoint).pass(is_urgent).await;
@@ -126,7 +126,7 @@ impl Permit<'_> {
         self.limiter.response_timeout
     }
 
-    /// Takes note of a 429.
+    /// Lowers the request rate of an endpoint that has answered 429.
     pub(super) fn slow_down(&self, endpoint: &'static str, retry_after: Option<Duration>) {
         self.limiter.gate(endpoint).pace.lock().slow_down(Instant::now(), retry_after);
     }
@@ -212,7 +212,8 @@ impl Pace {
         self.slowed.map_or(f64::INFINITY, recovered).min(self.limit)
     }
 
-    /// Lets a request leave, or says when to come back.
+    /// Counts a request against the rate limit if it may be sent `now`. Otherwise the error is the
+    /// earliest time to try again.
     fn take(&mut self, now: Instant) -> Result<(), Instant> {
         let oldest = self.latest.front().filter(|_| self.latest.len() == self.per_second);
         let at = oldest.map_or(self.next, |at| self.next.max(*at + SECOND.div_f64(HEADROOM)));

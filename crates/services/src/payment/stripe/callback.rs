@@ -78,7 +78,8 @@ impl Stripe {
     }
 }
 
-/// Where the object of an event is, if that kind of event matters here.
+/// Maps a Stripe event type to the API collection that holds its object, such as `refunds`. Returns
+/// `None` for events that the shop ignores.
 fn resource_of(kind: &str) -> Option<&'static str> {
     Some(match kind.rsplit_once('.')? {
         (

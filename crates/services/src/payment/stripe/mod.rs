@@ -92,8 +92,9 @@ type WebhookSecret = (Millis, Zeroizing<String>);
 type ApiResult<T> = Result<T, (StatusCode, ApiError)>;
 
 impl Gateway for Stripe {
-    /// The minimum is that of the account's settlement currency, so only the common ones are known
-    /// here (<https://docs.stripe.com/currencies>). Stripe refuses the rest itself.
+    /// Returns why Stripe would refuse this amount, if it is too small or too large. The minimum is
+    /// that of the account's settlement currency, so only the common ones are known here
+    /// (<https://docs.stripe.com/currencies>). Stripe refuses the rest itself.
     fn refusal(&self, Money { amount, currency }: Money) -> Option<Unpayable> {
         let (least, most) = match currency.as_str() {
             "AUD" | "CAD" | "CHF" | "EUR" | "JPY" | "NZD" | "SGD" | "USD" => (50, AMOUNT_MAX),
@@ -519,7 +520,7 @@ impl Stripe {
     }
 }
 
-/// The intent that the buyer pays with.
+/// Returns the id of the order's Stripe payment intent, or `None` if it has none.
 fn chosen(order: &Order) -> Option<&str> {
     let method = order.payment.method.as_ref().filter(|it| it.provider == Provider::Stripe);
     method?.reference.as_deref()

@@ -98,13 +98,14 @@ impl Intent {
         Currency::new(&self.currency.to_ascii_uppercase())
     }
 
-    /// What was taken.
+    /// Returns the captured amount in minor units, or `None` unless the intent has succeeded with a
+    /// positive amount.
     pub(super) fn taken(&self) -> Option<i64> {
         let amount = self.amount_received.unwrap_or(self.amount);
         (self.status == "succeeded" && amount > 0).then_some(amount)
     }
 
-    /// The refunds that have not failed.
+    /// Returns the total of the refunds that have not failed, in minor units.
     pub(super) fn refunded(&self) -> i64 {
         self.charge().map_or(0, |charge| charge.amount_refunded)
     }

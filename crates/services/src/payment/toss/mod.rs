@@ -120,7 +120,8 @@ impl Gateway for Toss {
         })
     }
 
-    /// Reads all attempts: money may arrive for one that was given up.
+    /// Fetches the charges of all of the order's payment attempts from Toss, and the state of the
+    /// last. Money may still arrive for an abandoned attempt.
     fn inspect<'a>(&'a self, request: &'a ProviderRequest<'a>) -> Response<'a, PaymentState> {
         Box::pin(async move {
             let order = request.order;
@@ -278,9 +279,9 @@ impl Toss {
         Ok(Self { http: HttpClient::new(url, headers)?, client_key: client_key.to_owned() })
     }
 
-    /// How far an attempt is. A virtual account is canceled before anything is paid into it: a
-    /// transfer that comes hours later would find no units, and could not be refunded without the
-    /// buyer's bank account.
+    /// Returns the progress of a Toss payment, after canceling it if it is a virtual account that
+    /// awaits a deposit. A transfer that comes hours later would find no units, and could not be
+    /// refunded without the buyer's bank account.
     async fn progress(
         &self,
         request: &ProviderRequest<'_>,
@@ -302,13 +303,15 @@ impl Toss {
         }
     }
 
-    /// Toss said something that this release does not know.
+    /// Notes an incident for a Toss status or error code that this release does not know, and
+    /// returns the error for the call.
     fn unlisted(&self, word: &str) -> CallError {
         self.http.notes.failed(STATUS, word);
         CallError::refused("unlisted_code")
     }
 
-    /// A payment by its key, or by `orders/` and our name for it.
+    /// Fetches a Toss payment. `name` is its payment key, or `orders/ORDER_ID`. Returns `None` if
+    /// Toss has no such payment.
     async fn payment(&self, permit: &Permit<'_>, name: &str) -> Result<Option<Payment>, CallError> {
         match self
             .send::<Payment>(permit, Outgoing::get("retrieve", &format!("/v1/payments/{name}")))
@@ -366,7 +369,8 @@ fn cancel_path(name: &str) -> Result<String, CallError> {
     Ok(format!("/v1/payments/{}/cancel", name_in_path(name)?))
 }
 
-/// Staff have to look at a payment in another currency: the amounts do not compare.
+/// Returns `found` if it is in the order's currency. Otherwise fails, because the amounts cannot be
+/// compared and staff must check.
 fn in_currency_of<'p>(order: &Order, found: &'p Payment) -> Result<&'p Payment, CallError> {
     let is_same = found.currency == order.currency.as_str();
     is_same.then_some(found).ok_or(CallError::refused("currency_differs"))

@@ -65,7 +65,7 @@ pub(super) struct Transaction {
     amount: serde_json::Number,
 }
 
-/// What Toss calls an attempt.
+/// Builds Toss's `orderId` for one payment attempt: `PAYMENT-ATTEMPT`.
 pub(super) fn order_id(payment: PaymentId, attempt: u32) -> String {
     format!("{payment}-{attempt}")
 }
@@ -104,7 +104,7 @@ impl Payment {
         statuses.find(|status| !matches!(*status, "DONE" | "IN_PROGRESS" | "ABORTED"))
     }
 
-    /// The error is a status that is not known here.
+    /// Maps the Toss payment's status to the attempt's progress. The error holds an unknown status.
     pub(super) fn progress(&self) -> Result<Progress, &str> {
         let failure = self.failure.as_ref().map(|failure| failure.code.as_str());
         let is_closed_account = |it: &Cancel| it.reason.as_deref() == Some(NO_DEPOSITS);
@@ -143,7 +143,7 @@ impl Cancel {
 }
 
 impl Transaction {
-    /// What was taken, if nothing but that happened.
+    /// Returns the transaction's amount if its status is `DONE`, which means paid and not canceled.
     pub(super) fn taken(&self) -> Option<Money> {
         let currency = Currency::new(&self.currency)?;
         let amount = self.amount.as_i64()?;

@@ -82,7 +82,8 @@ pub(super) enum Next {
 }
 
 impl ProviderCall<'_> {
-    /// Makes the call, and records what came of it.
+    /// Makes this call to the payment provider, updates the circuit breaker, and records the result
+    /// or schedules a retry.
     pub(super) async fn make(mut self) {
         let result = match self.wanted.call {
             Call::Create => self.create().await,
@@ -155,7 +156,8 @@ impl ProviderCall<'_> {
         Ok(progress.map_or(Next::Nothing, |progress| self.outcome(progress).unwrap_or(unknown)))
     }
 
-    /// Finds out what became of an attempt. One that the provider has not carried out is sent again.
+    /// Asks the provider for the result of a payment attempt whose outcome is unknown. If it took
+    /// no money and the order may still be charged, sends the confirmation again.
     async fn look_up(&self) -> Result<Next, CallError> {
         let (gateway, request) = (self.gateway()?, self.request());
         let statement = observed(gateway.inspect(&request)).await?;
@@ -186,7 +188,8 @@ impl ProviderCall<'_> {
         })
     }
 
-    /// Fetches the provider's full record of the payment.
+    /// Fetches the provider's full record of the payment, and returns what to record from it.
+    /// `news` is set for a requested check, such as after a webhook, whose start is logged first.
     async fn check(&self, news: Option<Revision>) -> Result<Next, CallError> {
         let request = self.request();
         let inspected = self.gateway()?.inspect(&request);
@@ -270,8 +273,8 @@ impl ProviderCall<'_> {
         self.wanted.begun_at.is_none_or(|at| at.plus(answer_ms) <= self.node.log_time())
     }
 
-    /// Closes an attempt that took no money, once its order has ended: until then staff or an outage
-    /// may extend the hold.
+    /// Returns the next step for an attempt that took no money: closing it if the order no longer
+    /// awaits payment, or else a retry, because staff or an outage may still extend the hold.
     fn give_up(&self) -> Next {
         let attempt = self.order.payment.attempt;
         if self.order.status == Status::PaymentPending {
@@ -416,7 +419,8 @@ impl ProviderCall<'_> {
         observed(call).await.map(Some)
     }
 
-    /// Reports on the effect, unless it stands for another call by now.
+    /// Records this attempt in the cluster. Returns `None` if the proposal fails, or if the order
+    /// no longer needs this call.
     async fn report_attempt(&self, attempt: Attempt) -> Option<Outcome> {
         let (id, attempts) = (self.effect.id, self.effect.attempts);
         let effect = self.node.read(|rows| rows.get::<Effect>(id)).ok()??;
@@ -433,7 +437,8 @@ impl ProviderCall<'_> {
             && refunds::next_to_send(order) == refunds::next_to_send(&self.order)
     }
 
-    /// All refunds of a capture are the same [`Call`], so only the order tells them apart.
+    /// Checks whether this is a refund call whose refund is no longer the one that the order needs
+    /// next. All refunds of a capture are the same [`Call`], so only the order tells them apart.
     fn is_another_refund_next(&self) -> bool {
         let order = || self.node.read(|rows| rows.get::<Order>(self.order.id)).ok().flatten();
         self.wanted.call.kind() == CallKind::Refund
@@ -471,7 +476,7 @@ impl ProviderCall<'_> {
     }
 }
 
-/// Makes a call between the two points at which tests may stop a node.
+/// Awaits a provider call between two failpoints, at which tests may stop the node.
 async fn observed<T>(call: Response<'_, T>) -> Result<T, CallError> {
     reach(Point::PaymentCallBefore);
     let answer = call.await;

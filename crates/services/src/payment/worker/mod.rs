@@ -52,13 +52,14 @@ impl std::fmt::Debug for PaymentWorker {
 }
 
 impl PaymentWorker {
-    /// The worker of a node that can call these providers.
+    /// Creates the worker that calls the payment providers.
     pub fn new(node: Node, keys: &Keys, providers: Arc<Providers>) -> Self {
         let keyring = KeyLoader::new(node.clone(), keys);
         Self { node, keyring, providers }
     }
 
-    /// Calls, and records incidents, for as long as the node runs. Never returns.
+    /// Makes the due calls to payment providers, records their incidents, and watches a connected
+    /// `WooCommerce` shop. Never returns.
     pub async fn run(&self) {
         let link = self.providers.link(Provider::External);
         let watch =

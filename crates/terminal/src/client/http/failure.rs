@@ -10,8 +10,8 @@ use tokio_rustls::rustls::{self, AlertDescription};
 use super::{CONNECT_LIMIT, Client};
 
 impl Client {
-    /// What to say if an `http://` URL names a port that speaks only TLS. Such a port has executed
-    /// nothing, so this is tested and not guessed: with two reads that carry no token.
+    /// Probes whether an `http://` URL names a TLS-only port, with two reads that carry no token.
+    /// If so, returns a message that nothing was changed and `https://` is needed.
     pub(super) async fn wants_tls(&self, node: &str) -> Option<String> {
         let rest = node.strip_prefix("http://")?;
         let uri: Uri = node.parse().ok()?;

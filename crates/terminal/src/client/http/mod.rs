@@ -142,7 +142,8 @@ impl Client {
         Self::trusting(&ClientTls::default(), &[url.to_owned()], token, limit)
     }
 
-    /// The same for several nodes, with these certificates.
+    /// Creates a client that fails over between `urls`, with the certificates of `tls` and `limit`
+    /// as its request timeout.
     pub(super) fn trusting(
         tls: &ClientTls,
         urls: &[String],
@@ -169,17 +170,20 @@ impl Client {
         self.session.is_some()
     }
 
-    /// The same client, as the user of a session. It begins with the node at `place`.
+    /// Makes the client authenticate with a stored login session, starting at the node with index
+    /// `place`.
     pub(super) fn with_session(self, place: usize, stored: StoredSession) -> Self {
         Self { session: Some(Mutex::new(stored)), current: AtomicUsize::new(place), ..self }
     }
 
-    /// The same client of a session, with a token of the master key for outages.
+    /// Sets the fallback token, signed with the master key, for when a node without a leader cannot
+    /// check the session.
     pub(super) fn with_outage_token(self, token: Option<String>) -> Self {
         Self { token, ..self }
     }
 
-    /// The same client, which does this about interventions in a draw.
+    /// Sets whether staff writes that intervene in a draw are allowed, refused, or need
+    /// confirmation.
     pub(super) fn with_interventions(self, interventions: Interventions) -> Self {
         Self { interventions, ..self }
     }
@@ -276,8 +280,9 @@ impl Client {
         self.send_as(request, Some(&stored.session.access_token), Some(stored)).await
     }
 
-    /// Sends a request once, with this access token. One that has a token `of` a session goes only
-    /// to the nodes of its cluster.
+    /// Sends a request with `token` and reads the whole response within the timeout, without
+    /// renewing the token. If `of` names the token's session, only nodes of that session's cluster
+    /// get the request.
     async fn send_as(
         &self,
         request: &Call,
@@ -310,7 +315,8 @@ impl Client {
         lost(is_write, &format!("no response in time (the limit is {limit}; --timeout raises it)"))
     }
 
-    /// Sends a request to the first node, from the one on that answered last, that can be reached.
+    /// Sends a request to the node that answered last, and tries the others in turn if it cannot be
+    /// reached.
     async fn send_with_failover(
         &self,
         request: &Call,
@@ -456,7 +462,8 @@ impl firstcome_client::Client for Client {
     }
 }
 
-/// Gives a `POST` the user's idempotency key, or else a new one. A file is known by its bytes.
+/// Gives a JSON `POST` a new idempotency key, unless the user supplied one. File uploads need none,
+/// because their content identifies them.
 fn keyed(request: impl Into<Call>) -> Call {
     let mut call: Call = request.into();
     if call.operation.verb == Verb::Post && call.media() == JSON {
@@ -466,7 +473,8 @@ fn keyed(request: impl Into<Call>) -> Call {
     call
 }
 
-/// A whole body.
+/// Reads a whole response body, up to `BODY_BYTES_MAX`. With `is_write`, an error warns that the
+/// request may have been executed.
 async fn collect(body: Incoming, is_write: bool) -> Result<Bytes, ExitError> {
     match Limited::new(body, BODY_BYTES_MAX).collect().await {
         Ok(body) => Ok(body.to_bytes()),
@@ -495,7 +503,7 @@ fn encode(
     Ok(encoded.map(Full::new))
 }
 
-/// What opens connections.
+/// Builds the HTTP/1 connector for `http` and `https` URLs, with a connect timeout.
 fn connector(config: ClientConfig) -> HttpsConnector<HttpConnector> {
     let mut tcp = HttpConnector::new();
     tcp.enforce_http(false);

@@ -41,7 +41,9 @@ impl Client {
     }
 }
 
-/// Nothing that changes the shop or its members: that must not be done in another's name.
+/// Checks whether a call may fall back to the master key during an outage: only reads of the
+/// cluster or keyring, and reloading certificates. Changes to the shop or its members must stay
+/// attributed to the user.
 fn is_for_outages(call: &Call) -> bool {
     let is_below = |root: &Operation| call.operation.path.starts_with(root.path);
     let is_about_nodes =

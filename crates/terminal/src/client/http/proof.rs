@@ -99,8 +99,8 @@ pub(in crate::client) fn named_by_login(all: &[StoredSession], url: &str) -> Opt
     first.or_else(|| all.iter().position(|stored| stored.trusts(url)))
 }
 
-/// The `HOST:PORT` that a node has to prove. `None` if it could not be given the tokens anyway: they
-/// came over TLS, and would go without.
+/// Returns the `HOST:PORT` that a node's proof of membership must cover. Returns `None` if its URL
+/// is unusable, or is plain HTTP while the login used HTTPS.
 fn address_of(node: &str, login_url: &str) -> Option<String> {
     let is_encrypted = |url: &str| url.starts_with("https://");
     if is_encrypted(login_url) && !is_encrypted(node) {

@@ -11,7 +11,8 @@ use crate::exit::SessionEnded;
 use crate::session::{Session, StoredSession};
 
 impl Client {
-    /// Replaces the access token that a node no longer takes.
+    /// Renews the session's access token with its refresh token, and saves both. If another process
+    /// has already renewed it, uses that token.
     pub(super) async fn renew(&self, stored: &mut StoredSession) -> anyhow::Result<()> {
         let mine = &stored.session;
         let now = stored.file.load(&stored.url)?;
