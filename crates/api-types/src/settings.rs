@@ -45,8 +45,8 @@ pub struct SettingsBody {
     #[schema(required = true)]
     pub line_mails: bool,
     /// Maximum number of mails that one buyer can trigger in 24 hours, for example by placing
-    /// unpaid orders or changing an address. Further mails are dropped. Mails about money paid or
-    /// refunded are exempt.
+    /// unpaid orders. Further mails are dropped. Essential mails, such as codes and confirmations
+    /// of payments and refunds, are exempt.
     #[serde(default = "buyer_mails_default")]
     #[schema(required = true)]
     pub buyer_mails_per_day: u32,

@@ -28,7 +28,8 @@ impl Color {
         Some(Self(channels))
     }
 
-    /// The background of a button, and the colour of its label.
+    /// Returns a button's background and text colours for this accent colour, adjusted for
+    /// contrast.
     pub(crate) fn button(self) -> (Self, Self) {
         // A strong colour looks better a shade darker under white text than under black text.
         if self.contrast(WHITE) >= 3.5 {
@@ -38,7 +39,8 @@ impl Color {
         }
     }
 
-    /// Overrides the colours of `shop.css`.
+    /// Generates the CSS that overrides the link and button colours of `shop.css` with this accent
+    /// colour, in light and dark mode.
     pub(crate) fn stylesheet(self) -> String {
         let light = self.readable_on(LIGHT_GROUND, BLACK);
         let dark = self.readable_on(DARK_GROUND, WHITE);

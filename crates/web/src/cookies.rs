@@ -67,7 +67,7 @@ pub(super) struct Cookies {
     set: Vec<HeaderValue>,
 }
 
-/// The session of a request for a picture or a poll.
+/// Reads the access and refresh tokens from a request's cookies.
 pub fn browser_tokens(headers: &HeaderMap) -> BrowserTokens {
     let Cookies { access, refresh, .. } = Cookies::sent(headers, false);
     BrowserTokens { access, refresh }
@@ -111,7 +111,8 @@ impl Cookies {
         if self.is_secure { format!("{PREFIX}{name}") } else { name.to_owned() }
     }
 
-    /// Keeps the tokens of a session.
+    /// Stores a session's access and refresh tokens in cookies, and uses them for the rest of this
+    /// request.
     pub(super) fn keep(&mut self, tokens: &TokensBody) {
         self.set(ACCESS, &tokens.access_token, tokens.expires_in_seconds);
         self.set(REFRESH, &tokens.refresh_token, REFRESH_SECONDS);
@@ -124,12 +125,13 @@ impl Cookies {
         self.set(DEVICE, token, REFRESH_SECONDS);
     }
 
-    /// Keeps a sealed click.
+    /// Stores the encrypted form that a visitor submitted before logging in, in a cookie that lasts
+    /// `seconds`.
     pub(super) fn keep_intent(&mut self, sealed: &str, seconds: u64) {
         self.set(INTENT, sealed, seconds);
     }
 
-    /// Forgets the click, if there is one.
+    /// Deletes the cookie with the form saved before a login, if there is one.
     pub(super) fn clear_intent(&mut self) {
         if self.intent.take().is_some() {
             self.set(INTENT, "", 0);
@@ -183,7 +185,7 @@ impl Cookies {
         }
     }
 
-    /// Forgets the session.
+    /// Clears the cookies of a session: its tokens, the cart count and the unfinished orders.
     pub(super) fn clear(&mut self) {
         self.set(ACCESS, "", 0);
         self.set(REFRESH, "", 0);

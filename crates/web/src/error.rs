@@ -34,7 +34,8 @@ impl PageError {
         self.code() == Some(Code::NotFound)
     }
 
-    /// The status, and the seconds to wait, if the node was busy or had no leader.
+    /// Returns the HTTP status and the seconds to wait before a retry if the error is transient,
+    /// such as overload or a missing leader. Otherwise returns `None`.
     pub(super) fn wait(&self) -> Option<(StatusCode, u32)> {
         const TRANSIENT: [Code; 9] = [
             Code::AuthBusy,

@@ -11,7 +11,8 @@ use crate::visit::Visit;
 use crate::{console, form, retry_form, store, url};
 
 impl PageError {
-    /// The error page.
+    /// Converts this error to what the visitor sees: an error page, a page that retries, or a
+    /// redirect to the login.
     pub(super) fn page(self, v: &Visit) -> Page {
         if let Some(page) = retry_form::page(v, &self, v.path(), &[]) {
             return page;

@@ -12,7 +12,7 @@ const BITMAP_BYTES: u32 = HEADER_BYTES + 2 * 4 + 2 * 32 * 4;
 /// The media type of [`generated`].
 pub(super) const MEDIA: &str = "image/x-icon";
 
-/// The file.
+/// Generates the default favicon as an ICO file: a shopping bag on the accent colour.
 pub(super) fn generated(accent: Color) -> Vec<u8> {
     // One icon, with two colours, one plane and one bit a pixel.
     let mut file = vec![0, 0, 1, 0, 1, 0, SIDE, SIDE, 2, 0, 1, 0, 1, 0];
@@ -28,7 +28,7 @@ pub(super) fn generated(accent: Color) -> Vec<u8> {
     file
 }
 
-/// One bit for each pixel, from the bottom row up.
+/// Returns the bytes of a one-bit icon bitmap, bottom row first. `is_set(x, y)` gives each pixel.
 fn rows(is_set: fn(i32, i32) -> bool) -> impl Iterator<Item = u8> {
     let side = i32::from(SIDE);
     let row = move |y| (0..side).fold(0_u32, |bits, x| (bits << 1) | u32::from(is_set(x, y)));

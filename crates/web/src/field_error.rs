@@ -49,7 +49,7 @@ impl Place {
         Self { row: row.filter(|_| IN_ROWS.contains(&field.as_str())), field }
     }
 
-    /// The name of its input.
+    /// Returns the name of the HTML input for this field, including its row number if it has one.
     pub(super) fn input(&self) -> String {
         match (self.field.as_str(), self.row) {
             ("tax_basis_points", _) => "tax_percent".to_owned(),

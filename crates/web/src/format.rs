@@ -19,12 +19,12 @@ pub(super) fn number(v: &Visit, count: impl Into<u64>) -> String {
     v.locale.amount(i64::try_from(count.into()).unwrap_or(i64::MAX), 0)
 }
 
-/// An instant to the minute, with the zone.
+/// Renders an RFC 3339 time as a `<time>` element in the shop's zone, to the minute.
 pub(super) fn time(v: &Visit, at: &str) -> Markup {
     instant(at, |ms| v.locale.date_time(ms, &v.shop.zone))
 }
 
-/// The same to the second.
+/// Renders an RFC 3339 time as a `<time>` element in the shop's zone, to the second.
 pub(super) fn exact_time(v: &Visit, at: &str) -> Markup {
     instant(at, |ms| v.locale.exact_date_time(ms, &v.shop.zone))
 }
@@ -40,12 +40,14 @@ fn instant(at: &str, write: impl FnOnce(i64) -> String) -> Markup {
     html! { time datetime=(at) { (text) } }
 }
 
-/// Time that is left until an instant, which the script counts down.
+/// Renders a timer element that shows the RFC 3339 time `until` as a date and time. In the browser,
+/// the page's script replaces that text with a live countdown.
 pub(super) fn countdown(v: &Visit, until: &str) -> Markup {
     html! { strong.countdown data-until=(until) role="timer" { (time(v, until)) } }
 }
 
-/// A sentence with a countdown, or without script one with the time. Each has a slot for it.
+/// Renders a deadline in two versions: the sentence `counting` with a countdown for browsers with
+/// JavaScript, and `fixed` with the date and time for others. Each must contain `SLOT`.
 pub(super) fn deadline(v: &Visit, until: &str, counting: &str, fixed: &str) -> Markup {
     html! {
         span data-scripted hidden { (fill(counting, &countdown(v, until))) }
@@ -53,7 +55,7 @@ pub(super) fn deadline(v: &Visit, until: &str, counting: &str, fixed: &str) -> M
     }
 }
 
-/// An address in the order of its country, and its phone number.
+/// Renders a postal address in its country's layout, followed by the phone number.
 pub(super) fn address_lines(v: &Visit, address: &DeliveryAddress) -> Markup {
     let country = address.country.as_deref().map(|code| v.locale.country(code));
     html! {

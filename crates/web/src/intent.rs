@@ -49,7 +49,8 @@ impl Intent {
     }
 }
 
-/// Saves this request's form, and redirects to the login. `name` is the item's display name.
+/// Saves the submitted form in an encrypted cookie, to be resumed after logging in, and redirects
+/// to the login. `name` is the item's display name.
 pub(super) fn record(v: &Visit, name: String, quantity: u32) -> Page {
     let (page, own_price) = (v.next_without_code(), price_field_of(v.form_value("target")));
     let mut form = v.form().clone();
@@ -82,7 +83,8 @@ fn waiting(v: &Visit) -> Option<Intent> {
     is_meant.then_some(intent)
 }
 
-/// Removes the saved click to carry it out, unless the login form promised a different one.
+/// Returns the form that was saved before the login, and deletes its cookie. Returns `None` if
+/// there is none, or if the login page announced a different one.
 pub(super) fn take(v: &Visit) -> Option<Intent> {
     let announced = v.form().get(MARKER);
     let mut intent = waiting(v).filter(|it| announced.is_none_or(|key| key == it.field("key")))?;
@@ -102,13 +104,14 @@ fn now_millis() -> i128 {
     time::OffsetDateTime::now_utc().unix_timestamp_nanos() / 1_000_000
 }
 
-/// Drops the click, at the buyer's wish.
+/// Discards the action that was saved to run after the login, and redirects to the login page.
 pub(super) fn withdraw(v: &Visit) -> Page {
     v.cookies.lock().clear_intent();
     Page::Redirect(url::login(&v.next()))
 }
 
-/// Wraps a login form: the saved click above it, and a button that withdraws the click below.
+/// Wraps a login form with a summary of the action that will run after the login, such as a
+/// purchase, and a button that cancels it. Without such an action, returns `content` unchanged.
 pub(super) fn around(v: &Visit, content: &Markup) -> Markup {
     let Some(intent) = waiting(v) else { return content.clone() };
     let is_reminder = intent.action.path().ends_with("/reminder");

@@ -8,7 +8,7 @@ use crate::page::{HtmlPage, Preview};
 use crate::visit::Visit;
 use crate::{assets, console, picture, store, url};
 
-/// The whole page as text.
+/// Renders the complete HTML document for a page, in the layout of the storefront or the console.
 pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
     let (is_console, is_embedded) = (v.home() == "/console", url::is_embedded(v.path()));
     let logo = v.shop.details.logo_url.as_deref().map(picture::small);

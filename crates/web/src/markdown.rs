@@ -3,7 +3,8 @@
 use maud::{Markup, PreEscaped, html};
 use pulldown_cmark::{Event, HeadingLevel, LinkType, Options, Parser, Tag, TagEnd};
 
-/// The text as a part of a page that has its own `h1`.
+/// Renders Markdown as safe HTML: raw HTML is escaped, and headings start at `h2` because the page
+/// has its own `h1`.
 pub(crate) fn render(text: &str) -> Markup {
     // The text's top heading level becomes `h2`, whichever level it is.
     let levels = parse(text).filter_map(|event| match event {

@@ -56,7 +56,8 @@ impl Outcome {
         if let Self::Signed(body) = self { Some(body) } else { None }
     }
 
-    /// What became of the units and the places, or why that is not known. Empty before the draw.
+    /// Describes a draw's outcome in the visitor's language: what happened to the units and the
+    /// entrants, or why that is unknown. Returns an empty string before the draw.
     pub(crate) fn summary(&self, v: &Visit) -> String {
         let body = match self {
             Self::Early => return String::new(),
@@ -157,7 +158,7 @@ pub(crate) fn interventions(v: &Visit, lines: &[Outcome]) -> Markup {
     }
 }
 
-/// The sentence for each count that is not 0.
+/// Formats each message id with its count, skipping counts of 0.
 fn sentences<const N: usize>(v: &Visit, counts: [(&str, u64); N]) -> Vec<String> {
     counts.into_iter().filter(|it| it.1 > 0).map(|(id, count)| counted(v, id, count)).collect()
 }

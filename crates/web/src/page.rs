@@ -63,12 +63,12 @@ impl Preview {
 }
 
 impl Page {
-    /// A page for one visitor.
+    /// Creates an HTML page that is specific to one visitor, and must not be cached for others.
     pub(crate) fn private(title: impl Into<String>, body: Markup) -> Self {
         Self::Html(HtmlPage::new(title, body))
     }
 
-    /// A page that is the same for everyone.
+    /// Creates an HTML page that is the same for everyone, and may be cached.
     pub(crate) fn public(title: impl Into<String>, body: Markup) -> Self {
         Self::Html(HtmlPage { is_public: true, ..HtmlPage::new(title, body) })
     }

@@ -9,7 +9,7 @@ use maud::{Markup, html};
 
 use crate::visit::Visit;
 
-/// The picture at this URL, if it was uploaded.
+/// Extracts the id from the URL path of an uploaded picture. Returns `None` for any other URL.
 fn uploaded_id(url: &str) -> Option<ImageId> {
     url.rsplit('/').next()?.parse().ok().filter(|id| image::path(*id) == url)
 }

@@ -24,7 +24,7 @@ impl Deref for Problem {
 }
 
 impl Problem {
-    /// The status of a page that shows it.
+    /// Returns the problem's HTTP status, or 400 if that is invalid.
     pub(super) fn status_code(&self) -> StatusCode {
         StatusCode::from_u16(self.status).unwrap_or(StatusCode::BAD_REQUEST)
     }
@@ -46,7 +46,8 @@ impl Problem {
             || self.errors.iter().any(|error| error.pointer == "/access_code")
     }
 
-    /// Whether nothing happened, and other values in the form could succeed.
+    /// Checks whether the request was refused because of what was entered, so that a corrected form
+    /// could succeed.
     pub(super) fn is_about_input(&self) -> bool {
         let is_password = matches!(self.code, Code::LoginRefused | Code::LoginThrottled);
         is_password || (matches!(self.status, 409 | 413 | 422) && !self.retryable)

@@ -12,12 +12,14 @@ const USED_PERCENT: u64 = 97;
 pub(crate) struct ProviderLimit(ProviderRate);
 
 impl ProviderLimit {
-    /// The tightest limit of the providers that are set up: every buyer may choose the same one.
+    /// Returns the rate limit of the payment provider that allows the lowest admission rate, since
+    /// all buyers may choose that provider. Returns `None` if `rates` is empty.
     pub(crate) fn tightest(rates: &[ProviderRate]) -> Option<Self> {
         rates.iter().copied().map(Self).min_by_key(|limit| limit.pace())
     }
 
-    /// The proposed pace, and where it comes from.
+    /// Returns the sentence that suggests an admission rate and explains it by this payment
+    /// provider's rate limit.
     pub(crate) fn proposal(self, locale: Locale) -> String {
         let ProviderRate { provider, setting, rate, calls } = self.0;
         text!(

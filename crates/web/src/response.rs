@@ -87,7 +87,8 @@ fn add_security_headers(v: &Visit, headers: &mut HeaderMap) {
     v.set_cookies(headers);
 }
 
-/// Lets a page load the form of a payment provider, which may open the window of a bank.
+/// Relaxes a page's security headers so that it can load a payment provider's form and open a
+/// bank's pop-up. `policy` becomes the Content Security Policy.
 pub(super) fn allow_provider(headers: &mut HeaderMap, policy: &'static str) {
     headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(policy));
     headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("strict-origin"));

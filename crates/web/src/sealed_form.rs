@@ -20,7 +20,8 @@ pub(super) fn now() -> i64 {
     time::OffsetDateTime::now_utc().unix_timestamp()
 }
 
-/// The value of the hidden field.
+/// Encrypts a form for a hidden field. It is valid only for the path `action`, and for
+/// `LIFE_SECONDS` from `now`. Returns `None` if encryption fails.
 pub(super) fn seal(host: &dyn Host, action: &str, form: &Form, now: i64) -> Option<String> {
     seal_until(host, action, form, now + LIFE_SECONDS)
 }
@@ -31,7 +32,8 @@ pub(super) fn seal_until(host: &dyn Host, action: &str, form: &Form, end: i64) -
     Some(URL_SAFE_NO_PAD.encode(host.seal_form(action, &plain)?))
 }
 
-/// The form in the hidden field; `None` if it is too old, damaged, or for another path.
+/// Decrypts the form in a hidden field. Returns `None` if it is expired, damaged or not for the
+/// path `action`.
 pub(super) fn open(host: &dyn Host, action: &str, field: &str, now: i64) -> Option<Form> {
     let sealed = URL_SAFE_NO_PAD.decode(field).ok()?;
     unexpired(&Zeroizing::new(host.open_form(action, sealed)?), now)

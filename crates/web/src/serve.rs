@@ -105,7 +105,8 @@ async fn for_console(v: &Visit, page: Page) -> Page {
     if v.home() == "/console" { Box::pin(console::with_alarms(v, page)).await } else { page }
 }
 
-/// Handles a form. After a login, carries out the click that was waiting for it.
+/// Handles a submitted form. If that logs the visitor in, also runs the action that was saved
+/// before the login, such as a purchase.
 async fn submit(v: &mut Visit) -> Result<Page, PageError> {
     if v.path().starts_with("/console/") {
         v.learn_role().await;

@@ -69,7 +69,8 @@ fn form(v: &Visit, token: &str, problem: Option<&Problem>) -> Page {
     auth::form_page(v, &text!(v, "setup-title"), problem, &form)
 }
 
-/// The page for a link that will never work again.
+/// Builds the page that says a setup link is invalid or already used. Returns `None` for any other
+/// error.
 fn dead_link(v: &Visit, error: &PageError) -> Option<Page> {
     let PageError::Refused(problem) = error else { return None };
     let (title, why) = match problem.code {

@@ -7,18 +7,18 @@ pub(super) fn encode(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect()
 }
 
-/// The page of a sale or product.
+/// Returns the URL path of the storefront page for a sale or product id.
 pub(super) fn page_of(target: &str) -> String {
     let folder = if is_sale(target) { "sales" } else { "products" };
     format!("/{folder}/{}", encode(target))
 }
 
-/// The page of a sale or product with one of its variants chosen.
+/// Appends `?variant=` to a page's URL if a variant is given.
 pub(super) fn with_variant(page: &str, variant: Option<&str>) -> String {
     variant.map_or_else(|| page.to_owned(), |id| format!("{page}?variant={}", encode(id)))
 }
 
-/// The same page with an access code filled in.
+/// Adds an access code to a page's URL as the query parameter `code`, if one is given.
 pub(super) fn with_code(page: String, code: Option<&str>) -> String {
     code.map(|code| with(&page, "code", code)).unwrap_or(page)
 }
@@ -44,12 +44,12 @@ pub(super) fn login(next: &str) -> String {
     format!("/login?next={}", encode(next))
 }
 
-/// The waiting room of an entry.
+/// Returns the URL path of a waitlist entry's waiting room.
 pub(super) fn place(id: &str) -> String {
     format!("/places/{}", encode(id))
 }
 
-/// The page of an order.
+/// Returns the URL path of an order's storefront page.
 pub(super) fn order(id: &str) -> String {
     format!("/orders/{}", encode(id))
 }

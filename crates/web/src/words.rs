@@ -24,12 +24,13 @@ pub(super) fn word(v: &Visit, name: impl AsRef<str>) -> String {
     })
 }
 
-/// The label of a name, if the catalogue has one.
+/// Returns the translated label of a status, role or field, or `None` if the message catalogue has
+/// none.
 pub(super) fn lookup(v: &Visit, name: &str) -> Option<String> {
     v.locale.lookup(&format!("word-{}", name.replace('.', "-")), None)
 }
 
-/// A status, in its colour.
+/// Renders a status as a coloured badge with its translated label.
 pub(super) fn badge(v: &Visit, state: impl AsRef<str>) -> Markup {
     let state = state.as_ref();
     html! { span.state.{ "is-" (state) } { (word(v, state)) } }

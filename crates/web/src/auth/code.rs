@@ -15,7 +15,8 @@ use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::{form, intent, url};
 
-/// The first step.
+/// Renders the form that asks for an e-mail address to send a sign-in code to. `next` is the page
+/// to open after the login.
 pub(super) fn address_form(v: &Visit, next: &str) -> Markup {
     html! {
         form method="post" action="/login/code" {

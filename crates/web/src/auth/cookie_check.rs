@@ -11,7 +11,8 @@ use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
 
-/// Sets a cookie for the next step of a login to send back.
+/// Sets a test cookie, so that the next step of a login can tell whether the browser accepts
+/// cookies.
 pub(super) fn probe(v: &Visit) {
     v.cookies.lock().probe();
 }

@@ -40,7 +40,8 @@ pub(super) fn redisplay(
     }
 }
 
-/// A form in a narrow column.
+/// Builds a narrow page with a title and a form. A `problem` is shown above the form and sets the
+/// HTTP status.
 pub(super) fn form_page(v: &Visit, title: &str, problem: Option<&Problem>, form: &Markup) -> Page {
     let body = html! { div.narrow { h1 { (title) } (problem_alert(v, problem)) (form) } };
     let status = problem.map_or(StatusCode::OK, Problem::status_code);
@@ -123,7 +124,8 @@ pub(super) fn password(v: &Visit, field: &str) -> Password {
     v.form().get(field).cloned().unwrap_or_default().into()
 }
 
-/// Renews the session early, so that nobody has to renew just when a sale opens.
+/// Renews the session and redirects to `next`. Pages use it ahead of a sale, so that nobody has to
+/// renew just when it opens.
 pub(super) async fn renew(v: &Visit) -> Result<Page, PageError> {
     v.refresh_session().await?;
     Ok(Page::Redirect(v.next()))
@@ -134,7 +136,7 @@ pub(super) async fn log_out(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::Redirect(v.next()))
 }
 
-/// The first step of signing up: an address that a code is mailed to.
+/// Builds the first sign-up page, which asks for the e-mail address to send a code to.
 pub(super) fn email_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let form = html! {
         (cookie_check::warning(v))

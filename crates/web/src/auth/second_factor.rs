@@ -23,12 +23,13 @@ const FIELD: &str = "sealed_password";
 /// opened as any other form.
 const PURPOSE: &str = "second factor";
 
-/// Whether this request is the second step.
+/// Checks whether the submitted form is the second-factor step of a login.
 pub(super) fn is_sent(v: &Visit) -> bool {
     v.form().contains_key(FIELD)
 }
 
-/// Asks for the code of a login whose password was right.
+/// Builds the page that asks for the second-factor code after a correct password. The page carries
+/// the e-mail address and password in encrypted form.
 pub(super) fn ask(v: &Visit, login: &LoginRequest) -> Result<Page, PageError> {
     let fields = [("email", login.email.as_str()), ("password", login.password.as_ref())];
     let first = Form::from(fields.map(|(name, value)| (name.to_owned(), value.to_owned())));

@@ -15,7 +15,7 @@ use crate::form::hidden;
 use crate::page::Page;
 use crate::visit::Visit;
 
-/// The button on the page of a sale.
+/// Renders the button and form that create access codes for a sale.
 pub(super) fn button(v: &Visit, sale_id: &str) -> Markup {
     action::button_filled(v, &path(sale_id), v.path(), &json!({ "uses": "1" }))
 }
@@ -47,7 +47,8 @@ fn path(sale_id: &str) -> String {
     format!("sales/{sale_id}/access-codes")
 }
 
-/// Codes and ids have only letters, digits, `-` and `_`, so no cell needs quotes.
+/// Formats access codes as a CSV file with the columns `code`, `uses` and `sale_id`. Codes and ids
+/// have only letters, digits, `-` and `_`, so no cell needs quotes.
 fn csv(AccessCodesBody { sale_id, uses, codes, .. }: &AccessCodesBody) -> String {
     let rest = format!(",{uses},{sale_id}\r\n");
     let rows = codes.iter().flat_map(|code| [code.as_str(), &rest]);

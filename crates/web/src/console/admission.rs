@@ -40,7 +40,8 @@ pub(super) fn inputs(v: &Visit, is_mode: bool) -> Markup {
     } }
 }
 
-/// The members of a new sale that this form sets to other values than their defaults.
+/// Reads a new sale's admission fields, such as its opening mode, from the submitted form. Returns
+/// those that differ from their defaults, and records invalid ones in `errors`.
 pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Map<String, Value> {
     let mut values = Map::new();
     for field in OPENING.iter().chain(TERMS) {
@@ -61,7 +62,8 @@ pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Map<String, Value> {
     values
 }
 
-/// Rewrites a sale or the settings, as the API shows them, into the values of these fields.
+/// Rewrites `opening.mode` and `limit_by` in the JSON of a sale or the settings to the values that
+/// the form's choices use.
 pub(super) fn to_form(mut object: Value) -> Value {
     if let Some(randomness) = object["opening"]["randomness"].as_str().map(str::to_owned) {
         object["opening"]["mode"] = randomness.into();
@@ -78,8 +80,9 @@ pub(super) fn to_form(mut object: Value) -> Value {
     object
 }
 
-/// Converts the values of these fields into members of a request. `opening` is sent whole, so any
-/// part missing from `values` comes from `current`, an object from [`to_form`].
+/// Rewrites the admission fields in `values` from form values to the API's format, recording
+/// errors. `opening` is sent whole, so any part missing from `values` comes from `current`, an
+/// object from [`to_form`].
 pub(super) fn to_request(
     v: &Visit,
     values: &mut Map<String, Value>,

@@ -55,7 +55,8 @@ fn action(v: &Visit, name: &str) -> Markup {
     html! { @if let Some(done) = lookup(v, &format!("done.{name}")) { (done) br; } small { code { (name) } } }
 }
 
-/// What an entry is about. A reveal names all orders of its page.
+/// Renders the target of an audit entry as a link. Several order ids become a collapsed list of
+/// links.
 fn targets(v: &Visit, target: &str) -> Markup {
     if !target.starts_with("ord_") || !target.contains(' ') {
         return link(v, target);

@@ -20,7 +20,7 @@ pub(super) async fn is_offered(v: &Visit, sale: &SaleBody) -> bool {
         && require_admin(v).await.is_ok()
 }
 
-/// Only admins may read the settings.
+/// Fails unless the visitor is an admin, which it tests by reading the admin-only settings.
 async fn require_admin(v: &Visit) -> Result<(), PageError> {
     v.send(op::get_settings().local()).await.map(drop)
 }
@@ -47,7 +47,8 @@ pub(super) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(titled(&text!(v, "console-call-off"), &body))
 }
 
-/// What is left to do.
+/// Renders the progress of calling off a sale: the remaining orders and entries, the orders that
+/// were shipped or need attention, and the state of the mail to buyers.
 pub(super) fn progress(v: &Visit, sale_id: &str, it: &CallOffBody) -> Markup {
     html! {
         div.waiting {

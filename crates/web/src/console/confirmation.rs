@@ -65,7 +65,8 @@ pub(super) fn amount_for(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
     with_fee.min(order.payment.refundable.amount).max(price)
 }
 
-/// The shipping fee, if these units are the last that a paid order has to ship.
+/// Returns the shipping fee to refund along with `units` (a count per line): the whole fee if a
+/// paid, unshipped order then has nothing left to ship, and otherwise 0.
 fn needless_fee(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
     let parcel = order.lines.iter().zip(units).filter(|(line, _)| !line.no_shipping);
     let mut parcel = parcel.map(|(line, units)| (order_lines::units_left(line), *units));

@@ -13,7 +13,8 @@ use serde_json::Value;
 use crate::format::{money, number};
 use crate::visit::Visit;
 
-/// The note on a field's new value.
+/// Returns the note that tells staff what changing `field` to `new` will affect, or `None` if there
+/// is no such note.
 pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
     let has = |feature| v.shop.level.has(feature);
     Some(match field {

@@ -18,7 +18,8 @@ use crate::visit::Visit;
 /// The audit entry needs a leader, and the orders are worth showing without one.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The customers that the visitor may see, and a notice if they could not be read.
+/// Fetches the customers of these orders if `show_customers` is on and the visitor may see them.
+/// Also returns a notice, which is empty unless the fetch failed. Refuses browser prefetches.
 pub(super) async fn of(
     v: &Visit,
     orders: &[OrderBody],

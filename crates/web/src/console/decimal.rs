@@ -50,12 +50,12 @@ fn why(v: &Visit, error: &PriceError, typed: &str, given: Option<&str>) -> Strin
     }
 }
 
-/// A price as it is typed, without its currency.
+/// Formats a price for an input field, without its currency: `12.50`.
 pub(super) fn price_text(price: &MoneyBody) -> String {
     format(price.amount.unsigned_abs(), price.exponent())
 }
 
-/// A price that shows how many decimals a currency has.
+/// Returns a sample price for hints, with the currency's number of decimals: `12.50` or `1250`.
 pub(super) fn example(currency: &str) -> String {
     price_text(&MoneyBody { amount: 1250, currency: currency.to_owned() })
 }
@@ -65,7 +65,7 @@ pub(super) fn percent(v: &Visit, typed: &str) -> Result<u16, String> {
     number::percent(typed).map_err(|_| text!(v, "console-percent-invalid"))
 }
 
-/// Basis points as they are typed: `19`, `7.7`.
+/// Formats basis points as a percentage for an input field: `19`, `7.7`.
 pub(super) fn percent_text(basis_points: u64) -> String {
     format(basis_points, 2).trim_end_matches('0').trim_end_matches('.').to_owned()
 }

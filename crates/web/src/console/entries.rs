@@ -15,7 +15,8 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::{badge, word};
 
-/// Entries in the order in which they joined. `?q=` is a customer's id or e-mail address.
+/// Shows a page of a sale's waitlist entries, oldest first. `?q=` filters by a customer's id or
+/// e-mail address.
 pub(super) async fn list(v: &Visit, id: &str) -> Result<Page, PageError> {
     let mut customer = v.query_param("q");
     if let Some(email) = customer.as_ref().filter(|it| it.contains('@')) {

@@ -15,7 +15,8 @@ use crate::form;
 use crate::page::Page;
 use crate::visit::Visit;
 
-/// The link to the form, beside a line that can be exchanged.
+/// Renders the link for exchanging an order line for another variant, or nothing if that is not
+/// possible.
 pub(super) fn link(v: &Visit, order: &OrderBody, line: &LineBody) -> Markup {
     let is_possible = matches!(order.status, OrderStatus::PaymentPending | OrderStatus::Paid)
         && !line.options.is_empty()

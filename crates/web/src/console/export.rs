@@ -44,7 +44,7 @@ pub(super) fn forms(v: &Visit) -> Markup {
     }
 }
 
-/// The courier's file.
+/// Renders the button that exports the list of parcels for a courier, if the visitor may use it.
 pub(super) fn parcels_button(v: &Visit) -> Markup {
     html! { @if v.may(op::export_parcels::OPERATION) && v.shop.level.has(Feature::OrderListReveals) { (unfolding(&text!(v, "console-export-parcels"), &addresses_form(v, "parcels"))) } }
 }
@@ -115,7 +115,7 @@ fn sale_input(v: &Visit) -> Markup {
     }
 }
 
-/// Streams a file from the API to the browser.
+/// Streams the CSV export named by `what`, such as `orders`, to the browser as a download.
 pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
     let pre_order = due_only(v).filter(|_| form::flag(v, PRE_ORDERS.0) != Ok(Some(true)));
     let (name, export) = match what {

@@ -22,7 +22,7 @@ use crate::words::word;
 /// Well below the 20 requests a second that staff may make by default.
 const READS_MAX: usize = 10;
 
-/// The history; nothing for roles that may not read events.
+/// Renders an order's event history under a heading, or nothing if the visitor may not read events.
 pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let history = since(v, order, order.ticket.saturating_sub(1)).await?;
     Ok(
@@ -93,7 +93,7 @@ fn items(v: &Visit, events: &[EventBody]) -> Markup {
     }
 }
 
-/// What an event says besides its name.
+/// Renders an event's details for an order's history, such as the tracking number or the amount.
 fn details(v: &Visit, event: &EventBody) -> Markup {
     let data = &event.data;
     let code =

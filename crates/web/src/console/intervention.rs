@@ -14,7 +14,8 @@ use crate::visit::{INTERVENE, Visit};
 use crate::words::word;
 use crate::{form, url};
 
-/// The warning, with the form of this request in hidden fields. A password must never be in a page.
+/// Builds the page that warns staff that their action would count as an intervention in a draw, and
+/// lets them confirm it. The submitted fields are kept as hidden inputs, except for passwords.
 pub(crate) fn warning(v: &Visit, problem: &Problem) -> Page {
     let title = text!(v, "console-intervention-title");
     let entered = v.form().iter().filter(|(name, _)| !name.ends_with("password"));

@@ -13,7 +13,8 @@ use crate::url;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// Oldest first. The link to the next page carries the balances forward.
+/// Shows a page of the stock ledger of a sale or product, oldest first, with running balances. The
+/// link to the next page carries the balances forward.
 pub(super) async fn show(v: &Visit, pool: &str) -> Result<Page, PageError> {
     let movements = v.send(v.page(op::list_ledger(), 50, &[]).query("pool", pool)).await?;
     let name = if url::is_sale(pool) {

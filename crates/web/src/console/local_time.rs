@@ -30,7 +30,8 @@ pub(super) fn entered(v: &Visit, name: &str) -> Result<Millis, String> {
     answer(v, name).filter(|at| candidates.contains(&at.get())).ok_or(question)
 }
 
-/// The value of the input, for a time of the API or one that was typed.
+/// Converts an RFC 3339 time to the value of a `datetime-local` input in the shop's zone. Other
+/// text is returned unchanged.
 pub(super) fn input_text(v: &Visit, text: &str) -> String {
     let Some(at) = rfc3339::parse(text) else { return text.to_owned() };
     let minute = v.shop.zone.local_input(at.get());
@@ -40,7 +41,8 @@ pub(super) fn input_text(v: &Visit, text: &str) -> String {
     }
 }
 
-/// The choice between two instants, if the time needs one.
+/// Renders radio buttons for the two possible instants if a clock change skips or repeats the local
+/// time in `text`. Otherwise renders nothing.
 pub(super) fn question(v: &Visit, name: &str, text: &str) -> Markup {
     let Err(Skipped { earlier, later } | Repeated { earlier, later }) =
         v.shop.zone.parse_local(&input_text(v, text))

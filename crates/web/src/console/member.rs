@@ -18,7 +18,7 @@ fn find<'c>(cluster: &'c ClusterBody, id: &str) -> Result<&'c MemberBody, PageEr
     cluster.members.iter().find(|member| Ok(member.id) == id.parse()).ok_or(PageError::NotFound)
 }
 
-/// A member, and the changes that fit its role.
+/// Shows a cluster member's page, with buttons for the membership changes that its role allows.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let cluster = cluster::read(v).await?;
     let member = find(&cluster, id)?;
@@ -44,7 +44,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(titled(&member.name, &body))
 }
 
-/// What a change would do. One that the cluster would refuse gets no button.
+/// Shows the confirmation page for a membership change, with its effect on the quorum. A change
+/// that the cluster would refuse gets no button.
 pub(super) async fn plan(v: &Visit, id: &str, change: &str) -> Result<Page, PageError> {
     let cluster = cluster::read(v).await?;
     let mut title = format!("{}: {}", word(v, change), find(&cluster, id)?.name);

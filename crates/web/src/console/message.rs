@@ -21,7 +21,8 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// The link to the form, on the page of a sale or a product.
+/// Renders the link for writing to the buyers of the current page's sale or product, if the visitor
+/// may do that.
 pub(super) fn button(v: &Visit) -> Markup {
     html! {
         @if v.offers(op::send_sale_message::OPERATION) {

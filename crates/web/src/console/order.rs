@@ -99,7 +99,7 @@ pub(super) async fn show(
     Ok(super::titled(&title, &body))
 }
 
-/// Shows the address that an order goes to.
+/// Submits the audited request to reveal an order's address, and shows the order's page with it.
 pub(super) async fn reveal(v: &Visit, id: &str) -> Result<Page, PageError> {
     let path = format!("orders/{id}/reveals");
     match action::send(v, &path).await {
@@ -171,7 +171,7 @@ fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Mar
     }
 }
 
-/// What is known of its payment, its parcel and its return.
+/// Renders the details of an order's payment, shipment and return.
 fn facts(v: &Visit, order: &OrderBody) -> Markup {
     let pay_by = order.pay_by.as_deref().filter(|_| order.status == OrderStatus::PaymentPending);
     let facts = [

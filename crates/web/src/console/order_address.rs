@@ -35,7 +35,8 @@ const FIELDS: [(Field, bool); 8] = [
 /// The prefix of the hidden fields with the address that the form was rendered from.
 const SHOWN: &str = "shown_";
 
-/// The button. Its form starts from the current address, if that has been revealed.
+/// Renders the button that expands to the form for changing an order's address, prefilled with
+/// `current` if that has been revealed.
 pub(super) fn button(v: &Visit, order: &OrderBody, current: Option<&DeliveryAddress>) -> Markup {
     let shown = json!(current);
     let values =

@@ -34,7 +34,7 @@ pub(super) async fn run(v: &Visit, text: &str) -> Result<Option<OrderSearchBody>
     Ok(Some(found))
 }
 
-/// Says how far a search has looked, and links to the older orders.
+/// Renders how far back an order search has looked, and a link that continues it with older orders.
 pub(super) fn reach(v: &Visit, search: &OrderSearchBody) -> Markup {
     html! {
         @if let Some(at) = &search.searched_back_to {

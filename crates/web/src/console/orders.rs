@@ -119,7 +119,7 @@ async fn order_named(v: &Visit, search: &str) -> Result<Option<String>, PageErro
     }
 }
 
-/// A page of the list, with a value for one filter of the API unless that is empty.
+/// Fetches a page of orders with the URL's filters, plus the filter `name` if `value` is not empty.
 async fn find(v: &Visit, name: &'static str, value: &str) -> Result<List<OrderBody>, PageError> {
     let page =
         v.page(op::list_all_orders(), 30, &["status", "parcel", "pre_order", "attention"]).local();

@@ -100,7 +100,8 @@ fn facts(v: &Visit, product: &ProductBody) -> Markup {
     }
 }
 
-/// The button, unless the product is a variant, or has units or sales of its own.
+/// Renders the button that adds a variant to a product. Renders nothing if the product is itself a
+/// variant, or has no variants but units or sales of its own.
 fn add_variant(v: &Visit, product: &ProductBody) -> Markup {
     if product.parent_id.is_some() || (product.variants.is_empty() && !stock::is_unused(product)) {
         return html! {};

@@ -26,7 +26,8 @@ use crate::words::word;
 /// The request fields that the form sends.
 pub(super) const FIELDS: [&str; 4] = ["amount", "lines", "restock", "reason"];
 
-/// The button, if anything is left to give back.
+/// Renders the button that expands to the refund form, if the order has units or money left to
+/// refund.
 pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     let has_units = units_left(order).iter().any(|units| *units > 0);
     html! {
@@ -98,7 +99,8 @@ fn refund_form(v: &Visit, order: &OrderBody, values: &Value, seen: &Markup) -> M
     }
 }
 
-/// Asks for confirmation, and then refunds.
+/// Handles an order's refund form: asks for confirmation, then refunds. Shows the form again if the
+/// input is refused or the order has changed.
 pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = load(v, id).await?;
     let title = text!(v, "console-action-refund");
@@ -180,7 +182,8 @@ fn preview<'o>(
     Ok(Preview { order, amount, units, restocks })
 }
 
-/// The amount in minor units. It is typed as a price, with or without the order's currency.
+/// Parses the form's refund amount into minor units, or returns `None` if it is blank. Fails if it
+/// is invalid, zero or not in the order's currency.
 fn entered_amount(v: &Visit, order: &OrderBody) -> Result<Option<i64>, PageError> {
     let (typed, currency) = (v.form_value("amount"), &order.total.currency);
     if typed.is_empty() {

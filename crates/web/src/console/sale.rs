@@ -184,7 +184,8 @@ fn embedding(v: &Visit, sale: &SaleBody) -> Markup {
     html! { @if let Some(tag) = tag { pre.command { (tag.0) } } @else { p.hint { (text!(v, "console-embed-needs-url")) } } }
 }
 
-/// The button, if the product has a variant that the sale lacks and can still take.
+/// Renders the button that adds one of the product's variants to a sale. Returns `None` if none is
+/// left to add, or if the sale has a draw and has opened.
 fn add_variant(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Option<Markup> {
     let lacks = |id: &str| sale.variants.iter().all(|it| it.product_id != id);
     let others = product.variants.iter().filter(|it| it.status != Availability::Discontinued);
@@ -231,7 +232,7 @@ fn nodes(v: &Visit, cluster: &ClusterBody) -> Markup {
     table(v, ["node", "role", "requests", "refusals"], rows)
 }
 
-/// A row for each variant.
+/// Renders a table of a sale's variants with their stock numbers and links.
 fn variants(v: &Visit, sale: &SaleBody) -> Markup {
     let can_reprice = v.may(op::update_sale::OPERATION)
         && v.shop.level.has(Feature::SaleCorrections)

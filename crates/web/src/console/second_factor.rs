@@ -62,7 +62,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
     }
 }
 
-/// Whether a user has a second factor, for the list of users.
+/// Renders whether a user's second factor is on or off. A customer without one gets a dash.
 pub(super) fn state(v: &Visit, user: &StaffUserBody) -> Markup {
     html! {
         @if user.second_factor { (text!(v, "second-factor-on")) }
@@ -71,7 +71,8 @@ pub(super) fn state(v: &Visit, user: &StaffUserBody) -> Markup {
     }
 }
 
-/// The button on the page of a user who has one. Admins cannot reset their own, and get a link to it.
+/// Renders the button that resets a user's second factor, if they have one. For the visitor's own
+/// account, renders a link to their second-factor page instead.
 pub(super) async fn reset_button(v: &Visit, user: &StaffUserBody) -> Result<Markup, PageError> {
     if !user.second_factor {
         return Ok(html! {});
@@ -167,6 +168,7 @@ fn both_factors(v: &Visit) -> SecondFactorChangeRequest {
     SecondFactorChangeRequest { current_password: password(v, "current_password"), code }
 }
 
+/// Builds the second-factor setup page, with the QR code, the secret and a form for the first code.
 /// The API shows the secret once, so the form keeps it for another try.
 fn setup_page(v: &Visit, secret: &str, uri: &str, problem: Option<&Problem>) -> Page {
     let letters: Vec<char> = secret.chars().collect();
@@ -194,7 +196,8 @@ fn codes_page(v: &Visit, codes: &RecoveryCodesBody) -> Page {
     form_page(v, &text!(v, "second-factor-codes-title"), None, &body)
 }
 
-/// Black on white in both colour schemes: not every app reads an inverted code.
+/// Renders `text` as an SVG QR code, or nothing if it is too long. It is always black on white,
+/// because not every app reads an inverted code.
 fn qr_code(text: &str, label: &str) -> Markup {
     let Ok(qr) = QrCode::encode_text(text, QrCodeEcc::Medium) else { return html! {} };
     let mut dark = String::new();

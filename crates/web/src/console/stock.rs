@@ -11,7 +11,7 @@ use crate::visit::Visit;
 use crate::words::word;
 use firstcome_api_types::op;
 
-/// The general stock of a product and its variants.
+/// Sums the stock numbers of a product and its variants, not counting units allocated to sales.
 pub(super) fn total(product: &ProductBody) -> Numbers {
     let all = product.variants.iter().map(|it| &it.stock).chain([&product.stock]);
     all.filter_map(|stock: &StockBody| stock.numbers).fold(Numbers::default(), |sum, it| Numbers {
@@ -64,7 +64,8 @@ pub(super) fn bar(v: &Visit, numbers: Numbers) -> Markup {
     }
 }
 
-/// The orders of a sale or product, and its ledger. With variants, each has the ledger of its own units.
+/// Renders a link to the orders of a sale or product, and one to its stock ledger if `has_ledger`
+/// is true and the visitor may read it.
 pub(super) fn links(v: &Visit, id: &str, has_ledger: bool) -> Markup {
     html! {
         a href={ "/console/orders?q=" (id) } { (word(v, "orders")) }

@@ -107,7 +107,8 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "today"), &body))
 }
 
-/// The length of a list, as a link to it.
+/// Renders a dashboard counter: a label that links to `path`, and the number of items in `list`,
+/// with `+` if it has more pages.
 fn counter<T>(v: &Visit, name: &str, path: &str, list: &List<T>) -> Markup {
     html! { div {
         dt { a href={ "/console/" (path) } { (word(v, name)) } }
@@ -115,7 +116,8 @@ fn counter<T>(v: &Visit, name: &str, path: &str, list: &List<T>) -> Markup {
     } }
 }
 
-/// For each currency: the sum, and the best day, whose bar is full.
+/// Returns, per currency, the total net revenue and the highest daily amount (at least 1), which
+/// scales the chart's bars.
 fn sums(revenue: &RevenueBody) -> BTreeMap<&str, (i64, i64)> {
     let mut sums = BTreeMap::<&str, (i64, i64)>::new();
     for MoneyBody { amount, currency } in revenue.days.iter().map(|day| &day.net) {

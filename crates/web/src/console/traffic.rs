@@ -25,7 +25,8 @@ pub(super) struct Counters {
     expiries: u64,
 }
 
-/// The counters of the members that respond, by name.
+/// Fetches the traffic counters from each cluster member's metrics, keyed by member name. Members
+/// that do not respond are left out.
 pub(super) async fn of<'c>(v: &Visit, cluster: &'c ClusterBody) -> BTreeMap<&'c str, Counters> {
     let has_tls = cluster.members.iter().any(|member| member.certificate_expires_at.is_some());
     let scheme = if has_tls { "https" } else { "http" };

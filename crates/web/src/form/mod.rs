@@ -73,17 +73,17 @@ pub(super) fn count_input(v: &Visit, name: &str, value: &str) -> Markup {
     }
 }
 
-/// The value of an input's `aria-invalid`.
+/// Returns an input's `aria-invalid` value: `true` if it has an error, and otherwise `None`.
 pub(super) fn is_invalid(v: &Visit, name: &str) -> Option<&'static str> {
     v.errors_of(name).next().map(|_| "true")
 }
 
-/// What is wrong with an input. It belongs in the label, after the input.
+/// Renders the error messages of the input `name`. Place them in its label, after the input.
 pub(super) fn error(v: &Visit, name: &str) -> Markup {
     html! { @for why in v.errors_of(name) { small.error data-field=(name) { (why) } } }
 }
 
-/// The invalid fields, each with its label.
+/// Renders a problem's field errors as a list, each with its field's label.
 pub(super) fn errors(v: &Visit, problem: &Problem) -> Markup {
     html! {
         @if !problem.errors.is_empty() {
@@ -94,7 +94,7 @@ pub(super) fn errors(v: &Visit, problem: &Problem) -> Markup {
     }
 }
 
-/// The box above a form that is shown again.
+/// Renders the alert that explains why a form was refused, or nothing without a `problem`.
 pub(super) fn problem_alert(v: &Visit, problem: Option<&Problem>) -> Markup {
     html! {
         @if let Some(problem) = problem {

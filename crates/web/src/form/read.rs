@@ -18,17 +18,18 @@ use crate::visit::Visit;
 pub(crate) struct Errors(Vec<FieldErrorBody>);
 
 impl Errors {
-    /// Records a field. `name` may have a row: `size/0` is the input `size0`, and reads "Size 1".
+    /// Records an error message for a field. `name` may include a row: `size/0` is the input
+    /// `size0`, labelled "Size 1".
     pub(crate) fn add(&mut self, name: &str, detail: String) {
         self.0.push(FieldErrorBody { pointer: format!("/{name}"), detail, ..Default::default() });
     }
 
-    /// The value, or `None` after recording why there is none.
+    /// Returns the value in `read`, or records its error for the field `name` and returns `None`.
     pub(crate) fn check<T>(&mut self, name: &str, read: Result<T, String>) -> Option<T> {
         read.map_err(|detail| self.add(name, detail)).ok()
     }
 
-    /// A refusal, unless all fields are valid.
+    /// Fails with a validation error that lists the recorded field errors, if there are any.
     pub(crate) fn finish(self, v: &Visit) -> Result<(), PageError> {
         if self.0.is_empty() {
             return Ok(());
@@ -39,12 +40,13 @@ impl Errors {
     }
 }
 
-/// The refusal of a form for one field.
+/// Creates a form validation error for the field `name`.
 pub(crate) fn invalid(v: &Visit, name: &str, detail: String) -> PageError {
     PageError::Refused(Box::new(Problem::field(&text!(v, "error-invalid-form"), name, detail)))
 }
 
-/// A count such as `2` or `1,000`.
+/// Parses a count such as `2` or `1,000`, which must be in `range`. The error is a message for the
+/// user.
 pub(crate) fn count<T>(v: &Visit, typed: &str, range: RangeInclusive<T>) -> Result<T, String>
 where
     T: TryFrom<u64> + PartialOrd + ToString,
@@ -55,7 +57,8 @@ where
     })
 }
 
-/// A text as the shop stores it.
+/// Normalises a typed text for storage. Fails with a message for the user if it is empty, too long
+/// or has forbidden characters.
 pub(crate) fn clean(
     v: &Visit,
     typed: &str,
@@ -69,13 +72,15 @@ pub(crate) fn clean(
     })
 }
 
-/// A yes or a no.
+/// Parses a form field as yes or no. Returns `None` if it is blank, and a message for the user if
+/// it is invalid.
 pub(crate) fn flag(v: &Visit, name: &str) -> Result<Option<bool>, String> {
     let read = v.optional_form_value(name).map(|typed| flag::read(&typed));
     read.transpose().map_err(|_| text!(v, "field-flag"))
 }
 
-/// The number in a hidden field, which the page itself has written.
+/// Parses the number in a hidden form field, or returns `None` if it is blank. The error for an
+/// invalid value asks the user to reload the page.
 pub(crate) fn hidden_number<T: TryFrom<u64>>(
     v: &Visit,
     name: &str,

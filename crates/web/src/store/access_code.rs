@@ -8,19 +8,19 @@ use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
 use crate::visit::{ACCESS_CODE, Visit};
 
-/// The field, with the code of the link or of the refused form.
+/// Renders the access code input, prefilled from the URL or the submitted form.
 pub(super) fn field(v: &Visit) -> Markup {
     let code = v.access_code().unwrap_or_default();
     form::field(v, &text!(v, "access-code-label"), ACCESS_CODE, "text", &code, "one-time-code")
 }
 
-/// Carries the code of this request into the form that follows it.
+/// Renders this request's access code as a hidden input, if there is one.
 pub(super) fn kept(v: &Visit) -> Markup {
     html! { @if let Some(code) = v.access_code() { (hidden(ACCESS_CODE, &code)) } }
 }
 
-/// Asks for the code, and then resubmits the refused form. A refusal is stored under its
-/// idempotency key, so the form gets a new key.
+/// Builds the page that asks for a missing or refused access code, with a form that repeats the
+/// refused request. A refusal is stored under its idempotency key, so the form gets a new key.
 pub(crate) fn ask_again(v: &Visit, problem: &Problem) -> Page {
     let was_typed = v.access_code().is_some();
     let title =

@@ -85,7 +85,8 @@ pub(super) fn form(v: &Visit, order: &OrderBody, page: &str) -> Markup {
     }
 }
 
-/// Commits the buyer to the total that the page showed.
+/// Turns a reservation into a binding order at the total that the page showed, and redirects to the
+/// order. If the total has changed, redirects back with a notice.
 pub(super) async fn commit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let amount = form::hidden_number(v, "total")?.unwrap_or_default();
     let expected_total = Some(MoneyBody { amount, currency: v.form_value("currency").to_owned() });
@@ -107,7 +108,7 @@ pub(super) fn is_not_payable(error: &PageError) -> bool {
     )
 }
 
-/// Sends the buyer back to the page with the button, because the order's total is not the one that it showed.
+/// Redirects back to `page` with a notice that the order's total has changed.
 pub(super) fn total_changed(page: &str) -> Page {
     Page::Redirect(format!("{page}?changed=total"))
 }

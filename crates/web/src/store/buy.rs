@@ -29,7 +29,8 @@ use crate::{form, url};
 /// The field with the variants of the chosen colour. Without script, a size of another may still be checked.
 pub(super) const AMONG: &str = "among";
 
-/// The price that a page shows, for [`shown_subtotal`] and [`order`].
+/// Renders hidden inputs with the displayed price and `no_shipping`, which [`shown_subtotal`] and
+/// [`order`] read back.
 pub(super) fn price_fields(price: &MoneyBody, no_shipping: bool) -> Markup {
     html! {
         (hidden("price", &price.amount.to_string())) (hidden("currency", &price.currency))
@@ -37,7 +38,8 @@ pub(super) fn price_fields(price: &MoneyBody, no_shipping: bool) -> Markup {
     }
 }
 
-/// The price on the page, times the quantity. Only a page of release 0.1.0 sends none.
+/// Returns the unit price in the submitted form times `quantity`, or `None` if the form has no
+/// price, as in pages of release 0.1.0.
 pub(super) fn shown_subtotal(v: &Visit, quantity: u32) -> Result<Option<MoneyBody>, PageError> {
     let field = v.chosen_variant().map_or_else(|| "price".to_owned(), price_field_of);
     let Some(amount) = form::hidden_number::<i64>(v, &field)? else { return Ok(None) };
@@ -54,7 +56,8 @@ pub(super) fn quantity(v: &Visit) -> Result<u32, PageError> {
     form::count(v, &typed, 1..=LINE_QUANTITY_MAX).map_err(|why| form::invalid(v, "quantity", why))
 }
 
-/// The sale or product that a form names. A size picker names none until one is chosen.
+/// Returns the id of the sale or product chosen in the form. Without a valid choice, fails with a
+/// request to choose a variant.
 pub(super) fn target(v: &Visit) -> Result<&str, PageError> {
     Some(v.form_value("target"))
         .filter(|id| !id.is_empty() && v.form().get(AMONG).is_none_or(|all| all.contains(id)))
@@ -174,7 +177,8 @@ pub(super) fn price_changed(v: &Visit, old: &MoneyBody, new: &MoneyBody) -> Page
     )
 }
 
-/// Shows the new price, and asks again.
+/// Builds the page that shows the buyer the old and new subtotal, with a form to order at the new
+/// price.
 fn new_price_page(v: &Visit, quantity: u32, shown: &MoneyBody, subtotal: &MoneyBody) -> Page {
     let amount = subtotal.amount.checked_div(quantity.into()).unwrap_or_default();
     let price = MoneyBody { amount, currency: subtotal.currency.clone() };
@@ -207,8 +211,9 @@ pub(super) struct Destination {
     pub(super) country: String,
 }
 
-/// The buyer's default address, unless the shop does not deliver there. A click has no time to list
-/// and decrypt their addresses.
+/// Returns the id and country of the buyer's default address, or `None` if there is none or the
+/// shop does not deliver there. Tries a direct lookup first, because listing and decrypting
+/// addresses would slow a purchase.
 pub(super) async fn default_address(v: &Visit) -> Result<Option<Destination>, PageError> {
     let token = v.cookies.lock().access.clone().unwrap_or_default();
     let found = match v.host.default_address(&token).await {
@@ -253,7 +258,8 @@ pub(super) async fn post_with_address<T: Object>(
     }
 }
 
-/// At feature level 1, buyers without an address give one first, and come back.
+/// Turns an error about the delivery address into a redirect to the account's address form, and
+/// passes other errors on. Feature level 1 needs the address before the order.
 pub(super) fn ask_for_address(v: &Visit, error: PageError) -> Result<Page, PageError> {
     match error {
         PageError::Refused(problem) if problem.wants_address() => {

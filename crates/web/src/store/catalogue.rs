@@ -226,7 +226,8 @@ fn product_card(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Markup 
     }
 }
 
-/// The picture of a product, or its first letter. The name beside it says what it shows.
+/// Renders a product's picture, or the first letter of `name` if it has none. Screen readers skip
+/// it, because the name is shown beside it.
 pub(super) fn tile(v: &Visit, product: Option<&ProductBody>, name: &str, width: &str) -> Markup {
     html! {
         span.picture aria-hidden="true" {

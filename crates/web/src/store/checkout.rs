@@ -173,7 +173,8 @@ async fn has_refused(v: &Visit, id: &str) -> Result<bool, PageError> {
     Ok(order.payment.refusals.iter().any(|it| it.provider.as_str() == v.form_value("provider")))
 }
 
-/// The page with the provider's form.
+/// Shows an order's payment page, with the provider's form or the link for paying in the other
+/// shop.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = v.send(op::get_order(id)).await?;
     let payment = v.send(op::get_payment(&order.payment.id)).await?;

@@ -12,7 +12,9 @@ use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::{form, intent, url};
 
-/// Handles the result of a purchase, a waitlist entry or an addition to the cart.
+/// Post-processes the result of buying, joining a waitlist or adding to the cart. If a login is
+/// needed, saves the form and redirects to it. If another choice could succeed, shows the form
+/// again. Other results pass through.
 pub(super) async fn follow(v: &Visit, result: Result<Page, PageError>) -> Result<Page, PageError> {
     match result {
         Err(PageError::Unauthenticated) if can_wait(v) => {

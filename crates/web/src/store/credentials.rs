@@ -17,8 +17,9 @@ use crate::page::Page;
 use crate::problem::Problem;
 use crate::visit::Visit;
 
-/// Shows or submits the form of a change; `None` once the change is made. `request` builds the
-/// request from `current_password` and `sign_in_code`.
+/// Shows or submits the form for an account change that needs the password or a sign-in code.
+/// Returns the page to show, or `None` on success. `request` builds the API request from
+/// `current_password` and `sign_in_code`.
 pub(super) async fn change<T: DeserializeOwned>(
     v: &Visit,
     (title, button): (&str, &str),

@@ -63,7 +63,8 @@ pub(super) async fn own(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::private(text!(v, "room-check"), frame(v, sale.as_deref(), line, &content)))
 }
 
-/// The whole sale, unless its product has become a draft. A draw that took place stays public.
+/// Loads a sale, or its parent if `id` is a variant's sale. Returns `None` if it is not found, as
+/// when its product has become a draft.
 async fn visible_sale(v: &Visit, id: &str) -> Result<Option<Arc<SaleBody>>, PageError> {
     match load::whole_sale(v, id).await {
         Err(error) if error.is_missing() => Ok(None),
@@ -207,7 +208,8 @@ fn draw_steps(v: &Visit, draw: &DrawBody) -> Markup {
     }
 }
 
-/// What the waiting room has kept in this browser, if anything.
+/// Renders the step of the draw check that uses the draw and receipt saved in this browser, with
+/// links to download them. All of it is hidden until the script finds such data.
 fn witness_steps(v: &Visit) -> Markup {
     let how = html! {
         span data-saved="before" hidden { (text!(v, "check-witness-before")) }

@@ -16,7 +16,8 @@ use crate::visit::Visit;
 
 const PATH: &str = "/account/email";
 
-/// The first step, which has a code mailed to the new address.
+/// Shows or submits the form for changing the account's e-mail address. On success, a code is
+/// mailed to the new address and the page asks for it.
 pub(super) async fn request(v: &Visit) -> Result<Page, PageError> {
     let email = v.form_value("email");
     let input = || field(v, &text!(v, "email-new-address"), "email", "email", email, "email");
@@ -42,7 +43,8 @@ fn code_page(v: &Visit, problem: Option<&Problem>) -> Page {
     form_page(v, &text!(v, "email-change"), problem, &form)
 }
 
-/// Changes the address, if the code is right.
+/// Confirms a change of e-mail address with the submitted code, and redirects to the account. Shows
+/// the form again if the code is refused.
 pub(super) async fn confirm(v: &Visit) -> Result<Page, PageError> {
     let (email, code) = (v.form_value("email").to_owned(), v.form_value("code").to_owned());
 

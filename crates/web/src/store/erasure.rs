@@ -13,7 +13,7 @@ use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
 use crate::visit::Visit;
 
-/// Explains erasure, and asks for confirmation.
+/// Shows the page that explains erasing the account and asks for confirmation.
 pub(super) async fn ask(v: &Visit) -> Result<Page, PageError> {
     page(v, None).await
 }

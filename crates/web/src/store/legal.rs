@@ -12,7 +12,8 @@ use crate::visit::Visit;
 
 const PAGES: [&str; 4] = ["terms", "privacy", "returns", "seller"];
 
-/// The title of a page, if the profile has something for it.
+/// Returns the translated title of a legal page such as `terms`, or `None` if the shop has no
+/// content for it.
 fn title(v: &Visit, name: &str) -> Option<String> {
     let (pages, seller) = (&v.shop.details.pages, &v.shop.details.seller);
     match name {
@@ -45,12 +46,13 @@ pub(crate) fn page(v: &Visit, name: &str) -> Result<Page, PageError> {
     Ok(Page::public(title, body))
 }
 
-/// A link to a page, if it is set.
+/// Renders a link to the legal page `name`, or returns `None` if the shop has no content for it.
 pub(super) fn link(v: &Visit, name: &str) -> Option<Markup> {
     title(v, name).map(|title| html! { a href={ "/legal/" (name) } { (title) } })
 }
 
-/// The end of every page of the storefront.
+/// Renders the storefront's footer: the seller's name, custom and legal links, and the language
+/// buttons.
 pub(crate) fn footer(v: &Visit) -> Markup {
     let withdrawal = v
         .shop
@@ -77,7 +79,7 @@ pub(crate) fn footer(v: &Visit) -> Markup {
     }
 }
 
-/// Who sells, and how to reach them.
+/// Renders the seller's postal address, contact details and registration numbers.
 pub(crate) fn seller(v: &Visit, seller: &SellerBody) -> Markup {
     let SellerBody { email, phone, registration, .. } = seller;
     html! {
@@ -92,7 +94,7 @@ pub(crate) fn seller(v: &Visit, seller: &SellerBody) -> Markup {
     }
 }
 
-/// Where a return goes, as far as the profile says.
+/// Renders the seller's address for returns and a link to the returns policy, each if it is set.
 pub(super) fn return_address(v: &Visit) -> Markup {
     html! {
         @if v.shop.details.seller.address.is_some() {

@@ -21,12 +21,14 @@ pub(crate) fn cache_key(v: &Visit) -> Option<Key> {
     Some((form.finish(), Default::default(), v.locale, v.shop.details.version))
 }
 
-/// Whether the page of this error says "sold out", and nothing about the buyer.
+/// Checks whether the error is a final `sold_out`, whose page is the same for all buyers and can be
+/// shared.
 pub(crate) fn is_shared(error: &PageError) -> bool {
     matches!(error, PageError::Refused(it) if it.code == Code::SoldOut && !it.retryable)
 }
 
-/// `Some` if the node refuses this buyer's click as sold out.
+/// Checks whether the submitted purchase is sold out, without placing an order. Returns `Some` if
+/// so, and `None` if the form needs normal handling.
 pub(crate) async fn refuse(v: &Visit) -> Option<()> {
     let (target, quantity) = (buy::target(v).ok()?, buy::quantity(v).ok()?);
     let sale = target.parse().map(PoolId::Sale);

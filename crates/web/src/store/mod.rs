@@ -38,7 +38,7 @@ use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
 
-/// Whether a form at this path races for units or places.
+/// Checks whether a form posted to this path places an order or joins a waitlist.
 pub(super) fn is_purchase(path: &str) -> bool {
     matches!(path.trim_matches('/'), "orders" | "places" | "wishlist/orders")
 }

@@ -57,7 +57,8 @@ fn form(v: &Visit, name: &str, next: &str, more: &Markup) -> Markup {
     }
 }
 
-/// Asks for a name if the order has a ticket or the like, and nothing else tells the shop whose it is.
+/// Renders a form that asks for the buyer's name if the order has items that need no shipping, such
+/// as tickets, and neither the account nor an address gives a name. Otherwise renders nothing.
 pub(super) async fn request(v: &Visit, order: &OrderBody) -> Markup {
     let has_ticket =
         order.lines.iter().zip(units_of(order)).any(|(line, units)| line.no_shipping && units > 0);

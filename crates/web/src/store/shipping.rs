@@ -13,7 +13,8 @@ pub(super) fn fee_text(v: &Visit, fee: &MoneyBody) -> String {
     if fee.amount == 0 { text!(v, "costs-free") } else { money(v, fee) }
 }
 
-/// Names the fee for a country, and the subtotal from which it is free.
+/// Renders the label for the shipping fee to a country, with the threshold for free shipping if
+/// there is one.
 pub(super) fn label(v: &Visit, country: &str) -> Markup {
     html! {
         @if let Some(rule) = v.shop.details.shipping_rule(country) {
@@ -22,13 +23,14 @@ pub(super) fn label(v: &Visit, country: &str) -> Markup {
     }
 }
 
-/// The subtotal from which a rule has no fee, if there is one.
+/// Renders a shipping rule's threshold for free shipping, or nothing if it has no threshold or no
+/// fee.
 pub(super) fn free_from(v: &Visit, rule: &ShippingRuleBody) -> Markup {
     let least = rule.free_from.as_ref().filter(|_| rule.fee.amount > 0);
     html! { @if let Some(least) = least { span.term { (text!(v, "costs-free-from", amount = money(v, least))) } } }
 }
 
-/// A subtotal with its fee.
+/// Adds a shipping fee to a subtotal.
 pub(super) fn total(subtotal: &MoneyBody, fee: &MoneyBody) -> MoneyBody {
     MoneyBody { amount: subtotal.amount.saturating_add(fee.amount), ..subtotal.clone() }
 }

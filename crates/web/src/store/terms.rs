@@ -14,7 +14,8 @@ use crate::format::{money, time};
 use crate::visit::Visit;
 use crate::words::{SLOT, fill, word};
 
-/// When a product ships, and whether it can be returned.
+/// Renders a product's terms: its pre-order date, whether it can be returned, and any limit on
+/// canceling.
 pub(super) fn of_product(v: &Visit, product: &ProductBody) -> Markup {
     html! {
         @if let Some(date) = &product.ships_from { (pre_order(v, date, product.no_shipping)) }
@@ -63,7 +64,8 @@ fn pre_order(v: &Visit, date: &str, no_shipping: bool) -> Markup {
     }
 }
 
-/// Limits on canceling a paid order. By default it can be canceled until it is shipped.
+/// Renders a note that a paid order can never be canceled, or only `until` a given time. Renders
+/// nothing if neither applies.
 fn cancellation(v: &Visit, is_never: bool, until: Option<&str>) -> Markup {
     html! {
         @if is_never && v.shop.level.has(Feature::CancellationTerms) { strong.term { (text!(v, "terms-not-cancelable")) } }
@@ -90,7 +92,8 @@ pub(super) fn of_entry(
     }
 }
 
-/// The terms on which an entry would be served now.
+/// Renders the terms that a waitlist entry's order would have now, such as the price, the shipping
+/// fee and the time to pay.
 fn current(
     v: &Visit,
     entry: &WaitlistEntryBody,

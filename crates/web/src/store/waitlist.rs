@@ -30,7 +30,7 @@ pub(super) fn has_room(sale: &SaleBody) -> bool {
     sale.opening.is_draw() || (sale.waitlist && sale.admit_per_second.is_some())
 }
 
-/// Joins a waitlist.
+/// Handles the form that joins a waitlist or enters a draw.
 pub(super) async fn join(v: &Visit) -> Result<Page, PageError> {
     let (target, room) = (target(v)?, v.form_value(ROOM_FIELD));
     if v.is_resumed
@@ -62,7 +62,8 @@ pub(super) async fn join(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// Creates an entry, with the buyer's default address or one to be given later.
+/// Adds the buyer to the waitlist or draw of `target`, with their default address or one to be
+/// given later.
 pub(super) async fn enter(
     v: &Visit,
     target: &str,

@@ -95,7 +95,8 @@ impl Visit {
         self.send(request.key(self.form_value("key"))).await
     }
 
-    /// Like [`Self::send`], and cheaper for the routes that a crowd uses.
+    /// Sends an API request as the logged-in user. Unlike [`Self::send`], skips JSON encoding if
+    /// the route can return its response as a Rust value.
     pub(crate) async fn send_typed<T: Object>(
         &self,
         request: Request<T>,
@@ -110,8 +111,8 @@ impl Visit {
         self.is_caught_up.store(self.host.catch_up(seen).await, Ordering::Relaxed);
     }
 
-    /// Reads something of the logged-in user. After [`Self::catch_up`], the leader is asked only if
-    /// this node does not have it.
+    /// Sends an API read as the logged-in user. After [`Self::catch_up`], reads locally first, and
+    /// repeats the read with normal consistency only on 404.
     pub(crate) async fn read_own<T: Object>(
         &self,
         request: Request<T>,
@@ -167,7 +168,7 @@ impl Visit {
         }
     }
 
-    /// Reads something with its `ETag`, to edit it.
+    /// Reads an object linearizably as the logged-in user, and returns it with its `ETag`.
     pub(crate) async fn get_with_etag<T: DeserializeOwned>(
         &self,
         request: Request<T>,
@@ -175,12 +176,12 @@ impl Visit {
         self.api(true).send_tagged(request.linearizable()).await
     }
 
-    /// Reads something public that is not JSON.
+    /// Sends an API request without a token, and returns the raw response body.
     pub(crate) async fn get_bytes(&self, request: Request<Document>) -> Result<Bytes, PageError> {
         Ok(self.api(false).exchange(request.call).await?.into_body())
     }
 
-    /// Begins to read a file of any size as the logged-in user.
+    /// Sends an API request as the logged-in user, and returns the response body as a stream.
     pub(crate) async fn get_stream<T>(&self, request: Request<T>) -> Result<Body, PageError> {
         Ok(self.api(true).open(&request.call).await?.into_body())
     }
@@ -197,7 +198,8 @@ impl Visit {
         self.cookies.lock().device.clone()
     }
 
-    /// Logs the browser in.
+    /// Stores a login's session and device tokens in cookies, and marks this request as a new
+    /// login.
     pub(crate) fn log_in(&self, login: &LoginBody) {
         let mut cookies = self.cookies.lock();
         cookies.keep(&login.tokens);
@@ -216,7 +218,8 @@ impl Visit {
         BrowserTokens { access: cookies.access.clone(), refresh: cookies.refresh.clone() }
     }
 
-    /// Ends the session, here and in the browser.
+    /// Closes the session through the API and clears its cookies. The cookies are cleared even if
+    /// the call fails.
     pub(crate) async fn log_out(&self) {
         let has_session = self.cookies.lock().refresh.is_some();
         if has_session && self.send(op::log_out()).await.is_err() {
@@ -226,12 +229,12 @@ impl Visit {
         self.cookies.lock().clear_intent();
     }
 
-    /// Logs the browser out of a session that has ended.
+    /// Clears the session's cookies, without calling the API.
     pub(crate) fn forget_session(&self) {
         self.cookies.lock().clear();
     }
 
-    /// The `Set-Cookie` headers of the response.
+    /// Appends a `Set-Cookie` header for each cookie that this request has changed.
     pub(crate) fn set_cookies(&self, headers: &mut HeaderMap) {
         for cookie in self.cookies.lock().changes() {
             headers.append(header::SET_COOKIE, cookie.clone());
@@ -257,7 +260,8 @@ impl Visit {
         self.open(call, Some(&token), accept).await
     }
 
-    /// Gives the session new tokens.
+    /// Exchanges the refresh token for new tokens, stores them in cookies and returns the access
+    /// token. If the API rejects the token, clears the session and fails with `Unauthenticated`.
     pub(crate) async fn refresh_session(&self) -> Result<String, PageError> {
         let token = self.cookies.lock().refresh.clone().ok_or(PageError::Unauthenticated)?;
         let body = RefreshRequest { refresh_token: token };

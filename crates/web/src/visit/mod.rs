@@ -66,7 +66,8 @@ pub(super) struct Visit {
 }
 
 impl Visit {
-    /// Reads a request. Forms of other sites are refused.
+    /// Builds the context for a page request, with its cookies, language and form. The error is the
+    /// response to send, for example for a cross-site form or an unsupported method.
     pub(super) async fn from_request(
         pages: &Pages,
         request: Request<Body>,
@@ -145,7 +146,8 @@ impl Visit {
         self.role.is_some() && self.may(firstcome_api_types::op::clear_restored_alarm::OPERATION)
     }
 
-    /// Finds out the role, and renews the session if that is needed for it.
+    /// Looks up and stores the visitor's role, renewing the session if the access token no longer
+    /// works.
     pub(super) async fn learn_role(&mut self) {
         let tokens = self.tokens();
         self.role = self.host.role(&tokens.access.unwrap_or_default()).await;
@@ -164,7 +166,8 @@ impl Visit {
             && self.locale != language::of(&self.shop, &self.uri, &self.headers, None)
     }
 
-    /// Continues as if the browser had sent this form.
+    /// Replaces this request's URI and form with those saved before a login, and marks it as
+    /// resumed.
     pub(super) fn resume(&mut self, action: Uri, form: Form) {
         (self.uri, self.form, self.is_resumed) = (action, form, true);
     }
@@ -175,7 +178,7 @@ impl Visit {
         self.headers.contains_key("x-manual-redirect")
     }
 
-    /// Whether the browser loads the page in case somebody opens it.
+    /// Checks whether the request's headers mark it as a browser prefetch.
     pub(super) fn is_prefetch(&self) -> bool {
         let purpose = self.headers.get("sec-purpose").or_else(|| self.headers.get("purpose"));
         purpose.is_some_and(|it| it.as_bytes().starts_with(b"prefetch"))
@@ -214,7 +217,7 @@ impl Visit {
         self.form.get(field).map_or("", |text| blank::trim(text))
     }
 
-    /// What was entered in a field, unless that is nothing.
+    /// Returns a form field's trimmed value, or `None` if it is missing or blank.
     pub(super) fn optional_form_value(&self, field: &str) -> Option<String> {
         Some(self.form_value(field)).filter(|text| !text.is_empty()).map(str::to_owned)
     }
@@ -224,7 +227,7 @@ impl Visit {
         self.errors.get_or_init(|| problem.inputs());
     }
 
-    /// What the refusal says of one input.
+    /// Returns the recorded error messages for one form input.
     pub(super) fn errors_of<'v>(&'v self, input: &'v str) -> impl Iterator<Item = &'v str> {
         let all = self.errors.get().into_iter().flatten();
         all.filter(move |(name, _)| name == input).map(|(_, why)| why.as_str())
@@ -252,12 +255,14 @@ impl Visit {
             .or_else(|| is_offer.then(|| self.query_param("code"))?)
     }
 
-    /// A page of an offer, with a chosen variant and the access code of this request.
+    /// Adds the chosen variant and this request's access code, if any, to the URL of a sale's or
+    /// product's page.
     pub(super) fn offer_url(&self, page: &str, variant: Option<&str>) -> String {
         url::with_code(url::with_variant(page, variant), self.access_code().as_deref())
     }
 
-    /// The unread body of a form with a file, and its content type.
+    /// Takes the unread body of a file upload, with its content type. Returns `None` if there is
+    /// none or it was already taken.
     pub(super) fn take_upload(&self) -> Option<(Body, &str)> {
         let media = self.headers.get(header::CONTENT_TYPE)?.to_str().ok()?;
         Some((self.upload.lock().take()?, media))
@@ -270,8 +275,8 @@ impl Visit {
         pairs.find_map(|(_, value)| blank::filled(&value).map(str::to_owned))
     }
 
-    /// Requests the page of a list that the URL's cursor names, with whichever of these `filters`
-    /// the URL has.
+    /// Adds `limit` to an API list request, along with the cursor and the named `filters` from this
+    /// page's URL.
     pub(super) fn page<T>(
         &self,
         list: operation::Request<List<T>>,

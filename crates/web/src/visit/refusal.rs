@@ -11,7 +11,8 @@ use crate::field_error;
 use crate::problem::Problem;
 use crate::visit::Visit;
 
-/// Rewrites the title and the detail. `document` is the response, with the numbers of limits.
+/// Rewrites an API problem's title and detail for display on a web page. `document` is the raw JSON
+/// response, from which limits are read.
 pub(super) fn reword(v: &Visit, problem: &mut Problem, document: &[u8]) {
     if let Some(title) = title(v, problem.code) {
         problem.body.title = title;
@@ -24,7 +25,7 @@ pub(super) fn reword(v: &Visit, problem: &mut Problem, document: &[u8]) {
     problem.body.detail = detail.filter(|_| problem.code != Code::ValidationFailed);
 }
 
-/// Rewrites the invalid fields.
+/// Replaces the messages of a problem's field errors with sentences in the visitor's language.
 pub(super) fn reword_fields(v: &Visit, problem: &mut Problem) {
     for error in &mut problem.body.errors {
         error.detail = field_error::sentence(v.locale, v.path(), error);
@@ -91,7 +92,8 @@ fn for_buyers(v: &Visit, code: Code) -> Option<String> {
     })
 }
 
-/// A limit that was hit, with its number.
+/// Returns the message for an error about an exceeded limit, with the number from the JSON in
+/// `document`. Returns `None` for other codes.
 fn limit(v: &Visit, code: Code, document: &[u8]) -> Option<String> {
     let member = |name: &str| serde_json::from_slice::<Value>(document).ok()?[name].as_u64();
     Some(match code {
@@ -112,7 +114,8 @@ fn limit(v: &Visit, code: Code, document: &[u8]) -> Option<String> {
     })
 }
 
-/// How long to wait. The title says why.
+/// Returns the sentence that tells the visitor when to retry, or `None` if the problem is not about
+/// throttling or a temporary outage.
 fn wait(v: &Visit, problem: &Problem) -> Option<String> {
     Some(match (problem.code, problem.retry_after) {
         (Code::LoginThrottled | Code::EmailCodeTooSoon | Code::EmailCodeTooMany, Some(seconds)) => {

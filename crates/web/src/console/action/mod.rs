@@ -57,7 +57,8 @@ pub(super) fn render(v: &Visit, path: &str, next: &str, given: &Markup, values: 
     if action.unfolds() { unfolding(&action.label, &form) } else { form }
 }
 
-/// The form alone, for a page that is about nothing else.
+/// Renders the form of the console action at `path`, without the button that normally expands it.
+/// `given` is extra markup, and `values` prefills the inputs. Panics for an unknown action.
 pub(super) fn unfolded(
     v: &Visit,
     path: &str,
@@ -136,7 +137,8 @@ pub(super) async fn after_conflict(v: &Visit, path: &str) -> Result<Page, PageEr
     conflict::page(v, &action.label, |order| action.as_typed(v, path, &conflict::seen(order))).await
 }
 
-/// Sends a form to the API, and returns the response.
+/// Converts the submitted form of the console action at `path` to an API request, sends it and
+/// returns the response.
 pub(super) async fn send<T: DeserializeOwned>(v: &Visit, path: &str) -> Result<T, PageError> {
     let currency = v.optional_form_value("currency").or_else(|| v.shop.details.currency.clone());
     let Action { operation, required, optional, .. } =

@@ -50,7 +50,7 @@ struct Edit {
     note: Option<String>,
 }
 
-/// The link to the form, on the page of an object.
+/// Renders the "Edit" link for the current page's object, if the visitor may edit it.
 pub(super) fn button(v: &Visit) -> Markup {
     let object: Vec<_> = v.path().split('/').skip(2).take(2).collect();
     html! { @if fields(&object).is_some_and(|it| v.may(it.0)) { a.button.quiet href={ (v.path()) "/edit" } { (word(v, "edit")) } } }
@@ -89,7 +89,8 @@ async fn has_entries(v: &Visit, sale: &SaleBody) -> Result<bool, PageError> {
     Ok(line.lines.iter().any(|line| line.entries > 0))
 }
 
-/// The fields of a sale that can be changed now, and why others cannot.
+/// Returns the fields of a sale that can be edited now, and an optional note on why others are
+/// locked. `is_entered` says that its draw has entries.
 fn of_sale(
     v: &Visit,
     sale: &SaleBody,
@@ -211,7 +212,7 @@ impl Edit {
         html! { @if !rows.is_empty() { (table(v, ["changed_meanwhile", "value_now"], rows)) } }
     }
 
-    /// The form with the current values, or with what was typed.
+    /// Renders the edit form, filled with the submitted values or else the object's current ones.
     fn form(&self, v: &Visit, version: &str, shown: &str) -> Markup {
         let input = |field: &Field| {
             let text = field.typed_or(v, &self.current);

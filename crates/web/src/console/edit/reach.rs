@@ -29,7 +29,8 @@ pub(super) enum Subject {
 }
 
 impl Subject {
-    /// The sentences for the preview.
+    /// Returns the sentences that tell staff, before saving, which sales or buyers the changes in
+    /// `new` will affect.
     pub(super) async fn reach(&self, v: &Visit, new: &Changes) -> Result<Vec<String>, PageError> {
         match self {
             Self::Product(product) => of_product(v, product, new).await,

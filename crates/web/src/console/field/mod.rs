@@ -112,7 +112,7 @@ pub(super) fn entered(
 }
 
 impl Field {
-    /// The name of its input.
+    /// Returns the `name` attribute of this field's HTML input.
     pub(super) const fn name(self) -> &'static str {
         if matches!(self.1, Kind::Percent) { "tax_percent" } else { self.0 }
     }
@@ -123,12 +123,13 @@ impl Field {
         matches!(self.1, Kind::Number | Kind::NumberOr(_)) && self.0.ends_with("_seconds")
     }
 
-    /// Whether the form of this request has it.
+    /// Checks whether the submitted form contains this field.
     pub(super) fn is_sent(self, v: &Visit) -> bool {
         v.form().contains_key(self.name())
     }
 
-    /// Its value in an object of the API.
+    /// Returns this field's value in an API object, following a dotted name into nested objects. A
+    /// missing value is `null`.
     pub(super) fn of(self, object: &Value) -> &Value {
         self.0.split('.').fold(object, |outer, name| &outer[name])
     }

@@ -70,7 +70,8 @@ fn upload_form(v: &Visit, what: &str, same_name: &str) -> Markup {
     }
 }
 
-/// Checks a file, or imports one that was checked.
+/// Handles the upload of a product or shipment file: previews the import, or runs it after the
+/// preview.
 pub(super) async fn submit(v: &Visit, what: &str) -> Result<Page, PageError> {
     if !matches!(what, "products" | "shipments") {
         return Err(PageError::NotFound);
@@ -141,7 +142,7 @@ pub(super) async fn submit(v: &Visit, what: &str) -> Result<Page, PageError> {
     }
 }
 
-/// The errors of a file, whose pointers are `/lines/LINE/COLUMN`.
+/// Renders an import's errors as a table of line, column and message.
 fn wrong_lines(v: &Visit, problem: &Problem) -> Markup {
     let rows = problem.errors.iter().map(|error| {
         let mut place = error.pointer.split('/').skip(2);
@@ -197,7 +198,7 @@ fn carried(file: &[u8]) -> Markup {
     }
 }
 
-/// What was skipped or ignored.
+/// Renders an import's notes on lines, and the sheets and columns that it ignored.
 fn notes(v: &Visit, done: &ImportBody) -> Markup {
     let notes = done.notes.iter().filter(|note| !note.lines.is_empty());
     let rows = notes.clone().map(|note| {
@@ -216,7 +217,8 @@ fn notes(v: &Visit, done: &ImportBody) -> Markup {
     }
 }
 
-/// What the lines do. Those that overwrite something come first, so that a long list still shows them.
+/// Renders a table of what an import does with each line. Lines that overwrite data come first,
+/// because a long table is truncated.
 fn lines(v: &Visit, done: &ImportBody) -> Markup {
     let mut lines: Vec<_> = done.lines.iter().collect();
     lines.sort_by_key(|line| line.changed.is_empty());

@@ -30,7 +30,7 @@ pub(super) fn empty(v: &Visit, product: Option<&ProductBody>, now: &str) -> Mark
     Form { v, product, value: &value }.render(&new_key())
 }
 
-/// The form of this request, as it was filled in.
+/// Renders the form for a new drop again, filled with the submitted values.
 pub(super) fn as_sent(v: &Visit, product: Option<&ProductBody>, key: &str) -> Markup {
     Form { v, product, value: &|name| v.form_value(name).to_owned() }.render(key)
 }

@@ -119,7 +119,8 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// Gives the product its variants, their pictures and the sale, and then its final flags.
+/// Completes a new drop for a stored product: creates the planned variants, their pictures and the
+/// sale, then sets the product's flags. Returns the sale.
 async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, PageError> {
     let (product, version) = v.get_with_etag(op::get_product(product_id)).await?;
     let is_new = matches!(plan.subject, Subject::New(_));

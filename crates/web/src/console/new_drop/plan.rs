@@ -266,12 +266,14 @@ fn window(
     (opens_at, closes_at)
 }
 
-/// The time to pay in a draw, unless staff name one.
+/// Returns the default time that draw winners have to pay, in seconds: the shop's setting, but at
+/// least `DRAW_PAY_WITHIN_SECONDS`.
 pub(super) fn draw_seconds(v: &Visit) -> i64 {
     DRAW_PAY_WITHIN_SECONDS.max(v.shop.pay_within_seconds)
 }
 
-/// The time to pay in seconds; `None` for the shop's setting.
+/// Reads the time to pay from the form, in seconds. If it is blank, a draw gets its default and
+/// other sales get `None`, which means the shop's setting. Invalid input is recorded in `errors`.
 fn time_to_pay(v: &Visit, is_draw: bool, errors: &mut Errors) -> Option<i64> {
     let Some(typed) = v.optional_form_value(PAY_WITHIN.0) else {
         let seconds = errors.check(PAY_SECONDS.0, PAY_SECONDS.entered(v, None))?.as_i64();

@@ -69,7 +69,8 @@ impl Kind {
         [Self::List, Self::Single].into_iter().find(|kind| kind.word() == word)
     }
 
-    /// The field under its label, with this text in it.
+    /// Renders a labelled picture upload field. `text` is the encoded value with its current
+    /// pictures.
     pub(super) fn input(self, v: &Visit, name: &str, label: &str, text: &str) -> Markup {
         let (choose, hint) = match self {
             Self::List => (text!(v, "pictures-add"), text!(v, "pictures-hint", count = IMAGES_MAX)),
@@ -128,7 +129,7 @@ impl Kind {
         }
     }
 
-    /// A value of the API as the text of the field.
+    /// Encodes the API's picture list or picture id as this form field's text value.
     pub(super) fn text(self, value: &Value) -> String {
         match self {
             Self::List => self.join(&Vec::<Picture>::deserialize(value).unwrap_or_default()),
@@ -136,7 +137,8 @@ impl Kind {
         }
     }
 
-    /// What was entered, for the API. Fails if a file that was chosen could not be added.
+    /// Returns a picture field's submitted value as JSON for the API. Fails if a chosen file could
+    /// not be added.
     pub(super) fn entered(self, v: &Visit, name: &str) -> Result<Value, PageError> {
         let why = refusals(v, name);
         if !why.is_empty() {

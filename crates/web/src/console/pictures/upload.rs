@@ -26,8 +26,9 @@ const READ_TIME: Duration = Duration::from_mins(3);
 /// Each form is in memory until its files are stored.
 static FORMS: Semaphore = Semaphore::const_new(4);
 
-/// Prepares a console form for its page. If a file cannot be added, the rest of the form is kept
-/// and the field says why.
+/// Preprocesses a submitted console form: reads its multipart body, uploads the chosen pictures and
+/// updates the picture fields. If a file cannot be added, the rest of the form is kept and the
+/// field says why.
 pub(crate) async fn receive(v: &mut Visit) -> Result<(), PageError> {
     // An import reads its file itself.
     let is_import = v.path().starts_with("/console/imports/");
@@ -107,7 +108,7 @@ fn kept(v: &Visit, name: &str, refusals: &mut Vec<String>) -> Vec<Picture> {
     rows.into_iter().map(|(_, picture)| picture).collect()
 }
 
-/// Uploads a file and appends it, or says why not.
+/// Uploads a picture and appends it to `pictures`. The error is a message for the user.
 async fn add(v: &Visit, part: &Part, pictures: &mut Vec<Picture>) -> Result<(), String> {
     let name = part.file_name.as_deref().unwrap_or_default().replace(char::is_control, " ");
     let file = name.as_str();

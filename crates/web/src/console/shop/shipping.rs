@@ -56,7 +56,8 @@ pub(super) fn rows(v: &Visit, shop: &ShopBody, keeps_typed: bool) -> Markup {
     }
 }
 
-/// The rules in the form of this request, with fees in `currency`; `None` if it has no such rows.
+/// Parses the shipping rules in the submitted form, with fees in `currency`, and records invalid
+/// cells in `errors`. Returns `None` if the form has no shipping table.
 pub(super) fn entered(
     v: &Visit,
     shop: &ShopBody,
@@ -97,7 +98,8 @@ pub(super) fn entered(
     Some(rules.collect())
 }
 
-/// The rows that were sent, without the empty ones.
+/// Returns the non-empty rows of the submitted shipping table (countries, fee, free from, tax
+/// rate), or `None` if the form has no such table.
 fn typed(v: &Visit) -> Option<Vec<[&str; 4]>> {
     let rows =
         (0..SHIPPING_RULES_MAX).map(|row| COLUMNS.map(|it| v.form_value(&format!("{it}{row}"))));
@@ -129,7 +131,8 @@ fn codes(v: &Visit, typed: &str) -> Result<Vec<&'static str>, String> {
     if codes.is_empty() { Err(text!(v, "field-required")) } else { Ok(codes) }
 }
 
-/// The countries of a row, spelled out.
+/// Converts a typed list of countries to their comma-separated names in the visitor's language.
+/// Returns `None` if the list is invalid.
 fn names(v: &Visit, typed: &str) -> Option<String> {
     let names: Vec<_> = codes(v, typed).ok()?.iter().map(|code| country_name(v, code)).collect();
     Some(names.join(", "))

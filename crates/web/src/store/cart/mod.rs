@@ -28,7 +28,7 @@ use crate::visit::{Visit, quantity_field_of};
 use crate::words::{SLOT, badge, fill};
 use crate::{form, url};
 
-/// The cart, which can be ordered as a whole.
+/// Shows the cart page, after updating the cart from the state of its last checkout.
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let last = v.cookies.lock().checkout.clone();
     if let Some(id) = last
@@ -182,7 +182,7 @@ fn row(v: &Visit, wish: &WishBody, product: Option<&ProductBody>, note: &Markup)
     }
 }
 
-/// The total, with the fee for a parcel to `country`.
+/// Renders the cart's total, with the subtotal and shipping fee if the fee for `country` is known.
 fn costs(v: &Visit, subtotal: &MoneyBody, country: Option<&str>) -> Markup {
     let fee = country.and_then(|country| v.shop.details.shipping_fee(country, subtotal));
     let total = fee.as_ref().map_or_else(|| subtotal.clone(), |fee| shipping::total(subtotal, fee));
@@ -198,7 +198,8 @@ fn costs(v: &Visit, subtotal: &MoneyBody, country: Option<&str>) -> Markup {
     }
 }
 
-/// What the items cost together, without shipping; `None` if they do not fit into one order.
+/// Sums the cart's items, without shipping. Returns `None` if the cart is empty, has too many lines
+/// for one order or mixes currencies, or if the sum overflows.
 fn total(items: &[WishBody]) -> Option<MoneyBody> {
     let currency = &items.first().filter(|_| items.len() <= LINES_MAX)?.unit_price.currency;
     let amount = items.iter().try_fold(0_i64, |sum, wish| {

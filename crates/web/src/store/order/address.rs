@@ -82,7 +82,8 @@ pub(super) async fn section(
     })
 }
 
-/// A form for any address, and a button for each other saved one.
+/// Renders the forms that set an order's delivery address: one to type it in, and a button for each
+/// other saved address.
 fn forms(
     v: &Visit,
     order: &OrderBody,

@@ -41,12 +41,13 @@ fn is_unshipped(order: &OrderBody) -> bool {
     matches!(order.status, OrderStatus::PaymentPending | OrderStatus::Paid)
 }
 
-/// Whether the provider is being asked for the money. Meanwhile the order cannot be changed.
+/// Checks whether the order's payment is being confirmed with the provider. Meanwhile the order
+/// cannot be changed.
 fn is_confirming(order: &OrderBody) -> bool {
     order.payment.status == PaymentStatus::Confirming
 }
 
-/// The customer's orders.
+/// Shows a page of the buyer's orders, and updates the browser's record of unfinished ones.
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let orders = v.send(v.page(op::list_orders(), 20, &[])).await?;
     for order in &orders.data {
@@ -80,7 +81,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::private(text!(v, "common-my-orders"), html! { div.column { (body) } }))
 }
 
-/// One order, and what can be done with it now.
+/// Shows the buyer's page for an order, or a 404 page that offers to switch accounts.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     match load(v, id).await {
         Ok(order) => page(v, &order, None).await,
@@ -89,7 +90,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// The link in a mail may be opened in a browser where somebody else is logged in.
+/// Builds an order's 404 page and removes the order from the browser's unfinished ones. The page
+/// offers to switch accounts, because a mailed link may be opened where somebody else is logged in.
 fn not_found(v: &Visit, id: &str) -> Page {
     v.cookies.lock().forget_unfinished(id);
     let title = text!(v, "order-not-found");
@@ -105,7 +107,8 @@ fn not_found(v: &Visit, id: &str) -> Page {
     Page::Html(HtmlPage { status: StatusCode::NOT_FOUND, ..HtmlPage::new(title, body) })
 }
 
-/// `refusal` is why the address form of this request was refused.
+/// Builds the buyer's page for an order, with its status, address, payment options and actions.
+/// `refusal` is the error to show if the submitted address form was refused.
 async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result<Page, PageError> {
     let is_confirming = is_confirming(order);
     let is_back_in_cart = super::cart::checkout::follow(v, order).await;

@@ -14,7 +14,8 @@ use crate::url;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// Whether the order was ever paid. Feature level 1 does not always record when.
+/// Checks whether an order has a receipt, which requires that it was paid in this shop at some
+/// point.
 pub(super) fn exists(order: &OrderBody) -> bool {
     match order.status {
         _ if order.external => false,

@@ -52,7 +52,8 @@ fn is_made_up_for(payment: &PaymentBody, position: usize, failed: &RefundBody) -
     is_retried || going_back >= payment.captures.iter().map(|it| i128::from(it.amount.amount)).sum()
 }
 
-/// Without a text by staff, the API gives a code, which says no more than the order's status.
+/// Checks whether a refund's reason is free text by staff, rather than one of the API's built-in
+/// codes.
 fn is_written_by_staff(reason: &str) -> bool {
     use RefundReason::{AtProvider, Canceled, Granted, Returned, Unwanted, Withdrawn};
     [Canceled, Returned, Unwanted, AtProvider, Granted, Withdrawn]

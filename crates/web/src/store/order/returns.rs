@@ -11,7 +11,8 @@ use crate::format::money;
 use crate::order_lines::{named, units_left};
 use crate::visit::Visit;
 
-/// Whether there is more than one unit to choose from.
+/// Checks whether the buyer can choose which units to return: partial returns are supported, and
+/// more than one unit is returnable.
 pub(super) fn has_choice(v: &Visit, order: &OrderBody) -> bool {
     v.shop.offers_field(op::return_order::OPERATION, "lines")
         && returnable(order).iter().sum::<u32>() > 1

@@ -13,7 +13,7 @@ use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 use firstcome_api_types::tracking;
 
-/// The status in a few words.
+/// Returns a short, translated description of an order's status for its buyer.
 pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
     // Level 1 does not record whether a timer set the status, but a tracking number came from staff.
     let is_unknown = order.number.is_none()

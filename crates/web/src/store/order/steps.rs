@@ -129,7 +129,8 @@ async fn cancel_restriction(v: &Visit, order: &OrderBody) -> Result<Option<Marku
     Ok((ms_until(v, until).await? <= 0).then(why))
 }
 
-/// A button for each step that can be taken now.
+/// Renders a button for each action that the buyer can take on the order now, such as canceling or
+/// returning it.
 pub(super) async fn buttons(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let bound = cancel_restriction(v, order).await?;
     // With the withdrawal function, the buyer's report only confirms what a timer has assumed.

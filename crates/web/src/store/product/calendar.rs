@@ -54,7 +54,8 @@ pub(in crate::store) async fn file(v: &Visit, id: &str) -> Result<Page, PageErro
     Ok(Page::Download { name: "sale.ics", body: Body::from(text) })
 }
 
-/// `2026-10-23T08:00:00.000Z` as `20261023T080000Z`.
+/// Converts a UTC time from RFC 3339 to the iCalendar format: `2026-10-23T08:00:00.000Z` becomes
+/// `20261023T080000Z`.
 fn instant(at: &str) -> String {
     at.get(..19).unwrap_or(at).replace(['-', ':'], "") + "Z"
 }
@@ -63,7 +64,8 @@ fn escaped(text: &str) -> String {
     text.replace('\\', "\\\\").replace(';', "\\;").replace(',', "\\,").replace('\n', "\\n")
 }
 
-/// Folds between characters, never inside one. No value may have a control character.
+/// Appends a line to an iCalendar file, dropping control characters and folding it at
+/// `LINE_BYTES_MAX` without splitting a character.
 fn push_folded(text: &mut String, line: &str) {
     let mut bytes = 0;
     for character in line.chars().filter(|it| !it.is_control()) {

@@ -11,7 +11,8 @@ use crate::format::money;
 use crate::store::{shipping, terms};
 use crate::visit::Visit;
 
-/// The price, and the tax that it includes. If shipping rules have rates, it names `country`.
+/// Renders an offer's price with a note on the included tax. The note names `country` if the tax
+/// rate depends on the destination.
 pub(super) fn price(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
     let rule = v.shop.details.shipping_rule(country).filter(|_| !product.no_shipping);
     html! {
@@ -39,7 +40,8 @@ fn tax_text(v: &Visit, product: &ProductBody, rule: Option<&ShippingRuleBody>) -
     Some(text!(v, "costs-includes-tax", rate = v.locale.percent(rate)))
 }
 
-/// Shipping to a country, the total with it, the limit per customer, the terms, and other fees.
+/// Renders the cost details on a product's page: shipping to `country`, the total, the limit per
+/// customer, the terms and the fees for other countries.
 pub(super) fn section(
     v: &Visit,
     product: &ProductBody,

@@ -59,7 +59,8 @@ fn disclose(sale: &mut SaleBody) {
     stocks.for_each(|stock| stock.disclose(&sale.disclosure));
 }
 
-/// Makes the page of a sale or product private, and puts the button that publishes it on top.
+/// Turns a draft's storefront page into a private preview for staff, with a banner for publishing
+/// it or returning to the console.
 fn as_preview(v: &Visit, product: &ProductBody, id: &str, page: Page) -> Page {
     let Page::Html(shown) = page else { return page };
     let console = format!("/console{}", url::page_of(id));

@@ -26,7 +26,8 @@ pub(in crate::store) fn timing(v: &Visit, sale: &SaleBody) -> Markup {
     }
 }
 
-/// The cached page does not know who has entered, so it links to one that does.
+/// Renders a sale's links: to the visitor's own entry, which the cached page cannot show, and where
+/// they apply to the calendar file and the draw check.
 pub(super) fn links(v: &Visit, sale: &SaleBody) -> Markup {
     let page = url::page_of(&sale.id);
     html! {

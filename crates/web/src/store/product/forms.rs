@@ -19,7 +19,8 @@ use crate::{form, url};
 /// The most units that a form offers.
 const QUANTITY_MAX: u32 = 10;
 
-/// Whichever forms the offer has now. `country` is where a parcel would go.
+/// Renders the forms that fit an offer's current state: to buy, add to the cart, enter the draw or
+/// join the waitlist. `country` is the shipping destination.
 pub(super) fn all(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
     html! {
         @if offer.is_collecting() { (draw_form(v, product, offer, country)) }

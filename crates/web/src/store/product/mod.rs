@@ -80,7 +80,8 @@ pub(super) async fn ready(v: &Visit, id: &str) -> Result<Page, PageError> {
     sale_page(v, &sale, &*load::product(v, &sale.product_id).await?, Some(&buyer)).await
 }
 
-/// A product. If only a sale has its units, this is the page of that sale.
+/// Shows a product's page, or that of its sale if it is only available there. A variant redirects
+/// to its parent.
 pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
     let product = load::product(v, id).await?;
     if let Some(parent) = &product.parent_id {

@@ -224,7 +224,7 @@ impl<'a> Offer<'a> {
         Ok(self)
     }
 
-    /// Whether buyers wait for the opening, to press a button then.
+    /// Checks whether the offer is a first-come sale that has not opened yet.
     pub(super) fn is_early(&self) -> bool {
         self.sale.is_some_and(|sale| sale.state == SaleState::Scheduled && !sale.opening.is_draw())
     }
@@ -234,7 +234,7 @@ impl<'a> Offer<'a> {
         self.ms_until_opening > 0 && self.sale.is_some_and(|sale| sale.state == SaleState::Paused)
     }
 
-    /// Whether buyers enter a draw.
+    /// Checks whether the offer is a sale with a draw that has not opened yet.
     pub(super) fn is_collecting(&self) -> bool {
         self.sale.is_some_and(|sale| sale.state == SaleState::Scheduled && sale.opening.is_draw())
     }
@@ -249,7 +249,8 @@ impl<'a> Offer<'a> {
         self.queued.iter().any(|it| it == id)
     }
 
-    /// Whether an order would be refused, whatever the size.
+    /// Checks whether nothing can be ordered directly: the offer is sold out, or each variant is
+    /// either gone or has a queue.
     pub(super) fn must_wait(&self) -> bool {
         let is_taken = |it: &Variant<'_>| it.is_gone || self.is_queued(it.id);
         let are_taken = !self.queued.is_empty() && self.variants.iter().all(is_taken);
@@ -304,7 +305,7 @@ impl<'a> Offer<'a> {
 }
 
 impl Variant<'_> {
-    /// The values of its options, such as `42`.
+    /// Joins this variant's option values into a label, such as `Red / 42`.
     pub(super) fn label(&self) -> String {
         self.options.values().map(String::as_str).collect::<Vec<_>>().join(" / ")
     }

@@ -13,7 +13,8 @@ use crate::store::order::status::why_canceled;
 use crate::url;
 use crate::visit::Visit;
 
-/// The title, and the content with its heading.
+/// Renders the waiting room for an entry that has ended, with or without an order. Returns the
+/// page's title and content.
 pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), PageError> {
     let (title, content) = match &entry.body.order_id {
         Some(order) => turn(v, entry, order).await?,

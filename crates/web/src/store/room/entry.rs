@@ -52,7 +52,8 @@ impl Entry {
         self.body.status == WaitlistEntryStatus::Waiting && self.sale.state != SaleState::Closed
     }
 
-    /// Whether it can move to another size. An access code would have to be typed again.
+    /// Checks whether this draw entry can switch to another variant. Sales with access codes do not
+    /// allow it, because the code would have to be typed again.
     pub(super) fn can_change(&self) -> bool {
         self.body.draw.is_some()
             && self.sale.variants.len() > 1

@@ -34,7 +34,7 @@ const REFRESH_SECONDS: u32 = 30;
 /// must not straddle the opening.
 const CHANGE_UNTIL_MS: i64 = 10_000;
 
-/// Shows an entry.
+/// Shows the waiting room page for a waitlist entry, or redirects to the entry that replaced it.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     v.catch_up(v.query_param("revision").and_then(|it| it.parse().ok()).unwrap_or(0)).await;
     let entry = match Entry::current(v, id).await {
@@ -82,7 +82,8 @@ pub(super) async fn was_not_drawn(v: &Visit, entry: &WaitlistEntryBody, sale: &S
     })
 }
 
-/// The check and the receipt, if the entry is in a draw.
+/// Renders a link to a draw entry's receipt and, with `has_check`, one to the page that verifies
+/// the draw. Renders nothing for other entries.
 fn draw_links(v: &Visit, entry: &WaitlistEntryBody, has_check: bool) -> Markup {
     html! { @if entry.draw.is_some() {
         p.links {
@@ -92,7 +93,8 @@ fn draw_links(v: &Visit, entry: &WaitlistEntryBody, has_check: bool) -> Markup {
     } }
 }
 
-/// Why the form that led here changed nothing.
+/// Renders the alert that the `notice` query parameter selects, which explains why joining or
+/// changing an entry failed.
 fn notice(v: &Visit) -> Markup {
     let text = match v.query_param("notice").as_deref() {
         Some("already") => text!(v, "error-already-waiting"),
@@ -121,7 +123,8 @@ pub(super) async fn find(v: &Visit, id: &str, rest: &str) -> Result<Page, PageEr
     Ok(Page::Html(HtmlPage { status: StatusCode::NOT_FOUND, ..HtmlPage::new(title, body) }))
 }
 
-/// Gives up an entry, or the one that replaced it.
+/// Removes the buyer's entry, or the one that replaced it, from its waitlist. Then redirects to
+/// `next` or to the account.
 pub(super) async fn leave(v: &Visit, id: &str) -> Result<Page, PageError> {
     match Entry::current(v, id).await {
         Ok(entry) => waitlist::give_up(v, &entry.body.id).await?,

@@ -13,7 +13,7 @@ use super::entry::Entry;
 use crate::format::number;
 use crate::visit::Visit;
 
-/// How many have entered, and for how many units.
+/// Renders the number of entries in a draw and the available units.
 pub(super) fn before_draw(v: &Visit, line: &WaitlistBody) -> Markup {
     html! {
         dl.facts {
@@ -100,7 +100,8 @@ fn units(v: &Visit, stock: &StockBody) -> Markup {
     }
 }
 
-/// Every sale discloses that nothing is left.
+/// Returns the number of available units, or `None` if the sale hides it. A sold-out sale always
+/// gives 0.
 fn available(stock: &StockBody) -> Option<u64> {
     let is_empty = stock.level == Some(StockLevel::None) || stock.state == Some(SaleState::SoldOut);
     stock.numbers.map(|it| it.available).or_else(|| is_empty.then_some(0))

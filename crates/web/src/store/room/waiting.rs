@@ -18,7 +18,8 @@ use crate::store::{load, polling, waitlist};
 use crate::url;
 use crate::visit::Visit;
 
-/// The title, and the content with its heading.
+/// Renders the waiting room for an entry that is still waiting in a draw or on a waitlist. Returns
+/// the page's title and content.
 pub(super) async fn view(
     v: &Visit,
     entry: &Entry,
@@ -92,7 +93,8 @@ pub(super) async fn view(
     Ok((heading.clone(), content))
 }
 
-/// Before the opening, a buyer can change their mind at no cost.
+/// Renders the forms that a draw entrant has before the opening: to switch variants, if possible,
+/// and to leave the draw.
 fn early_steps(v: &Visit, entry: &Entry) -> Markup {
     let (page, variants) = (url::place(&entry.body.id), &entry.sale.variants);
     html! {
@@ -116,7 +118,8 @@ fn early_steps(v: &Visit, entry: &Entry) -> Markup {
     }
 }
 
-/// The content of a `details` that gives up a place.
+/// Renders the content of a `<details>` element for leaving a waitlist: a warning that this is
+/// final, and a confirmation button.
 pub(super) fn leave_for_good(v: &Visit, id: &str) -> Markup {
     html! {
         summary { (text!(v, "room-leave-line")) }
