@@ -308,7 +308,7 @@ async fn shed(
     if route.budget == Budget::Purchase {
         shedder.queue_purchase().await;
     } else if caller.is_some_and(|it| it.is_staff() || route.budget == Budget::Payment) {
-        shedder.put_first();
+        shedder.note_top_priority();
     } else if caller.is_some() || route.operation.verb != Verb::Get {
         shedder.give_way();
     } else if route.is_polled && request.uri.query() == Some("consistency=local") {

@@ -156,7 +156,7 @@ fn rank(app: &App, caller: Option<Caller>) -> Priority {
         }
     });
     if matches!(rank, Ok(Priority::First(_))) {
-        app.options.shedder.put_first();
+        app.options.shedder.note_top_priority();
         standing::protect();
     }
     rank.unwrap_or(Priority::Watcher)

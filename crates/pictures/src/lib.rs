@@ -42,7 +42,7 @@ thread_local! {
 
 /// The file of one size.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Made {
+pub struct ResizedFile {
     /// Which size it is.
     pub size: Size,
     /// Its format.
@@ -84,7 +84,7 @@ impl Error {
 
 /// Creates the resized copies of a JPEG, PNG or WebP file, smallest first. Skips a size if the next
 /// larger file already fits that size's byte limit, or if it would save no more than a tenth.
-pub fn make_sizes(file: &[u8]) -> Result<Vec<Made>, Error> {
+pub fn make_sizes(file: &[u8]) -> Result<Vec<ResizedFile>, Error> {
     catching_panics(|| {
         let (source, mut sizes) = (Source::decode(file, &TARGETS[0])?, Vec::new());
         let mut larger_bytes = if source.is_original_usable { file.len() } else { usize::MAX };
@@ -118,7 +118,7 @@ fn catching_panics<T>(work: impl FnOnce() -> Result<T, Error> + UnwindSafe) -> R
 
 /// Scales and encodes a picture to fit the target's dimensions and, if possible, its byte limit.
 /// Reduces quality before resolution, because that is less visible on a dense screen.
-fn make(source: &Source, target: &Target) -> Result<Made, Error> {
+fn make(source: &Source, target: &Target) -> Result<ResizedFile, Error> {
     // No pure-Rust encoder of a lossy format with transparency is mature, so such files need more room.
     let bytes_max = if source.is_transparent() { 2 * target.bytes } else { target.bytes };
     let (mut width, mut height) = target.fit(source.dimensions());
@@ -127,7 +127,7 @@ fn make(source: &Source, target: &Target) -> Result<Made, Error> {
         let pixels = source.scaled(width, height)?;
         let (format, file) = encode::best_within(&pixels, source.is_lossless, bytes_max)?;
         if file.len() <= bytes_max || shrinks == SHRINKS_MAX {
-            return Ok(Made { size: target.size, format, width, height, file });
+            return Ok(ResizedFile { size: target.size, format, width, height, file });
         }
         // A file's size is roughly proportional to its pixels. Aiming a little lower saves another round.
         let percent = (8_500 * bytes_max / file.len()).isqrt().max(50);

@@ -38,7 +38,7 @@ fn jpeg(picture: &DynamicImage, prepare: impl FnOnce(&mut JpegEncoder<&mut Vec<u
 
 /// Returns the mean of 8 by 8 pixels at this position, which is given in percent of the width and
 /// height.
-fn colour_at(made: &Made, x: u32, y: u32) -> [u32; 4] {
+fn colour_at(made: &ResizedFile, x: u32, y: u32) -> [u32; 4] {
     let pixels = image::load_from_memory(&made.file).unwrap().into_rgba8();
     assert_eq!(pixels.dimensions(), (made.width, made.height));
     let (x, y) = (made.width * x / 100, made.height * y / 100);

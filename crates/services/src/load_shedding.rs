@@ -103,7 +103,7 @@ impl LoadShedder {
 
     /// Records a top-priority request, from staff or a buyer who has won units. For about a second,
     /// new purchases and reads then yield under load.
-    pub fn put_first(&self) {
+    pub fn note_top_priority(&self) {
         self.give_way();
         self.purchases_give_way.store(GIVE_WAY_PERIODS, Ordering::Relaxed);
     }
@@ -236,7 +236,7 @@ mod tests {
         let (shedder, served) =
             (Arc::new(LoadShedder::default()), Arc::new(Mutex::new(Vec::new())));
         (0..500).for_each(|_| shedder.count());
-        shedder.put_first();
+        shedder.note_top_priority();
         shedder.measured(BEHIND);
         let (watchers, purchases, winner) = (0..100, 100..200, 200);
         let mut tasks = tokio::task::JoinSet::new();
@@ -246,7 +246,7 @@ mod tests {
                 match number {
                     0..100 => shedder.queue_watcher().await,
                     100..200 => shedder.queue_purchase().await,
-                    _ => shedder.put_first(),
+                    _ => shedder.note_top_priority(),
                 }
                 served.lock().push(number);
             });

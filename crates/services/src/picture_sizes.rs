@@ -11,7 +11,7 @@ use firstcome_domain::image::row::ImagesByTicket;
 use firstcome_domain::image::sizes::{ImageSizes, SizeFile};
 use firstcome_domain::image::{CHUNK_BYTES, ChunkBytes, Image, ImageChunk, file_of, full_sizes};
 use firstcome_domain::{Action, Command, Feature, ImageId, Outcome, Revision, View as _};
-use firstcome_pictures::{Made, make_sizes};
+use firstcome_pictures::{ResizedFile, make_sizes};
 use firstcome_raft::Node;
 use sha2::{Digest as _, Sha256};
 use tokio::sync::oneshot;
@@ -112,8 +112,8 @@ async fn resize(node: &Node, image: Arc<Image>) -> Option<()> {
 
 /// Stores one resized copy of a picture in chunks, one per log entry, and returns its metadata.
 /// Returns `None` if a chunk was not accepted.
-async fn store(node: &Node, picture: ImageId, made: Made) -> Option<SizeFile> {
-    let Made { size, format, width, height, file } = made;
+async fn store(node: &Node, picture: ImageId, made: ResizedFile) -> Option<SizeFile> {
+    let ResizedFile { size, format, width, height, file } = made;
     let hash = Sha256::new_with_prefix(picture.to_string()).chain_update(&file).finalize();
     let id = ImageId::new(u128::from_be_bytes(*hash.first_chunk()?));
     for (number, bytes) in (0..=u8::MAX).zip(file.chunks(CHUNK_BYTES)) {

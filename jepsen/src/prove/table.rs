@@ -227,7 +227,10 @@ pub const ROWS: &[Row] = &[
         "item_changed_in_silence",
         "changed_drop::everybody_is_told_whatever_staff_change_in_a_drop",
     ),
-    rule("other_total_pays", "other_shop_edits::what_is_paid_there_is_sold_here_or_has_a_review"),
+    rule(
+        "other_total_pays",
+        "other_shop_edits::an_order_paid_in_the_other_shop_is_sold_or_under_review",
+    ),
     rule("limit_changed_in_silence", "properties::nothing_changes_for_a_buyer_in_silence"),
     rule("limit_per_variant", "variants::the_limit_holds_for_the_whole_sale_in_every_history"),
     live("limit_per_variant", "variants", "kill", "limit"),

@@ -42,7 +42,7 @@ use firstcome_domain::payment::facts::{
     Charge, ChargeRefund, Dispute, DisputeStatus, RefundStatus, Unpayable,
 };
 use firstcome_domain::payment::incident::Incidents;
-use firstcome_domain::payment::link::{Counterpart, LinkCall, LinkState};
+use firstcome_domain::payment::link::{ExternalOrderState, LinkCall, LinkState};
 use firstcome_domain::payment::reminder::Reminder;
 use firstcome_domain::payment::{Call, Provider};
 use firstcome_domain::product::{Options, ProductExtra, ProductImage};
@@ -990,7 +990,7 @@ fn withdrawal_actions() -> Vec<Action> {
             order: id,
             link: 2,
             call: LinkCall::Read(Revision::new(210)),
-            seen: Counterpart {
+            seen: ExternalOrderState {
                 state: LinkState::Fulfilled,
                 reference: "211".into(),
                 number: Some("W212".into()),

@@ -93,8 +93,8 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
 
 fn url(call: &Call, url: &str, fields: &mut Fields) -> String {
     let url = fields.text("/url", url, WEBHOOK_URL_CHARS_MAX, false);
-    let objection = call.app.options.webhooks.objection(&url).filter(|_| !url.is_empty());
-    if let Some(detail) = objection {
+    let url_error = call.app.options.webhooks.url_error(&url).filter(|_| !url.is_empty());
+    if let Some(detail) = url_error {
         fields.wrong("/url", "invalid", detail);
     }
     url

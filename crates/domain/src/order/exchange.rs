@@ -18,7 +18,7 @@ use crate::kernel::value::{LINE_QUANTITY_MAX, LINES_MAX, Money};
 use crate::kernel::version::Level;
 use crate::label::rules as label;
 use crate::outcome::{Done, Refusal};
-use crate::payment::link::Link;
+use crate::payment::link::PaymentLink;
 use crate::permission::Needs;
 use crate::product::row::Product;
 use crate::restore::hold as restore;
@@ -52,7 +52,7 @@ impl Rule for OrderExchange {
         let is_disputed = order.payment.disputed_link().is_some();
         if let Some(external) = &mut order.payment.extra.external {
             // The other shop would sell the old variant.
-            if is_disputed || external.links.iter().any(Link::may_be_paid) {
+            if is_disputed || external.links.iter().any(PaymentLink::may_be_paid) {
                 return Err(Refusal::PaymentInProgress);
             }
             external.close();

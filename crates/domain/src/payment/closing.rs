@@ -2,7 +2,7 @@
 //! units for as long as the link may still be paid.
 
 use super::hold::ANSWER_WAIT_MS;
-use super::link::{Ending, Link};
+use super::link::{Ending, PaymentLink};
 use crate::draft::Draft;
 use crate::draw::report::places;
 use crate::extension::lazy;
@@ -17,7 +17,8 @@ const DISPUTE_WAIT_MS: i64 = 24 * 3_600_000;
 pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, ending: Ending) -> bool {
     let is_unpaid = order.status == Status::PaymentPending;
     let external = order.payment.extra.external.as_mut();
-    let Some(external) = external.filter(|it| is_unpaid && it.links.iter().any(Link::may_be_paid))
+    let Some(external) =
+        external.filter(|it| is_unpaid && it.links.iter().any(PaymentLink::may_be_paid))
     else {
         return false;
     };

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::facts::{Charge, Unpayable};
-use super::link::{Counterpart, LinkCall};
+use super::link::{ExternalOrderState, LinkCall};
 use super::row::Provider;
 use crate::kernel::id::{OrderId, RefundId, SaleId};
 use crate::kernel::value::{Millis, Revision, Sealed};
@@ -272,7 +272,7 @@ pub struct LinkReport {
     /// The request that was sent.
     pub call: LinkCall,
     /// The response. A link that the other shop refuses or does not have is reported as closed.
-    pub seen: Counterpart,
+    pub seen: ExternalOrderState,
     /// Where the buyer pays, if the link was just made.
     pub url: Option<Sealed>,
 }

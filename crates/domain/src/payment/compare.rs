@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::closing;
 use super::command::LinkReport;
 use super::facts::Review;
-use super::link::{Counterpart, Ending, Link, LinkCall, LinkState, Mismatch, Phase};
+use super::link::{Ending, ExternalOrderState, LinkCall, LinkState, Mismatch, PaymentLink, Phase};
 use super::mismatch;
 use super::paid_elsewhere::pay;
 use super::settle::put_if_changed;
@@ -128,7 +128,7 @@ fn write_off<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
 
 /// Checks whether the response to an outdated request must still be applied. Responses can arrive
 /// out of order; a stale one counts only if it reveals a new link or a new payment.
-fn applies_when_stale(link: &Link, report: &LinkReport) -> bool {
+fn applies_when_stale(link: &PaymentLink, report: &LinkReport) -> bool {
     let has_taken_money =
         link.phase.pays() || link.phase.is_flagged() || link.phase == Phase::Moved;
     let is_new_link = report.call == LinkCall::Open && link.url.is_none();
@@ -137,13 +137,13 @@ fn applies_when_stale(link: &Link, report: &LinkReport) -> bool {
 
 /// Merges a new report about the other shop's order with the previous one, which supplies a missing
 /// number or host. A deleted order also keeps its total.
-fn merged(known: Option<Counterpart>, new: &Counterpart) -> Counterpart {
+fn merged(known: Option<ExternalOrderState>, new: &ExternalOrderState) -> ExternalOrderState {
     let Some(known) = known else { return new.clone() };
     let shop = known.shop.clone().or_else(|| new.shop.clone());
     if new.state == LinkState::Closed && new.number.is_none() {
-        return Counterpart { state: new.state, shop, ..known };
+        return ExternalOrderState { state: new.state, shop, ..known };
     }
-    Counterpart { number: new.number.clone().or(known.number), shop, ..new.clone() }
+    ExternalOrderState { number: new.number.clone().or(known.number), shop, ..new.clone() }
 }
 
 /// Returns the next phase of a payment link, given the local order and the state that the other
@@ -151,7 +151,7 @@ fn merged(known: Option<Counterpart>, new: &Counterpart) -> Counterpart {
 fn next_phase<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
-    link: &Link,
+    link: &PaymentLink,
     report: &LinkReport,
     total: Option<i64>,
 ) -> Phase {
@@ -159,7 +159,8 @@ fn next_phase<V: View>(
     let is_right = mismatch::has_right_total(order, number, total);
     let is_in_time = order.status == Status::PaymentPending && link.phase != Phase::Over;
     let is_disputed = order.payment.disputed_link() == Some(number);
-    let spares_transfer = mismatch::spares_transfer(order, number, transfer_ms(draft));
+    let stays_open_for_transfer =
+        mismatch::stays_open_for_transfer(order, number, transfer_ms(draft));
     match (link.phase, state) {
         (Phase::Moved, _) => Phase::Moved,
         // A sold order keeps its link. If that is no longer paid, staff decide in a review.
@@ -188,7 +189,7 @@ fn next_phase<V: View>(
         (Phase::Offered, LinkState::Open) if is_right => Phase::Offered,
         // The buyer has the bank details, and may have sent the money already.
         (Phase::Offered, LinkState::OnHold) => Phase::Offered,
-        (_, LinkState::OnHold) if spares_transfer => Phase::Offered,
+        (_, LinkState::OnHold) if stays_open_for_transfer => Phase::Offered,
         // It can be paid although it should not be, for example because its total was edited.
         (_, LinkState::Open | LinkState::OnHold) => Phase::Closing,
         // A payment that was under way may still come, so the link is read once more after a grace period.
@@ -204,7 +205,7 @@ fn next_phase<V: View>(
 
 /// Stores the updated payment link `number` in the order; `before` is its previous phase. Clears
 /// the buyer's request once a link is offered, and stops automatic retries after repeated failures.
-fn store_link(order: &mut Order, number: u32, link: Link, before: Phase) {
+fn store_link(order: &mut Order, number: u32, link: PaymentLink, before: Phase) {
     let extra = &mut order.payment.extra;
     let Some(external) = &mut extra.external else { return };
     let has_just_failed = before == Phase::Opening && link.is_failed;
@@ -277,7 +278,7 @@ fn end_or_continue<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<O
     let awaits_click = extra.comparison.as_ref().is_some_and(|it| it.awaits_click);
     if let Some(external) = &mut extra.external {
         if let Some(ending) =
-            external.ending.filter(|_| !external.links.iter().any(Link::may_be_paid))
+            external.ending.filter(|_| !external.links.iter().any(PaymentLink::may_be_paid))
         {
             return unpaid_end::end(draft, order, ending);
         }

@@ -6,7 +6,7 @@
 use super::command::LinkReport;
 use super::compare;
 use super::facts::Review;
-use super::link::{Counterpart, Ending, External, Link, LinkCall, LinkState, Phase};
+use super::link::{Ending, External, ExternalOrderState, LinkCall, LinkState, PaymentLink, Phase};
 use super::paid_elsewhere::pay;
 use super::settle::put_if_changed;
 use super::state::PROVIDER_REF_CHARS_MAX;
@@ -47,7 +47,7 @@ impl Rule for LinkReport {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
-        let Counterpart { reference, number, shop, .. } = &self.seen;
+        let ExternalOrderState { reference, number, shop, .. } = &self.seen;
         let fits = |text: &String| text.chars().count() <= PROVIDER_REF_CHARS_MAX;
         let has_room = self.url.as_ref().is_none_or(|it| it.0.len() <= SEALED_BYTES_MAX);
         field::require(
@@ -63,7 +63,8 @@ impl Rule for LinkReport {
         }
         let effect = follow(draft, &order, &mut external, self)?;
         external.open_next();
-        let ending = external.ending.filter(|_| !external.links.iter().any(Link::may_be_paid));
+        let ending =
+            external.ending.filter(|_| !external.links.iter().any(PaymentLink::may_be_paid));
         order.payment.extra.external = Some(external);
         Ok(done(match (effect, ending) {
             (Effect::Pay, _) => pay(draft, order),
@@ -123,7 +124,7 @@ fn follow<V: View>(
     // A deleted order keeps its number, and only a new link names the shop.
     let known = link.seen.take().unwrap_or_else(|| seen.clone());
     let shop = known.shop.clone().or_else(|| seen.shop.clone());
-    link.seen = Some(Counterpart {
+    link.seen = Some(ExternalOrderState {
         state: seen.state,
         shop,
         ..if seen.number.is_some() { seen.clone() } else { known }

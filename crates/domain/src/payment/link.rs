@@ -106,7 +106,7 @@ pub enum LinkCall {
 
 /// An order in the other shop, as that shop has reported it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Counterpart {
+pub struct ExternalOrderState {
     /// Its state.
     pub state: LinkState,
     /// Its id there; empty if that shop finds it by ours.
@@ -121,11 +121,11 @@ pub struct Counterpart {
 
 /// A payment link: one order in the other shop, at which the buyer can pay.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Link {
+pub struct PaymentLink {
     /// How far it is.
     pub phase: Phase,
     /// The last report.
-    pub seen: Option<Counterpart>,
+    pub seen: Option<ExternalOrderState>,
     /// Where the buyer pays, if it was ever offered to them.
     pub url: Option<Sealed>,
     /// The log entry that asked for it to be read.
@@ -134,7 +134,7 @@ pub struct Link {
     pub is_failed: bool,
 }
 
-impl Link {
+impl PaymentLink {
     /// Checks whether a payment may still arrive at this link: it was offered to the buyer, and is
     /// open, closing, or in its grace period.
     pub const fn may_be_paid(&self) -> bool {
@@ -192,7 +192,7 @@ pub struct Mismatch {
     pub link: u32,
     /// The review that it opens.
     pub review: Review,
-    /// The link's total, as in [`Counterpart::total`].
+    /// The link's total, as in [`ExternalOrderState::total`].
     pub total: Option<i64>,
 }
 
@@ -221,7 +221,7 @@ pub struct External {
     /// The other shop may add tax to the total.
     pub adds_tax: bool,
     /// Oldest first. Only the last can be paid. They are numbered from 1.
-    pub links: Vec<Link>,
+    pub links: Vec<PaymentLink>,
     /// When the buyer first asked for a link.
     pub asked_at: Option<Millis>,
     /// The buyer waits for a link.
@@ -236,12 +236,12 @@ pub struct External {
 
 impl External {
     /// Returns the payment link with this number, counted from 1.
-    pub fn link(&self, number: u32) -> Option<&Link> {
+    pub fn link(&self, number: u32) -> Option<&PaymentLink> {
         self.links.get(usize::try_from(number).ok()?.checked_sub(1)?)
     }
 
     /// Returns the payment link with this number, counted from 1, for modification.
-    pub(crate) fn link_mut(&mut self, number: u32) -> Option<&mut Link> {
+    pub(crate) fn link_mut(&mut self, number: u32) -> Option<&mut PaymentLink> {
         self.links.get_mut(usize::try_from(number).ok()?.checked_sub(1)?)
     }
 
@@ -253,14 +253,14 @@ impl External {
     }
 
     /// Returns the payment link that can be paid now.
-    pub fn offered(&self) -> Option<&Link> {
+    pub fn offered(&self) -> Option<&PaymentLink> {
         self.links.last().filter(|it| it.phase == Phase::Offered)
     }
 
     /// Returns the other shop's order to show to the buyer and staff: one that was paid, or else
     /// the latest that was reported.
-    pub fn main(&self) -> Option<&Counterpart> {
-        let is_paid = |it: &Link| it.phase.is_flagged() || it.phase == Phase::Moved;
+    pub fn main(&self) -> Option<&ExternalOrderState> {
+        let is_paid = |it: &PaymentLink| it.phase.is_flagged() || it.phase == Phase::Moved;
         let seen = self.links.iter().filter(|it| it.seen.is_some());
         seen.max_by_key(|it| (it.phase.pays(), is_paid(it)))?.seen.as_ref()
     }
@@ -308,9 +308,9 @@ impl External {
     /// Starts a new payment link if the buyer has requested one, no earlier link can still be paid,
     /// and the limit on links is not reached.
     pub(crate) fn open_next(&mut self) {
-        let is_free = |it: &Link| it.phase == Phase::Over || it.phase.is_flagged();
+        let is_free = |it: &PaymentLink| it.phase == Phase::Over || it.phase.is_flagged();
         if self.is_asked && self.links.iter().all(is_free) && self.links.len() < LINKS_MAX {
-            self.links.push(Link::default());
+            self.links.push(PaymentLink::default());
         }
     }
 }

@@ -7,7 +7,7 @@
 use std::ops::RangeInclusive;
 
 use super::facts::Review;
-use super::link::{Ending, Link, LinkState, Mismatch, Phase};
+use super::link::{Ending, LinkState, Mismatch, PaymentLink, Phase};
 use crate::order::row::{Order, Status};
 use crate::seeded::orders as seeded;
 
@@ -38,7 +38,7 @@ pub(super) fn has_right_total(order: &Order, number: u32, theirs: Option<i64>) -
 /// Checks whether payment link `number`, which is being closed, should stay open if its buyer turns
 /// out to have chosen a bank transfer. `transfer_ms` is how long the shop holds units for a
 /// transfer. A cancellation does not wait for one.
-pub fn spares_transfer(order: &Order, number: u32, transfer_ms: Option<i64>) -> bool {
+pub fn stays_open_for_transfer(order: &Order, number: u32, transfer_ms: Option<i64>) -> bool {
     let Some(external) = &order.payment.extra.external else { return false };
     let was_held =
         order.payment.extra.comparison.as_ref().is_some_and(|it| it.was_held_for_transfer);
@@ -53,7 +53,7 @@ pub fn spares_transfer(order: &Order, number: u32, transfer_ms: Option<i64>) -> 
 
 /// Returns every difference in state or total between the order and its payment links, each with
 /// its link. Includes those that staff have accepted.
-fn all(order: &Order) -> impl Iterator<Item = (Mismatch, &Link)> {
+fn all(order: &Order) -> impl Iterator<Item = (Mismatch, &PaymentLink)> {
     let links = order.payment.extra.external.iter().flat_map(|it| (1..).zip(&it.links));
     links.filter_map(|(number, link)| {
         let seen = link.seen.as_ref()?;
@@ -114,7 +114,7 @@ pub(super) fn can_be_accepted(order: &Order, mismatch: Mismatch) -> bool {
     let link = order.payment.extra.external.as_ref().and_then(|it| it.link(mismatch.link));
     match mismatch.review {
         // The goods have left, so they can only be written off.
-        Review::PaidLate => link.and_then(Link::state) == Some(LinkState::Fulfilled),
+        Review::PaidLate => link.and_then(PaymentLink::state) == Some(LinkState::Fulfilled),
         Review::ClosedElsewhere => order.status == Status::Confirmed,
         Review::AddressDiffers | Review::TotalDiffers | Review::UnpaidElsewhere => true,
         Review::RefundFailed | Review::RefundedAtProvider | Review::Disputed => false,

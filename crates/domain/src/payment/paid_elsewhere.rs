@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::events::publish;
 use super::facts::Review;
-use super::link::{Comparison, External, Link, LinkState, Phase};
+use super::link::{Comparison, External, LinkState, PaymentLink, Phase};
 use super::mismatch;
 use super::row::PaymentStatus;
 use crate::draft::Draft;
@@ -29,11 +29,15 @@ pub(crate) fn take_over<V: View>(
         return draft.put(order);
     };
     // The other shop knows a link by its number, so the new order has as many.
-    let mut links = vec![Link { phase: Phase::Moved, ..Link::default() }; old.links.len()];
+    let mut links =
+        vec![PaymentLink { phase: Phase::Moved, ..PaymentLink::default() }; old.links.len()];
     let mut pairs = old.links.iter_mut().zip(&mut links);
-    let has_money = |it: &Link| !compares || it.state() != Some(LinkState::Closed);
+    let has_money = |it: &PaymentLink| !compares || it.state() != Some(LinkState::Closed);
     if let Some((from, to)) = pairs.rfind(|(it, _)| it.phase.is_flagged() && has_money(it)) {
-        *to = Link { phase: if compares { Phase::Releasing } else { Phase::Paid }, ..from.clone() };
+        *to = PaymentLink {
+            phase: if compares { Phase::Releasing } else { Phase::Paid },
+            ..from.clone()
+        };
         from.phase = Phase::Moved;
     }
     let (adds_tax, origin) = (old.adds_tax, old.origin.filter(|_| compares).or(Some(late.id)));

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use firstcome_domain::command::*;
 use firstcome_domain::effect::Effect;
 use firstcome_domain::order::Status;
-use firstcome_domain::payment::link::{Counterpart, LinkCall, LinkState};
+use firstcome_domain::payment::link::{ExternalOrderState, LinkCall, LinkState};
 use firstcome_domain::payment::{Call, Provider};
 use firstcome_domain::settings::row::SettingsExtra;
 use firstcome_domain::value::Sealed;
@@ -89,7 +89,7 @@ impl Pair {
             it.state
         });
         let (reference, number, total) = (String::new(), Some("1".into()), Some(order.total));
-        let seen = Counterpart { state, reference, number, total, shop: None };
+        let seen = ExternalOrderState { state, reference, number, total, shop: None };
         let url = (call == LinkCall::Open).then(|| Sealed(vec![1; 40]));
         self.answers.push(LinkReport { order: oid(id), link, call, seen, url });
         self.answers.last().cloned()

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use firstcome_domain::command::*;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::payment::Provider;
-use firstcome_domain::payment::link::{Counterpart, LinkCall, LinkState, Phase};
-use firstcome_domain::payment::mismatch::spares_transfer;
+use firstcome_domain::payment::link::{ExternalOrderState, LinkCall, LinkState, Phase};
+use firstcome_domain::payment::mismatch::stays_open_for_transfer;
 use firstcome_domain::settings::row::SettingsExtra;
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{Actor, OrderId, Outcome};
@@ -92,7 +92,7 @@ impl Pair {
             self.there.entry(key).or_insert((new, new));
         }
         let found = self.there.get_mut(&key).map(|(now, before)| {
-            let spares = spares_transfer(order, link, Some(1));
+            let spares = stays_open_for_transfer(order, link, Some(1));
             if call == LinkCall::Close
                 && (now.state == LinkState::Open || (now.state == LinkState::OnHold && !spares))
             {
@@ -104,7 +104,8 @@ impl Pair {
         let (state, total) =
             found.map_or((LinkState::Closed, None), |it| (it.state, Some(it.total)));
         let number = found.map(|_| link.to_string());
-        let seen = Counterpart { state, reference: String::new(), number, total, shop: None };
+        let seen =
+            ExternalOrderState { state, reference: String::new(), number, total, shop: None };
         let url = (call == LinkCall::Open).then(|| Sealed(vec![1; 40]));
         let report = LinkReport { order: order.id, link, call, seen, url };
         self.responses.push(report.clone());
@@ -231,7 +232,7 @@ impl Pair {
 }
 
 #[test]
-fn what_is_paid_there_is_sold_here_or_has_a_review() {
+fn an_order_paid_in_the_other_shop_is_sold_or_under_review() {
     use LinkState::{Closed, Fulfilled, OnHold, Open, Paid};
     let moves = prop_oneof![
         3 => Just(Move::Order),

@@ -174,7 +174,7 @@ impl MailError {
 
     /// Reclassifies a refusal as relay-wide: an account error if the reply was permanent, otherwise
     /// a quota error.
-    pub(super) fn of_everybody(self) -> Self {
+    pub(super) fn into_relay_wide(self) -> Self {
         let is_final = self.is_final();
         let all = if is_final { Self::setup("smtp_account") } else { Self::quota() };
         Self { reply: self.reply, reply_text: self.reply_text, ..all }.final_for_one_mail(is_final)
@@ -184,7 +184,7 @@ impl MailError {
     /// per-message if the server `accepts_other`, and relay-wide if not.
     pub(super) fn compared(self, accepts_other: bool) -> Self {
         if !accepts_other {
-            return Self { scope: Scope::Connection, ..self.of_everybody() };
+            return Self { scope: Scope::Connection, ..self.into_relay_wide() };
         }
         let alone = if self.is_final() {
             Self::refused("smtp_refused")

@@ -61,7 +61,7 @@ impl PoisonDetector {
     ) -> MailError {
         let is_unclear = error.is_unclear();
         let is_relay_wide = is_unclear && self.is_relay_wide(recipient, &error);
-        let error = if is_relay_wide && !error.is_hold() { error.of_everybody() } else { error };
+        let error = if is_relay_wide && !error.is_hold() { error.into_relay_wide() } else { error };
         let Some(alone) = error.of_one_mail() else { return error };
         let before = self.take(effect).filter(|it| self.accepted > Some(it.failed_at));
         let strikes = before.map_or(0, |it| it.strikes.saturating_add(1));

@@ -125,7 +125,7 @@ impl WebhookSender {
 
     /// Returns why a URL is not allowed for a webhook, or `None` if it passes the checks that need
     /// no DNS lookup.
-    pub fn objection(&self, url: &str) -> Option<&'static str> {
+    pub fn url_error(&self, url: &str) -> Option<&'static str> {
         let Some(parsed) = WebUrl::parse(url).filter(|_| !url.contains('#')) else {
             return Some("must be a URL such as https://shop.example/events, without a password");
         };

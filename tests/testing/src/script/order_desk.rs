@@ -8,7 +8,7 @@ use firstcome_domain::command::{
     ShopUpdate, TransferAdd, TransferRecord, TransferReverse, TransferWaive, WithdrawalDecide,
     WithdrawalRecord, ZoneOffsetsSet,
 };
-use firstcome_domain::payment::link::{Counterpart, LinkCall, LinkState};
+use firstcome_domain::payment::link::{ExternalOrderState, LinkCall, LinkState};
 use firstcome_domain::payment::{Provider, refunds};
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::shop::Profile;
@@ -135,7 +135,7 @@ impl<S: Store> Script<S> {
         let state =
             LinkState::ALL.into_iter().find(|it| it.as_str() == state).ok_or("no such state")?;
         let total = Some(number(args, "total")?.unwrap_or(order.total));
-        let seen = Counterpart {
+        let seen = ExternalOrderState {
             state,
             reference: String::new(),
             number: Some("7".into()),

@@ -5,7 +5,7 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_domain::id::PaymentId;
-use firstcome_domain::payment::link::{Counterpart, LinkCall, LinkState};
+use firstcome_domain::payment::link::{ExternalOrderState, LinkCall, LinkState};
 use firstcome_domain::value::Currency;
 use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
@@ -56,7 +56,7 @@ impl Bridge {
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
         // The buyer may have chosen a bank transfer, whose money is still on its way. So the order
         // is read first, and closed only if it is plainly open.
-        if request.call == LinkCall::Close && request.spares_transfer {
+        if request.call == LinkCall::Close && request.stays_open_for_transfer {
             let answer = self.send_action("read", request).await?;
             if answer.seen.state != LinkState::Open {
                 return Ok(answer);
@@ -116,7 +116,7 @@ impl Bridge {
             None => None,
         };
         Ok(Answer {
-            seen: Counterpart { state, reference: String::new(), number, total, shop: None },
+            seen: ExternalOrderState { state, reference: String::new(), number, total, shop: None },
             url,
         })
     }

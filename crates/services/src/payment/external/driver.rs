@@ -5,7 +5,7 @@ use firstcome_api_types::checkout_test::CheckoutFinding;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_domain::order::row::ShippingFee;
 use firstcome_domain::order::{Line, Order};
-use firstcome_domain::payment::link::{Counterpart, Link, LinkCall, LinkState};
+use firstcome_domain::payment::link::{ExternalOrderState, LinkCall, LinkState, PaymentLink};
 use firstcome_domain::payment::mismatch;
 use firstcome_domain::value::Currency;
 use firstcome_domain::{Feature, View};
@@ -141,9 +141,9 @@ pub(in crate::payment) struct LinkRequest<'a> {
     /// The order that the link was made for.
     pub(in crate::payment) order: &'a Order,
     pub(in crate::payment) number: u32,
-    pub(in crate::payment) link: &'a Link,
+    pub(in crate::payment) link: &'a PaymentLink,
     /// Whether closing leaves the link open if its buyer has chosen a bank transfer.
-    pub(in crate::payment) spares_transfer: bool,
+    pub(in crate::payment) stays_open_for_transfer: bool,
     /// The buyer's details. They are empty unless the call creates the link.
     pub(in crate::payment) buyer: Buyer,
 }
@@ -157,14 +157,14 @@ pub(in crate::payment) struct Buyer {
 
 /// The state and the payment URL of an order, as the other shop reports them.
 pub(in crate::payment) struct Answer {
-    pub(in crate::payment) seen: Counterpart,
+    pub(in crate::payment) seen: ExternalOrderState,
     pub(in crate::payment) url: Option<String>,
 }
 
 impl Answer {
     /// The answer for an order that the other shop does not have, or refuses to create.
     pub(super) const NONE: Self = Self {
-        seen: Counterpart {
+        seen: ExternalOrderState {
             state: LinkState::Closed,
             reference: String::new(),
             number: None,

@@ -57,7 +57,7 @@ impl OtherShop {
             key: "payments.external.url",
             what: what.to_owned(),
         };
-        if let Some(what) = policy.objection(&options.url) {
+        if let Some(what) = policy.url_error(&options.url) {
             return Err(wrong(what));
         }
         let url = WebUrl::parse(&options.url).ok_or_else(|| wrong("must be a URL"))?;

@@ -2,7 +2,9 @@
 
 use firstcome_domain::command::LinkReport;
 use firstcome_domain::order::Order;
-use firstcome_domain::payment::link::{Counterpart, Link, LinkCall, LinkState, Phase};
+use firstcome_domain::payment::link::{
+    ExternalOrderState, LinkCall, LinkState, PaymentLink, Phase,
+};
 use firstcome_domain::payment::mismatch;
 use firstcome_domain::settings::row::SettingsExtra;
 use firstcome_domain::user::User;
@@ -55,8 +57,8 @@ impl ProviderCall<'_> {
             order: origin.as_deref().unwrap_or(&self.order),
             number,
             link,
-            spares_transfer: self.compares_states()
-                && mismatch::spares_transfer(&self.order, number, transfer_ms),
+            stays_open_for_transfer: self.compares_states()
+                && mismatch::stays_open_for_transfer(&self.order, number, transfer_ms),
             buyer,
         };
         let answer = if matches!(call, LinkCall::Read(_) | LinkCall::LastRead | LinkCall::Poll) {
@@ -112,7 +114,7 @@ impl ProviderCall<'_> {
 
     /// Returns whether the state `seen` in the other shop is already recorded for the link, so that
     /// no log entry is needed.
-    fn is_known(&self, link: &Link, seen: &Counterpart) -> bool {
+    fn is_known(&self, link: &PaymentLink, seen: &ExternalOrderState) -> bool {
         let has_same_total = link.seen.as_ref().is_some_and(|it| it.total == seen.total);
         // The review of an order from level 4 may be missing or out of date.
         let has_right_review = mismatch::review_of(&self.order) == self.order.payment.extra.review;

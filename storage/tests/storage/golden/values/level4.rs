@@ -8,7 +8,9 @@ use firstcome_domain::mailing::row::Detail;
 use firstcome_domain::mailing::{Audience, Content, Mailing};
 use firstcome_domain::order::statement::{Verdict, Withdrawal, WithdrawalEffect};
 use firstcome_domain::payment::facts::Review;
-use firstcome_domain::payment::link::{Counterpart, Ending, External, Link, LinkState, Phase};
+use firstcome_domain::payment::link::{
+    Ending, External, ExternalOrderState, LinkState, PaymentLink, Phase,
+};
 use firstcome_domain::settings::row::SettingsExtra;
 
 use super::*;
@@ -124,9 +126,9 @@ fn add_orders(all: &mut Values) {
 fn add_other_shop(all: &mut Values) {
     let (state, reference) = (LinkState::Closed, "238".into());
     let (number, shop) = (Some("W239".into()), Some("shop.example".into()));
-    let link = Link {
+    let link = PaymentLink {
         phase: Phase::Closed(Millis::new(240)),
-        seen: Some(Counterpart { state, reference, number, total: Some(241), shop }),
+        seen: Some(ExternalOrderState { state, reference, number, total: Some(241), shop }),
         url: Some(Sealed(vec![242; 40])),
         news: Some(Revision::new(243)),
         is_failed: true,
@@ -135,7 +137,7 @@ fn add_other_shop(all: &mut Values) {
     order.payment.extra.review = Some(Review::ClosedElsewhere);
     order.payment.extra.external = Some(Box::new(External {
         adds_tax: true,
-        links: vec![link, Link { phase: Phase::Moved, ..Link::default() }],
+        links: vec![link, PaymentLink { phase: Phase::Moved, ..PaymentLink::default() }],
         asked_at: Some(Millis::new(244)),
         is_asked: true,
         ending: Some(Ending::ByStaff { restock: true }),

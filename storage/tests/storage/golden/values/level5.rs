@@ -9,7 +9,7 @@ use firstcome_domain::order::statement::WithdrawalPeriod;
 use firstcome_domain::payment::balance::{Balance, Transfer, TransferStatus};
 use firstcome_domain::payment::facts::Review;
 use firstcome_domain::payment::link::{
-    Comparison, Counterpart, Ending, External, Link, LinkState, Mismatch, Phase,
+    Comparison, Ending, External, ExternalOrderState, LinkState, Mismatch, PaymentLink, Phase,
 };
 use firstcome_domain::product::ProductImage;
 use firstcome_domain::reminder::{Booking, MailStatus};
@@ -26,8 +26,9 @@ use super::*;
 /// Adds the golden value of an order that was compared with the other shop.
 fn add_compared_order(all: &mut Values) {
     let (state, reference) = (LinkState::OnHold, "290".into());
-    let seen = Counterpart { state, reference, number: None, total: Some(291), shop: None };
-    let links = vec![Link { phase: Phase::Releasing, seen: Some(seen), ..Link::default() }];
+    let seen = ExternalOrderState { state, reference, number: None, total: Some(291), shop: None };
+    let links =
+        vec![PaymentLink { phase: Phase::Releasing, seen: Some(seen), ..PaymentLink::default() }];
     let mut order = order();
     let extra = &mut order.payment.extra;
     extra.review = Some(Review::UnpaidElsewhere);

@@ -14,7 +14,7 @@ pub(in crate::payment) mod watch;
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-use firstcome_domain::payment::link::{Counterpart, LinkCall, LinkState};
+use firstcome_domain::payment::link::{ExternalOrderState, LinkCall, LinkState};
 use http::{Method, StatusCode};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
@@ -80,7 +80,7 @@ impl WooCommerce {
         let reference = found.id.to_string();
         let number = found.number.or_else(|| Some(reference.clone()));
         Ok(Answer {
-            seen: Counterpart { state, reference, number, total, shop: None },
+            seen: ExternalOrderState { state, reference, number, total, shop: None },
             url: found.payment_url,
         })
     }
@@ -147,11 +147,11 @@ impl WooCommerce {
         request: &LinkRequest<'_>,
         found: WooOrder,
     ) -> Result<WooOrder, CallError> {
-        let LinkRequest { permit, link, spares_transfer, .. } = *request;
+        let LinkRequest { permit, link, stays_open_for_transfer, .. } = *request;
         let (canceled, was_finished_meanwhile) = match found.state(false) {
             LinkState::Paid | LinkState::Fulfilled => return Ok(found),
             // The buyer has chosen a bank transfer, whose money may be on its way.
-            LinkState::OnHold if spares_transfer => return Ok(found),
+            LinkState::OnHold if stays_open_for_transfer => return Ok(found),
             LinkState::Open | LinkState::OnHold => {
                 let canceled = self.set_status(permit, found.id, "cancelled").await?;
                 let has_changed = canceled.payment() != found.payment();
@@ -164,7 +164,7 @@ impl WooCommerce {
         // If the buyer paid just before the cancellation, the shop has their money, so the
         // cancellation is undone.
         let before = canceled.status_before_cancellation().filter(|_| was_finished_meanwhile);
-        match before.filter(|status| *status != "on-hold" || spares_transfer) {
+        match before.filter(|status| *status != "on-hold" || stays_open_for_transfer) {
             Some(status) => self.set_status(permit, canceled.id, status).await,
             None => Ok(canceled),
         }

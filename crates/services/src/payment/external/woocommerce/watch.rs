@@ -12,7 +12,7 @@ use firstcome_domain::command::PaymentLook;
 use firstcome_domain::id::PaymentId;
 use firstcome_domain::order::Order;
 use firstcome_domain::payment::CallKind;
-use firstcome_domain::payment::link::{Link, LinkState, Phase};
+use firstcome_domain::payment::link::{LinkState, PaymentLink, Phase};
 use firstcome_domain::{Action, Command, Millis, View as _};
 use firstcome_raft::Node;
 
@@ -147,7 +147,7 @@ async fn compare(
 
 /// Finds our order and payment link for a `created_via` marker, following reinstatements. Returns
 /// `None` if the marker is not ours.
-fn find_link(node: &Node, created_via: &str) -> Option<(Arc<Order>, Link)> {
+fn find_link(node: &Node, created_via: &str) -> Option<(Arc<Order>, PaymentLink)> {
     let (payment, number) = created_via.strip_prefix(ORIGIN)?.split_once(':')?;
     let (mut id, number) = (payment.parse::<PaymentId>().ok()?.order(), number.parse().ok()?);
     loop {
