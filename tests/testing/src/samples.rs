@@ -661,7 +661,7 @@ fn image_actions() -> Vec<Action> {
     ]
 }
 
-/// Returns the sample commands of feature levels 1 to 4.
+/// Returns at least one sample of each command.
 pub fn all_actions() -> Vec<Action> {
     [
         actions(),
@@ -670,6 +670,7 @@ pub fn all_actions() -> Vec<Action> {
         opening_actions(),
         level_3_actions(),
         level_4_actions(),
+        level_5_actions(),
     ]
     .concat()
 }
