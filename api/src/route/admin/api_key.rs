@@ -108,7 +108,7 @@ fn scopes(names: &[String], fields: &mut Fields) -> Scopes {
             scopes = scopes.with(scope);
         } else {
             let detail =
-                "is no permission that an API key may have; see /manual/reference/permissions";
+                "is not a permission that an API key may have; see /manual/reference/permissions";
             fields.wrong(format!("/scopes/{at}"), "invalid", detail);
         }
     }

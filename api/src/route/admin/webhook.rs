@@ -104,7 +104,7 @@ fn url(call: &Call, url: &str, fields: &mut Fields) -> String {
 fn events(mut names: Vec<String>, fields: &mut Fields) -> Vec<String> {
     for (at, name) in names.iter().enumerate() {
         if !EVENT_NAMES.contains(&name.as_str()) {
-            let detail = "is no type of event; /manual/integrate/events lists them";
+            let detail = "is not a type of event; /manual/reference/events lists them";
             fields.wrong(format!("/events/{at}"), "invalid", detail);
         }
     }

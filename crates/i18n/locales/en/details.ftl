@@ -84,7 +84,7 @@ detail-refused-character = must not have control characters: { $line ->
 } has { $character }
 detail-in_the_future = must not be in the future
 detail-too_long_ago = must be within the last 366 days
-detail-already_recorded = already names money of this order; give another transfer another reference
+detail-already_recorded = is already used by a payment of this order; give each transfer its own reference
 detail-more_than_announced = names more units than the return announced
 detail-only_with_accept = must be sent only with accept
 detail-would_end_places = would end the places of people who wait for a product in another currency than the shipping fees; close its sale first
