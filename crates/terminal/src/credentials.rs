@@ -39,8 +39,8 @@ pub fn load(file: &Path) -> Result<MasterKey, ExitError> {
     })
 }
 
-/// Returns the remedy for a key file that belongs to another user, as one that root has copied in
-/// does.
+/// Returns advice to run `chown` if `error` suggests that the key file belongs to another user, as
+/// happens when root copies it in. Otherwise returns `None`.
 fn advice_on_owner(file: &Path, error: &KeyError) -> Option<String> {
     let user = rustix::process::geteuid();
     let is_denied = matches!(error, KeyError::Io { source, .. } if source.kind() == ErrorKind::PermissionDenied);
@@ -56,7 +56,8 @@ fn advice_on_owner(file: &Path, error: &KeyError) -> Option<String> {
     })
 }
 
-/// Returns the master key from the environment, if it is set there.
+/// Loads the master key from the file that the environment names, or else from the variable that
+/// holds the key itself. Returns `None` if neither variable is set.
 pub fn from_environment() -> Result<Option<MasterKey>, ExitError> {
     if let Some(file) = std::env::var_os(KEY_FILE_VARIABLE) {
         return load(Path::new(&file)).map(Some);
@@ -90,7 +91,8 @@ pub(crate) fn find_master(key_file: Option<&PathBuf>) -> Result<Option<MasterKey
     }
 }
 
-/// Looks for the master key as [`find`] does, and then in this host's key file if that is readable.
+/// Loads the master key from `key_file`, the environment, the development key file or, if readable,
+/// this host's `master.key`, in that order. Returns `None` if there is none.
 pub(crate) fn find_on_host(key_file: Option<&PathBuf>) -> Result<Option<MasterKey>, ExitError> {
     let own = Path::new(HOST_DIR).join("master.key");
     match find_master(key_file)? {

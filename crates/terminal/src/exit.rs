@@ -35,7 +35,7 @@ pub enum Exit {
 }
 
 impl Exit {
-    /// The exit code of an error: that of the first cause in its chain that has one.
+    /// Returns the exit code of the first cause in the error's chain that has one, or else `Bug`.
     pub fn of(error: &anyhow::Error) -> Self {
         error.chain().find_map(Self::of_cause).unwrap_or(Self::Bug)
     }
@@ -130,7 +130,7 @@ impl ExitError {
         Self { exit, message: message.into() }
     }
 
-    /// Wraps a message about settings.
+    /// Creates a configuration error, which has the exit code `Config`.
     pub fn config(message: impl Into<String>) -> Self {
         Self::new(Exit::Config, message)
     }

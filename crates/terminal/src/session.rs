@@ -175,8 +175,9 @@ impl SessionFile {
         })
     }
 
-    /// Reserves what the next version of the file will take on the disk: a refresh token that cannot
-    /// be kept is lost, and with it the session.
+    /// Reserves disk space for the next version of the session file, by filling a temporary file
+    /// beside it. Call it before a refresh: if the new refresh token could not be saved, the
+    /// session would be lost.
     pub fn reserve(&self) -> anyhow::Result<Reservation> {
         let directory = self.0.parent().filter(|path| !path.as_os_str().is_empty());
         let directory = directory.unwrap_or_else(|| Path::new("."));

@@ -21,7 +21,7 @@ impl Color {
     /// The accent of `shop.css`, for a shop without one.
     pub(crate) const DEFAULT: Self = Self([0x0b, 0x57, 0xd0]);
 
-    /// Reads `rrggbb`, with or without `#`.
+    /// Parses a hexadecimal colour `rrggbb`, with or without `#`. Returns `None` if it is invalid.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let mut channels = [0; 3];
         hex::decode_to_slice(text.trim_start_matches('#'), &mut channels).ok()?;

@@ -56,7 +56,7 @@ fn content(name: &str, text: &'static str) -> Content {
     bundle(SHOP_MODULES.into_iter().filter_map(module)).into()
 }
 
-/// Returns the URL of a file.
+/// Returns the URL path of the static asset `name`, which includes a hash for cache busting.
 pub(super) fn path(name: &str) -> String {
     format!("/assets/{:016x}/{name}", *HASH)
 }
@@ -85,7 +85,8 @@ fn file(address: &str) -> Option<(&'static str, Content)> {
     }
 }
 
-/// Builds the response with the file at a URL.
+/// Serves the static asset at the URL path `address`, cacheable for a year. Responds with 404 if
+/// there is no such asset.
 pub(super) fn response(address: &str, accept: &Accept) -> Response {
     let Some((media, content)) = file(address) else {
         return (StatusCode::NOT_FOUND, [(header::CACHE_CONTROL, "no-store")]).into_response();

@@ -74,8 +74,9 @@ pub fn browser_tokens(headers: &HeaderMap) -> BrowserTokens {
 }
 
 impl Cookies {
-    /// Parses the cookies that the browser sent. `may_hide_tls`: a proxy may have removed every
-    /// sign of TLS.
+    /// Parses the cookies that the browser sent, and decides whether to use secure cookies. Only a
+    /// local host without a sign of TLS gets plain ones. Set `may_hide_tls` if a proxy may have
+    /// removed all such signs; plain cookies then also need an `http://` origin.
     pub(super) fn sent(headers: &HeaderMap, may_hide_tls: bool) -> Self {
         let is_secure = !headers.get(header::HOST).is_some_and(is_local_host)
             || uses_tls(headers)
@@ -205,7 +206,8 @@ impl Cookies {
         self.set.extend(HeaderValue::try_from(text).ok());
     }
 
-    /// The `Set-Cookie` headers of the response.
+    /// Returns the response's `Set-Cookie` headers. If this request reached a revision other than
+    /// the browser's last seen one, first adds the cookie that records it.
     pub(super) fn changes(&mut self) -> impl Iterator<Item = &HeaderValue> {
         if let Some(revision) = self.reached.take().filter(|it| *it != self.seen) {
             self.set(SEEN, &revision.to_string(), SEEN_SECONDS);
@@ -219,8 +221,9 @@ fn pairs(headers: &HeaderMap) -> impl Iterator<Item = (&str, &str)> {
     lines.flat_map(|line| line.split(';')).filter_map(|cookie| cookie.split_once('='))
 }
 
-/// Returns whether the browser uses TLS, even if a proxy has rewritten `Host`. A login is a form,
-/// which has an `Origin`; after that, the names of the cookies show it.
+/// Infers whether the browser uses TLS, even if a proxy has rewritten `Host`. The signs are HTTPS
+/// in `Origin` (which a login form sends), `X-Forwarded-Proto` or a same-origin `Referer`, or one
+/// of our cookies with the secure name prefix.
 fn uses_tls(headers: &HeaderMap) -> bool {
     let is_own = |name: &str| NAMES.contains(&name);
     let is_from_here = starts_with(headers, "sec-fetch-site", "same-origin");

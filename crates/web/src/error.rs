@@ -24,12 +24,13 @@ pub(super) enum PageError {
 }
 
 impl PageError {
-    /// The code of a refusal.
+    /// Returns the API error code of a `Refused` error, and `None` for any other kind.
     pub(super) fn code(&self) -> Option<Code> {
         if let Self::Refused(problem) = self { Some(problem.code) } else { None }
     }
 
-    /// Whether the API has not found something.
+    /// Checks whether the API refused a request with the code `not_found`. This is false for
+    /// `PageError::NotFound`.
     pub(super) fn is_missing(&self) -> bool {
         self.code() == Some(Code::NotFound)
     }

@@ -67,8 +67,8 @@ impl PageError {
     }
 }
 
-/// Renders a placeholder that reloads the page, with jitter so that a crowd does not come back at
-/// once.
+/// Builds the page for a transient error such as overload. It reloads itself after `retry_after`
+/// seconds plus jitter, so that a crowd does not come back at once.
 fn busy(v: &Visit, code: Code, (status, retry_after): (StatusCode, u32)) -> Page {
     let is_crowd = matches!(code, Code::Overloaded | Code::RateLimited);
     let title = if is_crowd { text!(v, "retry-title") } else { text!(v, "refusal-busy-title") };

@@ -9,12 +9,12 @@ use maud::{Markup, html};
 use crate::visit::Visit;
 use crate::words::fill;
 
-/// An amount with its currency, as the language writes it.
+/// Formats an amount with its currency for the visitor's locale.
 pub(super) fn money(v: &Visit, money: &MoneyBody) -> String {
     v.locale.money(money.amount, money.exponent(), &money.currency)
 }
 
-/// A count as the language writes it.
+/// Formats a whole number with the digit grouping of the visitor's locale.
 pub(super) fn number(v: &Visit, count: impl Into<u64>) -> String {
     v.locale.amount(i64::try_from(count.into()).unwrap_or(i64::MAX), 0)
 }
@@ -29,8 +29,8 @@ pub(super) fn exact_time(v: &Visit, at: &str) -> Markup {
     instant(at, |ms| v.locale.exact_date_time(ms, &v.shop.zone))
 }
 
-/// Renders the last minute of a period that ends at this instant. Midnight would look like the next
-/// day.
+/// Renders the last minute before the RFC 3339 time `end`, in the shop's zone. A period that ends
+/// at midnight thus shows 23:59, and does not seem to include the next day.
 pub(super) fn last_moment(v: &Visit, end: &str) -> Markup {
     instant(end, |ms| v.locale.date_time(ms - 1, &v.shop.zone))
 }

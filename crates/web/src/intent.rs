@@ -73,8 +73,9 @@ pub(super) fn record(v: &Visit, name: String, quantity: u32) -> Page {
     Page::Redirect(url::login(&page))
 }
 
-/// Returns the buyer's saved action, such as a purchase, that should run after this login. A login
-/// with another destination, such as one from another tab or for the console, ignores it.
+/// Returns the buyer's saved action, such as a purchase, that should run after this login. Returns
+/// `None` if there is none, it has expired, or the login has another destination, as one from
+/// another tab or for the console does.
 fn waiting(v: &Visit) -> Option<Intent> {
     let sealed = v.cookies.lock().intent.clone()?;
     let form = sealed_form::open(&*v.host, PURPOSE, &sealed, sealed_form::now())?;

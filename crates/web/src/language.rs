@@ -47,7 +47,8 @@ fn here(v: &Visit) -> String {
     kept.fold(path.to_owned(), |page, (name, value)| url::with(&page, &url::encode(&name), &value))
 }
 
-/// Saves the language in a cookie. If the buyer is logged in, their mail switches to it too.
+/// Saves the submitted language in a cookie, and redirects back. For a logged-in buyer, also saves
+/// it in their account, so that their mail uses it.
 pub(crate) async fn choose(v: &Visit) -> Result<Page, PageError> {
     let chosen = offered(&v.shop, v.form_value("language")).ok_or(PageError::NotFound)?;
     v.cookies.lock().keep_language(chosen.tag());

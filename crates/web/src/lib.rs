@@ -105,7 +105,8 @@ struct Pages {
     refusals: PageCache,
 }
 
-/// Adds the pages to the router of a node's API.
+/// Adds the web pages' routes to a node's API router. `faces` says whether the storefront and the
+/// console are enabled.
 pub fn router(api: Router, host: Arc<dyn Host>, faces: Faces) -> Router {
     let profile = ProfileSource::new(Arc::clone(&host));
     let parts =
@@ -152,7 +153,8 @@ async fn unknown(pages: Arc<Pages>, request: Request<Body>) -> Response {
     }
 }
 
-/// `/favicon.ico`, for clients that read no page first: the logo, or else the generated icon.
+/// Serves `/favicon.ico`, for clients that read no page first: the shop's logo, or else the
+/// generated icon.
 async fn icon(State(pages): State<Arc<Pages>>, mut request: Request<Body>) -> Response {
     let shop = pages.profile.current();
     let mut response = match shop.details.logo_url.as_ref().and_then(|path| path.parse().ok()) {

@@ -43,7 +43,7 @@ pub(crate) fn render(text: &str) -> Markup {
     html! { div.prose { (PreEscaped(markup)) } }
 }
 
-/// The start of the text in one line without markup, for a link preview.
+/// Converts Markdown to one line of plain text for a link preview, truncated to 200 characters.
 pub(crate) fn summary(text: &str) -> String {
     const CHARS_MAX: usize = 200;
     let mut plain = String::new();
@@ -70,7 +70,7 @@ fn parse(text: &str) -> Parser<'_> {
     Parser::new_ext(text, Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH)
 }
 
-/// Whether a URL is relative, or has one of the schemes that a shop needs.
+/// Checks whether a URL is relative, or has the scheme `https`, `http`, `mailto` or `tel`.
 fn is_safe(url: &str) -> bool {
     let start = url.split(['/', '?', '#']).next().unwrap_or_default();
     start.split_once(':').is_none_or(|(scheme, _)| {

@@ -21,9 +21,10 @@ pub(super) struct Part {
     pub(super) content: Option<Bytes>,
 }
 
-/// Reads a form as it arrives. It drops content above `part_bytes_max`, and drops files once it has
-/// kept `files_bytes_max`, so that an oversized file does not lose the rest of the form. `None` if
-/// the form is malformed or cut off, or its texts alone are too large.
+/// Parses a streamed multipart form. A part larger than `part_bytes_max`, or a file that would take
+/// the total above `files_bytes_max`, is returned without content, so that the rest of the form
+/// survives. Returns `None` if the form is malformed, cut off, or has too many parts or too much
+/// text.
 pub(super) async fn parts(
     content_type: &str,
     mut body: Body,
@@ -82,7 +83,8 @@ fn parse(part: &[u8], bytes_max: usize) -> Option<Part> {
     })
 }
 
-/// Returns the delimiter between two parts.
+/// Builds the delimiter between two parts from the boundary in a `Content-Type` header. Returns
+/// `None` if the type is not a multipart form, or the boundary is missing or invalid.
 fn delimiter(content_type: &str) -> Option<String> {
     let mut parameters = content_type.split(';').map(str::trim);
     parameters.next().filter(|media| media.eq_ignore_ascii_case(MEDIA))?;

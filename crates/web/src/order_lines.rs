@@ -11,7 +11,8 @@ pub(super) const fn units_left(line: &LineBody) -> u32 {
     line.quantity.saturating_sub(line.refunded_quantity)
 }
 
-/// Returns the units of each line that the customer holds or has bought.
+/// Returns the number of unrefunded units in each line of the order. All are 0 if the order was
+/// canceled or returned, has expired, or its payment has failed.
 pub(super) fn units_of(order: &OrderBody) -> Vec<u32> {
     use OrderStatus::{Canceled, Expired, PaymentFailed, Returned};
     let has_ended = matches!(order.status, Canceled | Expired | PaymentFailed | Returned);
@@ -25,7 +26,8 @@ pub(super) fn has_parcel(order: &OrderBody) -> bool {
     order.lines.iter().any(|line| !line.no_shipping && (has_none || units_left(line) > 0))
 }
 
-/// Returns whether the API would accept a withdrawal. An order that was paid in the other shop is
+/// Checks whether the buyer can submit a withdrawal from the purchase: the shop offers that, or did
+/// for this order, and units remain. An order paid in the external shop is excluded, because it is
 /// handled there.
 pub(super) fn may_withdraw(v: &Visit, order: &OrderBody) -> bool {
     let is_elsewhere = order.external && order.status != OrderStatus::PaymentPending;

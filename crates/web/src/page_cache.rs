@@ -39,7 +39,9 @@ struct Entry {
 }
 
 impl PageCache {
-    /// Returns the cached page, or `None` if the caller has to render it.
+    /// Returns the cached page, or `None` if the caller has to render it. Once per `TTL`, one
+    /// caller gets `None` and thereby claims the refresh, while the others keep getting the old
+    /// page until `AGE_MAX`.
     pub(super) fn get(&self, key: &Key) -> Option<Content> {
         let mut pages = self.pages.lock();
         let kept = pages.get_mut(key).filter(|kept| kept.made_at.elapsed() < AGE_MAX)?;
@@ -50,8 +52,8 @@ impl PageCache {
         Some(kept.page.clone())
     }
 
-    /// Returns the stale page, for a caller that failed to render it. The next visitor may try
-    /// again.
+    /// Returns the cached page if it is younger than `STALE_MAX`, for a caller that failed to
+    /// render it. Also releases the claim on its refresh, so that the next visitor tries again.
     pub(super) fn get_stale(&self, key: &Key) -> Option<Content> {
         let mut pages = self.pages.lock();
         let kept = pages.get_mut(key).filter(|kept| kept.made_at.elapsed() < STALE_MAX)?;
@@ -59,7 +61,8 @@ impl PageCache {
         Some(kept.page.clone())
     }
 
-    /// Returns whether a visitor who would be shed may render a page, which then serves everyone.
+    /// Counts a request that load shedding would refuse, and returns whether it may still render a
+    /// page for the shared cache. Allows `FILLS_UNDER_LOAD` such requests per `TTL`.
     pub(super) fn may_fill_under_load(&self) -> bool {
         let mut fills = self.fills.lock();
         let current = fills.filter(|(since, _)| since.elapsed() < TTL);

@@ -53,9 +53,9 @@ fn has_sizes(v: &Visit, url: &str) -> bool {
     v.shop.level.has(Feature::PictureSizes) && uploaded_id(url).is_some()
 }
 
-/// Renders a photo that is `width` wide on a large screen. For phones, `sizes` is a quarter of the
-/// small size's width, so they pick that size at any pixel ratio. The real dimensions prevent
-/// layout shift while it loads.
+/// Renders a responsive `img` whose CSS width on a large screen is `width`. `is_lazy` defers
+/// loading. Phones are told that it is 200 pixels wide, so that they pick the 800-pixel file even
+/// at a high pixel ratio. Its real dimensions are included to prevent layout shift.
 pub(super) fn photo(v: &Visit, url: &str, alt: &str, width: &str, is_lazy: bool) -> Markup {
     let id = uploaded_id(url);
     let (wide, high) = id.and_then(|id| v.host.picture_size(id)).unwrap_or((800, 800));

@@ -29,7 +29,8 @@ impl Problem {
         StatusCode::from_u16(self.status).unwrap_or(StatusCode::BAD_REQUEST)
     }
 
-    /// The sale or product whose waitlist the buyer may join.
+    /// Returns the id of the sale or product whose waitlist this refusal offers, or `None` if it
+    /// offers none.
     pub(super) fn waitlist_target(&self) -> Option<&str> {
         self.waitlist_url.as_ref()?;
         self.sale_id.as_deref().or(self.product_id.as_deref())

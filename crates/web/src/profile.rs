@@ -48,12 +48,14 @@ impl Profile {
         operation.missing_feature(self.level, |field| Some(field) == outermost).is_none()
     }
 
-    /// Whether parcels go to a country.
+    /// Checks whether the shop ships to the country with this code. A shop without shipping rules
+    /// ships everywhere.
     pub(crate) fn serves(&self, country: &str) -> bool {
         self.details.shipping.is_empty() || self.details.shipping_rule(country).is_some()
     }
 
-    /// The country to assume until the buyer names one: the shop's, or else the first that it serves.
+    /// Returns the country to assume until the buyer names one: the shop's own if it ships there,
+    /// and otherwise the first in its shipping rules.
     pub(crate) fn home_country(&self) -> Country {
         let named = self.details.shipping.iter().flat_map(|rule| &rule.countries);
         let mut served = named.filter_map(|code| code.parse().ok());
@@ -64,7 +66,8 @@ impl Profile {
         }
     }
 
-    /// The full URL of a path, if the shop has a `url`. `Host` is no substitute: pages are cached.
+    /// Prefixes `path` with the shop's configured `url`, or returns `None` if it has none. The
+    /// request's `Host` header cannot stand in, because pages are cached for all visitors.
     pub(crate) fn absolute(&self, path: &str) -> Option<String> {
         Some(format!("{}{path}", self.details.url.as_ref()?.trim_end_matches('/')))
     }

@@ -10,7 +10,9 @@ use http::{HeaderMap, HeaderValue, StatusCode, header};
 use crate::url;
 use crate::visit::Visit;
 
-/// Builds the response with a page, or with a file for crawlers.
+/// Builds the HTTP response for a rendered page or a file such as `robots.txt`, with security
+/// headers. `is_public` allows brief public caching, except of a page in a language that the
+/// visitor chose.
 pub(super) fn html(
     v: &Visit,
     accept: &Accept,
@@ -39,7 +41,8 @@ pub(super) fn html(
     response
 }
 
-/// Redirects the browser to another page.
+/// Builds a redirect to `to`: a 303, or a 204 with `Location` if the page's script follows the
+/// redirect itself.
 pub(super) fn redirect(v: &Visit, to: &str) -> Response {
     let mut response = Response::new(Body::empty());
     *response.status_mut() =

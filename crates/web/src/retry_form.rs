@@ -12,8 +12,9 @@ use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 use crate::{form, sealed_form, url};
 
-/// Renders the page that resubmits this visit's form to `action`, with `changes`. `None` if the
-/// form has no password, or waiting would not help.
+/// Builds the page that resubmits a form with a password to `action` after a transient error. The
+/// form is carried encrypted, with the fields in `changes` overridden. Returns `None` if the form
+/// has no password, the error is not transient, or encryption fails.
 pub(super) fn page(
     v: &Visit,
     error: &PageError,
@@ -44,7 +45,8 @@ pub(super) fn has_password(v: &Visit) -> bool {
     v.form().keys().any(|name| name.ends_with("password"))
 }
 
-/// Renders the page for a form that [`sealed_form::open`] rejects. Its password was not tried.
+/// Builds the 400 page which says that a resubmitted, encrypted form has expired, with a link to
+/// start again. The form's password was not tried.
 pub(super) fn expired(v: &Visit) -> Page {
     let title = text!(v, "retry-this-form-has-expired");
     let is_in_console = v.home() != "/";

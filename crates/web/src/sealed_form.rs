@@ -15,7 +15,8 @@ const LIFE_SECONDS: i64 = 10 * 60;
 /// The fields of a form, by name.
 pub(super) type Form = BTreeMap<String, String>;
 
-/// Seconds since 1970 by this machine's clock, because log time stands still without a leader.
+/// Returns Unix time in seconds by this machine's clock. The replicated log's time is not used,
+/// because it stands still without a leader.
 pub(super) fn now() -> i64 {
     time::OffsetDateTime::now_utc().unix_timestamp()
 }

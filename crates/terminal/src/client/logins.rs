@@ -27,8 +27,8 @@ pub fn default_urls() -> Vec<String> {
     last_urls().unwrap_or_else(|| vec![DEFAULT_URL.to_owned()])
 }
 
-/// Returns the URLs of the last login. In the directory of a development node there are none,
-/// because a script that runs there means that node.
+/// Returns the URLs of the last login. Returns `None` if there is no login, or if the current
+/// directory is that of a development node, because a script that runs there means that node.
 pub(super) fn last_urls() -> Option<Vec<String>> {
     let login = all().first().filter(|_| !Path::new(DEVELOPMENT_KEY).exists())?;
     Some([&login.url].into_iter().chain(&login.session.other_urls).cloned().collect())

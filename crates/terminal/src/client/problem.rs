@@ -9,7 +9,8 @@ use serde_json::Value;
 use crate::exit::{Exit, ExitError};
 use crate::output;
 
-/// The error for a response with this status and body, as readable text.
+/// Converts a node's error response to a readable message with an exit code: `Unknown` if the
+/// request may have been executed, and otherwise `Refused`.
 pub(super) fn refusal(status: StatusCode, body: &Value) -> ExitError {
     let (Ok(problem), Some(fields)) = (ProblemBody::deserialize(body), body.as_object()) else {
         // It may be a whole page of a proxy.

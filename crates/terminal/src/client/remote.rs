@@ -79,8 +79,9 @@ impl Endpoint {
         self.client_with(None)
     }
 
-    /// Returns a client for logging in, and the TLS options to store with the session. The
-    /// authority of another login is not trusted with a password, unless that login named the URL.
+    /// Returns a client for logging in, and the TLS options to store with the session. Because a
+    /// password will be sent, the certificate authority of an earlier login is trusted only if that
+    /// login named one of these URLs.
     pub fn login_client(&self) -> anyhow::Result<(Client, ClientTls)> {
         let urls = self.urls()?;
         let tls = logins::tls_if_named(&self.tls, &urls).unwrap_or_else(|| self.tls.clone());
@@ -195,7 +196,8 @@ impl Remote {
         credentials::require_master(self.key_file.as_ref())
     }
 
-    /// Returns a client with a token from the master key, even if a user is logged in.
+    /// Returns a client that ignores any stored login. It uses `--token` if given, and otherwise a
+    /// token signed with the master key, which has `role` unless `--as` names another.
     pub fn client_of_key(&self, role: Role) -> anyhow::Result<Client> {
         if let Some(token) = self.token.clone() {
             return self.endpoint().client_with(Some(token));
@@ -237,13 +239,13 @@ impl Remote {
         endpoint
     }
 
-    /// A token of this user and role, unless the arguments name others.
+    /// Signs an access token for `user` and `role`. `--subject` and `--as` override them.
     fn mint(&self, keys: &Keys, user: UserId, role: Role) -> String {
         keys.mint(self.subject.unwrap_or(user), self.as_role.unwrap_or(role), TOKEN_SECONDS)
     }
 
-    /// A client with the token that was given, or that of a session; `None` if there is neither, or
-    /// if a generated one is asked for.
+    /// Returns a client that uses `--token`, or else the stored login. Returns `None` if there is
+    /// neither, or if the arguments ask for a token signed with a master key instead of the login.
     fn known(&self) -> anyhow::Result<Option<Client>> {
         if let Some(token) = self.token.clone() {
             return self.endpoint().client_with(Some(token)).map(Some);

@@ -9,8 +9,9 @@ use tempfile::NamedTempFile;
 
 use super::http::Client;
 
-/// Downloads a document atomically into a file that only its owner can read, with the bytes `head`
-/// in front. Returns the revision at which the node read the data.
+/// Downloads a document to `file`, with the bytes `head` in front. Any existing file is replaced
+/// atomically, and only the owner can read the new one. Returns the revision at which the node read
+/// the data, if it reported one.
 pub async fn save(
     client: &Client,
     request: Request<Document>,

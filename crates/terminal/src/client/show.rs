@@ -7,8 +7,8 @@ use super::http::{Client, Response};
 use crate::exit::Exit;
 use crate::output::{self, Format};
 
-/// Sends a request and prints the response: unchanged with `--json`, its ids with `--quiet`, otherwise
-/// as text.
+/// Sends a request, prints the response and returns the exit code. The output is JSON with
+/// `--json`, ids with `--quiet`, and otherwise the text from `human`.
 pub async fn show<T: DeserializeOwned>(
     client: &Client,
     request: impl Into<Call>,

@@ -5,7 +5,8 @@ use http::Uri;
 
 use crate::exit::{Exit, ExitError};
 
-/// A URL without blanks around it and without a slash at its end, with its scheme in lower case.
+/// Normalises a `--url` value: trims white space and trailing slashes, and lowercases the scheme.
+/// Fails unless it is a valid HTTP or HTTPS URL without a query or fragment.
 pub(super) fn node_url(text: &str) -> Result<String, ExitError> {
     let wrong = |why: &str| ExitError::new(Exit::Usage, format!("--url {text}: {why}"));
     let invalid = || wrong("use http://HOST:PORT or https://HOST:PORT");
@@ -24,7 +25,8 @@ pub(super) fn node_url(text: &str) -> Result<String, ExitError> {
     Ok(url)
 }
 
-/// A token without blanks, line ends, or the `Bearer` of its header. The error does not show it.
+/// Cleans up a pasted access token by removing blanks, line ends and a leading `Bearer`. Fails if
+/// anything but printable ASCII remains. The error does not show the token.
 pub(super) fn access_token(text: &str) -> Result<String, ExitError> {
     let text = blank::trim(text);
     let token = code::tidy(text.strip_prefix("Bearer ").unwrap_or(text));

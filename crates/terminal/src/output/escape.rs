@@ -2,8 +2,9 @@
 
 use std::borrow::Cow;
 
-/// Writes control characters and direction overrides as `\u001b`. Line feeds and tabs stay, and CR LF
-/// becomes a line feed. JSON has the others only in strings, so it keeps its value.
+/// Makes text safe for a terminal by replacing control characters and direction overrides with
+/// escapes such as `\u001b`. Line feeds and tabs stay, and CR LF becomes a line feed. JSON text
+/// keeps its meaning, because the escaped characters occur only inside its strings.
 pub fn escape(text: &str) -> Cow<'_, str> {
     if !text.contains(is_unsafe) {
         return text.into();

@@ -43,7 +43,8 @@ pub fn is_json() -> bool {
     FORMAT.get() == Some(&Format::Json)
 }
 
-/// Writes to stdout. Exits without a message if the reader is gone (`| head`).
+/// Writes text to stdout, with control characters escaped. Exits the process without a message if
+/// the reader is gone (`| head`).
 pub fn write(text: &str) {
     bytes(escape(text).as_bytes());
 }
@@ -59,7 +60,7 @@ pub fn document(text: &str) {
     }
 }
 
-/// Clears the terminal, or else writes an empty line.
+/// Clears the screen if stdout is a terminal, and otherwise writes an empty line.
 pub fn clear_screen() {
     bytes(if io::stdout().is_terminal() { "\x1b[H\x1b[J" } else { "\n" }.as_bytes());
 }
@@ -122,8 +123,9 @@ pub fn remark(format: Format, text: &str) {
 /// A note that waits for the end of the command.
 static DEFERRED: OnceLock<String> = OnceLock::new();
 
-/// Writes a note that scripts should see too. With `--json` they expect only the error on stderr if the
-/// command fails, so the note then waits for [`flush_deferred`].
+/// Prints a note on stderr. With `--json`, the first note is instead held for [`flush_deferred`]
+/// and later ones are dropped, because scripts expect only the error on stderr if the command
+/// fails.
 pub fn note_unless_failing(text: String) {
     if is_json() {
         DEFERRED.get_or_init(|| text);
@@ -132,7 +134,8 @@ pub fn note_unless_failing(text: String) {
     }
 }
 
-/// Writes the note that has waited for the command to succeed.
+/// Prints on stderr the note that `note_unless_failing` held back, if any. Call it once the command
+/// has succeeded.
 pub fn flush_deferred() {
     if let Some(text) = DEFERRED.get() {
         note(text);
@@ -147,7 +150,7 @@ pub fn confirm(question: &str) -> anyhow::Result<()> {
     }
 }
 
-/// Asks for a line on the terminal.
+/// Prints `question` on stderr, and returns the next line of stdin, trimmed.
 pub fn ask(question: &str) -> io::Result<String> {
     let mut err = io::stderr().lock();
     err.write_all(escape(question).as_bytes())?;
@@ -157,7 +160,8 @@ pub fn ask(question: &str) -> io::Result<String> {
     Ok(line.trim().to_owned())
 }
 
-/// Prints why a command failed.
+/// Prints on stderr why a command failed: as a JSON object with the exit code if `json` is set, and
+/// otherwise as text.
 pub fn error(json: bool, exit: Exit, error: &anyhow::Error) {
     if json {
         note(

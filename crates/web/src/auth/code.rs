@@ -47,8 +47,8 @@ pub(super) fn with_wait(v: &Visit, text: String) -> String {
     }
 }
 
-/// Requests a code by mail, and returns the message to show. A code sent within the last minute
-/// still works.
+/// Asks the API to mail a sign-in code, and returns the message to show. If a code was sent within
+/// the last minute, succeeds without a new mail, because that code still works.
 pub(crate) async fn mail(v: &Visit, email: &str) -> Result<String, PageError> {
     let body = EmailRequest { email: email.to_owned() };
     match v.send_public(op::request_sign_in_code(&body)).await {

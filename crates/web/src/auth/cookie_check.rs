@@ -17,7 +17,9 @@ pub(super) fn probe(v: &Visit) {
     v.cookies.lock().probe();
 }
 
-/// Redirects after a login. The visitor passes through the cookie check, unless their browser has sent a cookie.
+/// Reroutes the redirect after a login through `/login/check`, which detects blocked cookies.
+/// Returns `page` unchanged if it is not a redirect, or if the browser has already sent one of our
+/// cookies.
 pub(crate) fn after_login(v: &Visit, page: Page) -> Page {
     match page {
         Page::Redirect(to) if !v.cookies.lock().were_sent => {

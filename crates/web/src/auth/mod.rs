@@ -22,7 +22,9 @@ use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 use crate::{form, intent, retry_form, url};
 
-/// Shows a form again with what is wrong with it; any other error has a page of its own.
+/// Handles the error of a submitted form. For a 4xx refusal, marks the invalid inputs and renders
+/// `form` again. A form with a password gets a retry page if the error is transient. Any other
+/// error is returned.
 pub(super) fn redisplay(
     v: &Visit,
     error: PageError,
@@ -48,7 +50,8 @@ pub(super) fn form_page(v: &Visit, title: &str, problem: Option<&Problem>, form:
     Page::Html(HtmlPage { status, ..HtmlPage::new(title, body) })
 }
 
-/// Renders the login page. On the way to an order, it says what is waiting.
+/// Renders the login page, with the `problem` of a refused attempt if there is one. If the login
+/// leads to an order, a payment or a saved purchase, the page says so.
 pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let next = v.next();
     let (title, forms) = login_forms(v, &next);
@@ -119,7 +122,8 @@ pub(super) async fn log_in(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// A password as it was typed, with its spaces.
+/// Returns the password in the form's `field` without trimming it, or an empty one if the field is
+/// missing.
 pub(super) fn password(v: &Visit, field: &str) -> Password {
     v.form().get(field).cloned().unwrap_or_default().into()
 }
@@ -177,7 +181,8 @@ fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Pa
     form_page(v, &text!(v, "auth-sign-up"), problem, &intent::around(v, &form))
 }
 
-/// Links to the terms and the privacy notice, and the version of the terms that the form accepts.
+/// Renders links to the shop's terms and privacy notice, each if it exists, and a hidden input with
+/// the version of the terms that submitting the form accepts.
 fn legal_notes(v: &Visit) -> Markup {
     let shop = &v.shop.details;
     // In another tab, so that the form stays as it is.

@@ -21,14 +21,14 @@ pub(super) fn waiting(stock: &StockBody) -> u64 {
     stock.numbers.unwrap_or_default().waiting.into()
 }
 
-/// Returns how many wait for a product's general stock, or in one of its sales.
+/// Counts the people on the waitlists of a product, its variants and its sales.
 pub(super) fn of_product(product: &ProductBody) -> u64 {
     let in_sales = product.sales.iter().flatten().map(|sale| waiting(&sale.stock));
     u64::from(stock::total(product).waiting) + in_sales.sum::<u64>()
 }
 
-/// Returns how many waiting buyers would pay a product's new price. Variants at another price keep
-/// theirs.
+/// Counts the people on waitlists whom a change of the product's price would affect. Sales and
+/// variants that keep their own price are left out.
 pub(super) fn of_price(product: &ProductBody) -> u64 {
     let variants = product.variants.iter().filter(|it| it.price == product.price);
     let general = variants.map(|it| &it.stock).chain([&product.stock]);
@@ -40,8 +40,8 @@ pub(super) fn of_price(product: &ProductBody) -> u64 {
     general.chain(in_sales).map(waiting).sum()
 }
 
-/// Returns how many wait for any general stock, or in a sale that `counts`. 0 if the feature level
-/// has no notices.
+/// Counts the people on the waitlists of all products, and of the sales for which `counts` is true.
+/// Returns 0 if the cluster's feature level cannot mail them notices.
 pub(super) async fn of_shop(v: &Visit, counts: fn(&SaleBody) -> bool) -> Result<u64, PageError> {
     if !v.shop.level.has(Feature::Mailings) {
         return Ok(0);

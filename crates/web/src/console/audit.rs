@@ -50,7 +50,8 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "audit"), &body))
 }
 
-/// Renders an action's label, above the name that it has in the API and in the entry's hash.
+/// Renders an audited action's translated label, if it has one, above its raw `name`, which the API
+/// and the audit entry's hash use.
 fn action(v: &Visit, name: &str) -> Markup {
     html! { @if let Some(done) = lookup(v, &format!("done.{name}")) { (done) br; } small { code { (name) } } }
 }
@@ -67,8 +68,9 @@ fn targets(v: &Visit, target: &str) -> Markup {
     } }
 }
 
-/// Returns the newest entry that was altered, or whose hash differs from the one that its successor
-/// records.
+/// Verifies the hash chain of one page of the audit log. Returns the sequence number of the newest
+/// entry that breaks it, or `None` if it is intact. `named` is the hash that the newer page expects
+/// of this page's first entry. The last page must end with entry 1.
 fn first_break(
     newest_first: &[AuditEntry],
     mut named: Option<String>,

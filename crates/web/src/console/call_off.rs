@@ -13,7 +13,8 @@ use crate::format::number;
 use crate::page::Page;
 use crate::visit::Visit;
 
-/// Whether the visitor can call this sale off.
+/// Checks whether the visitor can call this sale off, which cancels its orders: the operation is
+/// available, the visitor is an admin, and the sale is not called off yet.
 pub(super) async fn is_offered(v: &Visit, sale: &SaleBody) -> bool {
     v.offers(op::call_off_sale::OPERATION)
         && sale.called_off_at.is_none()

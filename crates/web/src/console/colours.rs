@@ -86,7 +86,7 @@ pub(super) fn inputs(v: &Visit, product: &ProductBody) -> Markup {
 
 /// Reads the submitted form, and returns the picture lists to update. If a colour's field is
 /// unchanged, only its variants without pictures are updated, so individually set pictures are
-/// kept.
+/// kept. A product without a picture also gets the first one submitted.
 pub(super) fn entered(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Changes {
     let (mut changes, mut cover) = (Changes::new(), None);
     for colour in colours(product) {

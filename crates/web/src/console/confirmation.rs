@@ -49,8 +49,9 @@ pub(super) fn units_left(order: &OrderBody) -> Vec<u32> {
     order.lines.iter().map(|line| if is_sold { order_lines::units_left(line) } else { 0 }).collect()
 }
 
-/// Returns the refund for these units: their price, or the whole refundable amount if they are the
-/// last.
+/// Returns the refund in minor units for `units`, a count per order line: their price, plus the
+/// shipping fee if no parcel needs sending any more. If they are all the remaining units, returns
+/// the whole refundable amount.
 pub(super) fn amount_for(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
     if units == units_left(order) {
         // The buyer keeps nothing, so all remaining money goes back, including shipping.
@@ -76,7 +77,8 @@ fn needless_fee(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
     if is_emptied && applies { order.shipping.amount } else { 0 }
 }
 
-/// Cancels an order or receives its return. Asks for confirmation first if money is refunded.
+/// Records that an order's return has arrived if `step` is `return-receipts`, and otherwise cancels
+/// the order. If that refunds money, first shows a page that asks for confirmation.
 pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Page, PageError> {
     let (order, is_return) = (load(v, id).await?, step == "return-receipts");
     let applies =
@@ -100,7 +102,8 @@ pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Pag
 }
 
 impl Preview<'_> {
-    /// Renders the confirmation page.
+    /// Renders the page that asks staff to confirm a refund. It shows the amount, the units and
+    /// whether they are restocked, and resubmits the form when confirmed.
     pub(super) fn page(&self, v: &Visit) -> Page {
         let Self { order, amount, units, restocks } = self;
         let money = |amount| money(v, &MoneyBody { amount, ..order.total.clone() });

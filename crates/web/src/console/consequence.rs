@@ -52,38 +52,43 @@ pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
     })
 }
 
-/// Returns the warning that a transfer cannot arrive in time. Without `seconds`, the shop's default
-/// counts.
+/// Returns a warning if the shop accepts bank transfers and the time to pay, `seconds`, is too
+/// short for one to arrive. Without `seconds`, checks the shop's default time.
 pub(super) fn transfer_time(v: &Visit, seconds: Option<i64>) -> Option<String> {
     let seconds = seconds.unwrap_or(v.shop.pay_within_seconds);
     (v.shop.details.payment_instructions.is_some() && seconds < TRANSFER_MS / 1_000)
         .then(|| text!(v, "console-transfer-time", time = v.locale.span(seconds)))
 }
 
-/// Returns whether a notice for this many people would be mailed at all.
+/// Checks whether a change that affects `count` people causes any mail: `count` is above 0, and the
+/// cluster's feature level supports mailings.
 pub(super) fn is_mailed(v: &Visit, count: u64) -> bool {
     count > 0 && v.shop.level.has(Feature::Mailings)
 }
 
-/// Returns the note that people on a waitlist get a notice.
+/// Returns the note telling staff that `count` people on a waitlist will be mailed about a change,
+/// or `None` if no mail would be sent.
 pub(super) fn line_mail(v: &Visit, count: u64) -> Option<String> {
     is_mailed(v, count)
         .then(|| text!(v, "console-notice-line", count = count, number = number(v, count)))
 }
 
-/// Returns the note that orders get a new first day of shipping.
+/// Returns the note telling staff that the buyers of `count` orders will be mailed a new shipping
+/// date, or `None` if no mail would be sent.
 pub(super) fn new_date(v: &Visit, count: u64) -> Option<String> {
     is_mailed(v, count)
         .then(|| text!(v, "console-notice-buyers", count = count, number = number(v, count)))
 }
 
-/// Returns the note that a sale's waitlist ends with the sale.
+/// Returns the note telling staff that closing a sale ends the wait of `count` people on its
+/// waitlist, or `None` if no mail would be sent to them.
 pub(super) fn line_end(v: &Visit, count: u64) -> Option<String> {
     is_mailed(v, count)
         .then(|| text!(v, "console-close-line", count = count, number = number(v, count)))
 }
 
-/// Returns the note that anybody can buy the units that a sale leaves unsold.
+/// Returns the note telling staff that anybody can buy a sale's unsold units once it closes.
+/// Returns `None` if no units are left, or the product cannot be bought outside sales.
 pub(super) fn leftovers(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Option<String> {
     let left = sale.stock.numbers.unwrap_or_default().available;
     let is_for_sale =
@@ -91,7 +96,8 @@ pub(super) fn leftovers(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Op
     (is_for_sale && left > 0).then(|| text!(v, "console-close-units", number = number(v, left)))
 }
 
-/// Notes on whether a sale takes its product's new price, naming the variants that keep their own.
+/// Returns the notes that tell staff whether a sale will follow a change of its product's price,
+/// and which of its variants keep their own price.
 pub(super) fn of_price(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Vec<String> {
     let keeps = |title: &str, price| {
         text!(v, "console-price-sale-keeps", title = title.to_owned(), price = money(v, price))
@@ -104,8 +110,8 @@ pub(super) fn of_price(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Vec
     [text!(v, "console-price-sale-takes", title = &sale.title)].into_iter().chain(others).collect()
 }
 
-/// Returns whether a sale has opened. A paused sale's state does not show that, but opening sets
-/// `updated_at`.
+/// Checks whether a sale has opened, even if it is paused now. A paused sale's state does not show
+/// that, so it counts as opened if `updated_at`, which opening sets, has reached `opens_at`.
 pub(super) fn has_opened(sale: &SaleBody) -> bool {
     matches!(sale.state, SaleState::Open | SaleState::SoldOut) || sale.opens_at <= sale.updated_at
 }

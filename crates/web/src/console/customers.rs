@@ -39,7 +39,8 @@ pub(super) async fn of(
     })
 }
 
-/// A customer's name and e-mail address. One who was erased has neither.
+/// Renders a customer's name and e-mail address, or a dash if there is neither, as after an
+/// erasure.
 pub(super) fn name(customer: &OrderCustomerBody) -> Markup {
     html! {
         @if let Some(name) = &customer.name { bdi { (name) } " " }

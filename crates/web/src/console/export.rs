@@ -151,7 +151,8 @@ pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
     Ok(Page::Download { name, body: Body::from_stream(mark.chain(file.into_data_stream())) })
 }
 
-/// Begins to read an export, with the filters of the form.
+/// Sends the `export` request with the submitted form's filters, and returns the response body as a
+/// stream.
 async fn open(v: &Visit, mut export: Request<Document>) -> Result<Body, PageError> {
     let texts = ["status", "sale_id", "reason", "month"].map(|name| Field(name, Kind::Text));
     let fields = texts.into_iter().chain(PERIOD).chain(BOOKED);

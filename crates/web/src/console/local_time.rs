@@ -10,7 +10,9 @@ use maud::{Markup, html};
 
 use crate::visit::Visit;
 
-/// Reads a field: a local time, or RFC 3339 with its offset. The error is shown to the user.
+/// Parses the form field `name` as a time in the shop's zone, or as RFC 3339. A time that a clock
+/// change skips or repeats is an error until the form says which instant is meant. The error is
+/// shown to the user.
 pub(super) fn entered(v: &Visit, name: &str) -> Result<Millis, String> {
     let typed = &blank::fold(v.form_value(name));
     if let Some(at) = rfc3339::parse(typed) {

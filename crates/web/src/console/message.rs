@@ -146,7 +146,7 @@ async fn submit(v: &Visit, kind: &str, id: &str, people: &AudienceBody) -> Resul
     Ok(titled(&text!(v, "console-message-preview"), &body))
 }
 
-/// Renders the messages of staff, newest first.
+/// Shows a page of the messages that staff have sent to buyers or waitlists, newest first.
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let messages = v.send(v.page(op::list_messages(), 30, &[])).await?;
     let rows = messages.data.iter().map(|it| {

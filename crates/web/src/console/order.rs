@@ -25,7 +25,8 @@ use crate::visit::Visit;
 use crate::words::{badge, word};
 use firstcome_api_types::op;
 
-/// Renders one order, its history, and the actions that are available for it.
+/// Shows the console page of the order whose id or number is `name`, with its history and actions.
+/// `revealed` holds the address if staff have just asked to see it.
 pub(super) async fn show(
     v: &Visit,
     name: &str,
@@ -114,7 +115,8 @@ fn is_held_back(it: &ExternalBody) -> bool {
     it.state == LinkState::Open && (it.paid_late || it.total_differs)
 }
 
-/// The buttons that the order's status allows.
+/// Renders the buttons for what staff can do with the order in its current state, such as shipping,
+/// canceling or refunding it. `address` prefills the address form.
 fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Markup {
     let has_parcel = has_parcel(order);
     let was_shipped =

@@ -35,7 +35,8 @@ pub(super) const STATUSES: [&str; 10] = [
     "payment_failed",
 ];
 
-/// Orders, newest first, or those that a search finds. A text that names one order leads to its page.
+/// Shows a page of orders, newest first, filtered by the URL's parameters and the search text `q`.
+/// Redirects to an order's page if the text identifies that order.
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let search = v.query_param("q").unwrap_or_default();
     let id = code::id(&search);
@@ -86,7 +87,8 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, title), &body))
 }
 
-/// Returns whether the page is the list to ship, which leaves pre-orders out.
+/// Checks whether the URL's filters select the "to ship" list: paid orders with a parcel, and no
+/// explicit `pre_order` filter. That list leaves out pre-orders that are not due.
 fn is_to_ship(v: &Visit) -> bool {
     v.query_string(&["status", "parcel", "pre_order"]) == "&status=paid&parcel=true"
 }
@@ -105,7 +107,8 @@ pub(super) fn pre_orders_link(v: &Visit) -> Markup {
     }
 }
 
-/// The id of the one order that a search names.
+/// Looks up `search` as an order number or id, and returns the order's id. Returns `None` for other
+/// text, or if there is no such order.
 async fn order_named(v: &Visit, search: &str) -> Result<Option<String>, PageError> {
     let name = match search.parse::<OrderNumber>() {
         Ok(number) => number.to_string(),

@@ -14,7 +14,8 @@ pub(super) async fn pause() {
     tokio::time::sleep(PACE).await;
 }
 
-/// Repeats a request while it is rate limited, for as long as the page may take.
+/// Calls `send` again after a pause for as long as it is rate limited, and returns the first other
+/// result. Only the page's timeout limits the attempts.
 pub(super) async fn retry<T, F>(send: impl Fn() -> F) -> Result<T, PageError>
 where
     F: Future<Output = Result<T, PageError>>,

@@ -34,7 +34,8 @@ fn request(label: &str, cursor: &str) -> Markup {
     }
 }
 
-/// Renders the packing slips of the oldest orders that may be shipped today.
+/// Renders the packing slips of the oldest paid orders that may be shipped today, except those with
+/// an undecided withdrawal or payment review. Reading their addresses is written to the audit log.
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let title = text!(v, "console-slips");
     let due = v.shop.offers_field(op::list_all_orders::OPERATION, "pre_order").then_some(false);

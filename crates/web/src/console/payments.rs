@@ -63,7 +63,9 @@ pub(super) fn rows<'p>(v: &Visit, all: impl IntoIterator<Item = &'p PaymentDetai
     table(v, ["order", "status", "provider", "review", "owed"], rows)
 }
 
-/// Renders an order's unsettled money, with the actions that settle it.
+/// Renders the payment section of an order's page: any review, dispute or refund owed, the buttons
+/// that resolve them, and the transfers and refunds. Renders nothing if the visitor may not read
+/// payments.
 pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let Some(details) = if_allowed(v, op::get_any_payment(&order.payment.id)).await? else {
         return Ok(html! {});

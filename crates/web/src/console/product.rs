@@ -51,8 +51,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(titled(&full_name(&product.name, &product.options), &body))
 }
 
-/// Renders the product's status. Empty general stock is irrelevant for a product that is sold only
-/// in sales.
+/// Renders the product's status badge, and a second badge if it is a draft. A product sold only in
+/// sales shows "sale only" unless it is discontinued, because its own stock is irrelevant.
 pub(super) fn status(v: &Visit, product: &ProductBody) -> Markup {
     let is_sale_only = product.sale_only && product.status != Availability::Discontinued;
     html! {

@@ -37,8 +37,9 @@ pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// Returns whether refunded units are restocked by default. A parcel that nobody reported as
-/// delivered may be lost.
+/// Checks whether refunded units go back into stock by default. They do not if the order is in
+/// transit or confirmed (final). With `ExactRefunds`, neither do they if nobody reported the
+/// parcel's arrival, because it may be lost.
 fn restocks_by_default(v: &Visit, order: &OrderBody) -> bool {
     match order.status {
         OrderStatus::Shipping | OrderStatus::Confirmed => false,

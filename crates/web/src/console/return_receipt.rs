@@ -63,8 +63,9 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// Validates the submitted counts of good and damaged units, and records the return once staff have
-/// confirmed.
+/// Validates the submitted counts of returned units, and shows the refund for confirmation. Once
+/// confirmed, records the return, which refunds the units, restocks the good ones and scraps the
+/// damaged ones.
 async fn receive(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
     let (mut good, mut damaged, mut errors) = (Vec::new(), Vec::new(), Errors::default());
     for (at, line) in order.lines.iter().enumerate() {

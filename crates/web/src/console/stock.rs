@@ -50,7 +50,7 @@ pub(super) fn figures(v: &Visit, numbers: Numbers) -> Markup {
     }
 }
 
-/// Sold, held and free units as one bar.
+/// Renders a stacked SVG bar that shows the sold and held units as shares of all stocked units.
 pub(super) fn bar(v: &Visit, numbers: Numbers) -> Markup {
     let Numbers { stocked, sold, held, available, .. } = numbers;
     let label = text!(v, "console-stock-summary", sold = sold, held = held, available = available);
@@ -73,7 +73,8 @@ pub(super) fn links(v: &Visit, id: &str, has_ledger: bool) -> Markup {
     }
 }
 
-/// For a form that moves units: the choice of the variant, by its id. Nothing if there are none.
+/// Renders a drop-down for choosing one of `variants`, given as id and options, in a form that
+/// changes stock. Renders nothing if there are none.
 pub(super) fn variant_select<'v>(
     v: &Visit,
     variants: impl ExactSizeIterator<Item = (&'v str, &'v Options)>,

@@ -17,8 +17,9 @@ use crate::words::word;
 /// this shows them on a separate page.
 const LIVE_UNITS_MAX: u64 = 1000;
 
-/// Renders the sums for the sale page, or a link to them. An error here must not break the live
-/// view.
+/// Renders a sale's totals for its live view, with a retry button if refunds have failed. Renders
+/// only a link to the totals if the sale is large or loading fails, so that an error cannot break
+/// the view.
 pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
     let is_small = sale.stock.numbers.is_some_and(|it| it.stocked <= LIVE_UNITS_MAX);
 

@@ -55,7 +55,8 @@ pub(super) fn was_reversed(order: &OrderBody) -> bool {
         && order.payment.transfers.iter().any(|it| it.status == TransferStatus::Reversed)
 }
 
-/// Renders the list of transfers, with their references.
+/// Renders a table of the bank transfers recorded for an order, with a button for reversing one.
+/// Renders nothing if there are none.
 pub(super) fn section(v: &Visit, order: &OrderBody, transfers: &[TransferBody]) -> Markup {
     let rows = transfers.iter().map(|it| {
         let status = cell(word(v, format!("transfer.{}", it.status)));

@@ -88,7 +88,8 @@ fn rows(v: &Visit, sale: &SaleBody, lines: &[WaitlistBody]) -> Markup {
     table(v, ["variant", "line.draw", "line.entries", "line.cursor", "waiting", "details"], rows)
 }
 
-/// Renders the status of a draw. Its hashes are on the page that checks it.
+/// Renders a draw's outcome, any interventions by staff, notes on its source of randomness, and a
+/// link to the public verification page, which has the hashes.
 fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody, outcome: Option<Outcome>) -> Markup {
     html! {
         @if let Some(name) = variant_name(sale, &draw.sale_id) { h3 { (text!(v, "console-line-of-variant", variant = name)) } }

@@ -31,7 +31,8 @@ pub(super) fn hidden(name: &str, value: &str) -> Markup {
     html! { input type="hidden" name=(name) value=(value); }
 }
 
-/// A labelled field that must be filled in. `kind` is `text`, `password`, `tel`, `email` or `numeric`.
+/// Renders a required input with its label and errors. `kind` is `text`, `password`, `tel`, `email`
+/// or `numeric`, and `complete` is the `autocomplete` attribute.
 pub(super) fn field(
     v: &Visit,
     label: &str,
@@ -64,7 +65,7 @@ pub(super) fn phone(v: &Visit, value: &str) -> Markup {
     }
 }
 
-/// The input for a count, and its error.
+/// Renders an unlabelled input for a whole number, followed by its error messages.
 pub(super) fn count_input(v: &Visit, name: &str, value: &str) -> Markup {
     html! {
         input name=(name) value=(value) inputmode="numeric" placeholder=" " autocomplete="off"
@@ -107,7 +108,8 @@ pub(super) fn problem_alert(v: &Visit, problem: Option<&Problem>) -> Markup {
     }
 }
 
-/// A link to the order, or the orders, that a refusal is about.
+/// Renders a link to the order that a refusal names, and one to the buyer's orders if they have
+/// reached a purchase limit or have too many unpaid orders. Otherwise renders nothing.
 pub(super) fn related_orders(v: &Visit, problem: &Problem) -> Markup {
     let orders = format!("{}/orders", v.home().trim_end_matches('/'));
     html! {
@@ -120,7 +122,8 @@ pub(super) fn related_orders(v: &Visit, problem: &Problem) -> Markup {
     }
 }
 
-/// The label of a field, with the number of its row. Hidden fields have none.
+/// Returns the translated label of the field that an error's JSON `pointer` names, with its row
+/// number if it has one. Returns `None` for a field without a label, such as a hidden one.
 fn label(v: &Visit, pointer: &str) -> Option<String> {
     let Place { field, row } = Place::of(pointer);
     let label = match (v.home(), field.as_str()) {

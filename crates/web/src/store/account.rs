@@ -115,8 +115,9 @@ pub(super) async fn export(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::Download { name: "my-data.json", body: v.get_stream(op::export_me()).await? })
 }
 
-/// Renders the row of a waitlist entry. `sale` and `product` are `None` for a draft, which buyers
-/// cannot see.
+/// Renders a waitlist entry on the account page, with its position or result and, while it waits, a
+/// button to leave. `sale` and `product` are `None` for a draft, which buyers cannot see.
+/// `is_not_drawn` means that the draw gave all units to others.
 fn waitlist_row(
     v: &Visit,
     place: &WaitlistEntryBody,
@@ -215,7 +216,8 @@ async fn save_address(v: &Visit) -> Result<(), PageError> {
     Ok(())
 }
 
-/// Makes an address the default, or removes it.
+/// Makes the saved address `id` the default if `step` is `default`, and otherwise deletes it.
+/// Redirects to the account page.
 pub(super) async fn change_address(v: &Visit, id: &str, step: &str) -> Result<Page, PageError> {
     if step == "default" {
         let change = AddressChange { is_default: Some(Some(true)), ..AddressChange::default() };

@@ -31,8 +31,8 @@ pub(super) fn entered(v: &Visit, user: Option<&UserBody>) -> DeliveryAddress {
     }
 }
 
-/// Returns the entered address, if it has the fields that its country requires. A form without a
-/// country, such as that of release 0.1.0, is checked only by the API.
+/// Returns the address in the submitted form, and fails if it lacks a field that its country
+/// requires. A form without a country, such as that of release 0.1.0, is checked only by the API.
 pub(crate) fn complete(v: &Visit) -> Result<DeliveryAddress, PageError> {
     let mut errors = Errors::default();
     if let Ok(country) = v.form_value("country").parse::<Country>() {
@@ -78,8 +78,8 @@ fn label(v: &Visit, name: &str) -> String {
     }
 }
 
-/// Renders the fields, filled in with an address. They offer the countries that the shop serves,
-/// and the address's own.
+/// Renders the inputs of an address form, prefilled from `address`. The country list has those that
+/// the shop ships to, and the address's own.
 pub(super) fn fields(v: &Visit, address: &DeliveryAddress) -> Markup {
     let named = address.country.as_ref().and_then(|code| code.parse().ok());
     let chosen = named.unwrap_or_else(|| v.shop.home_country());

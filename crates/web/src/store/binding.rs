@@ -26,13 +26,14 @@ pub(super) fn can_reserve(v: &Visit) -> bool {
     v.shop.level.has(Feature::Reservations)
 }
 
-/// Returns whether the buyer still has to press the binding button. This is false once they have
-/// committed to a bank transfer, even if they then pay in another way.
+/// Checks whether the buyer has yet to press the button that makes the order legally binding. This
+/// is false once they have committed to a bank transfer, even if they then pay in another way.
 pub(super) const fn is_due(order: &OrderBody) -> bool {
     order.committed_at.is_none()
 }
 
-/// Returns the label of the button that pays.
+/// Returns the translated label of the checkout button: "pay now" if the buyer has already
+/// committed to the order, and otherwise the wording that places a free or a paid order.
 pub(super) fn label(v: &Visit, order: &OrderBody) -> String {
     if !is_due(order) {
         text!(v, "checkout-pay-now")

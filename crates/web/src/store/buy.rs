@@ -50,7 +50,8 @@ pub(super) fn times(price: &MoneyBody, quantity: u32) -> MoneyBody {
     MoneyBody { amount: price.amount.saturating_mul(quantity.into()), ..price.clone() }
 }
 
-/// The quantity of a form; 1 if it has none.
+/// Parses the submitted form's `quantity`, which defaults to 1. Fails unless it is from 1 to
+/// `LINE_QUANTITY_MAX`.
 pub(super) fn quantity(v: &Visit) -> Result<u32, PageError> {
     let Some(typed) = v.optional_form_value("quantity") else { return Ok(1) };
     form::count(v, &typed, 1..=LINE_QUANTITY_MAX).map_err(|why| form::invalid(v, "quantity", why))
@@ -64,8 +65,8 @@ pub(super) fn target(v: &Visit) -> Result<&str, PageError> {
         .ok_or_else(|| form::invalid(v, "", text!(v, "error-variant-required")))
 }
 
-/// Returns the idempotency key of a form. It includes the size, so another size from the same page
-/// is a new request.
+/// Returns the submitted form's idempotency key with the chosen variant's id appended, if any, so
+/// that choosing another variant on the same page is a new request.
 pub(super) fn key(v: &Visit) -> String {
     let key = v.form_value("key");
     v.chosen_variant().map_or_else(|| key.to_owned(), |variant| format!("{key}-{variant}"))
@@ -77,7 +78,8 @@ pub(super) fn order_key(v: &Visit, quantity: u32) -> String {
     format!("{}-{quantity}", key(v))
 }
 
-/// Places an order for one sale or product.
+/// Handles the buy form: orders one sale or product, and redirects to the order. Asks the buyer
+/// first if the price has changed, or if the order may repeat an unfinished one.
 pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
     let (target, quantity) = (target(v)?, quantity(v)?);
     let shown = shown_subtotal(v, quantity)?;
@@ -132,9 +134,10 @@ pub(super) enum Ordered {
     PriceChanged(Option<MoneyBody>),
 }
 
-/// Posts an order for goods that the page priced at `shown`. `request` builds the request from
-/// `address_id`, `address_later` and `expected_total`. `current` reads the current price, if that
-/// is needed.
+/// Places an order to the buyer's default address, and remembers it in a cookie while unpaid.
+/// Returns `PriceChanged` instead if the subtotal, which `current` loads, is no longer the `shown`
+/// one. If only the shipping fee differs, orders at the new total. `request` builds the request
+/// from `address_id`, `address_later` and `expected_total`.
 pub(super) async fn order(
     v: &Visit,
     key: &str,

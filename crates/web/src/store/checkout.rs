@@ -43,8 +43,9 @@ const STRIPE_POLICY: &str = "default-src 'none'; \
 /// The field with the URL that the provider returned to, including its query.
 const RETURNED_TO: &str = "returned_to";
 
-/// Renders a button for each payment method. A button makes the order binding only if its method
-/// has no page of its own.
+/// Renders the available ways to pay for an order: a button per provider, and the bank transfer
+/// option. Without any, shows the seller's contact details. If a method has its own payment page,
+/// the order becomes binding there and not with this button.
 pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> Markup {
     let refusals = &order.payment.refusals;
     let offers = |name: &str| {
@@ -104,8 +105,9 @@ pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> M
     }
 }
 
-/// Renders why the last payment attempt failed: the error that the provider redirected back with,
-/// or its decline code.
+/// Renders an alert that says why checkout did not complete: a changed total, a missing payment
+/// link, the error that the provider redirected back with, or its decline code. Renders nothing if
+/// none applies.
 pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
     let is_payable = order.status == OrderStatus::PaymentPending;
     if is_payable && v.query_param("changed").is_some() {
@@ -140,8 +142,9 @@ pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// Selects how the buyer pays. The sandbox has no form of its own, so its payment is confirmed at
-/// once.
+/// Starts a payment of order `id` with the submitted provider, and redirects to the payment page,
+/// or back to the order if it cannot be paid that way. The sandbox provider has no such page, so
+/// its payment is confirmed at once.
 pub(super) async fn choose(v: &Visit, id: &str) -> Result<Page, PageError> {
     let key = format!("{}-chosen", v.form_value("key"));
     let body = NewPayment {
@@ -260,8 +263,9 @@ pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Result<Page, PageError
     Ok(Page::private(title, body))
 }
 
-/// Confirms the payment of the order's total, unless the page with the button showed a different
-/// total.
+/// Confirms the payment of order `id`, which charges the buyer, and redirects to the order's page
+/// for the result. If the form showed a different total, redirects with a notice instead of
+/// charging. A valid token from the provider's return URL stands in for a login.
 pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = match v.send(op::get_order(id)).await {
         Err(error) if payment_pass::is_needed(v, id, &error) => {

@@ -29,8 +29,9 @@ pub(super) async fn follow(v: &Visit, result: Result<Page, PageError>) -> Result
     }
 }
 
-/// Returns whether the submitted form can be saved and run after a login. Nothing is bought later
-/// at a price that no page has shown.
+/// Checks whether the submitted form can be saved and run after a login. An edit on the cart page
+/// cannot. Neither can a purchase without a price, so that nothing is bought at a price that no
+/// page has shown.
 fn can_wait(v: &Visit) -> bool {
     match v.path() {
         "/orders" => v.optional_form_value("price").is_some(),
@@ -49,8 +50,9 @@ async fn name_of(v: &Visit, target: &str) -> Result<String, PageError> {
     Ok(size.map_or_else(|| sale.title.clone(), |it| full_name(&sale.title, &it.options)))
 }
 
-/// Returns whether to show the offer's form again. Most clicks of a rush are sold out; they get a
-/// short page instead if there is nothing else to choose or the node is busy.
+/// Checks whether a refused purchase should show the product or sale page again, because other
+/// input could succeed. Access code errors do not. "Sold out", the commonest refusal in a rush,
+/// does only if another variant or a lower quantity could be chosen and the node is not busy.
 fn can_choose_again(v: &Visit, problem: &Problem) -> bool {
     let has_choice = v.chosen_variant().is_some() || buy::quantity(v).is_ok_and(|it| it > 1);
     problem.is_about_input()
@@ -58,7 +60,9 @@ fn can_choose_again(v: &Visit, problem: &Problem) -> bool {
         && (problem.code != Code::SoldOut || (has_choice && !v.host.is_busy()))
 }
 
-/// Renders the offer's current page, with the refusal on top and the buyer's choices kept.
+/// Renders the sale or product page that the refused form came from, with the refusal on top and
+/// the buyer's choices kept. Returns `None` if the form came from elsewhere, or the page cannot be
+/// rendered.
 async fn form_again(v: &Visit, problem: &Problem) -> Option<Page> {
     let page = match v.form_value("next").split('/').collect::<Vec<_>>()[..] {
         ["", "sales", id] => product::sale(v, id).await,

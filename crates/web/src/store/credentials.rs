@@ -67,7 +67,8 @@ pub(super) async fn change<T: DeserializeOwned>(
     outcome.or_else(|error| redisplay(v, error, |problem| page(None, Some(problem))).map(Some))
 }
 
-/// Sets a password, or changes it.
+/// Shows the form that sets or changes the account's password, or submits it on POST. It needs the
+/// current password or a mailed sign-in code.
 pub(super) async fn set_password(v: &Visit) -> Result<Page, PageError> {
     let label = text!(v, "auth-new-password");
     let input = || field(v, &label, "password", "password", "", "new-password");

@@ -87,8 +87,8 @@ fn frame(v: &Visit, sale: Option<&SaleBody>, line: &str, content: &Markup) -> Ma
     }
 }
 
-/// Renders the interventions in all of a sale's draws, then each variant with the link to its
-/// check.
+/// Renders the overview of a sale with a draw per variant: any interventions by staff, then each
+/// variant with its outcome and a link to its verification page.
 async fn variants(
     v: &Visit,
     sale: Option<&SaleBody>,

@@ -52,7 +52,8 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
     Ok(Page::Html(HtmlPage { status, ..HtmlPage::new(title, body) }))
 }
 
-/// Erases the account, and logs the browser out.
+/// Erases the visitor's account, and logs the browser out. If open orders prevent that, shows the
+/// confirmation page again with the reason.
 pub(super) async fn erase(v: &Visit) -> Result<Page, PageError> {
     match v.send(op::erase_me()).await {
         Err(PageError::Refused(problem)) if problem.code == Code::OrdersOpen => {

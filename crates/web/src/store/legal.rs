@@ -25,7 +25,8 @@ fn title(v: &Visit, name: &str) -> Option<String> {
     }
 }
 
-/// The page `/legal/NAME`.
+/// Renders the legal page `name`: `terms`, `privacy`, `returns` or `seller`. Fails with `NotFound`
+/// if the shop has no content for it.
 pub(crate) fn page(v: &Visit, name: &str) -> Result<Page, PageError> {
     let (title, pages) = (title(v, name).ok_or(PageError::NotFound)?, &v.shop.details.pages);
     let text = match name {

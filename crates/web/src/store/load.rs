@@ -28,7 +28,7 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Arc<ProductBody>, Pag
     v.get_local(op::get_product(id)).await
 }
 
-/// Returns the waitlists of a whole sale.
+/// Loads the state of a sale's waitlists, one per variant, from this node's local data.
 pub(super) async fn lines(v: &Visit, sale: &SaleBody) -> Result<Arc<WaitlistsBody>, PageError> {
     v.get_local(op::get_line(&sale.id)).await
 }

@@ -10,8 +10,9 @@ use crate::error::PageError;
 use crate::page_cache::Key;
 use crate::visit::Visit;
 
-/// Returns the cache key of a buy form's page: all of its fields except the idempotency key. A
-/// buyer with an unfinished order gets a page of their own, which leads to that order.
+/// Returns the key under which a buy form's "sold out" page is cached, built from all fields but
+/// the idempotency key. Returns `None` for other forms, with an access code, or if the buyer has an
+/// unfinished order, to which their page must link.
 pub(crate) fn cache_key(v: &Visit) -> Option<Key> {
     if v.uri() != "/orders" || v.access_code().is_some() || !unfinished::known(v).is_empty() {
         return None;

@@ -21,9 +21,9 @@ use crate::{auth, form, url};
 /// Time to fill in the provider's form, approve in the bank's app, and come back.
 const LIFE_SECONDS: i64 = 60 * 60;
 
-/// Returns the label that the payment pass of an order is sealed under. Sealed forms use their
-/// request path as the label, and this is never a path, so that a pass cannot be accepted as a
-/// form.
+/// Returns the encryption label that ties a payment pass, the token in a provider's return URL, to
+/// this order. Encrypted forms use their request path as the label. This label is never a path, so
+/// a pass cannot be accepted as a form.
 fn purpose(order: &str) -> String {
     format!("payment of {order}")
 }
@@ -49,8 +49,8 @@ pub(super) fn is_needed(v: &Visit, order: &str, error: &PageError) -> bool {
         && is_valid(v, order, v.form_value("key"))
 }
 
-/// Confirms the payment on behalf of the order's buyer, and shows the result. If the visitor then logs in,
-/// they are redirected to `next`.
+/// Confirms the payment of order `id` on behalf of its buyer, who is not logged in here. Shows the
+/// result with a login form that leads to `next`. The caller must have verified the payment pass.
 pub(super) async fn confirm(v: &Visit, id: &str, next: &str) -> Result<Page, PageError> {
     let Some(token) = id.parse().ok().and_then(|id| v.host.buyer_token(id)) else {
         return Ok(Page::Redirect(url::login(next)));

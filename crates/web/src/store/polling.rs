@@ -22,8 +22,9 @@ pub(super) fn version(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Stri
     offer_version(sale, product.version, (v.shop.details.version, v.shop.pay_within_seconds))
 }
 
-/// Returns the seconds between reloads of a page that changes at `until`. A page without script has
-/// no countdown, so the reload comes soon after that time however busy the node is.
+/// Returns the seconds between reloads of a page: the node's polling interval, capped at the time
+/// left to `until` (RFC 3339), but at least `PAGE_SECONDS_MIN`. The cap lets a browser without
+/// script, which has no countdown, reload soon after that time however busy the node is.
 pub(super) fn page_seconds(v: &Visit, until: Option<&str>) -> u32 {
     let until = until.and_then(rfc3339::parse);
     let left = until.and_then(|at| u32::try_from(at.get() / 1000 - sealed_form::now()).ok());

@@ -22,8 +22,8 @@ pub(super) fn path(sale: &str) -> String {
     format!("{}/reminder", url::page_of(sale))
 }
 
-/// Renders the button that books a reminder. It goes inside the sale's form, so that the chosen
-/// variant and access code are submitted too.
+/// Renders the button that books a reminder, styled as the primary button if `is_main`. It goes
+/// inside the sale's form, so that the chosen variant and access code are submitted too.
 pub(super) fn button(v: &Visit, sale: &SaleBody, is_main: bool) -> Markup {
     html! {
         button.big.quiet[!is_main] formaction=(path(&sale.id)) formnovalidate data-prepare[!sale.opening.is_draw()] {
@@ -58,7 +58,8 @@ pub(super) async fn of(v: &Visit, sale: &str) -> Result<Option<ReminderBody>, Pa
     }
 }
 
-/// Books a reminder. A visitor who is not logged in logs in first, and the click is carried out then.
+/// Books a reminder mail for the opening of sale `id`, and redirects to the reminder's page. A
+/// visitor who is not logged in is sent to the login, and the booking runs afterwards.
 pub(super) async fn book(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = load::whole_sale(v, id).await?;
     let target = buy::target(v).unwrap_or_default();
@@ -86,8 +87,8 @@ pub(super) async fn cancel(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// Renders the buyer's reminder: whether a mail will come, and whether they will still be logged
-/// in.
+/// Shows the page of the buyer's reminder for sale `id`: whether a mail will come, and whether
+/// their login lasts until the opening. Redirects to the sale unless it is scheduled or paused.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = load::whole_sale(v, id).await?;
     let (page, path) = (url::page_of(&sale.id), path(&sale.id));

@@ -25,8 +25,8 @@ pub(super) fn of_product(v: &Visit, product: &ProductBody) -> Markup {
     }
 }
 
-/// Renders the unusual terms of an order line. Its shipping date matters only until the order is
-/// shipped.
+/// Renders the notes on an order line: final sale, units being returned, or a called-off sale. If
+/// `is_unshipped`, also renders its pre-order date and any limit on canceling.
 pub(super) fn of_line(v: &Visit, line: &LineBody, is_unshipped: bool) -> Markup {
     html! {
         @if let Some(date) = line.ships_from.as_ref().filter(|_| is_unshipped) {
@@ -40,7 +40,9 @@ pub(super) fn of_line(v: &Visit, line: &LineBody, is_unshipped: bool) -> Markup 
     }
 }
 
-/// Says that a parcel waits for its latest pre-order, given the first shipping day of each item.
+/// Renders a notice that the whole parcel waits for its latest pre-order. `days` has each item's
+/// first shipping day, or `None` if it ships at once. Renders nothing if all days are equal, or the
+/// latest has come.
 pub(super) async fn pre_order_delay_notice(
     v: &Visit,
     days: Vec<Option<&str>>,
@@ -73,8 +75,9 @@ fn cancellation(v: &Visit, is_never: bool, until: Option<&str>) -> Markup {
     }
 }
 
-/// Renders what has changed for an entry since it joined. `sale` and `product` are `None` for a
-/// draft, which buyers cannot see.
+/// Renders a notice if a waitlist entry's item is not on offer now, or the current terms if they
+/// have changed since the buyer joined. `sale` and `product` are `None` for a draft, which buyers
+/// cannot see.
 pub(super) fn of_entry(
     v: &Visit,
     entry: &WaitlistEntryBody,

@@ -30,8 +30,8 @@ pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: 
     }
 }
 
-/// Renders the page on which a buyer commits to a bank transfer, if the shop also offers other
-/// payment methods.
+/// Shows the page on which a buyer commits to paying by bank transfer. Redirects to the order
+/// unless it is a reservation that is ready to be paid here and the shop accepts transfers.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = v.send(op::get_order(id)).await?;
     let is_open = order.reservation

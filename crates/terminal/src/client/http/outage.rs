@@ -12,7 +12,9 @@ pub(super) const ADVICE: &str = "\n  if no node has a leader, the master key wor
     backup save and the other tools of `firstcome manual runbook/no-leader`: pass --key-file FILE";
 
 impl Client {
-    /// The token to repeat a request with, if `refused` says that the node has no leader.
+    /// Returns the master key's token to repeat a request with, and prints a note, if `refused`
+    /// says that the node has no leader. Returns `None` for other refusals, without such a token,
+    /// or if the request may not use the master key.
     pub(super) fn outage_token(&self, request: &Call, refused: &Response) -> Option<&str> {
         let is_outage = refused.has_code(Code::StaleNode);
         let token = self.token.as_deref().filter(|_| is_outage && is_for_outages(request))?;
@@ -22,7 +24,7 @@ impl Client {
 
     /// Returns the master key's token as a fallback for a session that could not be renewed, and
     /// prints a note. Only operator requests such as `doctor` get it, so that a stale login does
-    /// not lock root out of them.
+    /// not lock root out of them. Other requests get `None`.
     pub(super) fn token_of_root(&self, request: &Call) -> Option<&str> {
         let of_root = [
             op::get_diagnosis::OPERATION,

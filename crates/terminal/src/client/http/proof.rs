@@ -50,7 +50,9 @@ impl Client {
             && self.require_member(&old.url, new).await.is_ok()
     }
 
-    /// Fails with the reason unless the tokens of a session may be sent to a node.
+    /// Checks that a session's tokens may be sent to the URL `node`: the session already trusts it,
+    /// or the node proves on request that it belongs to the same cluster. The error is a message
+    /// for the user.
     pub(super) async fn require_member(
         &self,
         node: &str,
@@ -66,7 +68,8 @@ impl Client {
         ))
     }
 
-    /// Whether a node proves that it belongs to the cluster of a session. Fails if it does not answer.
+    /// Sends a challenge to the URL `node`, and returns whether the response proves that the node
+    /// belongs to the session's cluster. Fails if the node does not respond.
     async fn ask_proof(&self, node: &str, stored: &StoredSession) -> Result<bool, String> {
         let token = RefreshToken::parse(&stored.session.refresh_token);
         let (Some(token), Some(address)) = (token, address_of(node, &stored.url)) else {

@@ -24,7 +24,8 @@ use crate::form;
 use crate::page::Page;
 use crate::visit::Visit;
 
-/// The operation and the request fields of the form that posts to a path, if there is one.
+/// Returns the API operation of the console action at `path`, with its required and optional
+/// fields. Returns `None` for an unknown action.
 pub(super) fn fields(path: &str) -> Option<(&'static Operation, Vec<Field>)> {
     action(Locale::ENGLISH, path).map(|it| (it.operation, [it.required, it.optional].concat()))
 }
@@ -119,7 +120,8 @@ impl Action {
     }
 }
 
-/// Shows a refused form again, if something was typed into it and other values could succeed.
+/// Shows the form of the action at `path` again with its errors, if it has inputs and corrected
+/// values could succeed. Otherwise returns `error`.
 pub(super) fn redisplay(v: &Visit, path: &str, error: PageError) -> Result<Page, PageError> {
     let action = action(v.locale, path).ok_or(PageError::NotFound)?;
     let has_inputs = !action.required.is_empty() || action.optional_offered(v).next().is_some();
@@ -131,7 +133,8 @@ pub(super) fn redisplay(v: &Visit, path: &str, error: PageError) -> Result<Page,
     Ok(super::redisplay(v, &action.label, &problem, form))
 }
 
-/// Shows a form again whose order has changed since its page was rendered.
+/// Builds the page which says that the order changed while the form of the action at `path` was
+/// open. It repeats the form with the entered values and the order's current version.
 pub(super) async fn after_conflict(v: &Visit, path: &str) -> Result<Page, PageError> {
     let action = action(v.locale, path).ok_or(PageError::NotFound)?;
     conflict::page(v, &action.label, |order| action.as_typed(v, path, &conflict::seen(order))).await

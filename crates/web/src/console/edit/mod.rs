@@ -213,6 +213,8 @@ impl Edit {
     }
 
     /// Renders the edit form, filled with the submitted values or else the object's current ones.
+    /// The object's `version` and `shown`, the hashes of the values first displayed, go in hidden
+    /// inputs that detect concurrent edits.
     fn form(&self, v: &Visit, version: &str, shown: &str) -> Markup {
         let input = |field: &Field| {
             let text = field.typed_or(v, &self.current);
@@ -236,7 +238,8 @@ impl Edit {
         }
     }
 
-    /// The fields that were sent with a new value.
+    /// Parses the submitted form, and returns each field whose value differs both from what the
+    /// form showed and from the stored value, with its new value. Fails on invalid input.
     fn changes(&self, v: &Visit) -> Result<Vec<(Field, Value)>, PageError> {
         let sent = self.fields.iter().copied().filter(|field| field.is_sent(v));
         let required: Vec<_> = sent.clone().filter(|field| self.is_required(*field)).collect();
@@ -246,7 +249,8 @@ impl Edit {
         Ok(touched.filter(|(field, new)| field.differs(new, field.of(&self.current))).collect())
     }
 
-    /// The body of the request that makes these changes.
+    /// Builds the JSON body of the API request that makes `changes`. Fails if the admission
+    /// settings are invalid, or if a draw that has entries would open earlier.
     fn request(
         &self,
         v: &Visit,
@@ -297,7 +301,8 @@ impl Edit {
         Ok(titled(&text!(v, "console-edit-what-will-change"), &body))
     }
 
-    /// Saves, and goes to the object's page, or back to the page that had the form.
+    /// Saves the changed fields, and fails if the object's version is no longer the submitted one.
+    /// Redirects to the object's page, or to `next` if the form came from outside the editor.
     async fn save(&self, v: &Visit) -> Result<Page, PageError> {
         let changes = self.request(v, &self.changes(v)?)?;
         if !changes.is_empty() {

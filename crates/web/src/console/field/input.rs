@@ -115,7 +115,8 @@ impl Field {
     }
 }
 
-/// Returns the hint for the admission rate, with the rate that the providers can keep up with.
+/// Returns the hint for the field that limits buyers admitted per second, with a suggested rate
+/// that the payment providers can keep up with.
 fn pace_hint(v: &Visit) -> String {
     let proposal = v.shop.provider_limit.map(|limit| limit.proposal(v.locale));
     let proposal = proposal.unwrap_or_else(|| text!(v, "console-pace-no-limit"));

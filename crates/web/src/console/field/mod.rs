@@ -146,7 +146,8 @@ impl Field {
         }
     }
 
-    /// Whether two values differ in what the form shows of them.
+    /// Checks whether two API values of this field would appear as different text in its input.
+    /// Prices are compared exactly, including their currency.
     pub(super) fn differs(self, one: &Value, other: &Value) -> bool {
         if matches!(self.1, Kind::Price) {
             one != other
@@ -272,7 +273,9 @@ fn why(v: &Visit, error: &PageError) -> String {
     if details.is_empty() { problem.title.clone() } else { details.join(" ") }
 }
 
-/// Reads `Colour: Red, Size: 42,5`: a comma starts another option only if a colon follows.
+/// Parses variant options such as `Colour: Red, Size: 42,5`. A comma starts another option only if
+/// a name and a colon follow. Returns `None` if the first option has no colon, or a name is
+/// repeated.
 fn options(text: &str) -> Option<Options> {
     let text = text.replace('\u{ff1a}', ":").replace('\u{ff0c}', ",");
     let mut pairs: Vec<(&str, String)> = Vec::new();

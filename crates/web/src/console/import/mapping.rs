@@ -16,7 +16,9 @@ pub(super) struct Mapping {
 }
 
 impl Mapping {
-    /// Returns the mapping that a form has chosen, and whether it is the one that the dry run used.
+    /// Reads the chosen sheet and column assignments from the submitted import form. The bool is
+    /// true if the preceding dry run used the same ones. Choosing another sheet discards the column
+    /// assignments.
     pub(super) fn sent(parts: &[Part]) -> (Self, bool) {
         let texts = |name: &'static str| {
             let sent =

@@ -163,7 +163,9 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
     Ok(sale)
 }
 
-/// Creates the variants, and returns their ids with their units.
+/// Creates a variant of `product` with stock and pictures for each cell, and returns their ids with
+/// their units. Unless this form created the product (`is_new`), an existing variant with the same
+/// options is reused.
 async fn create_variants(
     v: &Visit,
     product: &ProductBody,
@@ -191,7 +193,9 @@ async fn create_variants(
     Ok(variants)
 }
 
-/// Sets `draft` if it is given, and turns `sale_only` on if asked to. Writes only if that is a change.
+/// Updates the product, which must still have `version`: sets its draft flag if `draft` is given,
+/// and turns `sale_only` on if that is true, but never off. Sends no request if nothing would
+/// change.
 async fn set_flags(
     v: &Visit,
     product: &ProductBody,

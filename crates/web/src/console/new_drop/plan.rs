@@ -76,7 +76,7 @@ pub(super) struct Plan {
 
 impl Plan {
     /// Parses and validates the submitted drop form, for `product` or else for a new product. `now`
-    /// is log time.
+    /// is the cluster's current time in RFC 3339.
     pub(super) fn entered(
         v: &Visit,
         product: Option<&ProductBody>,
@@ -241,8 +241,9 @@ fn own_price(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Option<Mo
     (!is_implied).then_some(price)
 }
 
-/// Reads and validates the sale's opening and optional closing time from the form. The opening may
-/// be at most `ago_max_ms` in the past.
+/// Reads the sale's opening and optional closing time from the form, recording invalid ones in
+/// `errors`. The opening may be at most `ago_max_ms` in the past, and defaults to when the form was
+/// rendered.
 fn window(
     v: &Visit,
     now: Millis,

@@ -55,8 +55,8 @@ async fn list(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&text!(v, "pictures-title"), &body))
 }
 
-/// Renders a page whose picture field has only the uploaded file, or the reason for refusing it.
-/// The script extracts that from the page.
+/// Responds to a picture upload by the browser's script. Renders a page with one picture field of
+/// this `kind`, from which the script extracts the uploaded picture or the reason for refusing it.
 async fn uploaded(v: &Visit, kind: &str) -> Result<Page, PageError> {
     let kind = Kind::named(kind).ok_or(PageError::NotFound)?;
     require_staff(v).await?;

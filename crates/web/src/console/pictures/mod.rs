@@ -196,7 +196,8 @@ pub(super) fn entered_list(v: &Visit, name: &str) -> Result<Vec<NewProductImage>
     checked.collect()
 }
 
-/// Why files were not added to a field: a line for each.
+/// Returns the reasons why uploaded files were not added to the picture field `name`, one per line.
+/// It is empty if none was refused.
 fn refusals<'v>(v: &'v Visit, name: &str) -> &'v str {
     v.form_value(&format!("{name}.refused"))
 }

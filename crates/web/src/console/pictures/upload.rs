@@ -68,7 +68,8 @@ pub(crate) async fn receive(v: &mut Visit) -> Result<(), PageError> {
     Ok(())
 }
 
-/// The texts of a form, and the files that were chosen. `None` if a text was too large.
+/// Splits a multipart form into its text fields and its files, skipping empty file inputs. Returns
+/// `None` if a text field was too large.
 fn split(parts: Vec<Part>) -> Option<(Form, Vec<Part>)> {
     let (mut form, mut files) = (Form::new(), Vec::new());
     for part in parts {
@@ -86,7 +87,8 @@ fn unreadable(v: &Visit) -> PageError {
     PageError::Refused(Box::new(Problem::field(&title, "", detail)))
 }
 
-/// The pictures that the field had and that were not removed, in their new order.
+/// Reads the existing pictures of the field `name` from the form, without those marked for removal,
+/// sorted by their entered positions. An invalid position adds a message to `refusals`.
 fn kept(v: &Visit, name: &str, refusals: &mut Vec<String>) -> Vec<Picture> {
     let mut rows = Vec::new();
     for (at, place) in (0..IMAGES_MAX).zip(1_i64..) {

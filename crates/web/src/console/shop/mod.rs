@@ -66,7 +66,8 @@ const PAGES: &[Field] = &[
 /// The shipping rules, which have inputs of their own.
 const SHIPPING: Field = Field("shipping", Given);
 
-/// The request fields that the form sends.
+/// Returns the names of the top-level API fields that the shop's profile form can change. A name
+/// repeats for each nested field.
 pub(super) fn request_fields() -> Vec<&'static str> {
     let outer = fields().filter_map(|field| field.0.split('.').next());
     outer.chain([SHIPPING.0]).collect()

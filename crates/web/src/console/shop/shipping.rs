@@ -24,7 +24,8 @@ const EU_MEMBERS: [&str; 27] = [
     "LT", "LU", "LV", "MT", "NL", "PL", "PT", "RO", "SE", "SI", "SK",
 ];
 
-/// Renders the rows with the shop's rules, or with what was typed if `keeps_typed` is set.
+/// Renders the editable rows of shipping rules, plus blank rows for new ones. They show the
+/// submitted values if `keeps_typed` is set and the form has any, and otherwise the stored rules.
 pub(super) fn rows(v: &Visit, shop: &ShopBody, keeps_typed: bool) -> Markup {
     let price = |price: &MoneyBody| match shop.currency {
         Some(_) => decimal::price_text(price),
@@ -106,8 +107,9 @@ fn typed(v: &Visit) -> Option<Vec<[&str; 4]>> {
     v.form().contains_key("countries0").then(|| rows.filter(|row| *row != [""; 4]).collect())
 }
 
-/// Reads country codes, or names in the visitor's language or in English. The error is shown to the
-/// user.
+/// Parses a typed list of countries into codes. Accepts codes, including those for the EU and the
+/// rest of the world, and names in the visitor's language or English. Fails with a message for the
+/// user if the list is empty or a country is unknown.
 fn codes(v: &Visit, typed: &str) -> Result<Vec<&'static str>, String> {
     let by_code = |text: &str| {
         let group = [EU, REST_OF_WORLD].into_iter().find(|code| code.eq_ignore_ascii_case(text));

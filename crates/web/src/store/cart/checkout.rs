@@ -36,8 +36,9 @@ pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// Orders the cart's contents. Fails if the items, quantities or prices differ from what the page
-/// showed.
+/// Orders the cart's contents, and returns the order's id. Fails if the items, quantities or prices
+/// differ from what the page showed. Quantities edited in the form are saved before failing, so
+/// that the buyer sees the new total.
 async fn order(v: &Visit) -> Result<String, PageError> {
     let (lines, shown) = (lines(v)?, buy::shown_subtotal(v, 1)?);
     let items = if lines.is_empty() { Vec::new() } else { load(v).await? };

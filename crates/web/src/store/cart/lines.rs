@@ -40,7 +40,8 @@ pub(super) fn lines(v: &Visit) -> Result<Vec<Line<'_>>, PageError> {
         .collect()
 }
 
-/// Stores the quantities that were changed.
+/// Updates each cart item whose entered quantity differs from the displayed one. A quantity of 0
+/// removes the item.
 pub(super) async fn save(v: &Visit, lines: &[Line<'_>]) -> Result<(), PageError> {
     for line in lines.iter().filter(|it| it.typed != it.shown) {
         set(v, line.target, line.typed).await?;

@@ -9,7 +9,8 @@ use maud::{Markup, html};
 use crate::format::{money, time};
 use crate::visit::Visit;
 
-/// Each refund with its status, and with the reason that staff gave.
+/// Renders a payment's refunds for the buyer, each with its status and any reason that staff gave.
+/// Omits a failed refund that was retried or is covered by others.
 pub(super) fn section(v: &Visit, payment: &PaymentBody) -> Markup {
     html! {
         @if !payment.refunds.is_empty() {

@@ -23,7 +23,8 @@ pub(super) fn returnable(order: &OrderBody) -> Vec<u32> {
     order.lines.iter().map(|line| if line.returnable { units_left(line) } else { 0 }).collect()
 }
 
-/// Renders a quantity selector for each line. By default, `all` of its units go back.
+/// Renders a selector for how many units of each order line to return. `all` holds each line's
+/// maximum, which is also the default. Lines with a maximum of 0 are skipped.
 pub(super) fn inputs(v: &Visit, order: &OrderBody, all: &[u32]) -> Markup {
     html! {
         @for (position, (line, &most)) in order.lines.iter().zip(all).enumerate().filter(|(_, it)| *it.1 > 0) {

@@ -90,8 +90,8 @@ pub(super) fn section(
     }
 }
 
-/// Returns the texts of `data-price`, `data-fee` and `data-total` for another price, separated by
-/// line feeds.
+/// Formats `price`, its shipping fee to `country` and their total as three lines. The page's script
+/// shows them when the buyer selects a variant with this price.
 pub(super) fn for_script(
     v: &Visit,
     product: &ProductBody,

@@ -90,8 +90,8 @@ fn order_fields(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
     }
 }
 
-/// Renders the buy button. It is disabled until the script enables it at the opening. Until the
-/// buyer has prepared, a reminder or login button is shown in its place.
+/// Renders the buy button. Before a sale opens, it is disabled until the script enables it, and a
+/// button to book a reminder or log in is shown in its place until the buyer has done so.
 fn buy_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     html! {
         button.big data-buy disabled[offer.is_early()] data-opens[offer.is_early()] {

@@ -119,6 +119,7 @@ async fn sale_page(
 }
 
 /// Renders the page of a sale, with the variant or the colour that `choice` names already selected.
+/// With a `buyer` or an access code, the page is personal and is not cached.
 async fn sale_page_choosing(
     v: &Visit,
     sale: &SaleBody,
@@ -172,7 +173,8 @@ async fn sale_page_choosing(
     }))
 }
 
-/// Returns the size chosen in the refused form, or else in the URL.
+/// Returns the variant selected in the submitted form, or else the URL's `variant` parameter, or
+/// `None`.
 fn chosen(v: &Visit) -> Option<String> {
     v.chosen_variant().map(str::to_owned).or_else(|| v.query_param("variant"))
 }

@@ -137,8 +137,8 @@ impl<'a> Offer<'a> {
         }
     }
 
-    /// Chooses the variant with this id of a sale or a product, or else the only one. The name of a
-    /// colour in place of an id chooses that colour, and no size.
+    /// Returns the offer with the variant selected whose sale id or product id is `id`. A sole
+    /// variant is always selected. If `id` is the name of a colour, selects only that colour.
     pub(super) fn choosing(mut self, id: Option<&str>) -> Self {
         let is_named = |it: &Variant<'_>| id == Some(it.id) || id == Some(it.product_id);
         let only = (self.variants.len() == 1).then_some(0);
@@ -154,7 +154,8 @@ impl<'a> Offer<'a> {
         self.chosen().map(|it| it.id).or_else(|| self.colour_of(self.variants.get(self.colour?)?))
     }
 
-    /// Returns whether buyers choose a colour, and then a size.
+    /// Checks whether every variant has several options, so that buyers choose in two steps, such
+    /// as colour and then size. This is also true without variants.
     pub(super) fn has_colours(&self) -> bool {
         self.variants.iter().all(|it| it.options.len() > 1)
     }
@@ -168,7 +169,8 @@ impl<'a> Offer<'a> {
         options
     }
 
-    /// Returns the value of the option that buyers choose first.
+    /// Returns a variant's "colour", which buyers choose first: its value for the option that the
+    /// pictures depend on, or else for its first option.
     pub(super) fn colour_of(&self, variant: &Variant<'a>) -> Option<&'a str> {
         let led = self.lead.and_then(|name| variant.options.get(name));
         led.or_else(|| variant.options.values().next()).map(String::as_str)
@@ -273,7 +275,8 @@ impl<'a> Offer<'a> {
         format!("{:x}", xxh3_64(parts.as_bytes()))
     }
 
-    /// The names of the options, such as `Size`.
+    /// Joins the names of the variants' options, as in `Colour / Size`. It is empty without
+    /// variants.
     pub(super) fn option_names(&self) -> String {
         let names = self.variants.first().into_iter().flat_map(|it| it.options.keys());
         names.map(String::as_str).collect::<Vec<_>>().join(" / ")
@@ -283,7 +286,8 @@ impl<'a> Offer<'a> {
         self.variants.windows(2).all(|pair| pair[0].price == pair[1].price)
     }
 
-    /// The price of the chosen variant, or else the lowest.
+    /// Returns the selected variant's price, or else the cheapest variant's. Without variants,
+    /// returns the offer's own price.
     pub(super) fn price(&self) -> &'a MoneyBody {
         let cheapest = || self.variants.iter().min_by_key(|it| it.price.amount);
         self.chosen().or_else(cheapest).map_or(self.own_price, |it| it.price)
@@ -293,8 +297,7 @@ impl<'a> Offer<'a> {
         self.amount_text(v, self.price())
     }
 
-    /// Returns an amount derived from the price, prefixed with "from" while it depends on the
-    /// buyer's choice.
+    /// Formats `amount` as money. Adds "from" if the variants differ in price and none is selected.
     pub(super) fn amount_text(&self, v: &Visit, amount: &MoneyBody) -> String {
         if self.chosen.is_some() || self.has_one_price() {
             money(v, amount)

@@ -60,7 +60,7 @@ impl Entry {
             && self.sale.access != SaleAccess::Code
     }
 
-    /// The title of the sale, with the size.
+    /// Returns the sale's title, with the options of this entry's variant if it has one.
     pub(super) fn name(&self) -> String {
         let variant = self.sale.variants.iter().find(|it| it.sale_id == self.line);
         let title = &self.sale.title;
@@ -79,8 +79,9 @@ pub(in crate::store) fn receipt_of(entry: &WaitlistEntryBody) -> Option<String> 
     Some(format!("{:#}\n", json!({ "id": id, "sale_id": entry.sale_id, "draw": draw })))
 }
 
-/// Returns the id of the buyer's entry in a whole sale. With `after`, only one that is newer than
-/// that revision and was not left.
+/// Returns the id of the buyer's waitlist entry in a sale or any of its variants, preferring a
+/// waiting entry to an ended one. With `after`, returns `None` unless the entry is newer than that
+/// revision and the buyer has not left it.
 pub(super) async fn own_in(
     v: &Visit,
     sale: &SaleBody,

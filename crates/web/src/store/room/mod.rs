@@ -105,7 +105,8 @@ fn notice(v: &Visit) -> Markup {
     html! { p.waiting role="alert" { (text) } }
 }
 
-/// Redirects from a sale to the buyer's entry in it, or to that entry's check if `rest` is `/check`.
+/// Redirects to the page of the buyer's waitlist entry in sale `id`, with `rest` appended to the
+/// path: nothing, or `/check` for verifying the draw. Shows a 404 page if they have no entry.
 pub(super) async fn find(v: &Visit, id: &str, rest: &str) -> Result<Page, PageError> {
     let sale = load::whole_sale(v, id).await?;
     if let Some(entry) = entry::own_in(v, &sale, None).await? {
@@ -138,8 +139,9 @@ pub(super) async fn leave(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::Redirect(if has_next { v.next() } else { "/account#places".to_owned() }))
 }
 
-/// Moves an entry to the draw of another size. If that draw refuses it, the entry returns to its
-/// original draw, with the same leaf as before. Resubmitting the form finishes an interrupted move.
+/// Moves a draw entry to the submitted variant, by leaving one draw and entering the other. If that
+/// is refused, tries to re-enter the original draw, with the same Merkle leaf as before; the entry
+/// is lost if that fails too. Resubmitting the form finishes an interrupted move.
 pub(super) async fn change(v: &Visit, id: &str) -> Result<Page, PageError> {
     let (entry, target) = (Entry::current(v, id).await?, buy::target(v)?);
     let id = &entry.body.id;

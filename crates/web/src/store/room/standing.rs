@@ -23,7 +23,8 @@ pub(super) fn before_draw(v: &Visit, line: &WaitlistBody) -> Markup {
     }
 }
 
-/// Returns whether the draw has given all units to places before that of a waiting entry.
+/// Checks whether a draw entry has missed out so far: no units are available, and its drawn place
+/// has not been reached.
 pub(super) fn is_not_drawn(entry: &WaitlistEntryBody, line: &WaitlistBody) -> bool {
     let place = entry.draw.as_ref().and_then(|draw| draw.place);
     place.is_some_and(|place| place >= line.cursor) && available(&line.stock) == Some(0)
@@ -81,7 +82,8 @@ pub(super) fn in_line(
     }
 }
 
-/// The units that are left, as far as the sale discloses them.
+/// Renders how many units are left, as far as the sale discloses it: a number, a rough level, or a
+/// note that it is hidden.
 fn units(v: &Visit, stock: &StockBody) -> Markup {
     let (plenty, low) = (text!(v, "stock-in-stock"), text!(v, "stock-almost-gone"));
     let unknown = text!(v, "room-units-hidden");
