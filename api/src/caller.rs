@@ -65,8 +65,8 @@ impl Caller {
         }
     }
 
-    /// Returns whether the caller sees drafts and exact stock. A key that only issues tokens does
-    /// not, because it is kept on a public server.
+    /// Returns whether the caller may see drafts and exact stock. All staff may, except through an
+    /// API key that only issues tokens, because such a key is kept on a public server.
     pub(crate) fn sees_hidden(self) -> bool {
         let only_tokens = Scopes::default().with(Permission::TokensIssue);
         self.is_staff() && self.key.is_none_or(|key| key.scopes != only_tokens)

@@ -13,8 +13,9 @@ use super::App;
 const OWN_WRITE_WAIT: Duration = Duration::from_secs(1);
 
 impl App {
-    /// Ensures that later reads see everything decided before the request or its page began, and
-    /// everything that the request or page has written since.
+    /// Waits until this node's state includes every write committed before the current request
+    /// began, and the request's own writes. All API calls made to render one web page count as one
+    /// request.
     pub(crate) async fn linearize(&self) -> Result<(), Failure> {
         if let Some(scope) = ReadScope::current()
             && self.node.is_current_since(scope.since)

@@ -24,7 +24,8 @@ pub fn setup_token(node: &Node, keys: &Keys) -> Option<String> {
     mint(keys, node.cluster_uuid(), node.log_time())
 }
 
-/// Signs a one-hour setup token for a cluster, without checking whether it has an admin.
+/// Signs a one-hour setup token for a cluster, without checking whether it has an admin. Returns
+/// `None` if there is no signing key.
 pub fn mint(keys: &Keys, cluster: &str, now: Millis) -> Option<String> {
     let expiry = now.plus(LIFE_MS).get().to_be_bytes();
     let tag = signed(keys.signer()?, cluster, expiry).finalize().into_bytes();

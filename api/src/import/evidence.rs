@@ -16,7 +16,8 @@ const STATUS: &str =
 const OTHER_SUBJECT: &str = "item product artikel produkt goods content address adresse recipient payment financial \
     상품 품목 주소 결제";
 
-/// Returns whether the file is our export of orders, which has the order's own `status`.
+/// Checks by its column titles whether the file is this shop's order export. In that file, `status`
+/// is the order's status and not a courier's.
 fn is_order_export(table: &Table) -> bool {
     table.header.unread().any(|it| ["order_total", "placed_at", "entered_at"].contains(&it.1))
 }

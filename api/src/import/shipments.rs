@@ -195,7 +195,7 @@ impl Check<'_> {
     }
 }
 
-/// Checks whether the line has only a placeholder instead of a tracking number.
+/// Checks whether the line's tracking number is empty, or a placeholder such as `-` or `n/a`.
 fn lacks_number(line: &Line) -> bool {
     PLACEHOLDERS.contains(&blank::fold(line.cell("tracking_no")).to_lowercase().as_str())
 }

@@ -24,7 +24,8 @@ const PAUSE: Duration = Duration::from_millis(100);
 pub(super) trait Step: Sync {
     fn summary(&self) -> &ImportedLine;
 
-    /// Proposes the command. An error stops the import.
+    /// Executes this import step by proposing its command, and returns whether it was applied,
+    /// unnecessary or refused. An error stops the import.
     fn take(&self, call: &Call) -> impl Future<Output = Result<Effect, Problem>> + Send;
 }
 
@@ -40,8 +41,9 @@ pub(super) enum Effect {
 /// Steps that are taken one after the other, such as a product and its variants.
 pub(super) type Sequence<S> = Vec<S>;
 
-/// Checks a file against the current rows, on a blocking thread: it takes too long for a thread
-/// that serves buyers.
+/// Waits until this node is up to date, then runs `check` on its state and returns the result. Uses
+/// a blocking thread, because validating an import file takes too long for a thread that serves
+/// buyers.
 pub(super) async fn check<T: Send + 'static>(
     call: &Call,
     check: impl FnOnce(&ReadView) -> Result<T, Problem> + Send + 'static,
@@ -123,7 +125,8 @@ pub(super) async fn decide(call: &Call, key: [u8; 32], action: &Action) -> Resul
     }
 }
 
-/// Retries while the cluster has no leader or is overloaded.
+/// Runs `attempt`, and retries it for up to 20 seconds while it fails with `no_quorum`,
+/// `overloaded` or `outcome_unknown`. Returns the last result.
 pub(super) async fn with_retries<T, F>(attempt: impl Fn() -> F) -> Result<T, Problem>
 where
     F: Future<Output = Result<T, Problem>>,
@@ -141,7 +144,8 @@ where
     }
 }
 
-/// A hash of texts. The ids of imported products depend on it, so it must not change.
+/// Returns the SHA-256 hash of the length-prefixed `parts`. The ids of imported products depend on
+/// it, so it must not change.
 pub(super) fn key_of(parts: &[String]) -> [u8; 32] {
     let mut hash = Sha256::new();
     for part in parts {

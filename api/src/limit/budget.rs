@@ -77,8 +77,9 @@ pub(crate) enum Budget {
 }
 
 impl Budget {
-    /// Returns `Reserved` in place of a budget that crowds can fill if the request has top priority
-    /// (`is_first`). Otherwise returns `self`.
+    /// Returns the concurrency budget that a request uses. A top-priority request (`is_first`) gets
+    /// `Reserved` instead of a budget that crowds can fill: public reads, images, customer routes
+    /// and authentication. In all other cases, returns `self`.
     pub(crate) const fn reserved_if(self, is_first: bool) -> Self {
         match self {
             Self::PublicRead | Self::Image | Self::Customer | Self::Auth | Self::SignIn
@@ -256,8 +257,10 @@ impl Budgets {
         room.map(Some).ok_or_else(overloaded)
     }
 
-    /// Reserves memory for a response body until it is sent. A client that does not read holds that
-    /// memory while it stays connected, so a large response is refused when none is left.
+    /// Returns `body` with a memory reservation that lasts until it is sent. A client that does not
+    /// read holds that memory while it stays connected, so this may close a stalled connection when
+    /// memory is short, and fails with `overloaded` when none is left. A small body needs no
+    /// reservation.
     pub(crate) fn unsent(&self, body: Bytes, holder: Holder) -> Result<Bytes, Problem> {
         if body.len() <= SMALL_BODY_BYTES {
             return Ok(body);
@@ -268,8 +271,9 @@ impl Budgets {
         Ok(Bytes::from_owner(BufferedBody { body, _room: room }))
     }
 
-    /// Waits for memory for a part of a download of up to `bytes`, then reads the part. The memory stays
-    /// reserved until the part is sent.
+    /// Reserves `bytes` of download memory, then calls `read` and returns its data, which holds the
+    /// reservation until it is sent. May close a stalled connection to free memory. Returns `None`
+    /// if the wait for memory times out, or if `read` returns `None`.
     pub(crate) async fn unsent_part(
         &self,
         bytes: usize,
@@ -286,7 +290,8 @@ impl Budgets {
         self.chunks_proposed.acquire().await.ok()
     }
 
-    /// If a pool of unsent bytes runs short, closes a stalled connection of its largest holder.
+    /// If more than two thirds of this memory pool are in use, closes one stalled connection of the
+    /// client that holds the most.
     fn relieve(&self, pool: &Pool) {
         if let Some(client) = pool.largest_holder_if_short() {
             self.connections.close_stalled(client);

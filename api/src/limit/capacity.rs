@@ -39,7 +39,7 @@ pub fn connections_max(wanted: Option<usize>) -> usize {
 
 /// Returns how many connections fit into half of the memory. That is the machine's memory, or the
 /// lowest limit of this process's control group and its ancestors. `root` contains `proc` and
-/// `sys`.
+/// `sys`. The result is at least `DEFAULT_MIN`.
 fn fitting_memory(root: &Path) -> usize {
     let read = |file: &Path| read_to_string(root.join(file)).unwrap_or_default();
     let machine = read(Path::new("proc/meminfo")).lines().find_map(|line| {

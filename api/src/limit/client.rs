@@ -18,8 +18,9 @@ pub(crate) struct ClientAddress {
 }
 
 impl RateLimits {
-    /// Returns the address to rate-limit a request by; `None` for a program on this machine. A
-    /// request that a local proxy forwards does not count as local.
+    /// Returns the client address to rate-limit a request by, marked as shared if a local proxy
+    /// hides the real one. Returns `None` for a program on this machine, which is exempt unless
+    /// `limits.loopback` is set. A request that a local proxy forwards does not count as local.
     pub(crate) fn counted(
         &self,
         peer: PeerAddress,
@@ -55,8 +56,9 @@ impl RateLimits {
         self.trusted_proxies.iter().any(|net| net.contains(&address))
     }
 
-    /// Returns the last address in `X-Forwarded-For` that is not a trusted proxy. Earlier ones can
-    /// be forged.
+    /// Returns the client's address: `peer` itself unless it is a trusted proxy, and otherwise the
+    /// last address in `X-Forwarded-For` that is not a trusted proxy. Earlier addresses can be
+    /// forged.
     fn behind_proxies(&self, peer: IpAddr, headers: &HeaderMap) -> IpAddr {
         let mut client = peer;
         let lines = headers.get_all(X_FORWARDED_FOR).iter().rev();

@@ -127,7 +127,8 @@ impl LocalProxies {
         self.bare_local.iter().chain(&self.bare_named).any(|seen| seen.is_recent(now))
     }
 
-    /// Returns the advice that `doctor` gives about local proxies.
+    /// Returns a warning for `doctor` if requests have come through a proxy on this machine that
+    /// hides client addresses or is not in `trusted`. Otherwise returns `None`.
     pub(crate) fn advice(&self, trusted: &[IpNet]) -> Option<String> {
         let now = self.born.elapsed().as_secs();
         let this_machine = [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()];
@@ -149,8 +150,8 @@ impl LocalProxies {
     }
 }
 
-/// Classifies a request by its HTTP version and `Connection` header. A proxy sets both, whatever
-/// its client sent.
+/// Returns an index from 0 to 5 for the request's combination of HTTP version and `Connection`
+/// header. This helps to recognise a proxy, which sets both regardless of what its client sent.
 fn style<B>(request: &Request<B>) -> usize {
     match (request.version(), request.headers().get(CONNECTION)) {
         (version, _) if version < Version::HTTP_11 => 0,

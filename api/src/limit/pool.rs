@@ -91,7 +91,8 @@ impl Pool {
         self.size.saturating_sub(self.free.available_permits())
     }
 
-    /// Takes units for a client, or without a limit per client if it is `None`. Gives up after `wait`.
+    /// Leases `units` of the pool, or returns `None` if they do not become free within `wait`. The
+    /// per-client limit applies only if `client` is given.
     pub(super) async fn take(
         &self,
         client: Option<Client>,

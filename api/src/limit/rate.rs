@@ -134,8 +134,9 @@ impl Default for RateLimits {
     }
 }
 
-/// Returns whether a request that failed with this code is refunded to its rate limits. The login
-/// limits are so tight that a few retries at a busy node would use them up.
+/// Checks whether a request that failed with `code` should not count against its rate limits. That
+/// holds for `auth_busy`, and for authentication requests that met an overloaded or unavailable
+/// node. The login limits are so tight that a few retries would use them up.
 pub(crate) fn is_refunded(budget: Budget, code: Code) -> bool {
     let is_unavailable = matches!(code, Code::Overloaded | Code::NoQuorum | Code::NotReady);
     code == Code::AuthBusy || (matches!(budget, Budget::Auth | Budget::SignIn) && is_unavailable)
@@ -156,8 +157,9 @@ struct BucketMap {
 }
 
 impl BucketMap {
-    /// Evicts the oldest client, but first skips those that have sent more than a new client (whose
-    /// bucket is full at `full_at`). Otherwise a flood of addresses would reset a client's limit.
+    /// Removes one client's rate-limit bucket to make room, normally the oldest. Up to `SPARED_MAX`
+    /// buckets that refill later than a new client's (`full_at`) are moved to the back of the queue
+    /// instead. Otherwise a flood of addresses would reset a heavy client's limit.
     fn forget_one(&mut self, full_at: Nanos) {
         for _ in 0..SPARED_MAX {
             let oldest = self.order.front().and_then(|oldest| self.full_at.get(oldest));
@@ -284,7 +286,8 @@ impl Checked<'_> {
         whole.saturating_add(u32::from(self.wait.subsec_nanos() > 0))
     }
 
-    /// Whether the client's bucket was full before this request.
+    /// Checks whether the client still had its whole allowance before this request, so that this is
+    /// its only recent one.
     pub(super) const fn is_first(&self) -> bool {
         !self.is_over && self.left + 1 == self.limit.rate.requests.get()
     }
@@ -360,8 +363,9 @@ impl Limits {
         Some(self.of_address(budget)?.check_address(address))
     }
 
-    /// Counts a public read of a top-priority page. The user gets a separate bucket of the
-    /// per-address limit, so that watchers on the same network cannot use it up.
+    /// Counts a public read by a top-priority user, such as a buyer with an order, against a bucket
+    /// for that user at the per-address rate. Other visitors on the same network thus cannot use it
+    /// up. Returns `None` if that limit is disabled.
     pub(crate) fn check_own_reads(&self, user: UserId) -> Option<Checked<'_>> {
         Some(self.public_read_ip.as_ref()?.check(Client::Account(user)))
     }
@@ -429,18 +433,20 @@ impl Limits {
     }
 
     /// Counts an anonymous request against the limit of the e-mail address that it names. Known
-    /// devices have a separate bucket, so strangers cannot use up the owner's limit.
+    /// devices have a separate bucket, so strangers cannot use up the owner's limit. Returns `None`
+    /// if the limit is disabled.
     pub(crate) fn check_email(&self, email: EmailIndex, device: Device) -> Option<Checked<'_>> {
         Some(self.auth_account.as_ref()?.check(Client::email(email, device)))
     }
 
-    /// Counts a mail with a code or a link against the limit of the address that asked for it.
+    /// Counts a request for a mail with a code or link against the rate limit of the client's IP
+    /// address. Returns `None` if the limit is disabled.
     pub(crate) fn check_mail(&self, address: IpAddr) -> Option<Checked<'_>> {
         Some(self.verification_ip.as_ref()?.check_address(address))
     }
 }
 
-/// The limit that is closer to being reached.
+/// Returns whichever rate-limit result has fewer requests left, or the only one that is given.
 pub(crate) fn tighter<'a>(
     one: Option<Checked<'a>>,
     other: Option<Checked<'a>>,

@@ -60,7 +60,9 @@ impl Turns {
         self.share.as_ref().is_some_and(|it| it.check(Client::Account(user)).is_over())
     }
 
-    /// Returns whether load shedding should count this request of a client.
+    /// Counts a request against the client's allowance, and returns whether it is within that
+    /// allowance. Only such requests count as load, so that one client's flood does not trigger
+    /// load shedding for everyone.
     pub(crate) fn is_load(&self, client: Client) -> bool {
         self.as_load.as_ref().is_none_or(|it| !it.check(client).is_over())
     }

@@ -85,7 +85,7 @@ pub(crate) enum Form {
     Pattern(&'static str),
 }
 
-/// Makes a parameter.
+/// Creates the documentation of a request parameter from its name, value format and description.
 pub(crate) const fn parameter(name: &'static str, form: Form, text: &'static str) -> Parameter {
     Parameter { name, form, text }
 }
@@ -188,8 +188,8 @@ impl Spec {
     pub(crate) const POST: Self =
         Self { key: KeyRule::Accepted, reads: Reads::None, status: 201, ..Self::GET };
 
-    /// Builds the default route spec for an operation's HTTP method. PATCH and DELETE are
-    /// conditional.
+    /// Builds the default route spec for an operation's HTTP method. PATCH and DELETE require
+    /// `If-Match`.
     pub(crate) const fn of(operation: &'static Operation) -> Self {
         let write = Self { operation, key: KeyRule::Lenient, reads: Reads::None, ..Self::GET };
         match operation.verb {
@@ -226,7 +226,8 @@ impl Spec {
         if self.changes_an_order() { IfMatch::Accepted } else { self.if_match }
     }
 
-    /// The media type and the schema of its request. A POST without fields may take `{}`.
+    /// Returns the media type and schema of the route's request body, or `None` if it takes none. A
+    /// POST with an optional body and no fields gets the schema of `{}`.
     pub(crate) fn body(&self) -> Option<(&'static str, SchemaOf)> {
         let takes_empty = self.body_optional && self.operation.verb == Verb::Post;
         self.operation.body.or(takes_empty.then_some((JSON, schema_of::<EmptyBody>())))

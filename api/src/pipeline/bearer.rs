@@ -20,8 +20,9 @@ pub(crate) fn sent(headers: &HeaderMap) -> Result<Option<&str>, TokenError> {
     }
 }
 
-/// Verifies a token from the cluster or from an external issuer. Checks against rows and log time
-/// are left to `identity`.
+/// Verifies the signature of a token from the cluster or an external issuer, and returns its
+/// claims. An API key is only parsed. Checks that need stored state or the cluster's clock, such as
+/// revocation, are left to `identity`.
 pub(crate) fn verify(keys: &Keys, issuers: &Issuers, token: &str) -> Result<Bearer, TokenError> {
     if token.starts_with(api_key::PREFIX) {
         return api_key::parse(token).map(Bearer::ApiKey).ok_or(TokenError::Invalid);

@@ -52,7 +52,8 @@ pub(crate) fn scope(principal: &[u8], route: &Spec, key: &[u8]) -> ReceiptScope 
     ReceiptScope(scope.finalize().into())
 }
 
-/// Returns the fingerprint of a request, under the cluster's fingerprint key. `Null` stands for no
+/// Returns the MAC of a request's route, path id and body, which detects an idempotency key that is
+/// reused for another request. `mac` has the cluster's fingerprint key, and `Null` stands for no
 /// body.
 pub(crate) fn fingerprint(mut mac: Mac, route: &Spec, path_id: &str, body: &Json<'_>) -> [u8; 32] {
     for part in [route.operation.name, path_id] {

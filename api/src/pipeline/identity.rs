@@ -28,7 +28,8 @@ const OPENED_WAIT: Duration = Duration::from_millis(500);
 /// After this long without a leader, a node no longer knows which sessions are open.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 
-/// The caller, if they have the permission of the route.
+/// Returns `caller` if they have the route's permission. Otherwise fails with
+/// `second_factor_missing` if they must still set one up, or else with `permission_denied`.
 pub(crate) fn permitted(route: &Spec, caller: Caller) -> Result<Caller, Problem> {
     if caller.may(route.permission) {
         Ok(caller)
@@ -40,7 +41,9 @@ pub(crate) fn permitted(route: &Spec, caller: Caller) -> Result<Caller, Problem>
     }
 }
 
-/// The caller that a token stands for. `from` is the address that the request comes from.
+/// Resolves a verified token to its caller. Fails if the user is blocked, or the session or API key
+/// is no longer valid. `from` supplies the client's IP address, for API keys that are restricted to
+/// certain networks.
 pub(crate) async fn caller(
     app: &App,
     bearer: Bearer,
@@ -57,7 +60,8 @@ pub(crate) async fn caller(
     }
 }
 
-/// Returns the account behind a verified token, without the checks of whether it is still in force.
+/// Returns the user that a verified token belongs to, without checking whether it is still in
+/// force. Returns `None` for an API key that is unknown or has the wrong secret.
 pub(super) fn account_of(app: &App, bearer: &Bearer) -> Option<UserId> {
     match bearer {
         Bearer::Tool { id, .. } | Bearer::External(External { id, .. }) => Some(*id),
@@ -99,7 +103,9 @@ async fn of_session(app: &App, claim: SessionClaim) -> Result<Caller, Problem> {
     if epoch == claim.epoch { Ok(caller) } else { Err(Problem::new(Code::TokenRevoked)) }
 }
 
-/// The user of an open session with the role that they have now, and the epoch of the session.
+/// Returns the session's user as a caller with their current role, and the session's revocation
+/// epoch. Staff who must still set up a second factor get the customer role. Fails if the session
+/// is no longer valid.
 pub(super) fn in_session(
     app: &App,
     id: UserId,
@@ -184,7 +190,8 @@ pub(crate) fn again(app: &App, caller: Caller) -> Result<Caller, Problem> {
     }
 }
 
-/// The user's row, if they have one; blocked ones are refused.
+/// Reads a user from local state, or returns `None` if none is stored. Fails with `user_blocked` if
+/// the user is not active.
 fn user(app: &App, id: UserId) -> Result<Option<std::sync::Arc<User>>, Problem> {
     let user = app.node.read(|rows| rows.get::<User>(id))?;
     if user.as_ref().is_some_and(|user| !user.is_active()) {

@@ -19,7 +19,8 @@ use super::{bearer, idempotency, identity};
 use crate::problem::Code;
 
 /// Checks whether a storefront purchase can be refused as sold out without calling `orders`, the
-/// route that places orders. Returns `Some` if so, and `None` if that route must decide.
+/// route that places orders. Returns `Some` if so, and `None` if that route must decide. A refusal
+/// counts against that route's rate limits and metrics.
 pub(super) async fn refuse(orders: &DirectRoute, click: Click<'_>) -> Option<()> {
     let (DirectRoute { app, spec, slot, .. }, since) = (orders, Instant::now());
     let bearer = bearer::verify(&app.keys, &app.options.issuers, click.token).ok();

@@ -166,7 +166,8 @@ fn in_doubt(problem: Problem, verb: Verb) -> Problem {
     }
 }
 
-/// Responds to a request that matches no route.
+/// Responds to a request that matches no route with the error `code`. An allowed CORS preflight is
+/// answered instead, and an overlong URI gets `uri_too_long`.
 pub(crate) async fn unmatched(app: &App, request: Request<Body>, code: Code) -> Response {
     let (parts, body) = request.into_parts();
     let sent = RequestHead::of(&parts);
@@ -229,8 +230,10 @@ fn traceparent_of(headers: &HeaderMap) -> Option<HeaderValue> {
     (has(2) && has(32) && has(16) && has(2) && parts.next().is_none()).then(|| sent.clone())
 }
 
-/// Checks a request, then takes a budget slot and memory for its body. Fills in `known` as it goes,
-/// so that a refusal can use it too.
+/// Admits a request: applies rate limits, authentication and load shedding, and validates its query
+/// and headers. Returns the handler's `Call`, its concurrency slot, and the memory reserved for its
+/// body. Records the caller and limits in `known` as it goes, so that an error response can use
+/// them too.
 async fn admit<'a>(
     app: &'a Arc<App>,
     route: &'static Spec,
@@ -296,8 +299,10 @@ async fn admit<'a>(
     Ok((call, place, room))
 }
 
-/// Load shedding: queues or refuses a request that is not part of a page. Only anonymous reads are
-/// refused, and never the polls of waiting pages or the pictures of a winner's page.
+/// Applies load shedding to a direct API request (one not made to render a page): delays it if
+/// necessary and returns its priority, or fails with `overloaded`. Only anonymous reads are
+/// refused. Polls from waiting pages are not, nor are reads whose cookies show a higher priority,
+/// such as a buyer's pictures.
 async fn shed(
     app: &App,
     route: &Spec,
@@ -490,8 +495,8 @@ fn log(
     }
 }
 
-/// Returns the client's request id, or the one that all retries of a keyed request share, or a
-/// random one.
+/// Returns the request id that the client sent, or else `seed` in hex, or else a random id. All
+/// retries with one idempotency key have the same `seed`.
 fn request_id(sent: &RequestHead, seed: Option<u128>) -> HeaderValue {
     if let Some(id) = &sent.request_id {
         return id.clone();

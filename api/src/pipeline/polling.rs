@@ -27,8 +27,8 @@ pub(super) fn interval_seconds(app: &App, opens_at: Option<Millis>, in_line: u32
     interval(ahead_ms, crowd, app.options.shedder.load())
 }
 
-/// Returns whether a request came straight from its client. A proxy's connection serves many, and
-/// stays open.
+/// Checks whether a request came straight from its client, and not through a proxy. A proxy's
+/// connection serves many clients, so it must not be closed after a poll.
 pub(super) fn is_direct(app: &App, peer: Option<PeerAddress>, headers: &HeaderMap) -> bool {
     let is_client = |peer: PeerAddress| {
         peer.bare_proxy == BareProxy::No && !app.options.limits.trusts(peer.ip.to_canonical())
@@ -36,8 +36,10 @@ pub(super) fn is_direct(app: &App, peer: Option<PeerAddress>, headers: &HeaderMa
     peer.is_some_and(is_client) && !headers.contains_key(X_FORWARDED_FOR)
 }
 
-/// Returns the seconds until the next poll if connections are scarce and the client must close its
-/// own, or `None` if it may keep it.
+/// If connections are scarce, reserves a reconnection time for a polling client, which must
+/// disconnect, and returns the seconds until then. The wait is capped if the sale has a waitlist of
+/// `in_line` people, who need to be back near `opens_at`. Returns `None` if the client may stay
+/// connected.
 pub(super) fn without_connection(app: &App, opens_at: Millis, in_line: u32) -> Option<u32> {
     let wait = app.options.connections.book_reconnection(app.options.max_connections)?;
     let seconds = u32::try_from(wait.as_secs()).unwrap_or(u32::MAX);
@@ -45,7 +47,8 @@ pub(super) fn without_connection(app: &App, opens_at: Millis, in_line: u32) -> O
 }
 
 /// Returns the maximum poll interval in seconds, `ahead_ms` before a sale opens. If anybody is in
-/// line, clients must be back by the opening, with room for jitter. Otherwise there is no maximum.
+/// line, that is 80 % of the time left, so that clients are back by the opening despite jitter, but
+/// at least `SECONDS_MAX`. Otherwise it is `u32::MAX`.
 fn longest_wait(ahead_ms: i64, in_line: u32) -> u32 {
     let until_opening = u32::try_from(ahead_ms.max(0) / 1250).unwrap_or(u32::MAX);
     if in_line == 0 { u32::MAX } else { until_opening.max(SECONDS_MAX) }

@@ -96,7 +96,8 @@ pub(super) async fn cached_page(app: &App, tokens: &BrowserTokens) {
     }
 }
 
-/// The priority of a browser's reads.
+/// Returns the load-shedding priority of the user whom a browser's cookies identify, or the lowest
+/// priority if they identify nobody.
 pub(super) async fn priority_of(app: &App, tokens: &BrowserTokens) -> Priority {
     rank(app, caller_of(app, tokens).await)
 }
@@ -129,7 +130,8 @@ async fn caller_of(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
     refreshed(app, tokens)
 }
 
-/// Returns the caller whom a browser's refresh token names.
+/// Returns the caller whom a browser's refresh token names. Returns `None` if the token is missing,
+/// invalid or outdated, or its session has ended. Issues no new token.
 fn refreshed(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
     let token = RefreshToken::parse(tokens.refresh.as_ref()?)?;
     app.keyring.follow().ok()?;
@@ -142,7 +144,9 @@ fn refreshed(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
     Some(identity::in_session(app, session.user, id).ok().filter(|_| is_current)?.0)
 }
 
-/// Returns the caller's priority. Notifies the shedder if it is top priority.
+/// Returns the caller's load-shedding priority: `First` for staff and buyers with a current order,
+/// `Purchase` for those who have just joined a waitlist, and otherwise `Watcher`. For `First`, also
+/// notifies the shedder and protects the connection from eviction.
 fn rank(app: &App, caller: Option<Caller>) -> Priority {
     let Some(caller) = caller else { return Priority::Watcher };
     let (id, now) = (caller.id, app.node.log_time());

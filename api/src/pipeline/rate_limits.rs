@@ -40,7 +40,9 @@ impl<'a> RateLimits<'a> {
         }))
     }
 
-    /// Counts the request against the caller's account, after [`Self::check_client`].
+    /// Counts the request against the rate limit of the caller's account or API key, and fails if
+    /// that is exceeded. Call it after [`Self::check_client`]: clients that are exempt there are
+    /// exempt here too.
     pub(super) fn check_caller(
         &mut self,
         app: &'a App,
@@ -68,7 +70,8 @@ impl<'a> RateLimits<'a> {
         }
     }
 
-    /// Tracks the tightest limit, and refuses the request if it is over this one.
+    /// Fails with `rate_limited` if `checked` is over its limit. Also remembers the result with the
+    /// fewest requests left so far, for the response headers.
     fn enforce(&mut self, checked: Option<Checked<'a>>) -> Result<(), Problem> {
         let refusal = checked.as_ref().and_then(Checked::refusal);
         self.tightest = tighter(self.tightest.take(), checked);
@@ -76,9 +79,9 @@ impl<'a> RateLimits<'a> {
     }
 }
 
-/// Returns the address whose limit a request counts against. All clients of a bare proxy share one
-/// address, so there only passwords and mails are limited. Logged-in users and payment callbacks
-/// are not, because a stranger could crowd them out.
+/// Returns the IP address to rate-limit a request by. If all clients share that address because a
+/// proxy hides theirs, returns `None` except on routes that check passwords or send mail. Limiting
+/// the other routes would let a stranger lock out logged-in users and payment callbacks.
 fn limited_address(route: &Spec, address: ClientAddress) -> Option<IpAddr> {
     let is_open_to_abuse = matches!(route.budget, Budget::Auth | Budget::SignIn)
         && !matches!(route.operation.name, "refresh_session" | "log_out");

@@ -17,8 +17,9 @@ static LOGGED_OUT: Mutex<BTreeSet<SessionId>> = Mutex::new(BTreeSet::new());
 /// How many codes were tried on this node, per e-mail address.
 static TRIES: Mutex<BTreeMap<[u8; 32], u32>> = Mutex::new(BTreeMap::new());
 
-/// Returns the session that a logout closes in the log. With [`Bug::RevocationOnOneNode`] armed,
-/// records the logout only on this node and returns the nonexistent session 0.
+/// Returns the id of the session that a logout should close, which is normally `session` itself. If
+/// the deliberate test bug [`Bug::RevocationOnOneNode`] is armed, records the logout only on this
+/// node and returns the nonexistent session 0.
 pub(crate) fn closed(session: SessionId) -> SessionId {
     if !armed(Bug::RevocationOnOneNode) {
         return session;

@@ -49,7 +49,8 @@ impl Problem {
         }))
     }
 
-    /// Replaces the code's detail in English responses.
+    /// Sets a custom `detail` message, which replaces the error code's default text in English
+    /// responses only.
     #[must_use]
     pub(crate) fn detail(mut self, detail: impl Into<String>) -> Self {
         self.0.detail = Some(detail.into());
@@ -107,8 +108,8 @@ impl Problem {
         self
     }
 
-    /// Gives every retry of a keyed request the same request id, so that their documents are equal
-    /// byte for byte.
+    /// Sets the seed of the response's request id. All retries with one idempotency key have the
+    /// same seed, so their error documents are identical. `None` leaves the id random.
     #[must_use]
     pub(crate) fn seeded(mut self, seed: Option<u128>) -> Self {
         self.0.request_seed = seed;

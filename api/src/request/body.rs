@@ -27,6 +27,7 @@ const PROMPT_TIME: Duration = Duration::from_millis(20);
 const DISCARDED_BYTES_MAX: usize = 2 * 1024 * 1024;
 
 /// Returns an upper bound on the body's size: the declared length, or else the route's maximum.
+/// Fails with `body_too_large` if the declared length exceeds `bytes_max`.
 pub(crate) fn size(body: &Body, bytes_max: usize) -> Result<usize, Problem> {
     let said = body.size_hint();
     if said.lower() > u64::try_from(bytes_max).unwrap_or(u64::MAX) {
@@ -74,8 +75,9 @@ where
     Ok((read, enter().await?))
 }
 
-/// Discards an unneeded body, if it is short and arrives at once. Otherwise returns `false`, and
-/// the connection cannot be reused.
+/// Reads and discards an unneeded body, and returns `true` if it reached the end. Returns `false`
+/// if the body is too long or does not arrive promptly, in which case the connection cannot be
+/// reused.
 pub(crate) async fn discard(mut body: Body) -> bool {
     if body.is_end_stream() {
         return true;
@@ -160,7 +162,8 @@ pub(crate) fn require_none(headers: &HeaderMap, body: &[u8]) -> Result<(), Probl
     parse(headers, body, false, |_| ()).map(|EmptyBody {}| ())
 }
 
-/// Refuses a body of another media type.
+/// Fails with `unsupported_media_type` if the `Content-Type` is not `wanted`, or the body has a
+/// `Content-Encoding` such as gzip.
 pub(crate) fn require_media(headers: &HeaderMap, wanted: &str) -> Result<(), Problem> {
     if headers.get(header::CONTENT_ENCODING).is_some_and(|coding| coding != "identity") {
         let detail = "Send the body as it is, without Content-Encoding.";

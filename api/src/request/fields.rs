@@ -62,7 +62,9 @@ impl Fields {
         self.push(FieldError { invalid: Invalid::new(pointer, code), detail: Some(detail.into()) });
     }
 
-    /// Records the errors of a check.
+    /// Adds the field errors from a domain validation to this list. If a text is too long only
+    /// because of characters that normalising added or that are invisible, it is reported as having
+    /// hidden characters instead.
     pub(crate) fn add(&mut self, errors: Errors) {
         for error in errors.0 {
             // Do not report a text as too long because of characters that nobody typed or can see.
@@ -72,8 +74,9 @@ impl Fields {
         }
     }
 
-    /// Records the errors of a check, and sorts all errors by the names in `order`. Clients may rely on
-    /// that order, and it is not the order of the rules. Names that are not listed come first.
+    /// Adds `errors`, then sorts all recorded errors by the space-separated field names in `order`,
+    /// with unlisted fields first. Clients may rely on that order, which differs from the order of
+    /// validation.
     pub(crate) fn merge(&mut self, mut errors: Errors, order: &str) {
         let read = std::mem::take(&mut self.errors);
         let rank = |part: &str| part.parse().ok().or(order.split(' ').position(|it| it == part));
@@ -111,7 +114,8 @@ impl Fields {
         value
     }
 
-    /// Normalises a text to its stored form. The command validates it.
+    /// Trims a text and normalises it to its stored form. `multiline` allows line breaks. Records
+    /// no error, because the command validates the text later.
     pub(crate) fn tidy(&mut self, pointer: &str, text: &str, multiline: bool) -> String {
         let trimmed = blank::trim(text);
         let lines = (multiline && trimmed.contains('\r'))
@@ -171,7 +175,8 @@ impl Fields {
         text.map(|text| self.text(pointer, &text, chars_max, multiline))
     }
 
-    /// Validates an optional phone number. Returns an empty string if none was given.
+    /// Parses and normalises an optional phone number. Returns an empty string if none was given,
+    /// or if it is invalid, which is recorded as an error.
     pub(crate) fn phone_if_any(&mut self, pointer: impl Display, text: Option<&str>) -> String {
         let number = text.map_or(Ok(String::new()), phone::read);
         number
@@ -202,7 +207,9 @@ impl Fields {
         options
     }
 
-    /// Validates an optional URL, which must be one that browsers can load.
+    /// Normalises an optional URL, and records an error unless browsers can load it. A malformed
+    /// URL is still returned. Returns `None` if the text is absent, blank, too long or has
+    /// forbidden characters.
     pub(crate) fn optional_url(
         &mut self,
         pointer: &str,

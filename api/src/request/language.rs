@@ -3,7 +3,7 @@
 use firstcome_i18n::Locale;
 use http::{HeaderMap, header};
 
-/// The language of the catalogue that the client prefers, or else English.
+/// Returns the supported language that best matches `Accept-Language`, or else English.
 pub(crate) fn negotiate(headers: &HeaderMap) -> Locale {
     Locale::negotiate(sent(headers)).unwrap_or(Locale::ENGLISH)
 }

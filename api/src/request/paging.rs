@@ -103,7 +103,8 @@ impl ListName {
         names.iter().fold(self, |list, name| list.filter(name, query.get(name)))
     }
 
-    /// Adds the direction. `desc` is the default, so sending it changes nothing.
+    /// Appends the sort direction to the list's name, which binds cursors to it. Descending is the
+    /// default and appends nothing, so a cursor works with or without `order=desc`.
     #[must_use]
     pub(crate) fn direction(self, direction: Direction) -> Self {
         self.filter("order", (direction == Direction::Ascending).then_some("asc"))

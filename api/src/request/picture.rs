@@ -16,7 +16,9 @@ const PIXELS_MAX: u64 = 100_000_000;
 
 const PNG_SIGNATURE: &[u8] = b"\x89PNG\r\n\x1a\n";
 
-/// Identifies a picture. Fails unless the file is a complete JPEG, PNG or WebP.
+/// Inspects an uploaded picture, and builds the command that registers it with its format, size and
+/// an id derived from its hash. Fails unless the file is a complete JPEG, PNG or WebP of at most
+/// 100 megapixels.
 pub(crate) fn recognise(file: &[u8]) -> Result<ImageAdd, Problem> {
     let refused = |detail: &str| Problem::new(Code::UnsupportedMediaType).detail(detail);
     let (format, is_whole) = if file.starts_with(b"\xff\xd8\xff") {

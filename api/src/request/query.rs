@@ -72,7 +72,8 @@ impl Query {
         self.pairs.iter().filter(move |(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 
-    /// A parameter, parsed; `wanted` completes the sentence "must be ...".
+    /// Parses a query parameter as `T`, or returns `None` if it is absent. If parsing fails, the
+    /// error says "must be" followed by `wanted`.
     pub(crate) fn typed<T: FromStr>(&self, name: &str, wanted: &str) -> Result<Option<T>, Problem> {
         let typed = self.get(name).map(|text| {
             text.parse().map_err(|_| wrong(name, "invalid", &format!("must be {wanted}")))
@@ -100,7 +101,8 @@ impl Query {
         fields::require(field::check().range("/query/limit", limit, 1..=100)).map(|()| limit)
     }
 
-    /// The direction of the list. Only sortable routes let `order` through [`Query::parse`].
+    /// Parses the sort direction from the `order` parameter, which defaults to descending.
+    /// [`Query::parse`] accepts that parameter only on sortable routes.
     pub(crate) fn direction(&self) -> Result<Direction, Problem> {
         let words = [("asc", Direction::Ascending), ("desc", Direction::Descending)];
         Ok(self.word("order", &words)?.unwrap_or_default())

@@ -9,7 +9,8 @@ use firstcome_input::{blank, code};
 
 use super::json::Json;
 
-/// Returns a code or an id in its canonical form. Other values are borrowed as they are.
+/// Normalises `text` if the field `name` holds an id or a code, such as a currency. The text of any
+/// other field is returned unchanged.
 pub(crate) fn value<'t>(name: &str, text: &'t str) -> Cow<'t, str> {
     match name {
         "id" | "address_id" | "customer_id" | "order_id" | "owner_id" | "parent_id"
@@ -49,7 +50,8 @@ pub(crate) fn blanks(body: &mut Json<'_>) -> bool {
     found
 }
 
-/// Visits each text with the name of its field, or of its list.
+/// Calls `visit` on every string in a JSON tree, with the name of the field that holds the string
+/// or its list. Skips objects named `options`.
 fn each_text<'de>(json: &mut Json<'de>, name: &str, visit: &mut impl FnMut(&str, &mut Json<'de>)) {
     match json {
         Json::Text(_) => visit(name, json),

@@ -31,8 +31,8 @@ impl ReadTime {
         Self { now, until: Cell::new(Millis::new(i64::MAX)) }
     }
 
-    /// Returns the time, for computing this sale's phase. The result expires when the sale next
-    /// opens or closes.
+    /// Returns the time of this read, for computing the sale's phase. Also makes the cached
+    /// response expire no later than the sale's next opening or closing.
     pub(crate) fn for_sale(&self, sale: &Sale) -> Millis {
         self.until_any([Some(sale.opens_at), sale.closes_at])
     }

@@ -57,8 +57,9 @@ impl fmt::Display for Origins {
 }
 
 impl Origins {
-    /// Tells the browser that a listed site may read the response. Tokens are sent in a header, never
-    /// in cookies, so no credentials are allowed.
+    /// Adds the CORS headers that let `origin` read the response, if it is an allowed origin. Adds
+    /// `Vary: origin` whenever any origins are configured. Tokens are sent in a header, never in
+    /// cookies, so credentials are not allowed.
     pub(crate) fn allow(&self, origin: Option<&HeaderValue>, response: &mut Response) {
         if self.0.is_empty() {
             return;
@@ -72,7 +73,8 @@ impl Origins {
         }
     }
 
-    /// Returns the response to a CORS preflight request from a listed site.
+    /// Returns the response to a CORS preflight request from a listed site. Returns `None` for any
+    /// other request.
     pub(crate) fn preflight(&self, method: &Method, headers: &HeaderMap) -> Option<Response> {
         let origin = headers.get(header::ORIGIN)?;
         let asks = headers.contains_key(header::ACCESS_CONTROL_REQUEST_METHOD);

@@ -75,9 +75,10 @@ struct Slot {
 }
 
 impl Outcomes {
-    /// Returns a cached outcome whose revision `is_wanted`, or else a newly computed one. With
-    /// `may_lag`, one up to a second old is accepted too while another reader waits to compute the
-    /// next.
+    /// Returns the sale's cached draw outcome if its revision satisfies `is_wanted`. Otherwise runs
+    /// `compute`, waiting so that it runs at most once a second, and caches and returns the result.
+    /// With `may_lag`, a cached outcome less than a second old is also accepted if another request
+    /// is already refreshing it.
     pub(crate) async fn get(
         &self,
         sale: SaleId,

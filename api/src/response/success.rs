@@ -125,8 +125,9 @@ impl ApiResponse {
         }
     }
 
-    /// Returns the `ETag`. Stock changes without a new version, so a response that shows stock has
-    /// a weak tag: the version, then a hash of the body.
+    /// Returns the response's `ETag`: its fixed tag, or else the object's version, or else `None`.
+    /// A cacheable response without a fixed tag gets a weak tag with any version and a hash of the
+    /// body, because the stock that it shows changes without a new version.
     pub(crate) fn tag(&self) -> Option<HeaderValue> {
         let tag = match (&self.immutable_tag, self.version, self.is_cacheable) {
             _ if self.known_tag.is_some() => return self.known_tag.clone(),

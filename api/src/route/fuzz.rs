@@ -30,7 +30,8 @@ pub fn idempotency_key(sent: &[&[u8]]) -> Option<Result<Option<String>, &'static
     )
 }
 
-/// Scope and fingerprint of an order with this key and body.
+/// Computes the idempotency scope and fingerprint of `POST /v1/orders` for this caller,
+/// `Idempotency-Key` and body, under a fixed test key.
 pub fn receipt_key(caller: u128, key: &str, body: &[u8]) -> ReceiptKey {
     let body = serde_json::from_slice(body).unwrap_or(Json::Null);
     ReceiptKey {
@@ -48,13 +49,14 @@ pub fn refresh_token(session: &str, generation: u32) -> String {
     refresh::refresh_token(keys::mac(&[7; 32]), session, generation)
 }
 
-/// The session and generation of a token of [`refresh_token`].
+/// Verifies a token made by [`refresh_token`], and returns its session id and generation, or `None`
+/// if it is invalid.
 pub fn read_refresh_token(text: &str) -> Option<(String, u32)> {
     let token = RefreshToken::parse(text)?;
     token.verify(keys::mac(&[7; 32])).then(|| (token.session(), token.generation))
 }
 
-/// An API key with this secret.
+/// Formats an API key as clients send it, from its id and secret.
 pub fn api_key(id: ApiKeyId, secret: &str) -> String {
     api_key::text_of(id, secret).to_string()
 }

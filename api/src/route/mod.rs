@@ -25,7 +25,8 @@ use crate::openapi::spec::Spec;
 use crate::pipeline::direct::Endpoints;
 use crate::pipeline::host::NodeHost;
 
-/// Returns every route, in the order of the counters. Those for `bench` come last.
+/// Returns all API routes. A route's position is the index of its metrics. The benchmark routes
+/// come last, and only if `with_bench` is set.
 fn routes(with_bench: bool) -> Vec<&'static Route> {
     let folders = [shop::TABLES, account::TABLES, admin::TABLES, cluster::TABLES, meta::TABLES];
     let bench = [meta::bench::ROUTES, account::bench::ROUTES].into_iter().filter(|_| with_bench);

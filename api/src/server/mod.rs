@@ -151,8 +151,9 @@ fn configure(stream: &TcpStream) -> io::Result<()> {
     SockRef::from(stream).set_tcp_notsent_lowat(UNSENT_BYTES)
 }
 
-/// Serves a connection after its TLS handshake. A client that is too slow to finish it is
-/// disconnected.
+/// Performs the TLS handshake, then serves the connection with HTTP/2 or HTTP/1, as negotiated. A
+/// client that is over its share of CPU time is delayed first, and one whose handshake takes too
+/// long is disconnected.
 async fn encrypted(
     tls: TlsAcceptor,
     stream: TcpStream,

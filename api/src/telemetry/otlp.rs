@@ -71,7 +71,8 @@ pub(crate) fn record(route: &Spec, parent: Option<&HeaderValue>, status: u16, to
     span.end_with_timestamp(end);
 }
 
-/// Reads `VERSION-TRACE-SPAN-FLAGS` (<https://www.w3.org/TR/trace-context/>).
+/// Parses a `traceparent` header, `VERSION-TRACE-SPAN-FLAGS`, into a remote span context. Returns
+/// `None` if it is malformed. See <https://www.w3.org/TR/trace-context/>.
 fn context_of(traceparent: &HeaderValue) -> Option<SpanContext> {
     let mut parts = traceparent.to_str().ok()?.split('-').skip(1);
     let trace = TraceId::from_hex(parts.next()?).ok()?;

@@ -70,7 +70,7 @@ fn checklist(items: &[ChecklistItem]) -> String {
     format!("checklist: {done} of {all} done{to_do}\n")
 }
 
-/// Each alarm with its remedy.
+/// Formats each alarm as a headline followed by its indented remedy, or returns "no alarms".
 pub(super) fn alarms(alarms: &[Alarm]) -> String {
     if alarms.is_empty() {
         return "no alarms\n".to_owned();
@@ -78,7 +78,7 @@ pub(super) fn alarms(alarms: &[Alarm]) -> String {
     alarms.iter().map(|alarm| headline(alarm) + "  " + &alarm.remedy + "\n").collect()
 }
 
-/// An alarm in one line.
+/// Formats an alarm's name, node and detail as one line.
 pub(super) fn headline(alarm: &Alarm) -> String {
     let node = alarm.node.as_ref().map(|node| format!(" on {node}")).unwrap_or_default();
     format!("alarm {}{node}: {}\n", alarm.name, alarm.detail)

@@ -48,7 +48,7 @@ pub(super) fn check(text: &str, settings: &SettingsFile) -> anyhow::Result<Confi
     Ok(config)
 }
 
-/// Fails if a host that is set up already has another address.
+/// Fails unless `address` is the IP address of this node's peer endpoint in the installed `config`.
 pub(super) fn require_address(
     paths: &InstallPaths,
     config: &Config,

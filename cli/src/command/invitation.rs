@@ -66,8 +66,8 @@ fn table(all: &List<ListedInvitation>) -> String {
     })
 }
 
-/// Validates an invitation's id. This keeps a secret token that was pasted by mistake out of the request's
-/// path, which is logged.
+/// Trims and lowercases an invitation's id, and fails unless it begins with `inv_`. This keeps a
+/// secret token that was pasted by mistake out of the request's path, which is logged.
 fn parse_id(text: &str) -> Result<String, &'static str> {
     let id = text.trim().to_ascii_lowercase();
     if id.starts_with("inv_") {

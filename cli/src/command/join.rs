@@ -140,9 +140,11 @@ fn own_settings(args: &Args) -> Result<SettingsFile, ExitError> {
     SettingsFile::of(&own, |_| None)
 }
 
-/// Installs a node on this host with an invitation, and returns its settings.
+/// Reads an invitation token, redeems it at a cluster member, and writes the new node's settings
+/// and master key to this host. Returns the node's configuration.
 ///
-/// `lost` holds the settings of this host's earlier node, if that lost its data or was removed.
+/// `lost` holds the settings of this host's earlier node, if that lost its data or was removed. Its
+/// service is stopped first.
 async fn install(
     paths: &InstallPaths,
     args: &Args,

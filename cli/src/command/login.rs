@@ -133,7 +133,8 @@ async fn mailed_code(
     Ok(None)
 }
 
-/// Forgets the user's earlier logins at other nodes of the cluster. Those of other users stay.
+/// Removes from the session file the same user's earlier logins at other nodes of `client`'s
+/// cluster. Logins of other users are kept.
 async fn forget_superseded(client: &Client, file: &SessionFile) -> anyhow::Result<()> {
     let (new, older): (Vec<_>, Vec<_>) =
         file.all()?.into_iter().partition(|stored| stored.url == client.base());

@@ -190,7 +190,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns the line's sale price cell if it is filled and not 0, and otherwise its regular
-    /// price cell.
+    /// price cell. Notes in the report when a sale price differs from the regular price.
     fn price_cell<'l>(&mut self, line: &'l Line, column: &str) -> Option<&'l str> {
         let (own, regular) = (line.filled(column), self.regular_price.and_then(|it| line.at(it)));
         match (own, regular) {

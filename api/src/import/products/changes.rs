@@ -38,8 +38,9 @@ impl Diff {
         Some(new)
     }
 
-    /// Returns `new` and records the column as changed if it differs from `old`. The comparison
-    /// ignores invisible characters at the ends, and treats a no-break space as a space.
+    /// If `new` is given and differs from `old`, records the column as changed and returns `new`.
+    /// Otherwise returns `None`. The comparison ignores invisible characters at the ends, and
+    /// treats a no-break space as a space.
     fn text(
         &mut self,
         column: &'static str,
@@ -102,7 +103,8 @@ pub(super) fn leaves_a_value_out(entry: &Entry, product: &Product) -> bool {
     })
 }
 
-/// Returns the product with the entry applied, apart from its status.
+/// Returns a copy of `product` with the values of an imported line. Fields that the line leaves
+/// empty keep their values, and `discontinued` never changes.
 pub(super) fn applied(entry: &Entry, product: &Product) -> Product {
     let sku = new_sku(entry, product).map(str::to_owned);
     let mut flags = ProductUpdate::none(product);
@@ -133,7 +135,7 @@ pub(super) fn applied(entry: &Entry, product: &Product) -> Product {
     }
 }
 
-/// A product that has nothing but defaults.
+/// Builds a product with this id and price, an empty name, and defaults for everything else.
 pub(super) fn plain(id: ProductId, price: Money) -> Product {
     Product {
         id,

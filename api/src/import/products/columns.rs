@@ -89,7 +89,9 @@ pub(super) const BY_NAME: Layout = layout!([NAME, PRICE], [ID, SKU]);
 pub(super) const BY_ID: Layout = layout!([ID], [NAME, PRICE, SKU]);
 pub(super) const BY_SKU: Layout = layout!([SKU], [NAME, PRICE, ID]);
 
-/// Refuses a header that has a misspelled column, or no stock for the products that it creates.
+/// Validates the header of a product file. Fails if an unknown column title looks like a typo of a
+/// missing column. With `creates_by_name`, also fails if the file has none of the columns `stock`,
+/// `product_id` and `sku`.
 pub(super) fn check(table: &Table, creates_by_name: bool) -> Result<(), Problem> {
     let (header, mut fields) = (&table.header, Fields::default());
     let at = sheet::pointer(header.number);

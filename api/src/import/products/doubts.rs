@@ -82,7 +82,9 @@ const ONLY_VARIANT: [&str; 6] = ["regular", "default", "default title", "one siz
 const WORD_CHARS_MAX: usize = 20;
 
 /// Adds warnings to the `doubts` of each product family: for unrecognised columns that may affect
-/// its visibility, price or options, and for a price that is empty or 0.
+/// its visibility, price or options, and for a price that is empty or 0. If the file uses this
+/// shop's own column titles (`has_our_titles`), unrecognised columns and a price of 0 only get a
+/// note in the report.
 pub(super) fn mark(
     table: &Table,
     has_our_titles: bool,
@@ -247,7 +249,8 @@ fn is_like_price(cell: &str, amount: u64, price: u64) -> bool {
         || (price / 2..=price.saturating_mul(2)).contains(&amount)
 }
 
-/// Returns whether a value is a size, or a list of short words.
+/// Guesses whether a cell holds variant options: only known sizes, or a list of at least three
+/// short words.
 fn has_options(word: &str) -> bool {
     let parts: Vec<_> = word.split([',', ';', '|', '/']).map(str::trim).collect();
     let is_size = |part: &&str| SIZES.split(' ').any(|size| size == *part);

@@ -16,8 +16,12 @@ pub(super) struct Publish {
     pub(super) omits_columns: bool,
 }
 
-/// Sets the family's `draft` flag, and returns whether this import publishes its product. A product that the
-/// file itself marks as a draft is never published. `is_repeat` says that the same lines created the product.
+/// Decides whether an imported product is a draft, and updates the `draft` flag in `family`. A new
+/// product with import warnings becomes a draft, unless staff asked to publish it. A product that
+/// the file itself marks as a draft is never published.
+///
+/// Returns `true` if the options in `publish` make public a product that would otherwise be a
+/// draft. `is_repeat` means that an earlier import of the same lines created the product.
 pub(super) fn decide(
     family: &mut Family,
     target: &Target,

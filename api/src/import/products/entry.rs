@@ -42,18 +42,19 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    /// Returns the JSON pointer for an error in one of its cells.
+    /// Returns the JSON pointer `/lines/{line}/{column}`, for an error in this entry's cell.
     pub(super) fn pointer(&self, column: &str) -> String {
         format!("{}/{column}", sheet::pointer(self.line))
     }
 
-    /// Sets a flag, if the file says anything about it.
+    /// Returns the entry with `flag` set to `value`, or unchanged if `value` is `None`.
     pub(super) fn with(mut self, flag: &'static str, value: Option<bool>) -> Self {
         self.flags.extend(value.map(|value| (flag, value)));
         self
     }
 
-    /// Moves what variants inherit into an entry for their parent.
+    /// Removes the fields that variants inherit, such as name, description and flags, from this
+    /// entry. Returns them as a new entry for the parent product.
     pub(super) fn split_off_parent(&mut self) -> Self {
         Self {
             line: self.line,
@@ -69,9 +70,9 @@ impl Entry {
         }
     }
 
-    /// Returns the entry's content, for hashing. Release 0.1.0 hashed the first nine texts, so
-    /// later ones are included only when set: a file that it imported still names the same
-    /// products.
+    /// Returns the entry's fields as texts, which are hashed to derive the product's id. Release
+    /// 0.1.0 hashed only the first nine, so the others are included only when set. A file imported
+    /// with that release therefore still yields the same ids.
     fn content(&self) -> Vec<String> {
         let is_on = |name: &str| self.flags.get(name) == Some(&true);
         let mut parts = vec![

@@ -69,8 +69,9 @@ impl Reader<'_> {
         }
     }
 
-    /// Runs `read` and returns its result. In another shop's file, validation errors are downgraded
-    /// to a note, so they do not fail the import.
+    /// Runs `read` and returns its result. If `read` records validation errors and the file is
+    /// another shop's export, replaces them with a note and returns `None`, so that they do not
+    /// fail the import.
     pub(super) fn or_left_out<T>(
         &mut self,
         line: &Line,

@@ -65,7 +65,8 @@ pub(super) fn as_markdown(text: &str) -> String {
     escaped.collect::<Vec<_>>().join("\n")
 }
 
-/// Where the next tag begins. The `<` of `a < b` begins none.
+/// Returns the byte offset of the next HTML tag or comment, if any. A lone `<`, as in `a < b`, does
+/// not count.
 fn next_tag(html: &str) -> Option<usize> {
     let begins = |c: char| c.is_ascii_alphabetic() || matches!(c, '/' | '!' | '?');
     html.match_indices('<').map(|(at, _)| at).find(|at| html[at + 1..].starts_with(begins))

@@ -87,8 +87,8 @@ pub(super) fn read(table: &Table, reader: &mut Reader<'_>) -> Vec<Family> {
     families
 }
 
-/// Returns whether a line is a parent that lists the values of its first option, as `30 ml;75 ml`
-/// above a line for `30 ml`.
+/// Checks whether `line` is a parent product that lists the values of its first option, such as `30
+/// ml;75 ml`, and `next` is the line of one of those variants.
 fn lists_options_of(line: &Line, next: &Line) -> bool {
     let values: Vec<_> = line.cell("option1_value").split([';', ',', '|']).map(str::trim).collect();
     let is_same_product = line.filled("name").is_some()

@@ -45,7 +45,10 @@ impl<'a> Planner<'a> {
         std::mem::take(&mut self.steps)
     }
 
-    /// Plans a new product, and returns it as it will be.
+    /// Validates the entry, plans the command that creates its product, and returns the product as
+    /// it will be. Records errors for invalid fields, and returns `None` if the name or price is
+    /// missing or an earlier line has the same id. `is_parent` means that the product has variants,
+    /// which hold its stock.
     pub(super) fn create(
         &mut self,
         id: ProductId,
@@ -118,7 +121,10 @@ impl<'a> Planner<'a> {
         self.steps.push(Work { summary, since: Level::FIRST, task });
     }
 
-    /// Plans the changes of a product or a variant, and returns it as it will be.
+    /// Plans the commands that update the `stored` product or variant from the entry, and returns
+    /// it as it will be. Stock is never changed. With `keeps_edits`, a product that has changed
+    /// since its creation is left alone. Returns `None`, and records an error, if an earlier line
+    /// imports the same product.
     pub(super) fn update(
         &mut self,
         entry: &Entry,
@@ -187,8 +193,9 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Returns a product with the file's planned changes to it, or to its parent if it is a
-    /// variant.
+    /// Returns the product as it will be after the updates of parent products planned so far: a
+    /// parent with its changes, or a variant with what it inherits from a changed parent. Any other
+    /// product is returned unchanged.
     pub(super) fn as_planned(&self, product: &Arc<Product>) -> Arc<Product> {
         let parent = product.extra.parent.and_then(|id| self.planned.get(&id));
         match parent {

@@ -70,7 +70,8 @@ impl Connections {
         self.state.lock().open
     }
 
-    /// Whether new connections are being refused, given that `max` may be open.
+    /// Checks whether the node is out of connection slots: `max` connections are open and none is
+    /// idle, or a connection was refused for lack of slots within the last second.
     pub(crate) fn is_full(&self, max: usize) -> bool {
         let state = self.state.lock();
         (state.open >= max && state.idle.is_empty())
@@ -85,11 +86,12 @@ impl Connections {
         }
     }
 
-    /// Decides whether a client that has just polled must give up its connection, because more than nine
-    /// tenths of `max` are open. If so, returns how long it should wait before it connects again.
+    /// If more than nine tenths of `max` connections are open, reserves the next free reconnection
+    /// time for a polling client, which must disconnect, and returns the delay until then.
+    /// Otherwise returns `None`, and the client may stay connected.
     ///
-    /// Evicting the longest idle connection instead would always hit the client that polls next. These
-    /// clients get appointments one after the other, so the wait grows in step with their number.
+    /// Evicting the longest idle connection instead would always hit the client that polls next.
+    /// Reconnection times are evenly spaced, so the delay grows with the number of clients.
     pub(crate) fn book_reconnection(&self, max: usize) -> Option<Duration> {
         let (mut state, now) = (self.state.lock(), Instant::now());
         if state.open <= max - max / 10 {
@@ -163,8 +165,9 @@ impl Slots {
         (!limits.trusts(peer) && (limits.loopback || !peer.is_loopback())).then_some(peer)
     }
 
-    /// Returns how many slots a client may hold. A /48 gets half of all, or as many as one address
-    /// if that is more. Whatever the settings say, an eighth is left for other clients.
+    /// Returns the maximum number of connections for a client. A single address gets the configured
+    /// per-address limit. An IPv6 /48 network gets that limit or half of all slots, whichever is
+    /// more. Both are capped at seven eighths of all slots, to leave room for other clients.
     fn max_of(&self, client: Client) -> usize {
         let of_address = self.per_client.as_ref().map_or(self.max, |(max, _)| *max);
         let is_network = matches!(client, Client::Network(_));

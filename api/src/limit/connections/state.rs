@@ -61,7 +61,8 @@ pub(super) struct State {
     pub(super) over_address_limit: u64,
 }
 
-/// Returns the keys that the connections of an address count under.
+/// Returns the keys that an address's connections are counted under: the IPv4 address, or both the
+/// /64 and the /48 of an IPv6 address. `None`, an exempt peer, yields no keys.
 pub(super) fn clients(address: Option<IpAddr>) -> impl Iterator<Item = Client> {
     address.map(Client::at).into_iter().chain(address.and_then(Client::network_of))
 }

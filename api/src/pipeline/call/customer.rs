@@ -32,8 +32,9 @@ impl Customer {
         Ok(Self { id: caller.id, name: caller.is_new.then(name).flatten() })
     }
 
-    /// Builds the customer that staff or a shop's server specify: by the id in `field`, or by their
-    /// name at the shop's issuer.
+    /// Identifies the customer that a request acts for: either by the user `id` sent in `field`, or
+    /// by their `subject` at an external token `issuer`. Fails unless exactly one of the two is
+    /// given and valid. Does not check that the customer exists.
     pub(crate) fn named(
         call: &Call,
         (field, id): (&str, Option<&str>),
@@ -69,15 +70,15 @@ impl Call {
         of_shop.and_then(|code| code.as_str().parse().ok()).unwrap_or(self.app.options.country)
     }
 
-    /// Returns the only part of a validated address that the rules see: its country, from feature
-    /// level 2 on.
+    /// Returns the country code of a validated address, which is the only part that the domain
+    /// rules see unencrypted. Returns `None` if it has no country, or below feature level 2.
     pub(crate) fn country_of(&self, address: &DeliveryAddress) -> Option<CountryCode> {
         let is_kept = self.app.node.read(View::level).is_ok_and(|level| level >= Level::SECOND);
         address.country.as_deref().filter(|_| is_kept).and_then(CountryCode::new)
     }
 
-    /// Returns the key that opens a user's personal data. A local read is enough, because the key
-    /// is stored before any row with such data.
+    /// Returns the key that decrypts a user's personal data, or `None` if they have none. A local
+    /// read is enough, because the key is stored before any row with such data.
     pub(crate) fn data_key(&self, id: UserId) -> Result<Option<DataKey>, Problem> {
         let user = self.app.node.read(|rows| rows.get::<User>(id))?;
         Ok(DataKey::of(&self.app.keys, user.as_deref())?)

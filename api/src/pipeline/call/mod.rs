@@ -76,7 +76,7 @@ impl Call {
         self.path_id.parse().map_err(|_| Problem::new(Code::NotFound))
     }
 
-    /// The second id of the path.
+    /// Parses the second id in the request's path, or fails with 404 if it is malformed.
     pub(crate) fn inner_id<T: FromStr>(&self) -> Result<T, Problem> {
         self.inner_id.parse().map_err(|_| Problem::new(Code::NotFound))
     }
@@ -144,7 +144,8 @@ impl Call {
         Ok(receipt.is_some_and(|(receipt, _)| now < receipt.expires_at))
     }
 
-    /// The version that `If-Match` names, on a route that requires one.
+    /// Returns the version in the `If-Match` header. Fails with `precondition_required` if the
+    /// header is missing.
     pub(crate) fn if_match(&self) -> Result<u64, Problem> {
         self.if_match_sent()?.ok_or_else(|| Problem::new(Code::PreconditionRequired))
     }
@@ -217,7 +218,7 @@ impl Call {
         checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)
     }
 
-    /// Log time as this node sees it.
+    /// Returns the current time on the clock of the replicated log, as this node sees it.
     pub(crate) fn now(&self) -> Millis {
         self.app.node.log_time()
     }

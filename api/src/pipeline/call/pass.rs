@@ -41,7 +41,8 @@ impl Call {
         Ok(Pass { access_code, claim })
     }
 
-    /// Returns the cluster's own keys. The pipeline loads them before a write gets here.
+    /// Returns the cluster's keyring, or fails with `not_ready` if it is not loaded yet. The
+    /// pipeline loads it before the handler of a write runs.
     pub(crate) fn ring(&self) -> Result<Arc<LoadedKeyring>, Problem> {
         self.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))
     }

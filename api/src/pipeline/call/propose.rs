@@ -26,7 +26,8 @@ const DECIDED_WAIT: Duration = Duration::from_secs(5);
 const ATTEMPTS_MAX: u32 = 5;
 
 impl Call {
-    /// Proposes an action as the caller. The reply is never a refusal: that becomes a problem.
+    /// Proposes an action to the cluster as the caller, with the request's idempotency key, and
+    /// waits for the reply. A refusal is returned as an error.
     pub(crate) fn propose(&self, action: Action) -> impl Future<Output = Result<Reply, Problem>> {
         // Outside /v1/admin everyone acts as a customer: staff reach other customers' rows only
         // there.
@@ -74,7 +75,8 @@ impl Call {
         self.propose(make().await?).await
     }
 
-    /// Proposes an action. `principal` is the owner of the `Idempotency-Key`, if there is one.
+    /// Proposes an action as `actor` and waits for the reply. A refusal is returned as an error.
+    /// `principal` identifies the owner of the request's `Idempotency-Key`, if there is one.
     pub(crate) async fn propose_as(
         &self,
         actor: Actor,
@@ -111,7 +113,8 @@ impl Call {
         Box::new(Command { actor, receipt, newcomer, if_version: None, action })
     }
 
-    /// Applies the request's preconditions, proposes the command and waits for its outcome.
+    /// Applies the request's preconditions, proposes the command and waits for its outcome. A
+    /// refusal is returned as an error.
     async fn decide(&self, mut command: Box<Command>) -> Result<Reply, Problem> {
         if command.actor != Actor::Node && self.names_order_version() {
             Box::pin(self.require_order_version(&mut command)).await?;
@@ -158,8 +161,9 @@ impl Call {
         Ok(self.app.propose(command).await?)
     }
 
-    /// Fails with `draw_intervention` if the command would intervene in a draw. The rows may change
-    /// before it is decided, so this is only a warning; the outcome is the record.
+    /// Simulates a staff command on the current state, and fails with `draw_intervention` if it
+    /// would interfere with a sale's draw. The state may change before the command is applied, so
+    /// this check is advisory: the draw's outcome records the actual interventions.
     async fn refuse_intervention(&self, command: &Command) -> Result<(), Problem> {
         let read = self.read_current(|view| {
             let next = view.applied().revision.unwrap_or_default().get().saturating_add(1);
@@ -173,7 +177,8 @@ impl Call {
         Err(problem.member("causes", Vec::from_iter(causes)))
     }
 
-    /// Waits until this node has applied a decision.
+    /// Waits until this node has applied the write that `reply` answers. Fails with
+    /// `outcome_unknown` on a timeout.
     pub(crate) async fn await_applied(&self, reply: &Reply) -> Result<(), Problem> {
         let applied = self.app.node.wait_applied(reply.decided.revision, DECIDED_WAIT).await;
         // The command was decided, so the client must not assume that it had no effect.

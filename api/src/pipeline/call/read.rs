@@ -29,8 +29,9 @@ impl Call {
         self.read_applied(read)
     }
 
-    /// Like `read`, for a response that is identical for everyone except staff. It is built once
-    /// and cached, so it must depend only on the path, the query, the rows and the given time.
+    /// Returns the cached response to this read, or else calls `build` and caches the result. Staff
+    /// bypass the cache. All other callers share the response, so it must depend only on the path,
+    /// the query, the stored state and the given time.
     pub(crate) async fn read_shared(
         &self,
         build: impl FnOnce(&ReadView, &ReadTime) -> Result<ApiResponse, Problem>,
@@ -81,7 +82,8 @@ impl Call {
         self.find_order(&self.path_id).await?.ok_or_else(|| Problem::new(Code::NotFound))
     }
 
-    /// Parses an order id, or looks up the id for an order number.
+    /// Parses an order id, or looks up the id for an order number. Returns `None` if the text is
+    /// neither, or no order has that number. An id is not checked for existence.
     pub(crate) async fn find_order(&self, text: &str) -> Result<Option<OrderId>, Problem> {
         let Ok(number) = text.parse::<OrderNumber>() else { return Ok(text.parse().ok()) };
         Ok(self.read_current(|rows| number.find(rows)).await?.value)
@@ -95,7 +97,8 @@ impl Call {
         identity::permitted(self.route, identity::again(&self.app, caller)?).map(drop)
     }
 
-    /// Reads rows as this node has applied them.
+    /// Runs `read` on this node's local state, which may be stale, and returns the result with that
+    /// state's revision.
     pub(crate) fn read_applied<R>(
         &self,
         read: impl FnOnce(&ReadView) -> R,

@@ -61,7 +61,7 @@ impl Call {
         ApiResponse::json(self.route, &page).map(|answer| answer.at(revision))
     }
 
-    /// The response to a read of one object.
+    /// Builds the JSON response for one object that was read at `revision`.
     pub(crate) fn shown<T: Serialize>(
         &self,
         body: &T,
@@ -70,7 +70,9 @@ impl Call {
         Ok(ApiResponse::json(self.route, body)?.at(revision))
     }
 
-    /// The response to a write. It depends on the outcome alone, so a replay is equal byte for byte.
+    /// Builds the JSON response to a write from `body`, with the revision and replay flag of
+    /// `reply`. `body` must depend only on the write's outcome, so that a retry gets the same
+    /// bytes.
     pub(crate) fn wrote<T: Serialize>(
         &self,
         body: &T,

@@ -50,8 +50,8 @@ routes! {
     remove_address { if_match: IfMatch::Accepted } => remove;
 }
 
-/// Returns the address with the changes applied. Checks only that no required field is removed, and
-/// a changed phone number.
+/// Returns `old` with the changes in `body` applied. Records an error if a required field is set to
+/// `null` or a new phone number is invalid. The caller validates the other fields.
 fn changed_address(
     body: AddressChange,
     old: DeliveryAddress,
@@ -72,7 +72,8 @@ fn changed_address(
     }
 }
 
-/// Returns the new value of a required field, if one was sent.
+/// Returns the value that a PATCH sent for a required field. Returns `None` if the field is absent,
+/// or if it is `null`, which is recorded as an error.
 #[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
 fn kept<T>(pointer: &str, sent: Option<Option<T>>, fields: &mut Fields) -> Option<T> {
     fields.check(!matches!(sent, Some(None)), pointer, "required", "must not be empty or null");

@@ -258,7 +258,8 @@ async fn reset(call: Call) -> Result<ApiResponse, Problem> {
     limited(&call, (index, Device::Unknown), work).await
 }
 
-/// The user and the secret of a reset token.
+/// Splits a password reset token into its user id and secret, without verifying it. Returns `None`
+/// if it is malformed.
 fn reset_parts(token: &str) -> Option<(UserId, &str)> {
     let (user, secret) = token.strip_prefix(RESET_PREFIX)?.split_once('.')?;
     Some((format!("{}{user}", UserId::PREFIX).parse().ok()?, secret))

@@ -75,8 +75,9 @@ impl CodeScope {
         Ok((code, mac))
     }
 
-    /// Returns the MAC of a typed code. During a key rotation, the code may have been issued under
-    /// the previous key.
+    /// Computes the MAC of a one-time code that the user entered. During a key rotation, the code
+    /// may have been issued under an older key, so this uses the key under which it matches, or
+    /// else the newest. A wrong code is not an error here.
     pub(super) async fn typed_mac(
         &self,
         call: &Call,

@@ -66,8 +66,9 @@ async fn indexed(
     Ok((email, index))
 }
 
-/// Returns the keyed hash that indexes an address's rows: its account, or else a code that was sent
-/// to it.
+/// Returns the keyed hash by which an e-mail address is looked up. During a key rotation there are
+/// several: this prefers the hash that has an account, then one that has a one-time code, and
+/// otherwise the newest.
 pub(crate) async fn email_index(call: &Call, email: &EmailAddress) -> Result<EmailIndex, Problem> {
     let not_ready = || Problem::new(Code::NotReady);
     let ring = call.app.keys.ring().ok_or_else(not_ready)?;
@@ -120,9 +121,12 @@ impl NewAccount<'_> {
     }
 }
 
-/// Checks the password for an address, whether or not it has an account: both cases take equally
-/// long, count the same way and get the same responses. Returns a new hash to store if the
-/// account's hash is outdated. This node's rows must be up to date.
+/// Verifies a password against the account `opened`, which is `None` if the e-mail address has no
+/// account. A wrong password and a missing account take equally long: both record a failed login
+/// and give `login_refused`. Fails with `login_throttled` after too many failures.
+///
+/// On success, returns a new encrypted hash to store if the account's hash is outdated. This node's
+/// state must be up to date.
 pub(crate) async fn verify_password(
     call: &Call,
     (email, device): (EmailIndex, Device),
@@ -176,8 +180,8 @@ pub(crate) fn seal_password(key: &DataKey, hash: &str) -> Result<Sealed, Problem
     Ok(key.seal(AccountField::Password, hash.as_bytes())?)
 }
 
-/// Returns the hash of a new account's mailbox. Level 1 cannot store it; the leader fills it in
-/// later.
+/// Returns the keyed hash of the mailbox behind a new account's e-mail address. Returns `None` at
+/// feature level 1, which cannot store it; the leader fills it in after the upgrade.
 pub(crate) fn mailbox(call: &Call, email: &EmailAddress) -> Result<Option<Digest>, Problem> {
     let is_kept = call.app.node.read(View::level)? >= Level::SECOND;
     let ring = call.ring()?;

@@ -107,8 +107,8 @@ fn reminders_of(rows: &ReadView, customer: UserId) -> Vec<ReminderBody> {
     bookings.map(|it| ReminderBody::of(&it)).collect()
 }
 
-/// Returns a customer's orders, newest first. Stops reading once there are more than an export
-/// holds.
+/// Returns a customer's orders, including archived ones, newest first. Stops reading unarchived
+/// orders once it has more than `EXPORTED_ORDERS_MAX`.
 async fn orders_of(call: &Call, customer: UserId) -> Result<Vec<Arc<Order>>, Problem> {
     let filter = OrderFilter { customer: Some(customer), ..OrderFilter::default() };
     let (mut orders, mut after) = (Vec::new(), None);

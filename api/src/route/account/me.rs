@@ -72,7 +72,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     Ok(shown.tagged(user.row.version))
 }
 
-/// The caller's current row; 404 without an account.
+/// Reads the caller's user record linearizably. Fails with 404 if they have no account.
 pub(super) async fn current(call: &Call) -> Result<Arc<User>, Problem> {
     let id: UserId = call.caller()?.id;
     let Read { value, revision } = call.read_current(|rows| rows.get::<User>(id)).await?;
@@ -160,7 +160,8 @@ pub(super) async fn verify(
     })
 }
 
-/// Verifies the caller's password or sign-in code, whichever the request has.
+/// Verifies the caller's password, or verifies and consumes their sign-in code. Fails unless `sent`
+/// has exactly one of the two and it is correct.
 pub(super) async fn verify_either(
     call: &Call,
     sent: (Option<Password>, Option<String>),

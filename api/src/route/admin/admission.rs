@@ -23,8 +23,9 @@ pub(super) struct AdmissionFields {
 }
 
 impl AdmissionFields {
-    /// Returns the changes that these fields make to a whole sale. Call this after reading
-    /// `opens_at`.
+    /// Converts the request's admission fields (draw, rate, purchase-limit identities and access)
+    /// to changes of the sale, recording errors in `fields`. Call this after validating `opens_at`,
+    /// because the draw's entry time is dropped if that is invalid.
     pub(super) fn read(
         self,
         call: &Call,

@@ -294,8 +294,10 @@ async fn order_file(
     .await
 }
 
-/// Checks the caller's permission, and records in the audit log who exports the addresses of which
-/// orders, and why. Returns the time of the record if it is stored as a label export.
+/// Requires the permission `pii:reveal` and a `reason`, and records in the audit log who exports
+/// the addresses of which orders. If the export is for shipping labels and the feature level
+/// supports that, also stores which orders it covers and returns the time of that record. Otherwise
+/// returns `None`.
 async fn note_addresses(
     call: &Call,
     search: OrderSearch,

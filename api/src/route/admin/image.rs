@@ -93,7 +93,8 @@ async fn put_chunks(call: &Call, image: ImageId) -> Result<(), Problem> {
     stream::iter(puts).buffer_unordered(AT_ONCE).try_collect().await
 }
 
-/// Stores a chunk, retrying through a change of leader.
+/// Replicates chunk `number` of an uploaded picture. Retries for up to five seconds on overload or
+/// an unknown outcome, as during a change of leader.
 async fn put_chunk(call: &Call, image: ImageId, number: u8, bytes: &[u8]) -> Result<(), Problem> {
     let _turn = call.app.budgets.propose_chunk().await;
     let deadline = Instant::now() + PATIENCE;

@@ -158,8 +158,9 @@ async fn retire(call: Call) -> Result<ApiResponse, Problem> {
 /// Rows looked at in one step.
 const STEP: usize = 256;
 
-/// Counts the rows that hold data sealed with a version. Scans every row, in steps, so that other
-/// requests are served in between. `look` returns a row's sealed data and the next key after it.
+/// Counts the rows of table `R`, from key `first` on, whose data is encrypted with master key
+/// version `number`. Scans in batches, so that other requests are served in between. `look` returns
+/// a row's encrypted data and the key that follows the row's own.
 async fn sealed_with<R: Declared>(
     call: &Call,
     number: u32,

@@ -49,7 +49,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     call.page(&page.list, &items, rows.next.as_ref(), read.revision)
 }
 
-/// A page of the ledger. Fails rather than skip rows that were archived since the page before.
+/// Reads a page of the stock ledger, for one `pool` or for all. Fails with `cursor_expired` if
+/// `after` lies in the archived part, so that no rows are skipped silently.
 pub(crate) fn page_of(
     view: &ReadView,
     pool: Option<PoolId>,

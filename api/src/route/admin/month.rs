@@ -130,8 +130,9 @@ fn period(zone: &TimeZone, first: Date) -> Option<Range<Millis>> {
     Some(start(first)?..start(first.checked_add(1.month()).ok()?)?)
 }
 
-/// Adds the transactions that the stored sums do not include, because they were recorded below level 5.
-/// Their tax rates come from their orders. A shop that began at level 5 has none.
+/// Adds to `sums` the transactions in `period` that were recorded below feature level 5, which the
+/// stored tax sums do not include. Reads stored transactions up to revision `until`, and takes tax
+/// rates from their orders. A shop that began at feature level 5 has no such transactions.
 async fn add_before_level_5(
     call: &Call,
     period: &Range<Millis>,

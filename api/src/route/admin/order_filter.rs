@@ -174,8 +174,8 @@ pub(super) fn id_of<T: FromStr>(call: &Call, name: &str) -> Result<Option<T>, Pr
     call.query.typed(name, "an ID of the right kind")
 }
 
-/// The account with an e-mail address. That links a person to their orders, so it is only for callers
-/// who may see personal data.
+/// Looks up the user with this e-mail address, or returns `None` if there is none. Fails without
+/// the permission `pii:reveal`, because the result links a person to their orders.
 async fn account_of(call: &Call, typed: &str) -> Result<Option<UserId>, Problem> {
     if !call.caller()?.may(Permission::PiiReveal) {
         let detail = "Searching by e-mail address needs the permission pii:reveal.";
@@ -190,7 +190,8 @@ async fn account_of(call: &Call, typed: &str) -> Result<Option<UserId>, Problem>
     call.read(find).await?.value
 }
 
-/// Returns the customer that the filter names by issuer and external subject.
+/// Derives a customer's id from the query parameters `issuer` and `external_subject`. Returns
+/// `None` if neither was sent, and fails if only `issuer` was.
 fn external_customer(call: &Call) -> Result<Option<UserId>, Problem> {
     let (issuer, subject) = (call.query.get("issuer"), call.query.get("external_subject"));
     let Some(subject) = subject else {

@@ -188,8 +188,9 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     answer(&call, &call.propose(Action::ProductUpdate(command)).await?)
 }
 
-/// Refuses with `feature_unavailable` if the product is a variant, and variants cannot have their own
-/// pictures yet. The rules of those levels are frozen, and would call the field inherited.
+/// Fails with `feature_unavailable` if the product is a variant and the cluster's feature level
+/// does not yet let variants have their own pictures. The rules of those older levels cannot
+/// change, and would give a misleading error about an inherited field.
 async fn require_own_images(call: &Call, id: ProductId) -> Result<(), Problem> {
     const FEATURE: Feature = Feature::VariantImages;
     let node = &call.app.node;

@@ -37,7 +37,8 @@ routes! {
     reconcile { permission: PaymentsResolve } => create;
 }
 
-/// Parses a plain date, without a time of day or a time zone.
+/// Parses a `YYYY-MM-DD` date into the day number that reconciliations are stored under. Returns
+/// `None` for any other format.
 fn day_of(text: &str) -> Option<u32> {
     let day = rfc3339::parse(&format!("{text}T00:00:00Z")).map(Reconciliation::day_of)?;
     (day_text(day) == text).then_some(day)

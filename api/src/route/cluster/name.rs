@@ -150,9 +150,10 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
     respond(&call, &probe, &reply)
 }
 
-/// Returns whether a failed probe of a new name can be ignored, because only the local network is
-/// at fault. That is so if all its IP addresses also belong to the shop's certified name, which the
-/// certificate authority has reached, and the failing ones have never answered this node.
+/// Checks whether a failed reachability probe of a new DNS name can be blamed on this node's
+/// network, and so be ignored. That requires two things: the failing IP addresses have never
+/// answered this node, and all of the new name's addresses also belong to the shop's primary name.
+/// That name must have a certificate, which proves that it was reached from outside.
 async fn is_local_probe_failure(call: &Call, names: &ShopNames, probe: &NameProbe) -> bool {
     let (site, node) = (&call.app.options.site, &call.app.node);
     let address = names
@@ -206,7 +207,8 @@ async fn remove(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&(), &change(&call, ChangeKind::Remove, name, None).await?)
 }
 
-/// Proposes a change to the shop's DNS names.
+/// Proposes a change to the shop's DNS names, and waits until this node has applied it. When `name`
+/// becomes the primary name, `default_url` is stored in the shop's profile if that has no URL.
 async fn change(
     call: &Call,
     kind: ChangeKind,

@@ -70,7 +70,9 @@ async fn require_usable(call: &Call, token: &str) -> Result<(), Problem> {
     if has_admin { Err(Problem::new(Code::AdminExists)) } else { Ok(()) }
 }
 
-/// Copies `setup.url`, or the address that has replaced it, into the shop's profile, unless the profile has one.
+/// Stores the shop's URL in its profile, if `setup.url` is configured and the profile has no URL
+/// yet. Prefers the site's current URL, since the shop may have been renamed. Does nothing at
+/// feature level 1.
 async fn adopt_url(call: &Call, actor: Actor) -> Result<(), Problem> {
     let options = &call.app.options;
     let Some(url) =

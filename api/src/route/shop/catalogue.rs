@@ -323,7 +323,7 @@ async fn sale_stock(call: Call) -> Result<ApiResponse, Problem> {
     .await
 }
 
-/// Whether the caller sees exact stock.
+/// Checks whether the caller is staff who may see drafts and exact stock.
 pub(crate) fn is_staff(call: &Call) -> bool {
     call.caller.is_some_and(Caller::sees_hidden)
 }

@@ -32,7 +32,8 @@ impl Delivery {
         Self { address_id, address, is_later: false }
     }
 
-    /// Allows the address to be given later, if the request asks for that.
+    /// Sets whether the buyer will give the address later. Records an error if `is_later` is set
+    /// although the request has an address.
     pub(crate) fn or_later(self, is_later: bool, fields: &mut Fields) -> Self {
         let detail = "must not be sent with address or address_id";
         fields.check(!is_later || self.is_empty(), "/address_later", "invalid", detail);
@@ -44,8 +45,9 @@ impl Delivery {
         self.address.is_none() && self.address_id.is_none()
     }
 
-    /// Converts to the command's form: a new address is sealed for the customer, and a saved one is
-    /// referred to by id.
+    /// Converts the delivery choice for a command: a saved address's id, a newly encrypted address,
+    /// or `Later`. Returns `None` if the request has none of these. Creates the customer's data key
+    /// if one is needed and missing.
     pub(crate) fn ship_to(
         self,
         call: &Call,

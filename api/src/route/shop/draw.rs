@@ -95,7 +95,9 @@ pub(super) fn draw_of(view: &ReadView, sale: &Sale) -> Result<Arc<Draw>, Problem
     view.get::<Draw>(sale.id).ok_or_else(none)
 }
 
-/// Returns the statement that the cluster signs about a draw's list, once the list is frozen.
+/// Builds the statement that the cluster signs about a draw: its number of entries, their Merkle
+/// root, and the source of randomness. Returns `None` if the sale has no draw or the entry list is
+/// not frozen yet.
 fn statement(sale: &Sale, draw: &Draw) -> Option<Statement> {
     let plan = sale.extra.admission.draw.as_ref()?;
     let (round, commitment) = match &plan.randomness {
@@ -127,7 +129,8 @@ async fn draw(call: Call) -> Result<ApiResponse, Problem> {
     .await
 }
 
-/// The leaves with these indexes, which the draw must have.
+/// Reads the Merkle leaves (entry hashes) of a sale's draw at `indexes`. The range must not exceed
+/// the draw's number of entries.
 fn rows(view: &ReadView, sale: SaleId, indexes: Range<u32>) -> Vec<Arc<DrawLeaf>> {
     view.rows::<DrawLeaf>((sale, indexes.start), indexes.len())
 }

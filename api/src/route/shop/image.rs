@@ -100,7 +100,8 @@ fn find(rows: &ReadView, id: ImageId, wanted: Option<Size>, now: Millis) -> Opti
     Some(Found { id, format, bytes, cache_control })
 }
 
-/// Returns the next bytes of a file, after the first `sent`.
+/// Returns a picture's bytes from offset `sent`, at most to the end of that stored chunk, through
+/// the picture cache. Fails if the picture was removed.
 fn part(app: &App, file: ImageId, sent: usize) -> io::Result<Bytes> {
     let key = (file, u8::try_from(sent / CHUNK_BYTES).map_err(io::Error::other)?);
     let read = || {

@@ -172,7 +172,7 @@ pub(crate) fn no_address() -> Problem {
     Problem::new(Code::NotFound).detail("There is no such address, or it is not yours.")
 }
 
-/// The id of a new order.
+/// Generates a new, time-ordered order id.
 pub(crate) fn fresh_id() -> OrderId {
     OrderId::new(Uuid::now_v7().as_u128())
 }
@@ -227,7 +227,7 @@ async fn step(call: Call, action: fn(OrderId) -> Action) -> Result<ApiResponse, 
     answer(&call, &reply, "/v1/orders")
 }
 
-/// The status filter of order lists.
+/// Parses the optional `status` query parameter of an order list. Fails for an unknown status.
 pub(crate) fn status_of(query: &Query) -> Result<Option<Status>, Problem> {
     query.word("status", &Status::ALL.map(|status| (status.as_str(), status)))
 }
@@ -254,7 +254,9 @@ pub(crate) fn current(view: &ReadView, order: &Arc<Order>) -> Arc<Order> {
     lazy::extended(view, order).map_or_else(|| Arc::clone(order), Arc::new)
 }
 
-/// Reads an order of this customer, or of any. Another customer's is 404, archived or not.
+/// Reads an order, with any extensions of its payment deadline applied. Fails with `archived` if it
+/// was archived, and with 404 if it is unknown. If `customer` is given, anybody else's order counts
+/// as unknown.
 pub(crate) async fn read_order(
     call: &Call,
     id: OrderId,

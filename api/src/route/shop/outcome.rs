@@ -65,8 +65,8 @@ async fn places(call: Call) -> Result<ApiResponse, Problem> {
     call.shown(&page, outcome.read_at)
 }
 
-/// Returns the signed draw outcome of the sale in the path, either current or at the revision
-/// `named`. Fails if there is no outcome or it is not disclosed yet.
+/// Returns the signed draw outcome of the sale in the path. A cached outcome at revision `named` is
+/// accepted in place of the current one. Fails if there is no outcome or it is not disclosed yet.
 async fn signed(call: &Call, named: Option<u64>) -> Result<Arc<SignedOutcome>, Problem> {
     let read = read_sale(call, |view, sale| {
         let draw = draw_of(view, &sale)?;

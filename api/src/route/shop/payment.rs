@@ -146,9 +146,10 @@ async fn select(call: Call) -> Result<ApiResponse, Problem> {
     Ok(answer.located(format!("/v1/payments/{}", chosen.payment_id())))
 }
 
-/// Reports a payment that the provider has canceled, so that it is replaced. A buyer may choose the
-/// same provider again because its form failed to load for that reason. The provider's callback
-/// reports this too, but may be late or not configured.
+/// Asks the chosen provider whether it has canceled the order's prepared but unused payment. If so,
+/// records the cancellation, so that a new payment is prepared. A buyer may choose the same
+/// provider again because its form failed to load for that reason. The provider's callback reports
+/// this too, but may be late or not configured.
 async fn replace_if_canceled(call: &Call, order: &Order) -> Result<(), Problem> {
     let caller = call.caller()?.id;
     if let Some(provider) = provider_of(&call.json::<NewPayment>()?.provider)
@@ -165,8 +166,9 @@ async fn replace_if_canceled(call: &Call, order: &Order) -> Result<(), Problem> 
     Ok(())
 }
 
-/// Refuses a provider whose documented limits exclude the total of the caller's order. The rules
-/// refuse an unsupported currency, and an order that cannot be paid.
+/// Fails if the total of the caller's unpaid order is outside the chosen provider's documented
+/// limits. An unsupported currency, or an order that cannot be paid, passes here, because the
+/// domain rules refuse those.
 fn require_payable(call: &Call, ask: &PaymentSelect, order: Option<&Order>) -> Result<(), Problem> {
     let caller = call.caller()?.id;
     let order =
@@ -187,7 +189,9 @@ fn unpayable(cause: Unpayable) -> Problem {
     Problem::field("/provider", cause.as_str(), detail)
 }
 
-/// A payment for its buyer, with what their browser needs to pay.
+/// Builds the buyer's view of an order's payment. While the payment is pending, adds the checkout
+/// data that their browser needs, such as the decrypted client secret or the external shop's
+/// payment URL.
 fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
     let mut body = PaymentBody::of(order);
     if let Some(external) = &mut body.external {
@@ -279,8 +283,9 @@ fn confirmed_attempt(body: &Confirmation, payment: PaymentId) -> Result<Option<u
         .ok_or_else(|| Problem::field(pointer, "invalid", detail))
 }
 
-/// Refuses a confirmation that the browser authenticated for any attempt but the next. The provider
-/// would refuse it too, but that would use up an attempt.
+/// Fails if the caller's payment is pending and `attempt` is not its next attempt number, unless
+/// the request is an idempotent retry. The provider would refuse such a confirmation too, but that
+/// would use up an attempt.
 async fn require_next(call: &Call, id: PaymentId, attempt: u32) -> Result<(), Problem> {
     let caller = call.caller()?.id;
     let order = call.read_current(|view| view.get::<Order>(id.order())).await?.value;

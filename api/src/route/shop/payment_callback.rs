@@ -125,7 +125,8 @@ fn order_of(rows: &ReadView, event: &Callback) -> Option<Arc<Order>> {
     rows.get::<Order>(order)
 }
 
-/// Returns whether a pending call to the provider will fetch this update anyway.
+/// Checks whether a status query to `provider` is already queued for this order, and will fetch
+/// whatever a callback has just announced. If so, the callback needs no action.
 fn is_about_to_ask(rows: &ReadView, order: &Order, provider: Provider) -> bool {
     let effect = rows.get::<Effect>(EffectId::new(order.id.get()));
     let is_later = effect.is_some_and(|effect| match effect.work {

@@ -75,7 +75,7 @@ impl Watcher {
     }
 
     /// Formats the sale's current state as an event, or returns `None` if the client already has
-    /// that state.
+    /// that state. Marks the state as sent, so that it is returned only once.
     fn pending_event(&mut self) -> Option<String> {
         let state = self.updates.borrow_and_update();
         let (id, data) =

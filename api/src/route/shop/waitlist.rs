@@ -139,7 +139,8 @@ async fn joined(
     Ok(WaitlistEntryBody::of(entry, Some(position)))
 }
 
-/// Whether a sale that is open has a draw. That is fixed from its opening on.
+/// Checks whether a sale, which must have opened, uses a draw. That cannot change after the
+/// opening, so a local read is enough once this node has seen the sale open.
 async fn opened_with_draw(call: &Call, id: SaleId) -> Result<bool, Problem> {
     let mut sale = call.read_applied(|view| view.get::<Sale>(id))?.value;
     if !sale.as_ref().is_some_and(|sale| sale.opened) {
@@ -148,7 +149,8 @@ async fn opened_with_draw(call: &Call, id: SaleId) -> Result<bool, Problem> {
     Ok(sale.is_some_and(|sale| sale.extra.admission.draw.is_some()))
 }
 
-/// Returns an entry's signed receipt in its draw, which exists from the moment it joins.
+/// Signs and returns the receipt that proves a waitlist entry's index and hash in a sale's draw. It
+/// is available as soon as the entry has joined.
 fn receipt(
     call: &Call,
     sale: SaleId,
@@ -181,7 +183,8 @@ pub(crate) fn show(
     Ok(body)
 }
 
-/// What staff wrote, if they removed the entry.
+/// Returns the reason that staff gave for removing a waitlist entry, or `None` if they did not
+/// remove it.
 pub(crate) fn removal_reason(view: &ReadView, entry: &WaitlistEntry) -> Option<String> {
     entry.reason.filter(|why| *why == EntryEnd::RemovedByShop)?;
     Some(view.get::<EntryRemoval>(entry.id)?.reason.clone())

@@ -62,7 +62,9 @@ const LINGER_BYTES_ANNOUNCED: usize = 256 * 1024 * 1024;
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 pub(crate) const FULL: &str = "Too many connections are open.";
 
-/// Returns how much of an unwanted body is drained, so that its sender gets to read the response.
+/// Returns the maximum number of bytes of an unwanted request body to drain before closing, so that
+/// its sender gets to read the response. That is `LINGER_BYTES`, or the declared length if it is
+/// larger but within `LINGER_BYTES_ANNOUNCED`.
 fn linger_bytes(body: &impl hyper::body::Body) -> usize {
     let announced = body.size_hint().exact().and_then(|bytes| usize::try_from(bytes).ok());
     announced.filter(|bytes| *bytes <= LINGER_BYTES_ANNOUNCED).unwrap_or(0).max(LINGER_BYTES)
@@ -221,8 +223,8 @@ impl Phase {
         since != 0 && u128::from(self.now().saturating_sub(since)) > limit.as_millis()
     }
 
-    /// Returns whether a phase with a time limit is running, or the connection is new and still
-    /// unused.
+    /// Checks whether the connection needs periodic timeout checks: it is receiving a request head,
+    /// is blocked on writing, is closing, or is new and still unused.
     fn has_deadline(&self) -> bool {
         let phases = [&self.head_since, &self.unread_since, &self.closed_since];
         phases.iter().any(|since| since.load(Ordering::Relaxed) != 0)
@@ -366,8 +368,9 @@ struct MonitoredStream<S> {
     thrown_away: usize,
 }
 
-/// hyper answers a head that it cannot parse by itself, with an empty body. Returns the error code
-/// if these bytes are such a response. Every other error response has a body.
+/// Detects whether outgoing `bytes` are hyper's own bodyless 400, 414 or 431 response to an
+/// unparsable request head, and returns the matching error code. Returns `None` for anything else;
+/// all other error responses have a body.
 fn own_refusal(bytes: &[u8]) -> Option<Code> {
     let code = match bytes.get(..13)? {
         b"HTTP/1.1 400 " => Code::MalformedRequest,

@@ -240,7 +240,8 @@ fn raise_level(from: Level) -> Command {
     Command::new(actor, Action::FeatureLevelRaise(raise))
 }
 
-/// Says what a restore for this purpose switches off, if anything.
+/// Returns a message that tells the operator which features a restore for this purpose pauses, or
+/// `None` for the real shop.
 fn what_is_paused(purpose: RestorePurpose, rows: &ReadView) -> Option<&'static str> {
     match purpose {
         RestorePurpose::RealShop => None,
@@ -257,7 +258,9 @@ fn what_is_paused(purpose: RestorePurpose, rows: &ReadView) -> Option<&'static s
     }
 }
 
-/// Returns warnings about changes after the restore point that the restored node lacks.
+/// Returns warnings about changes after the restore point that the restored node lacks. `chosen_id`
+/// is the id that the restored node takes. If it is given and there is no log archive, the warning
+/// adds that later members may have used that id.
 fn left_out(source: &Source, reached: &Applied, chosen_id: Option<u64>) -> Vec<String> {
     let Some(archive) = &source.archive else {
         let more = chosen_id.map_or_else(String::new, |id| {

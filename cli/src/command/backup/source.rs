@@ -124,8 +124,9 @@ impl Source {
         Ok(self.key_file.compare(&self.head.cluster_uuid, &needed))
     }
 
-    /// Returns the newest time in the archived histories that a later restore or recovery started,
-    /// or `None` if there are none.
+    /// Returns the time of the newest archived log entry that the cluster wrote after a later
+    /// restore or recovery, each of which starts a separate log. Returns `None` if the archive has
+    /// no such log.
     pub(super) fn other_history(&self) -> Option<Millis> {
         self.archive.as_ref()?.successors().iter().filter_map(Archive::newest).max()
     }
@@ -162,7 +163,8 @@ impl Source {
         finished
     }
 
-    /// Checks what needs no key: checksums, and that the archive goes on from the backup without a gap.
+    /// Verifies a backup without decrypting it: checks its checksums and those of any log archive,
+    /// and that the archive continues from the backup without a gap.
     pub(super) fn check_sealed(&self) -> anyhow::Result<()> {
         self.backup()?.check_sealed().map_err(with_advice)?;
         let Some(archive) = &self.archive else { return Ok(()) };

@@ -13,7 +13,9 @@ use indicatif::HumanBytes;
 use crate::command::doctor;
 use crate::command::member::tolerates;
 
-/// Shows the status every second. An error is shown in its place: outages are why people watch.
+/// Fetches and prints the cluster's status every second until interrupted. A failed request prints
+/// its error and does not end the loop, because people watch during outages. `is_local` means that
+/// `read` asks only for the connected node's own view.
 pub(super) async fn watch(
     remote: &Remote,
     read: Request<ClusterBody>,

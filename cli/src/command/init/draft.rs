@@ -54,7 +54,8 @@ impl Draft {
         created.with_context(|| format!("cannot create {name}"))
     }
 
-    /// Moves the files into place, and returns their names.
+    /// Moves the generated files from the temporary directory to the target directory, and returns
+    /// their sorted names. Fails without overwriting anything if one of them exists there.
     pub(super) fn finish(self) -> anyhow::Result<Vec<String>> {
         let entries = fs::read_dir(self.path())?;
         let names = entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()));
@@ -103,7 +104,8 @@ pub(super) fn require_free(dir: &Path, names: &[impl AsRef<str>]) -> Result<(), 
     Err(ExitError::new(Exit::Refused, message))
 }
 
-/// Renames, unless the new name exists.
+/// Renames `from` to `to`, and fails if `to` exists. Falls back to a plain rename on file systems
+/// that cannot check that atomically.
 fn rename_new(from: &Path, to: &Path) -> io::Result<()> {
     match renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE) {
         // Some file systems, such as NFS, lack the flag. The name was free a moment ago.

@@ -199,7 +199,9 @@ async fn install(
     Ok(config)
 }
 
-/// Fails unless the data that `uninstall` has kept in `dir` can be read, and no other host runs its shop.
+/// Checks that the data which `uninstall` has kept in `dir` may be used again. Fails if the master
+/// key file is missing, or if a node with that key still answers at one of the IP addresses of
+/// `url`.
 async fn require_reopenable(
     paths: &InstallPaths,
     dir: &Path,
@@ -271,8 +273,9 @@ async fn await_certificate(
     Err(ExitError::new(Exit::Refused, message).into())
 }
 
-/// Waits until browsers can reach the shop's address. A problem of another name, such as `www.`, is only a
-/// warning.
+/// Waits up to `OPEN_TIME` for the shop's DNS names to get their certificates and answer over
+/// HTTPS. Fails if the primary name then answers over HTTP but not HTTPS. Any other problem, such
+/// as one with `www.`, is printed as a warning.
 async fn await_names(client: &Client) -> anyhow::Result<()> {
     // Port 80 shows that this host can reach the address, so browsers will fail at the other port too.
     let is_closed = |name: &NameBody| {

@@ -71,7 +71,8 @@ impl Plan {
         !self.answers.hosts.is_empty()
     }
 
-    /// Returns whether the machines may have only IPv6, so that the proxy has to listen there too.
+    /// Checks whether any host is given as a DNS name or an IPv6 address. Such a host may have only
+    /// IPv6, so the proxy has to listen there too.
     pub(super) fn may_need_ipv6(&self) -> bool {
         self.answers.hosts.iter().any(|host| host.parse::<Ipv4Addr>().is_err())
     }

@@ -65,7 +65,8 @@ pub(crate) struct Delivery {
 }
 
 impl Args {
-    /// Whether staff order for a customer.
+    /// Checks whether the arguments name a customer, which means that staff place the order on that
+    /// customer's behalf.
     pub(super) const fn is_for_another(&self) -> bool {
         self.customer.is_some() || self.for_subject.is_some()
     }

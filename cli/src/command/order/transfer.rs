@@ -61,8 +61,9 @@ impl Args {
     }
 }
 
-/// If another order has replaced this one, says how to move the transfer that was just recorded. Buyers often
-/// send their money with the old order's number.
+/// Returns a warning with instructions for moving the transfer just recorded, if `order` was
+/// reinstated as a new order, or else `None`. Buyers often send their money with the old order's
+/// number, `name`.
 fn reinstated_warning(name: &str, order: &Value) -> Option<String> {
     let new = order["reinstated_as"].as_str()?;
     let number = order["payment"]["transfers"].as_array()?.len();

@@ -118,7 +118,8 @@ impl Args {
     }
 }
 
-/// The currency of the parent, or else of the shop.
+/// Fetches a new product's default currency: that of the `parent` product if one is given, or else
+/// the shop's. Returns `None` if the shop has none.
 async fn currency(client: &Client, parent: Option<&str>) -> anyhow::Result<Option<String>> {
     let Some(parent) = parent else {
         return Ok(shop::profile(client).await?.and_then(|shop| shop.currency));

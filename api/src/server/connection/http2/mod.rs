@@ -175,8 +175,9 @@ async fn answer(
     Ok(Response::from_parts(head, Parts { body, rest: Bytes::new(), exchange: Arc::new(exchange) }))
 }
 
-/// Moves `:authority` to `Host`, where routes look for it. If the two differ, the request has two
-/// hosts, and is refused for that.
+/// Rewrites an HTTP/2 request to the HTTP/1 form that routes expect: moves the URI's authority to
+/// the `Host` header. A different existing `Host` is kept too, so that the request is later refused
+/// for having two.
 fn as_http1<B>(request: &mut Request<B>) {
     let host = request.uri().authority().and_then(|it| HeaderValue::from_str(it.as_str()).ok());
     if let Some(host) = host.filter(|host| request.headers().get(HOST) != Some(host)) {

@@ -215,7 +215,12 @@ impl Restore<'_> {
         Ok(config)
     }
 
-    /// Restores the data and writes the host's files. `lost` has the settings of a node here that has no data.
+    /// Restores the backup into this host's data directory and writes the host's files. Returns the
+    /// new configuration and a report. Unless forced or rehearsing, fails if the old shop still
+    /// answers.
+    ///
+    /// `lost` is the configuration of an earlier node on this host that has lost its data. Its
+    /// service is stopped, and its settings file is moved aside.
     async fn install(&self, lost: Option<&Config>) -> anyhow::Result<(Config, Report)> {
         let Self { paths, address, answers, request, ref master, ref source } = *self;
         paths.require_no_data()?;

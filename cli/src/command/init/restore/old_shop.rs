@@ -50,7 +50,10 @@ impl OldShop {
         })?)
     }
 
-    /// Returns the settings of the new host, and its ports for browsers. Flags win over the backup.
+    /// Builds the restored host's settings: flags override the backup's settings, which override
+    /// the defaults. `Connections::Drop` leaves out saved settings that reach the real shop's
+    /// relay, providers or backups. Also returns the ports for browsers, or `None` if ACME is
+    /// switched off.
     pub(super) fn settings(
         &self,
         answers: &Answers,
@@ -175,7 +178,7 @@ impl OldShop {
     }
 
     /// Returns warnings for a backup that lacks its host's settings, or comes from an earlier
-    /// release.
+    /// release. `is_finalized` means that the restore has already raised the feature level.
     pub(super) fn warnings(&self, is_finalized: bool) -> Vec<String> {
         let no_settings = "this backup does not hold its host's settings. Connections are restored, but repeat \
                            any changes that you had made to cluster.toml, such as a relay or a provider there";

@@ -20,7 +20,8 @@ pub(super) struct Staging {
 
 impl Staging {
     /// Locks `parent`, and creates an empty staging directory in it. `parent` must be on the same
-    /// disk as the data's final location.
+    /// disk as the data's final location. Deletes any staging directory that an interrupted run has
+    /// left, and fails if another restore holds the lock.
     pub(super) fn new(parent: &Path) -> anyhow::Result<Self> {
         let created =
             parent.ancestors().take_while(|it| !it.exists()).map(Path::to_owned).collect();
