@@ -32,7 +32,7 @@ impl AppSecret {
         Ok(Self::of(Secret::from(&random()?[..SECRET_BYTES])))
     }
 
-    /// Parses a TOTP secret in base32, as typed into an authenticator app.
+    /// Decodes a TOTP secret from base32 text. Returns `None` if the text is not valid base32.
     pub fn from_base32(key: &str) -> Option<Self> {
         Secret::try_from_base32(key).ok().map(Self::of)
     }

@@ -11,7 +11,8 @@ pub(crate) fn spell(bytes: &[u8]) -> String {
     groups.collect::<Vec<String>>().join("-")
 }
 
-/// A code in lower case and without groups. Letters that look like digits become those digits.
+/// Normalizes a code that a user typed: removes spaces and hyphens, converts it to lower case, and
+/// reads `o` as 0, and `i` and `l` as 1.
 pub(crate) fn normalize(typed: &str) -> String {
     let plain = |c: char| match c.to_ascii_lowercase() {
         'o' => '0',

@@ -42,8 +42,8 @@ pub fn interventions(
 }
 
 impl Application for Shop {
-    /// Refuses orders that are too early, too late or for an unknown target before they reach the
-    /// log.
+    /// Returns a refusal for a purchase that is too early, too late or for an unknown target, so
+    /// that it needs no log entry. `None` means that the command must go through the log.
     fn answer_early(
         &self,
         command: &Command,
@@ -63,7 +63,8 @@ impl Application for Shop {
         rows.adds_rows(command)
     }
 
-    /// Returns whether the command is needed to repair a cluster: a login or a membership change.
+    /// Returns whether the command is needed to repair a cluster: a membership change, or a login,
+    /// session renewal or logout.
     fn is_for_repair(&self, command: &Command) -> bool {
         matches!(
             command.action,

@@ -49,8 +49,10 @@ pub async fn mail_digests(node: Node, mailer: Arc<Mailer>) {
     }
 }
 
-/// Returns the mail for the latest morning, unless that morning was handled already. The first mail
-/// comes on the morning after the cluster was created or upgraded.
+/// Builds the admins' daily summary of waiting work for the latest morning. Its counts are zero if
+/// that mail is switched off. Returns `None` if that morning was already mailed, is no later than
+/// `counted` (the last morning that this node handled), or precedes the cluster's creation or
+/// upgrade.
 fn due(rows: &ReadView, now: Millis, counted: Option<Millis>) -> Option<Digest> {
     let zone = Zone::named(rows.shop().profile.time_zone.as_deref());
     let local = Timestamp::from_millisecond(now.get()).ok()?.to_zoned_datetime(zone.jiff().clone());
@@ -100,7 +102,8 @@ fn waiting(rows: &ReadView, today: Date) -> Waiting {
     }
 }
 
-/// Counts the matching orders up to [`COUNTED_MAX`], newest first.
+/// Counts the orders that match `filter` and satisfy `counts`, up to [`COUNTED_MAX`]. Only the
+/// newest `PAGES_MAX` pages are searched.
 fn count(rows: &ReadView, filter: OrderFilter, counts: fn(&Order) -> bool) -> u32 {
     let page = |after| rows.orders(filter, Direction::Descending, after, COUNTED_MAX as usize);
     let pages =

@@ -127,8 +127,8 @@ impl DrawWorker {
     }
 }
 
-/// Returns the sales that wait for randomness, longest wait first. A closed sale does not wait for
-/// a beacon, so closing it is the way out if the beacon is gone for good.
+/// Returns the draws that still need their randomness, ordered by when it is due. Omits beacon
+/// draws of sales that are over, so closing a sale is the way out if the beacon is gone for good.
 fn awaited(rows: &ReadView, now: Millis) -> BTreeSet<Awaited> {
     let lines = rows.scan::<DrawsAwaited>(SaleId::new(0), SaleId::new(u128::MAX), usize::MAX);
     let of_line = |id: SaleId| {

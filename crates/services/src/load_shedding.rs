@@ -199,8 +199,10 @@ impl LoadShedder {
         self.gives_way.load(Ordering::Relaxed) == 0 && self.refused.load(Ordering::Relaxed) == 0
     }
 
-    /// Ends a measuring period: raises the share of refused reads if the timer was `late` during a
-    /// flood of requests, and lowers it otherwise.
+    /// Ends a measuring period, whose timer fired `late` by this much. Raises the share of refused
+    /// reads if that delay was long during a flood of requests, and lowers it otherwise. Also
+    /// resets the request count, and counts down the time for which priority requests take
+    /// precedence.
     pub fn measured(&self, late: Duration) {
         for periods in [&self.gives_way, &self.purchases_give_way] {
             periods.update(Ordering::Relaxed, Ordering::Relaxed, |left| left.saturating_sub(1));

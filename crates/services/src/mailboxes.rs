@@ -23,7 +23,8 @@ const PAUSE: Duration = Duration::from_millis(20);
 const FIRST: UserId = UserId::new(0);
 const LAST: UserId = UserId::new(u128::MAX);
 
-/// Fills in the mailbox hashes while the node leads. Never returns.
+/// Backfills the mailbox hash, which identifies the inbox behind an e-mail address, for accounts
+/// that lack one. Works in batches while this node is the leader. Never returns.
 pub async fn fill_mailboxes(node: Node, keyring: KeyLoader) {
     let mut next = None;
     loop {

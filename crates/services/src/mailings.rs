@@ -21,8 +21,8 @@ pub(crate) const PAUSE_PER_MAIL: Duration = Duration::from_millis(4);
 /// How long a step may take from its proposal until this node has applied it.
 const STEP_TIME: Duration = Duration::from_secs(10);
 
-/// Advances the running mailings step by step while this node is the leader. `per_day` returns
-/// `mail.notices_per_day`. Never returns.
+/// Advances the unfinished bulk mailings while this node is the leader, which queues their mails in
+/// batches. `per_day` returns the daily limit `mail.notices_per_day`, if any. Never returns.
 pub(crate) async fn walk_mailings(node: Node, per_day: impl Fn() -> Option<u32>) {
     loop {
         let per_day = per_day();
@@ -65,13 +65,14 @@ fn ready(rows: &ReadView, now: Millis, per_day: Option<u32>) -> Vec<MessageId> {
     ids
 }
 
-/// Waits long enough after a step that has queued this many mails, so that purchases are not starved.
+/// Sleeps after a batch of bulk mail was queued, so that purchases are not starved. The pause is
+/// proportional to `mails`, less the time since the batch `began`, and at least `PAUSE`.
 pub(crate) async fn pause_after_step(mails: u32, began: Instant) {
     sleep((PAUSE_PER_MAIL * mails).saturating_sub(began.elapsed()).max(PAUSE)).await;
 }
 
-/// Proposes a step of a mailing or of a sale's reminders. Returns whether it was taken, and this node's
-/// rows show it.
+/// Proposes the next batch of a bulk mailing or of a sale's reminders, and waits for this node to
+/// apply it. Returns whether it was accepted and applied in time.
 pub(crate) async fn take_step(node: &Node, step: Action) -> bool {
     match node.propose(Command::by_node(step.clone())).await {
         Ok(reply) if matches!(reply.outcome, Outcome::Done(_)) => {

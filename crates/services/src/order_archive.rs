@@ -58,8 +58,9 @@ pub async fn archive_orders(node: Node) {
     }
 }
 
-/// Writes the next batch of old orders to an archive file, and commits it. Returns whether there
-/// may be more to archive.
+/// Advances `search` to the next batch of old orders, writes them to an archive file, and commits
+/// that file, which moves the orders out of the live state. Returns whether there may be more to
+/// archive.
 async fn step(node: &Node, search: &mut Search) -> Result<bool, StepError> {
     let now = node.log_time();
     let (contents, last) = node.read(|rows| (search.step(rows, now), rows.last_archive_file()))?;
@@ -127,7 +128,8 @@ async fn archived_by_file(
     Ok(files)
 }
 
-/// An order and the number of its file; `None` unless it is archived.
+/// Reads an order from the archive, and returns it with the number of its archive file. Returns
+/// `None` if the order is not archived.
 pub async fn read_order(node: &Node, id: OrderId) -> Result<Option<(Arc<Order>, u64)>, ReadError> {
     let file = node.read(|rows| rows.get::<ArchiveFile>(rows.get::<ArchivedOrder>(id)?.file))?;
     let Some(file) = file else { return Ok(None) };

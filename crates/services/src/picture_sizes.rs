@@ -60,7 +60,8 @@ pub async fn make_picture_sizes(node: Node) {
     }
 }
 
-/// Makes the sizes of one picture if an attempt is due. Returns whether nothing is left to do for it.
+/// Generates and stores the smaller copies of a picture, if it needs them and an attempt is due.
+/// Returns `true` if nothing is left to do, and `false` if the picture must be checked again later.
 async fn resize_if_due(node: &Node, id: ImageId) -> bool {
     let read = node.read(|rows| {
         let image = rows.get::<Image>(id).filter(|_| full_sizes(rows, id) == 0);
@@ -77,7 +78,8 @@ async fn resize_if_due(node: &Node, id: ImageId) -> bool {
 }
 
 /// Resizes one picture on a low-priority thread, and stores the results through the log. Returns
-/// `None` if the attempt was not recorded as finished.
+/// `None` if the attempt was not recorded as finished. A picture that cannot be decoded in time, or
+/// at all, is recorded as finished without copies.
 async fn resize(node: &Node, image: Arc<Image>) -> Option<()> {
     let id = image.id;
     report(node, id, ResizeStep::Begin).await?;

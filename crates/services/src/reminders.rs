@@ -107,7 +107,9 @@ fn mail_from(list: &ReminderList, all: &[ReminderList], gap: Duration) -> Millis
     list.opens_at.plus(-lead_ms)
 }
 
-/// Returns how many reminders of a list cannot be mailed in time, and why; `None` if all can.
+/// Estimates how many of a sale's reminders will miss its opening because of the daily mail limit
+/// or a slow relay, and returns that number and the reason. Sales in `all` that open up to a day
+/// earlier share the capacity. Returns `None` if all reminders fit.
 fn shortfall(
     list: &ReminderList,
     all: &[ReminderList],

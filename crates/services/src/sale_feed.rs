@@ -18,8 +18,8 @@ use tokio::sync::watch;
 /// How often watched sales are read. Changes in between are sent as one.
 const PERIOD: Duration = Duration::from_millis(250);
 
-/// Returns the interval between stock updates. It grows with the number of watchers, to leave the
-/// CPU to buyers: a thousand events a second in total, but at most five seconds.
+/// Returns the interval between stock updates: one millisecond per watcher, up to five seconds.
+/// This aims at a thousand events a second in total, to leave the CPU to buyers.
 fn stock_period(watchers: usize) -> Duration {
     Duration::from_millis(watchers.min(5000) as u64)
 }
@@ -51,7 +51,8 @@ struct Topic {
 }
 
 impl SaleFeed {
-    /// Watches a sale; `None` if there is none. The first value is its current state.
+    /// Subscribes to a sale's public state, starting with its current value. Returns `None` if the
+    /// sale does not exist or cannot be read.
     pub fn watch(&self, node: &Node, id: SaleId) -> Option<watch::Receiver<SaleState>> {
         let mut watched = self.watched.lock();
         if let Some(topic) = watched.get(&id) {
@@ -97,7 +98,8 @@ impl Topic {
     }
 }
 
-/// A sale as the public sees it now.
+/// Reads a sale's current public state, with its full and brief JSON for subscribers. Returns
+/// `None` if the sale does not exist or cannot be read.
 fn read(node: &Node, id: SaleId) -> Option<SaleState> {
     let now = node.log_time();
     let state = node.read(|view| {
@@ -128,7 +130,8 @@ fn read(node: &Node, id: SaleId) -> Option<SaleState> {
     state.ok()?
 }
 
-/// The name of the event that tells watchers of a change.
+/// Returns the event name for a sale's change from phase `before` to `now`, such as `sale.opened`.
+/// It is `stock.changed` if the phase is the same, or `before` is `None`.
 pub const fn event_name(before: Option<Phase>, now: Phase) -> &'static str {
     let Some(before) = before else { return "stock.changed" };
     match (before, now) {

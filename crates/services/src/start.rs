@@ -59,8 +59,9 @@ pub struct Services {
 }
 
 impl Services {
-    /// Starts the workers that a node needs before it is up: it may wait long for its peers, and
-    /// need a renewed certificate to reach them.
+    /// Creates the set of workers, and starts the one that reloads certificate files, if there are
+    /// any. This runs before the node is up, because it may wait long for its peers and need a
+    /// renewed certificate to reach them.
     pub fn start_early(&self) -> Workers {
         let mut workers = Workers::default();
         if !self.certificates.is_empty() {
@@ -69,8 +70,9 @@ impl Services {
         workers
     }
 
-    /// Starts the background workers that need a running node, and returns the node's connections.
-    /// Call it on the API's runtime, because one worker measures that runtime's lag.
+    /// Starts the background workers that need a running node, and returns the manager of its
+    /// external services. Call it on the API's runtime, because one worker measures that runtime's
+    /// lag.
     pub fn start(
         self,
         workers: &mut Workers,

@@ -27,7 +27,8 @@ impl Workers {
         self.names.insert(self.tasks.spawn(work).id(), name);
     }
 
-    /// Waits until a worker ends, which none should. Cancel safe.
+    /// Waits until any worker returns or panics, which none should, and returns its name. Waits
+    /// forever if there are no workers. Cancel safe.
     pub async fn failed(&mut self) -> WorkerEnded {
         let id = match self.tasks.join_next_with_id().await {
             Some(Ok((id, ()))) => id,

@@ -61,7 +61,8 @@ pub fn init(dir: &Path, days: u16) -> anyhow::Result<Issued> {
 }
 
 /// Issues a certificate and key for `holder` from the authority in `dir`, replacing earlier files.
-/// The certificate expires no later than the authority.
+/// The certificate expires no later than the authority. A node or API certificate also covers the
+/// hosts of earlier ones, which are saved in a `.hosts` file.
 pub fn issue(dir: &Path, holder: Holder<'_>, days: u16) -> anyhow::Result<Issued> {
     let (issuer, end) = open(dir).map_err(|why| {
         let dir = dir.display();

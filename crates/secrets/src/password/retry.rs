@@ -27,7 +27,8 @@ impl Default for Retries {
 }
 
 impl Retries {
-    /// Records how long one hash took in a pool with this many slots.
+    /// Updates the moving average that spaces out the retries of refused clients. One password hash
+    /// `took` this long, in a pool that computes `slots` hashes at once.
     pub(super) fn record(&mut self, took: Duration, slots: usize) {
         self.gap = (7 * self.gap + took / u32::try_from(slots).unwrap_or(u32::MAX)) / 8;
     }

@@ -11,7 +11,8 @@ use crate::keys::{Keys, Version};
 /// Bytes of the secret of a webhook.
 pub const WEBHOOK_SECRET_BYTES: usize = 32;
 
-/// Wraps a key of the cluster.
+/// Encrypts a cluster key with this `version` of the master key, bound to the key's purpose and
+/// number. Returns the form to store, or `None` if encryption fails.
 pub(crate) fn wrap(
     version: &Version,
     purpose: Purpose,
@@ -24,8 +25,8 @@ pub(crate) fn wrap(
     Some(ClusterKey { purpose, number, wrapped, master: version.number })
 }
 
-/// Opens a key of the cluster. `None` if this node lacks the version that wraps it, or it is
-/// damaged.
+/// Decrypts a stored cluster key. Returns `None` if it is damaged, or this node lacks the master
+/// key version that encrypted it.
 pub(crate) fn unwrap(keys: &Keys, key: &ClusterKey) -> Option<[u8; 32]> {
     let version =
         keys.version(key.master).filter(|_| key.wrapped.master_version() == Some(key.master));
@@ -39,7 +40,8 @@ const fn cluster_key(purpose: Purpose, number: &[u8; 4]) -> [&[u8]; 3] {
     [b"cluster_key", purpose.as_str().as_bytes(), number]
 }
 
-/// Seals the reason that staff gave for an action on a target.
+/// Encrypts the reason that staff gave for an action, for the audit log. The ciphertext is bound to
+/// `target`, the object of the action.
 pub fn seal_reason(keys: &Keys, target: &str, reason: &str) -> Result<Sealed, SealError> {
     let names = [b"audit".as_slice(), target.as_bytes(), b"reason"];
     let sealed = keys.ring().and_then(|ring| {
@@ -49,7 +51,8 @@ pub fn seal_reason(keys: &Keys, target: &str, reason: &str) -> Result<Sealed, Se
     sealed.ok_or(SealError::Failed)
 }
 
-/// Opens the reason that staff gave. `None` if it is damaged.
+/// Decrypts the reason that staff gave for an action on `target`. Returns `None` if it is damaged,
+/// belongs to another target, or its key is unknown.
 pub fn open_reason(keys: &Keys, target: &str, sealed: &Sealed) -> Option<String> {
     let names = [b"audit".as_slice(), target.as_bytes(), b"reason"];
     let ring = keys.ring()?;

@@ -18,7 +18,8 @@ pub fn seal_letter(keys: &Keys, effect: EffectId, plain: &[u8]) -> Result<Sealed
     fits.ok_or(SealError::Failed)
 }
 
-/// Opens a mail. `None` if this node lacks the version that sealed it, or it is damaged.
+/// Decrypts the queued mail of the outbox entry `effect`. Returns `None` if it is damaged, or this
+/// node lacks the master key version that encrypted it.
 pub fn open_letter(keys: &Keys, effect: EffectId, sealed: &Sealed) -> Option<Vec<u8>> {
     let owner = effect.to_string();
     let names = [b"effect".as_slice(), owner.as_bytes(), b"letter"];
@@ -26,7 +27,8 @@ pub fn open_letter(keys: &Keys, effect: EffectId, sealed: &Sealed) -> Option<Vec
     open(BY_MASTER, &version.data_key(&owner), &names, sealed)
 }
 
-/// Seals a form that a browser is to send to `action` again. It is never stored.
+/// Encrypts form data that a browser will submit again to `action`, and binds it to that action.
+/// The result is never stored. Returns `None` if no key is available, or encryption fails.
 pub fn seal_form(keys: &Keys, action: &str, plain: &[u8]) -> Option<Sealed> {
     let version = keys.signer()?;
     seal(BY_MASTER, &version.data_key("form"), version.number, &form_for(action), plain)
@@ -45,7 +47,8 @@ const fn form_for(action: &str) -> [&[u8]; 3] {
 
 const RESPONSE: [&[u8]; 3] = [b"response", b"", b"body"];
 
-/// Seals a response for the retries of its request, with a key that only that request has.
+/// Encrypts a response so that it can be replayed to retries of its request. Only that request can
+/// supply `key`. Returns `None` if encryption fails.
 pub fn seal_response(key: &[u8; 32], plain: &[u8]) -> Option<Sealed> {
     seal(BY_REQUEST, key, 0, &RESPONSE, plain)
 }

@@ -63,19 +63,21 @@ impl DataKey {
         Ok(Self { wrapped: wrapped.ok_or(SealError::Failed)?, owner, key })
     }
 
-    /// The key of a user, if they have a row with one.
+    /// Decrypts the data key in a user's row. Returns `None` if there is no row, or it has no key.
     pub fn of(keys: &Keys, row: Option<&User>) -> Result<Option<Self>, SealError> {
         let wrapped = row.and_then(|user| Some((user.id, user.data_key.as_ref()?)));
         wrapped.map(|(id, wrapped)| Self::open(keys, id, wrapped)).transpose()
     }
 
-    /// The same key, wrapped by another version.
+    /// Encrypts this data key with the given version of the master key, for storage. Returns `None`
+    /// if encryption fails.
     pub fn wrapped_by(&self, version: &Version) -> Option<Sealed> {
         let names = [b"data_key".as_slice(), self.owner.as_bytes(), b"key"];
         seal(BY_MASTER, &version.wrapping, version.number, &names, &self.key)
     }
 
-    /// Opens the key in a user's row.
+    /// Decrypts a user's stored data key with the master key. Logs an error and fails if it is
+    /// damaged, or this node lacks that master key version.
     pub fn open(keys: &Keys, owner: UserId, wrapped: &Sealed) -> Result<Self, SealError> {
         let owner = owner.to_string();
         let names = [b"data_key".as_slice(), owner.as_bytes(), b"key"];

@@ -151,7 +151,8 @@ impl SessionClaim {
 }
 
 impl Keys {
-    /// Mints a token for a tool: a user with a role, valid from now for `ttl_seconds`.
+    /// Signs an access token with the master key for `subject` in `role`, valid from now for
+    /// `ttl_seconds`. Such a token is for tools like the CLI, and has no login session.
     pub fn mint(&self, subject: UserId, role: Role, ttl_seconds: u64) -> String {
         mint_at(self, subject, role, now(), ttl_seconds)
     }
@@ -218,7 +219,9 @@ fn sign(key: &TokenKey, claims: &impl Serialize) -> String {
     token
 }
 
-/// Verifies one of the cluster's own tokens, at `now` in seconds since 1970.
+/// Verifies an access token that this cluster signed, and returns its bearer. A token without a
+/// session must be valid at `now`, in seconds since 1970. For a session's token, the caller must
+/// check the validity period.
 pub fn verify_at(keys: &Keys, token: &str, now: u64) -> Result<Bearer, TokenError> {
     if token.len() > TOKEN_BYTES_MAX {
         return Err(TokenError::Invalid);

@@ -34,13 +34,14 @@ pub fn from_secret(id: ApiKeyId, bits: [u8; 32]) -> (Zeroizing<String>, KeyClaim
     (text_of(id, &secret), KeyClaim { id, secret: hash_of(&secret) })
 }
 
-/// The text of a key with this secret.
+/// Formats the API key that a client sends: prefix, id, secret and checksum.
 pub fn text_of(id: ApiKeyId, secret: &str) -> Zeroizing<String> {
     let body = Zeroizing::new(format!("{PREFIX}{id}_{secret}"));
     Zeroizing::new(format!("{}_{}", *body, checksum(&body)))
 }
 
-/// Parses a key by position and not by separator, because the secret may contain underscores.
+/// Parses an API key into its id and the hash of its secret. Returns `None` if its format or
+/// checksum is wrong. It splits by position, because the secret may contain underscores.
 pub fn parse(text: &str) -> Option<KeyClaim> {
     let (body, sum) = text.rsplit_once('_')?;
     let (id, secret) = body.strip_prefix(PREFIX)?.split_at_checked(ID_CHARS)?;

@@ -13,7 +13,8 @@ use crate::keys::{ClusterKeys, Mac, feed};
 
 const PREFIX: &str = "dev_";
 
-/// Returns the device token for an e-mail address. It is the same on all devices.
+/// Computes the token that marks a device as known in later logins with this e-mail address. It is
+/// a MAC of the address's index, and so the same on all devices.
 pub fn token(keys: &ClusterKeys, email: EmailIndex) -> String {
     let tag = fed(&keys.refresh.active.1, email).finalize().into_bytes();
     format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(tag))

@@ -55,7 +55,8 @@ impl Challenge<'_> {
         URL_SAFE_NO_PAD.encode(self.fed(&tag).finalize().into_bytes())
     }
 
-    /// Whether `proof` comes from a node that can make `token`.
+    /// Verifies a node's answer to this challenge. Returns whether `proof` shows that the node can
+    /// derive the refresh token `token`.
     pub fn is_met(self, token: &RefreshToken<'_>, proof: &str) -> bool {
         let proof = URL_SAFE_NO_PAD.decode(proof);
         proof.is_ok_and(|proof| self.fed(&token.tag).verify_slice(&proof).is_ok())

@@ -200,8 +200,9 @@ impl Client {
     }
 }
 
-/// Converts the error of a call that was made after the challenge had started. Even if that call was lost,
-/// the order may have counted against the authority's limits, so it must not be repeated within seconds.
+/// Converts an ACME error that occurred after the challenge had started, treating a connection
+/// failure as a refusal so that the retry waits longer. The order may already have counted against
+/// the authority's limits.
 fn error_after_challenge(error: Error) -> OrderError {
     let error = OrderError::from(error);
     let cause =

@@ -55,8 +55,9 @@ pub(crate) fn alarm(rows: &ReadView, now: Millis) -> Option<String> {
     })
 }
 
-/// Describes the renewal problem of one name, if it deserves an alarm. One failure is enough if there is no
-/// certificate, or it expires within a day.
+/// Returns an alarm text if a name's certificate orders have failed repeatedly. One failure is
+/// enough if the certificate is missing or about to expire. While ordering `is_paused`, as in a
+/// restored copy, the text says instead that a due renewal will not happen.
 fn renewal_problem(entry: &ListedName, is_paused: bool, now: Millis) -> Option<String> {
     let certificate = entry.certificate.as_ref();
     let end = certificate.map_or_else(

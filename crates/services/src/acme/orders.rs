@@ -106,8 +106,9 @@ impl Orders<'_> {
         (is_blocked || self.is_due(&entry)).then_some(entry)
     }
 
-    /// Orders the certificate of a name if it is due. `waited` is how long the order has already waited for
-    /// the name's addresses to answer.
+    /// Orders a name's certificate if it is due, and records the result. Without an ACME account,
+    /// only registers one. Returns `Waiting` if the order is put off, mainly while the name's
+    /// addresses do not answer; `waited` is how long that has lasted. Otherwise returns `Idle`.
     async fn order_if_due(&self, name: &str, waited: Duration) -> Progress {
         // A new leader may not have applied the last result yet.
         if self.pending(name).is_none()

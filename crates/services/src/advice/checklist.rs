@@ -76,8 +76,8 @@ pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
 const EU: &str = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK";
 
 /// Returns the name and findings of the checklist item for the EU's withdrawal function. Returns
-/// `None` if the shop is not in the EU and has no shipping rule for it, or if the cluster's level
-/// lacks the feature.
+/// `None` if the shop is not in the EU and has no shipping rule for it, or if the cluster's feature
+/// level is too low.
 fn withdrawal(rows: &ReadView, profile: &Profile) -> Option<(&'static str, Vec<ChecklistFinding>)> {
     let mut members = EU.split(' ').filter_map(CountryCode::new);
     let is_due =
@@ -273,7 +273,9 @@ fn timers(settings: &Settings, run: &str) -> Vec<ChecklistFinding> {
 /// A setting's name and value, what that value does, and the value of a new cluster.
 type RiskyTimer = (&'static str, i64, &'static str, Option<i64>);
 
-/// The timers that fire sooner than those of a new cluster, which has some of them switched off.
+/// Lists the order timers in `settings` that are shorter than a new cluster's defaults, or are on
+/// although off by default. Each item is the setting's name, its value in milliseconds, the risk,
+/// and the default.
 fn risky_timers(settings: &Settings) -> impl Iterator<Item = RiskyTimer> + use<> {
     let new = Settings::for_new_cluster();
     let timers = [

@@ -29,9 +29,8 @@ pub use self::revocations::{Revocations, Revoked};
 /// How many rows are looked at in one step.
 const STEP_ROWS: usize = 256;
 
-/// Returns the command that makes a name the address of a restored shop. Returns `None` if it
-/// already is the address, or if the shop has no list of names and takes its address from the
-/// settings.
+/// Returns the command that makes `name` the primary DNS name of a restored shop. Returns `None` if
+/// it already is, or if the shop stores no list of names and takes its name from the settings.
 pub fn use_name(rows: &ReadView, name: &str) -> Option<Command> {
     let is_needed = rows.get::<ShopNames>(())?.all.first()?.name != name;
     let change = NameChange { kind: ChangeKind::Use, name: name.to_owned(), default_url: None };
@@ -73,8 +72,8 @@ impl Next {
 }
 
 impl AfterRestore {
-    /// Starts the sequence of commands for a state that was restored from `source`. Connections are
-    /// kept only if `purpose` is the real shop.
+    /// Creates the generator of the commands that make a shop safe after a restore from `source`.
+    /// Those commands keep the credentials of external services only if `purpose` is the real shop.
     pub fn new(source: RestoreSource, purpose: RestorePurpose) -> Self {
         Self {
             hold: Some(EffectsHold { source }),
@@ -169,12 +168,14 @@ impl AfterRestore {
     }
 }
 
-/// Whether this node should send mail, deliver webhooks and move money now.
+/// Returns whether this node should send mail, deliver webhooks and move money now: it is the
+/// leader, and the shop is not on hold after a restore.
 pub(crate) fn runs_effects(node: &Node) -> bool {
     node.is_leader() && !is_on_hold(node)
 }
 
-/// Whether the shop was restored, and no operator has opened it yet.
+/// Whether the shop was restored, and no operator has opened it yet. Also true if the state cannot
+/// be read.
 pub(crate) fn is_on_hold(node: &Node) -> bool {
     !matches!(node.read(|rows| rows.get::<Restored>(())), Ok(None))
 }

@@ -135,7 +135,8 @@ impl Revocations {
         self.doubtful.iter()
     }
 
-    /// Returns the revocations that restoring these rows would undo.
+    /// Returns the collected revocations, such as erased users and retired keys, that the restored
+    /// state `rows` lacks and that must therefore be repeated.
     pub fn missing_in(&self, rows: &impl View) -> Revoked {
         let user = |id: &UserId| rows.get::<User>(*id);
         let is_there = |id: &&UserId| user(id).is_some_and(|it| it.status != UserStatus::Erased);

@@ -22,9 +22,9 @@ struct State {
     confirmed: Option<Credentials>,
 }
 
-/// Returns the user whose second factor an action changes, if it takes effect. A login with an
-/// app's code changes nothing that matters after a restore, and a wrong code changes nothing at
-/// all.
+/// Returns the user whose second factor or recovery codes this action would change. Returns `None`
+/// for other actions, including those with a wrong code, and a login with a TOTP code, which
+/// changes nothing that matters after a restore.
 pub(super) const fn user_of(action: &Action) -> Option<UserId> {
     let (user, code) = match action {
         Action::SecondFactorBegin(it) => return Some(it.user),

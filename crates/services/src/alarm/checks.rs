@@ -414,8 +414,8 @@ fn reports(cluster: &ClusterStatus) -> impl Iterator<Item = &NodeReport> {
     cluster.members.iter().filter_map(|member| member.report.as_ref())
 }
 
-/// Finds two members that could not reconnect because one distrusts the other's certificate,
-/// although their open connections still work.
+/// Returns an alarm text if one member does not trust the authority of another's certificate. Their
+/// open connections still work, but they could not reconnect.
 fn distrust(cluster: &ClusterStatus) -> Option<String> {
     let certified = cluster.members.iter().filter_map(|member| {
         let tls = &member.report.as_ref()?.tls;

@@ -66,7 +66,9 @@ pub(crate) async fn mail_alarms(node: Node, mailer: Arc<Mailer>) {
 }
 
 impl History {
-    /// Records the alarms that are raised now, and returns the mails that are due.
+    /// Updates the history with the alarms that are `raised` now, and returns the mails that are
+    /// due: a warning for each alarm that has lasted long enough, and an all-clear for each that
+    /// has been gone long enough. `mailed` holds the alarms that were already mailed.
     fn due(
         &mut self,
         raised: &[Raised],

@@ -82,7 +82,8 @@ impl OutageMail {
         })
     }
 
-    /// Mails all alarms that this node sees. Returns whether the relay has accepted a mail.
+    /// Mails the current alarms directly to the admins. Returns whether any mail was accepted, and
+    /// if so saves `now` to a file so that a restart does not repeat the mail.
     async fn send(&self, now: Millis) -> bool {
         let cluster = self.node.poll_members().await;
         let alarms: Vec<_> = find(&self.node, &cluster, now).iter().map(Raised::to_text).collect();

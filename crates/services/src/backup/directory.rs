@@ -75,7 +75,8 @@ impl Directory {
         tokio::fs::metadata(self.path.join(name)).await.map_or(0, |it| it.len())
     }
 
-    /// Returns whether writing this many bytes would bring the disk close to the reserve.
+    /// Returns whether writing `bytes` would leave less free disk space than the configured reserve
+    /// plus some headroom. Returns `false` if the free space cannot be read.
     pub(super) async fn is_short_of(&self, bytes: u64) -> bool {
         let wanted = self.reserve.saturating_add(HEADROOM_BYTES_MAX.min(self.reserve));
         let dir = self.path.clone();

@@ -90,7 +90,9 @@ impl Backups {
         Ok(Self { options, configured: store.map(Arc::new), ..Self::default() })
     }
 
-    /// Makes a backup in each destination whenever it is time. Never returns.
+    /// Makes scheduled backups, and deletes those that the settings no longer keep. It serves both
+    /// the destination in this node's settings and the bucket that is stored in the cluster. Never
+    /// returns.
     pub async fn run(&self, node: &Node) {
         let configured = self.run_schedule(node, 0, self.configured.clone());
         let connected = async {
@@ -106,7 +108,8 @@ impl Backups {
         tokio::join!(configured, connected);
     }
 
-    /// Runs the schedule of one destination, and reports its progress. Never returns.
+    /// Makes scheduled backups in `store`, deletes old ones, and publishes the progress under the
+    /// destination index `slot`. Without a store, only clears that progress. Never returns.
     async fn run_schedule(&self, node: &Node, slot: usize, store: Option<Arc<Store>>) {
         let report = |progress| self.report(node, slot, progress);
         report(None);
@@ -116,7 +119,8 @@ impl Backups {
             .await;
     }
 
-    /// Adds the progress of one destination to the node's report. The report is stale as soon as either
+    /// Sets or clears the progress of the backup destination with index `slot`, and updates the
+    /// node's backup status and failure condition. Backups count as stale as soon as either
     /// destination is, so that local backups cannot hide a failing bucket.
     fn report(&self, node: &Node, slot: usize, progress: Option<Progress>) {
         let mut all = self.progress.lock();
@@ -167,9 +171,9 @@ impl Backups {
         Some(bucket.test().await)
     }
 
-    /// Returns whether the only backups are those that `init` and `join` turn on, on a disk of the
-    /// host itself. A `backup.dir` without `backup.retention` was chosen by hand, and may be copied
-    /// elsewhere.
+    /// Returns whether backups go only to a local disk, with `backup.retention` set, as `init` and
+    /// `join` configure them. Returns `false` without that setting: such a directory was chosen by
+    /// the operator, and may be copied elsewhere.
     pub fn stay_on_host(&self) -> bool {
         let is_local = self.progress.lock()[0].as_ref().is_some_and(|it| !it.is_remote);
         is_local && !self.options.retention.is_zero() && self.bucket().is_none()

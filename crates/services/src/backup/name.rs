@@ -39,7 +39,9 @@ impl BackupId {
     }
 }
 
-/// The age of an incarnation's newest backup. `None` if it has none, or if its time is in the future.
+/// Returns the age of the newest backup from this `incarnation` of the cluster, a number that
+/// changes with each restore or recovery. Returns `None` if there is no such backup, or its time is
+/// in the future.
 pub(super) fn newest_age(all: &[BackupId], incarnation: u32, now: Millis) -> Option<Duration> {
     let newest = all.iter().filter(|id| id.incarnation == incarnation).max()?;
     u64::try_from(now.get() - newest.time.get()).ok().map(Duration::from_millis)

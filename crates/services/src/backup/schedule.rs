@@ -42,7 +42,8 @@ pub(super) struct Schedule<'a> {
 }
 
 impl Schedule<'_> {
-    /// Makes a backup whenever it is time, and calls `report` with each change. Never returns.
+    /// Makes each backup when it is due, and deletes old backups as the retention settings and the
+    /// free disk space require. Passes the current progress to `report` regularly. Never returns.
     pub(super) async fn run(&self, report: impl Fn(&Progress)) {
         let Self { node, store, options } = *self;
         // A bucket that cannot be reached takes long to list, and backups are scheduled meanwhile too.
@@ -164,7 +165,9 @@ impl Schedule<'_> {
         }
     }
 
-    /// Deletes the backups that the settings do not keep. `saved` is the one that was just made.
+    /// Deletes the backups that the retention settings do not keep, unless deleting is unsafe now,
+    /// as on a cloned node or while a restored shop is on hold. `saved` is the backup that was just
+    /// made, if any. Errors are only logged.
     async fn prune(&self, saved: Option<BackupId>) {
         if let Some(why) = self.why_all_are_kept() {
             if saved.is_some() {
@@ -198,13 +201,15 @@ impl Schedule<'_> {
         Ok(())
     }
 
-    /// Returns the newest of these backups that is not from a later incarnation.
+    /// Returns the newest backup in `all`, ignoring those from a later incarnation, which means
+    /// from a cluster that was restored or recovered after this node's.
     fn newest(&self, all: &[BackupId]) -> Option<BackupId> {
         all.iter().copied().filter(|it| it.incarnation <= self.node.incarnation()).max()
     }
 
-    /// With `backup.retention`, deletes the oldest backups while the disk is short of space, all but the
-    /// newest. If `is_for_backup`, the disk also needs room for another one of that size.
+    /// Deletes this node's oldest backups, but never the newest, until the backup directory has
+    /// enough free space. If `is_for_backup`, that includes room for one more backup. Does nothing
+    /// for a bucket, without `backup.retention`, or while deleting is unsafe.
     async fn make_room(&self, is_for_backup: bool) {
         let Store::Directory(directory) = self.store else { return };
         if self.options.retention.is_zero() || (!is_for_backup && !directory.is_short_of(0).await) {

@@ -34,7 +34,8 @@ impl Store {
         Ok(id)
     }
 
-    /// Returns the names of all files, or at least of those that begin with `prefix`.
+    /// Lists the file names in the backup store. A bucket returns only those that begin with
+    /// `prefix`, while a directory ignores `prefix` and returns all.
     pub(super) async fn names(&self, prefix: &str) -> io::Result<Vec<String>> {
         match self {
             Self::Directory(directory) => directory.list().await,

@@ -19,7 +19,8 @@ const QUICKNET_KEY: &str = "83cf0f2896adee7eb8b5f01fcad3912212c437e0073e911fb900
                             8c4b450b6a0a6c3ac6a5776a2d1064510d1fec758c921cc22b0e17e63aaf4bcb\
                             5ed66304de9cf809bd274ca73bab4af5a6e9c76a4bc09e76eae8991ef5ece45a";
 
-/// The public chain that the League of Entropy runs, with a round every 3 s.
+/// Returns the public key and schedule of drand's quicknet, the randomness beacon that the League
+/// of Entropy runs with a round every 3 s.
 pub fn quicknet() -> Chain {
     Chain {
         public_key: hex::decode(QUICKNET_KEY).expect("the constant is hex"),

@@ -93,7 +93,8 @@ impl Beacon {
         pending().await
     }
 
-    /// Asks one relay until it has the round.
+    /// Polls one relay with growing pauses until it delivers a valid signature for the beacon's
+    /// `round`, and returns that signature. Never gives up.
     async fn poll(&self, relay: &WebUrl, public_key: &[u8], round: u64) -> Vec<u8> {
         let url = relay.with_path(&format!("/{}/public/{round}", self.options.chain_hash));
         let tls = if url.is_encrypted { self.tls.as_ref() } else { None };

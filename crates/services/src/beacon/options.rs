@@ -60,8 +60,9 @@ impl BeaconOptions {
         }
     }
 
-    /// Which setting is wrong, and why. With a wrong schedule, a sale could name a round that is
-    /// known before its list is frozen.
+    /// Returns the key of the first invalid or inconsistent beacon setting and the reason, or
+    /// `None` if all are valid. With a wrong schedule, a draw could use randomness that is public
+    /// before its entries are frozen.
     pub fn contradiction(&self) -> Option<(&'static str, String)> {
         const MIXED: &str = "does not fit beacon.public_key: set beacon.chain_hash, \
             beacon.public_key, beacon.genesis_time and beacon.period to those of one chain";

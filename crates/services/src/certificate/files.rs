@@ -74,8 +74,9 @@ impl TlsFiles {
         Ok((certificate, infos(own, authorities)))
     }
 
-    /// Returns the authorities that are currently valid; fails if the file has none. rustls does
-    /// not check the dates of an authority.
+    /// Reads the CA file, and returns its certificates that are valid now, because rustls does not
+    /// check an authority's dates. Fails if none is valid. Returns an empty list if no CA file is
+    /// set.
     fn authorities(&self, usage: Usage) -> Result<Vec<Entry>, String> {
         let Some(path) = &self.ca else { return Ok(Vec::new()) };
         let (valid, others): (Vec<_>, Vec<_>) =
@@ -223,7 +224,8 @@ impl Entry {
     }
 }
 
-/// The certificates of a file, at least one.
+/// Reads all certificates from a PEM file. Fails if it has none, with an error that names the
+/// setting for `usage`.
 fn read(path: &Path, usage: Usage) -> Result<Vec<Entry>, String> {
     let unreadable = |why: &dyn std::fmt::Display| {
         format!("{}: no certificate can be read from {}: {why}", usage.setting(), path.display())
@@ -263,7 +265,8 @@ fn verifier(
     WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider).build()
 }
 
-/// When a certificate in DER is valid: `tbsCertificate.validity` of RFC 5280, section 4.1.
+/// Parses the validity period of a DER certificate (RFC 5280, section 4.1). Returns `None` if it is
+/// malformed.
 pub fn certificate_validity(certificate: &[u8]) -> Option<RangeInclusive<Millis>> {
     #[expect(clippy::redundant_closure_for_method_calls, reason = "needed for its lifetimes")]
     let fields = |sequence: &[u8]| {

@@ -49,12 +49,14 @@ pub struct Certificates {
 }
 
 impl Certificates {
-    /// Whether the node has no certificate.
+    /// Returns whether the node has certificate files for neither its peer port nor its API. ACME
+    /// certificates do not count.
     pub fn is_empty(&self) -> bool {
         self.peers.is_none() && !self.has_api()
     }
 
-    /// Reads the files for peers and those for clients. The error names the setting that is wrong.
+    /// Loads the TLS certificates for the peer port and for the API, each if its files are given.
+    /// The error names the setting that is wrong.
     pub fn load(peers: Option<TlsFiles>, api: Option<TlsFiles>) -> Result<Self, String> {
         let seen = Mutex::new(changed_at(peers.iter().chain(&api)));
         let mut all = Self { seen, ..Self::default() };
@@ -103,12 +105,14 @@ impl Certificates {
         self.api.is_some()
     }
 
-    /// Returns the TLS acceptor for the next client connection.
+    /// Returns a TLS acceptor with the current API certificate, or `None` if the API has no
+    /// certificate.
     pub fn acceptor(&self) -> Option<TlsAcceptor> {
         self.api.as_ref().map(|(_, config)| Arc::clone(&config.read().config).into())
     }
 
-    /// Returns the TLS acceptor for the next browser; `None` until there is a certificate.
+    /// Returns a TLS acceptor for browsers, with the ACME certificates or else the API certificate.
+    /// Returns `None` if there is neither.
     pub fn browser_acceptor(&self) -> Option<TlsAcceptor> {
         let issued = self.issued.read().as_ref().map(|it| Arc::clone(&it.config));
         issued.map(Into::into).or_else(|| self.acceptor())
@@ -126,8 +130,8 @@ impl Certificates {
         self.peers.iter().map(|it| &it.0).chain(self.api.iter().map(|it| &it.0))
     }
 
-    /// Reads the files again whenever they change, and while they cannot be used: a certificate may
-    /// not be valid yet.
+    /// Reloads the certificate files whenever they change. After an error it keeps retrying,
+    /// because a certificate may not be valid yet. Never returns.
     pub async fn run(self: Arc<Self>) {
         self.log_missing_host();
         loop {
@@ -202,7 +206,9 @@ impl CertificateStore for Certificates {
     }
 }
 
-/// Formats the warning that the API certificate does not cover `host`, with a remedy.
+/// Formats the warning that the API certificate does not cover `host`, with a remedy. `is_shared`
+/// means that it is the certificate that all nodes share, which `firstcome certs issue` can
+/// reissue.
 fn missing_host_message(host: &str, is_shared: bool) -> String {
     let remedy = if is_shared {
         format!("run `firstcome certs issue --api --host {host}`, and copy its files to this node")

@@ -103,9 +103,10 @@ impl Connections {
         Ok(ConnectionRemove { service, told: self.notify_through_old_relay(service).await })
     }
 
-    /// Tests new provider keys, and checks that they belong to the current account by looking up
-    /// the newest payment with them. `may_differ` declares a new account: the result is then the
-    /// number of refundable payments that the new keys cannot reach. Otherwise it is `None`.
+    /// Tests new provider keys by looking up the newest payment made after `since`. Without
+    /// `may_differ`, fails if they cannot find it, and otherwise returns `None`. With `may_differ`,
+    /// the keys may belong to another account, and the result is the number of refundable payments
+    /// that they cannot reach.
     async fn test_keys(
         &self,
         provider: Provider,
@@ -184,7 +185,8 @@ fn require_fields(service: Service, change: &ConnectionChange) -> Result<(), Inv
     if fits { Ok(()) } else { Err(Invalid::new("/ca", &"must be at most 32 KiB")) }
 }
 
-/// Returns `keys` with the fields of `change` validated and applied.
+/// Returns `keys` with the fields of `change` validated and applied. A new URL for an external shop
+/// discards the old shop's secret. A replaced webhook secret stays valid for three days from `now`.
 fn changed_keys(
     provider: Provider,
     mut keys: ProviderKeys,

@@ -51,7 +51,8 @@ impl std::fmt::Debug for Connections {
 }
 
 impl Connections {
-    /// Creates the node's connections, and applies those that the cluster has stored.
+    /// Creates the manager of this node's external services, and configures the payment providers,
+    /// the mailer and the backups with the credentials that the cluster has stored.
     pub fn new(
         node: Node,
         keys: &Keys,

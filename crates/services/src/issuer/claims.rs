@@ -63,7 +63,8 @@ impl<'de> Deserialize<'de> for Present {
 }
 
 impl Header {
-    /// Refuses a token that brings its own key, needs an extension, or is not meant for an API.
+    /// Validates a JWT header. Fails if it embeds or links to a key, has `crit`, or has a `typ`
+    /// other than that of a plain JWT or an access token.
     pub(super) fn check(&self) -> Result<(), Refusal> {
         if [&self.jku, &self.jwk, &self.x5u, &self.x5c].iter().any(|field| field.0) {
             return Err(Refusal::Invalid("The header must not have jku, jwk, x5u or x5c."));
@@ -85,13 +86,14 @@ impl Header {
 pub(super) struct Claims(pub(super) Map<String, Value>);
 
 impl Claims {
-    /// The `iss`.
+    /// Returns the token's issuer claim `iss`, or `None` if it is missing or not a string.
     pub(super) fn issuer(&self) -> Option<&str> {
         self.text("iss")
     }
 
-    /// Checks audience, times and subject. Returns the subject and the issue time; without `iat`,
-    /// that is the earliest time possible.
+    /// Validates the token's audience, subject and validity period at `now`. Returns the subject
+    /// and the issue time, which without `iat` is taken as 24 hours before expiry. Times are
+    /// seconds since 1970.
     pub(super) fn check(&self, options: &IssuerOptions, now: u64) -> Result<(&str, u64), Refusal> {
         self.check_audience(&options.audience)?;
         let exp = self.seconds("exp")?.ok_or(Refusal::Invalid("The token needs an exp."))?;

@@ -70,7 +70,8 @@ pub(super) struct Key {
 }
 
 impl IssuerKeys {
-    /// Reads a JSON Web Key Set, and keeps what verifies one of `algorithms`.
+    /// Parses a JSON Web Key Set, and keeps only the keys for one of `algorithms`. Fails if none
+    /// remains, or the set is malformed or too large.
     pub fn parse_jwks(bytes: &[u8], algorithms: &[IssuerAlgorithm]) -> Result<Self, KeySetError> {
         if bytes.len() > JWKS_BYTES_MAX {
             return Err(KeySetError::TooLarge);
@@ -97,7 +98,8 @@ impl IssuerKeys {
         Ok(Self { keys, ..Self::default() })
     }
 
-    /// Reads a secret in base64.
+    /// Builds a key set with one HS256 key from a base64 secret. Fails if the secret is malformed
+    /// or too short.
     pub(super) fn parse_secret(text: &str) -> Result<Self, KeySetError> {
         let secret = STANDARD.decode(text.trim()).map_err(|_| KeySetError::NotBase64)?;
         if secret.len() < SECRET_BYTES_MIN {

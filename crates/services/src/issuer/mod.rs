@@ -101,7 +101,8 @@ impl fmt::Debug for Issuers {
 }
 
 impl Issuers {
-    /// Reads the key files. Key sets with a URL are empty until its worker has fetched them.
+    /// Creates the external token issuers, and reads their key files. An issuer whose keys come
+    /// from a URL has none until `run` loads them.
     pub fn load(options: &[IssuerOptions]) -> Result<Self, IssuerError> {
         let has_url = |options: &IssuerOptions| matches!(options.keys, KeySource::JwksUrl { .. });
         let client = options.iter().any(has_url).then(HttpsClient::new).transpose()?;
@@ -158,8 +159,9 @@ impl Issuers {
         Some(ExternalName { issuer: options.issuer.clone(), subject })
     }
 
-    /// Validates the subject and issuer of an external user, and combines them. `issuer` may be
-    /// omitted unless several are configured. The error holds the invalid field and a message.
+    /// Builds an external user's identity from a validated issuer and subject. `issuer` defaults to
+    /// the only configured one, or to the shop's own if there is none, and is required if there are
+    /// several. The error holds the invalid field and a message.
     pub fn customer(
         &self,
         issuer: Option<&str>,

@@ -105,8 +105,8 @@ impl JwksUrl {
         WebUrl::parse(text).filter(|url| url.is_encrypted).map(Self)
     }
 
-    /// Whether the host is an address of a private network. A name can only be judged when it is
-    /// resolved.
+    /// Returns whether the URL's host is a literal IP address that is not public. Returns `false`
+    /// for a DNS name, which can only be checked when it is resolved.
     pub fn is_private_address(&self) -> bool {
         self.0.address().is_some_and(|address| !is_public(address))
     }

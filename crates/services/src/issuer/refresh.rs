@@ -83,12 +83,14 @@ impl FileStamp {
 }
 
 impl KeyFile {
-    /// Watches a file that the caller has already read. The first check reads it again.
+    /// Creates the state for detecting changes to a key file, without reading the file. The first
+    /// call of `look` reads it.
     pub(super) fn new(path: PathBuf) -> Self {
         Self { path, seen: None, read_at: Instant::now() }
     }
 
-    /// Reads the file again if it has changed or was not read for an hour.
+    /// Reloads the issuer's keys from the file if it has changed or was not read for an hour. On an
+    /// error, logs a warning and keeps the old keys.
     pub(super) fn look(&mut self, issuer: &Issuer) {
         let found = fs::metadata(&self.path).ok().as_ref().map(FileStamp::of);
         if found == self.seen && self.read_at.elapsed() < REFRESH {
@@ -111,7 +113,8 @@ impl KeyFile {
     }
 }
 
-/// Keeps fetched keys current. Never returns.
+/// Loads the issuer's keys from the cache file `kept`, and then refreshes both with `fetch`:
+/// periodically, and sooner after a failure or a token with an unknown key. Never returns.
 pub(super) async fn keep_fetched<F>(issuer: Arc<Issuer>, kept: KeyCache, fetch: impl Fn() -> F)
 where
     F: Future<Output = Result<Bytes, FetchError>>,
@@ -138,8 +141,9 @@ where
     }
 }
 
-/// Stores a fetched key set for the next start, and then uses it. In this order, a token that was accepted
-/// once is still accepted after a crash.
+/// Parses a fetched key set, writes it to the cache file, and then replaces the issuer's keys with
+/// it. In this order, a token that was accepted once is still accepted after a crash. A failed
+/// write is only logged.
 fn take(issuer: &Issuer, kept: &KeyCache, bytes: &[u8]) -> Result<(), KeySetError> {
     let ring = IssuerKeys::parse_jwks(bytes, &issuer.options.algorithms)?;
     tracing::debug!(issuer = issuer.options.issuer, keys = ring.key_count(), "fetched keys");

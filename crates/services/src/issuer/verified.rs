@@ -16,7 +16,8 @@ const TOKENS_MAX: usize = if cfg!(test) { 4 } else { 100_000 };
 pub(super) struct Verified(Mutex<[HashSet<[u8; 32]>; 2]>);
 
 impl Verified {
-    /// Returns whether a token's signature is right. Calls `verify` unless the token is cached.
+    /// Returns `true` if the token is cached as verified. Otherwise returns the result of the
+    /// signature check `verify`, and caches the token if it passes.
     pub(super) fn check(&self, token: &str, verify: impl FnOnce() -> bool) -> bool {
         let digest: [u8; 32] = Sha256::digest(token).into();
         if self.0.lock().iter().any(|generation| generation.contains(&digest)) {

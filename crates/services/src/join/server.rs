@@ -51,7 +51,8 @@ impl From<Failure> for JoinError {
 }
 
 impl JoinServer {
-    /// Starts the worker, and returns the queue to which the peer port sends its calls.
+    /// Spawns the worker that answers hosts which ask to join the cluster, and returns the channel
+    /// on which the peer port passes it their requests.
     pub fn start(self, workers: &mut Workers) -> mpsc::Sender<JoinCall> {
         let (sender, mut calls) = mpsc::channel::<JoinCall>(WAITING_MAX);
         workers.spawn("joining hosts", async move {
@@ -156,8 +157,9 @@ fn expired() -> JoinError {
     ))
 }
 
-/// Connects back to the joining host to test its ports. Browsers may take another route than this member,
-/// so an unreachable port for browsers is only a warning.
+/// Connects back to the joining host to test its ports. Fails if `peer` is unreachable, or another
+/// program uses a browser port. Returns warnings for unreachable browser ports, because browsers
+/// may take another route. `own` is this member's name, for the messages.
 async fn check_ports(
     own: &str,
     peer: SocketAddr,

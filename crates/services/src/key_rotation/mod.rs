@@ -85,7 +85,7 @@ impl KeyRotation {
         }
     }
 
-    /// Lets the keys of the cluster enter their next state, if it is time for one of them.
+    /// Proposes the next step of a cluster key rotation, if one is due.
     async fn step_keys(&self) {
         let now = self.node.log_time();
         let row = self.node.read(|rows| rows.get::<keyring::Keyring>(()));
@@ -154,7 +154,8 @@ impl KeyRotation {
     }
 }
 
-/// Returns the next users, starting at `from`, that depend on a key other than the current one.
+/// Returns the next batch of `(key version, user)` entries of index `I`, starting at `from`, whose
+/// key version is not `current`.
 fn outdated<I: Index<Key = Cursor>>(rows: &impl View, current: u32, from: Cursor) -> Vec<Cursor> {
     let before = (current.saturating_sub(1), UserId::new(u128::MAX));
     let behind = (current.saturating_add(1), UserId::new(0));

@@ -16,7 +16,7 @@ const ALARM_AFTER_MS: i64 = 60_000;
 const HELD_MAX: usize = 32;
 
 /// Returns the alarm text if the mail server refuses the shop's mail, or has been failing for a
-/// while. Returns `None` otherwise.
+/// while. Returns `None` otherwise, and while the shop is on hold after a restore.
 pub fn held(rows: &ReadView, now: Millis) -> Option<String> {
     if is_on_hold(rows) {
         return None;

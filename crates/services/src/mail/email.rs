@@ -23,7 +23,8 @@ pub struct Email {
 }
 
 impl Email {
-    /// Renders a greeting, the blocks that follow it, and the footer.
+    /// Builds a complete mail in plain text and HTML from the blocks of `body`, adding a greeting
+    /// and the shop's branding and footer. Attachment blocks become attached files.
     pub(super) fn new(
         recipient: String,
         locale: Locale,

@@ -180,8 +180,9 @@ impl MailError {
         Self { reply: self.reply, reply_text: self.reply_text, ..all }.final_for_one_mail(is_final)
     }
 
-    /// Reclassifies a refused recipient after a known good recipient was tried. The error is
-    /// per-message if the server `accepts_other`, and relay-wide if not.
+    /// Reclassifies the refusal of a recipient after a test with a known good address. If the
+    /// server accepted that address (`accepts_other`), the error affects only this mail. Otherwise
+    /// it affects all mail.
     pub(super) fn compared(self, accepts_other: bool) -> Self {
         if !accepts_other {
             return Self { scope: Scope::Connection, ..self.into_relay_wide() };
@@ -248,7 +249,8 @@ impl MailError {
         Self { detail: Some(error.to_string()), ..self }
     }
 
-    /// Returns what the error says about the transport's health.
+    /// Returns this error's verdict for the circuit breaker: `Works` if only this mail is at fault,
+    /// `Failed` for a server failure, and `Misconfigured` for a setup problem.
     pub(super) const fn verdict(&self) -> Verdict {
         match self.cause {
             Cause::Mail => Verdict::Works,

@@ -61,8 +61,9 @@ struct Offer {
 }
 
 impl Writer<'_> {
-    /// Writes the subject and body of a mailing, or of the notice that a place in a waiting list
-    /// has ended. Returns `None` if the mail is out of date.
+    /// Renders the subject and body of one recipient's mail: a bulk notice to buyers or people who
+    /// wait, or the notice that their waiting list entry has ended. Returns `None` if the mail is
+    /// out of date.
     pub(super) fn write(&self, topic: Topic) -> Option<Written> {
         let ((subject, mut body), about) = match topic {
             Topic::Mailing(mail) => (self.of_mailing(&mail)?, mail.about),

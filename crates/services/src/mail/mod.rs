@@ -154,8 +154,9 @@ impl Mailer {
         })
     }
 
-    /// Sets or clears the relay of the cluster's connection. Resets the circuit breaker and the
-    /// pacing, so that held mail is retried at once.
+    /// Sets or clears the SMTP relay that is stored in the cluster, as opposed to `cluster.toml`.
+    /// Resets the circuit breaker, the pacing and the record of failures, so that held mail is
+    /// retried at once.
     pub(crate) fn connect(&self, route: Option<Route>) {
         *self.stored.write() = route.map(Arc::new);
         self.breaker.lock().reset();
@@ -189,7 +190,9 @@ impl Mailer {
         self.route().options.clone()
     }
 
-    /// Returns how much may be sent now. The caller must respect this limit.
+    /// Returns how much mail may be sent now: a number of concurrent sends, a single trial mail
+    /// after the circuit breaker's pause, or nothing while the breaker blocks mail or there is no
+    /// transport. The caller must respect this limit.
     pub(crate) fn capacity(&self) -> Capacity {
         if !self.has_transport() {
             return Capacity::Held;

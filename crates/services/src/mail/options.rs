@@ -99,7 +99,8 @@ impl Default for SmtpOptions {
 }
 
 impl MailOptions {
-    /// Which setting cannot work with the others, and why.
+    /// Returns the key of the first mail setting that is invalid or conflicts with another, and the
+    /// reason. Returns `None` if all are valid.
     pub fn contradiction(&self) -> Option<(&'static str, String)> {
         let smtp = &self.smtp;
         let wrong = |key, what: &str| Some((key, what.to_owned()));
@@ -136,7 +137,7 @@ impl MailOptions {
     }
 }
 
-/// Whether a host is this machine.
+/// Returns whether `host` is `localhost` or a loopback IP address.
 fn is_loopback(host: &str) -> bool {
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
@@ -226,12 +227,13 @@ impl fmt::Display for SmtpTls {
 pub struct ShopName(String);
 
 impl ShopName {
-    /// The name, or `firstcome`.
+    /// Returns the shop's name, or `firstcome` if it is empty.
     pub fn as_str(&self) -> &str {
         if self.0.is_empty() { "firstcome" } else { &self.0 }
     }
 
-    /// This name, or another one if it is empty.
+    /// Returns `other` if this name is empty and `other` is a valid name. Otherwise returns this
+    /// name.
     #[must_use]
     pub fn or(self, other: &str) -> Self {
         if self.0.is_empty() { other.parse().unwrap_or(self) } else { self }

@@ -22,8 +22,9 @@ pub(super) struct Queued {
     pub(super) opens_at: Millis,
 }
 
-/// Returns the subject and the body, or `None` if the mail must not be sent any more: the reminder was
-/// canceled, the buyer has entered the draw, or the sale was moved, withdrawn or is over.
+/// Renders the subject and body of the mail that reminds a buyer of a sale's opening. Returns
+/// `None` if the mail must not be sent any more: the reminder was canceled, the buyer has entered
+/// the draw, or the sale was moved, withdrawn or is over.
 pub(super) fn write(
     rows: &ReadView,
     queued: Queued,
@@ -71,7 +72,8 @@ pub(super) fn write(
     Some((subject, body.into_iter().flatten().collect()))
 }
 
-/// Renders the picture, name and price of the chosen variant, or else of the whole sale.
+/// Renders the picture, name and price of the chosen variant, or else of the whole sale. Returns
+/// `None` if that sale or its product does not exist.
 fn item(
     rows: &ReadView,
     sale: &Sale,

@@ -21,7 +21,8 @@ impl Letter {
     }
 }
 
-/// The subject, and the blocks that follow the greeting.
+/// Renders a mail template in `locale`. Returns the subject and the body's blocks, without greeting
+/// and footer.
 fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, Vec<Block>) {
     // Codes and tokens are blocks, so that no translation can drop them. A code is in the subject too,
     // where a phone shows it without opening the mail.
@@ -124,7 +125,8 @@ const fn name_change(kind: ChangeKind) -> &'static str {
     }
 }
 
-/// The page that a mail ends with, and the label of its button.
+/// Returns the label's message id and the target page of the button at the end of this mail, or
+/// `None` if it has no button.
 const fn page_of(template: &Template) -> Option<(&'static str, Page)> {
     match template {
         Template::PasswordReset { .. }

@@ -122,7 +122,8 @@ impl Reply {
         phrases.iter().any(|phrase| self.0.contains(phrase))
     }
 
-    /// Subject and detail of the enhanced status code.
+    /// Parses the enhanced SMTP status code at the start of the reply, and returns its last two
+    /// numbers: `(7, 1)` for `5.7.1`. Returns `None` if there is no such code.
     fn status(&self) -> Option<(u16, u16)> {
         let mut numbers = self.0.split(' ').next()?.split('.').map(|part| part.parse().ok());
         let (_class, subject, detail) = (numbers.next()??, numbers.next()??, numbers.next()??);

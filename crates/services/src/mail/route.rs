@@ -29,7 +29,8 @@ pub(super) enum Transport {
 }
 
 impl Route {
-    /// Builds the MIME message.
+    /// Builds the MIME message for `email`. Its `Message-ID` is made from `effect`, the id of the
+    /// outbox entry. Fails if that id or the recipient is invalid.
     pub(super) fn message(&self, effect: &str, email: &Email) -> Result<Message, MailError> {
         // The id becomes a file name and part of a header, so its characters are restricted.
         if effect.is_empty()
@@ -89,7 +90,8 @@ impl Route {
         Ok(message)
     }
 
-    /// Sends a mail that bypasses the outbox, over a new connection. Returns the server's reply.
+    /// Sends a mail that bypasses the outbox, over a new connection. Returns the server's reply, or
+    /// `None` if the transport writes mail to files.
     pub(super) async fn send_at_once(&self, email: &Email) -> Result<Option<String>, MailError> {
         let id = format!("test_{:032x}", rand::random::<u128>());
         let message = self.message(&id, email)?;
@@ -118,8 +120,8 @@ fn escape_encoded_words(text: &str) -> Option<String> {
     Some(words.join("\r\n "))
 }
 
-/// Encodes a text so that its codes and links stay readable in a mail file. lettre would choose base64
-/// for a text that is mostly not ASCII.
+/// Encodes a mail's text, using quoted-printable where lettre would choose base64, as it does for
+/// mostly non-ASCII text. This keeps codes and links readable in a mail file.
 fn searchable(text: &str) -> Body {
     let body = Body::new(text.to_owned());
     if body.encoding() != ContentTransferEncoding::Base64 {

@@ -126,7 +126,8 @@ impl SmtpTransport {
         named
     }
 
-    /// Hands a mail over to the server.
+    /// Sends a mail over a pooled SMTP connection. Uses a new connection if none is idle, or if the
+    /// server closes the pooled one.
     pub(super) async fn send(&self, envelope: &Envelope, message: &[u8]) -> Result<(), MailError> {
         if let Some(Idle { connection, mails, .. }) = self.take_idle().await {
             match self.send_over(connection, mails, envelope, message).await {
@@ -138,7 +139,8 @@ impl SmtpTransport {
         self.send_over(self.open().await?, 0, envelope, message).await.map(drop)
     }
 
-    /// Like `send`, but over a new connection outside the pool. Returns the server's reply.
+    /// Sends a mail over a new SMTP connection, and closes that connection. Returns the server's
+    /// reply code and text.
     pub(super) async fn send_unpooled(
         &self,
         envelope: &Envelope,
@@ -240,8 +242,9 @@ impl SmtpTransport {
         }
     }
 
-    /// Sends the content. From here on the server may deliver the mail, so giving up early sends it
-    /// twice (RFC 5321, section 4.5.3.2.6).
+    /// Sends a mail's content after `DATA`, and waits up to `data_timeout` for the reply. Without a
+    /// reply it fails as unconfirmed: the server may still deliver the mail, so giving up early
+    /// risks a duplicate (RFC 5321, section 4.5.3.2.6).
     async fn transfer(
         &self,
         connection: &mut AsyncSmtpConnection,
@@ -266,7 +269,8 @@ impl SmtpTransport {
         done.unwrap_or(Err(MailError::server("smtp_timeout")))
     }
 
-    /// Takes an idle connection that still works.
+    /// Removes the most recently used connection from the idle pool, testing it with `NOOP` unless
+    /// it is fresh. Returns `None` if the pool is empty, or that connection is dead.
     async fn take_idle(&self) -> Option<Idle> {
         let mut idle = self.idle.lock().pop()?;
         let works = idle.since.elapsed() < FRESH_TIME

@@ -19,8 +19,8 @@ pub struct TestReport {
 }
 
 impl Mailer {
-    /// Sends a test mail now, over a new connection. A hold does not stop it, and its result neither
-    /// starts nor ends one.
+    /// Sends a test mail to `to` over a new connection, and reports the result. It is sent even
+    /// while the circuit breaker holds other mail back, and does not affect that breaker.
     pub async fn send_test(&self, to: &str, locale: Locale, profile: &Profile) -> TestReport {
         let shop = Storefront::new(self.configured(), profile);
         let name = shop.name.as_str();

@@ -23,7 +23,8 @@ impl Throttle {
         Self { max, limit: max, in_flight: 0, lowered_at: None }
     }
 
-    /// How many attempts may be in flight now.
+    /// Returns how many mails may be sent concurrently: the current limit, plus one if it was not
+    /// lowered recently, up to the configured maximum.
     pub(super) fn allowed(&self, now: Instant) -> usize {
         let is_quiet = self.lowered_at.is_none_or(|at| now >= at + QUIET_TIME);
         self.max.min(self.limit + usize::from(is_quiet))

@@ -55,7 +55,9 @@ impl CodeWait {
 }
 
 impl Queue {
-    /// Measures the queue of urgent mails. `before` is the time of the previous estimate.
+    /// Counts the urgent mails that are due or held, and measures how long the oldest has waited.
+    /// Also counts those that are held or were already due at `before`, the time of the previous
+    /// estimate.
     fn read(rows: &ReadView, before: Millis, now: Millis) -> Self {
         let due = |is_held, until, most| rows.due_mails(Priority::Urgent, is_held, until, most);
         let count = |is_held, until| due(is_held, until, usize::MAX).len() as u64;

@@ -18,7 +18,9 @@ pub struct Findings {
 }
 
 impl Findings {
-    /// Sorts the failed probes of node `node` into an alarm and advice.
+    /// Turns the failed probes of the shop's DNS names into an alarm text and advice. A failure is
+    /// only advice if the probing member `node` may just be unable to reach the shop from inside
+    /// its network.
     pub(super) fn of(probes: &[NameProbe], names: &ShopNames, node: u64) -> Self {
         let sees_shop = names.reached.iter().any(|it| it.node == node)
             || probes.iter().flat_map(|it| &it.addresses).any(|it| it.best() == Reply::Shop);
@@ -50,8 +52,9 @@ impl Findings {
 }
 
 impl NameProbe {
-    /// Returns whether this node cannot tell if challenges would succeed: the only addresses that
-    /// fail are silent, and have never answered it.
+    /// Returns whether the name resolves, and each address either answers as this shop over HTTP,
+    /// or is silent and has never answered member `node`. Such silence does not show that an ACME
+    /// challenge would fail.
     pub fn is_inconclusive(&self, names: &ShopNames, node: u64) -> bool {
         let is_unknown = |it: &AddressProbe| {
             it.best() == Reply::Silent && !names.was_reached(node, &it.ip.to_string())

@@ -44,7 +44,9 @@ fn loopback_entries(file: &str, name: &str) -> BTreeSet<IpAddr> {
     file.lines().filter_map(entry).collect()
 }
 
-/// Replaces the `overrides` among the addresses that were `found` with what DNS says.
+/// Returns `found` with the addresses from `/etc/hosts` (`overrides`) replaced by those `in_dns`.
+/// If DNS only repeats the overrides, the shop's own `hosts` replace them instead. For a trial
+/// whose hosts are all loopback and that has no DNS records, returns `found` unchanged.
 fn without_overrides(
     found: BTreeSet<IpAddr>,
     overrides: &BTreeSet<IpAddr>,

@@ -54,7 +54,8 @@ impl Site {
         prober.probe(name, addresses_of(name, &member_addresses(node).await).await).await
     }
 
-    /// Returns whether `www.NAME` resolves, and only to addresses that `name` also has.
+    /// Returns whether `www.NAME` resolves, and only to addresses that `name` also has. Returns
+    /// `false` if `name` itself begins with `www.`.
     pub(super) async fn shares_hosts_with_www(node: &Node, name: &str) -> bool {
         let (hosts, www) = (member_addresses(node).await, format!("www.{name}"));
         let (own, of_www) = tokio::join!(addresses_of(name, &hosts), addresses_of(&www, &hosts));
@@ -67,7 +68,8 @@ async fn member_addresses(node: &Node) -> Vec<IpAddr> {
     members.iter().filter_map(|it| it.api.parse::<SocketAddr>().ok()).map(|it| it.ip()).collect()
 }
 
-/// Creates the list of names from this node's settings, unless it exists. Returns whether it exists now.
+/// Stores the cluster's initial list of the shop's DNS names from this node's settings, unless
+/// there is a list. Returns whether the list exists afterwards.
 pub async fn create_list(site: &Site, node: &Node) -> bool {
     if node.read(|rows| rows.get::<ShopNames>(())).is_ok_and(|it| it.is_some()) {
         return true;
@@ -78,7 +80,8 @@ pub async fn create_list(site: &Site, node: &Node) -> bool {
         && node.linearize().await.is_ok()
 }
 
-/// Probes all listed names, in their order.
+/// Checks whether each of the shop's DNS names leads to this shop, and returns the results in the
+/// list's order. The results are cached, and recent ones for the same names are reused.
 pub async fn probe_all(site: &Site, node: &Node, names: &ShopNames) -> Vec<NameProbe> {
     let (asked_at, mut latest) = (Instant::now(), site.latest.lock().await);
     if let Some((begun_at, probes)) = &*latest
@@ -93,8 +96,9 @@ pub async fn probe_all(site: &Site, node: &Node, names: &ShopNames) -> Vec<NameP
     probes
 }
 
-/// Probes all of the shop's DNS names for `doctor`, and stores a new fault so that the leader
-/// rechecks it at once. Returns `None` if there is nothing to probe, or on a timeout.
+/// Probes all of the shop's DNS names for `doctor`, and returns the findings. Stores newly reached
+/// addresses, and a new fault so that the leader rechecks it at once. On the leader, also clears a
+/// fault that is gone. Returns `None` if there is nothing to probe, or on a timeout.
 pub async fn check_now(site: &Site, node: &Node) -> Option<Findings> {
     let names =
         node.read(|rows| site.names(rows)).ok().flatten().filter(|_| is_active(site, node))?;
@@ -120,14 +124,17 @@ pub async fn check_now(site: &Site, node: &Node) -> Option<Findings> {
     Some(findings)
 }
 
-/// Returns whether this node should probe the names. A restored copy does not, because its names
-/// lead to the real shop.
+/// Returns whether this node should probe the shop's DNS names: it can answer ACME challenges, and
+/// certificate orders are not paused. They are paused in a restored copy, whose names lead to the
+/// real shop.
 fn is_active(site: &Site, node: &Node) -> bool {
     let is_paused = node.read(|rows| rows.get::<Acme>(()).is_some_and(|it| it.is_paused));
     site.thumbprint().is_some() && is_paused.is_ok_and(|it| !it)
 }
 
-/// Probes the names for as long as the node runs. Never returns.
+/// Periodically checks that the shop's DNS names lead to this shop, and stores newly reached
+/// addresses. The leader also stores a fault after repeated failures, and clears it on recovery.
+/// Never returns.
 pub(crate) async fn watch_names(site: Arc<Site>, node: Node) {
     let (mut probed_at, mut probed_for) = (Millis::default(), None);
     // Whether the previous probe has failed, and whether all members served at that time.

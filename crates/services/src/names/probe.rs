@@ -106,7 +106,8 @@ impl Prober {
     }
 }
 
-/// Classifies each response against the `expected` body, and returns the best result.
+/// Returns `Shop` if any response has the `expected` body, else `Other` if any is not a server
+/// error, and else `Silent`.
 fn best_reply(responses: &[Response<String>], expected: &str) -> Reply {
     let reply = |it: &Response<String>| match it.body() == expected {
         true => Reply::Shop,
@@ -117,7 +118,8 @@ fn best_reply(responses: &[Response<String>], expected: &str) -> Reply {
 }
 
 impl AddressProbe {
-    /// Returns the better of the HTTP reply and the HTTPS reply.
+    /// Returns the better of the HTTP and HTTPS results. An answer from this shop ranks above one
+    /// from another server, which ranks above silence.
     pub(super) fn best(&self) -> Reply {
         self.https.map_or(self.http, |it| it.max(self.http))
     }
@@ -171,8 +173,8 @@ impl NameProbe {
     }
 }
 
-/// Returns whether a node with the account of this thumbprint answers challenges for a name at an
-/// address.
+/// Requests a test ACME challenge for `name` from `address` over HTTP, and returns whether the
+/// answer is that of the ACME account with this `thumbprint`.
 pub async fn answers_challenges(name: &str, address: SocketAddr, thumbprint: &str) -> bool {
     let response = get(&format!("http://{name}{CHALLENGE_PATH}{TOKEN}"), address).await;
     response.is_some_and(|it| *it.body() == format!("{TOKEN}.{thumbprint}"))
@@ -201,7 +203,9 @@ async fn get(url: &str, address: SocketAddr) -> Option<Response<String>> {
     tokio::time::timeout(ANSWER_TIME, exchange(url, address)).await.ok()?.ok()
 }
 
-/// Sends a GET for a URL to this address. The error is `None` if the URL is invalid.
+/// Sends a `GET` for `url` to `address` without verifying its TLS certificate, and returns the
+/// response. An unreadable or oversized body becomes empty. The error is `None` if the URL is
+/// invalid.
 async fn exchange(
     url: &str,
     address: SocketAddr,

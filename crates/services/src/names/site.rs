@@ -59,15 +59,16 @@ impl Site {
         Self { options, ..Self::default() }
     }
 
-    /// Returns the shop's names in these rows. Before the list exists, they follow from the
-    /// settings. `None` if this node orders no certificates.
+    /// Returns the shop's stored list of DNS names, or a list with only the configured name if none
+    /// is stored yet. Returns `None` if this node does not use ACME.
     pub fn names(&self, rows: &ReadView) -> Option<Arc<ShopNames>> {
         let configured = self.options.name.as_ref()?;
         let single = || ShopNames::of_single(&rows.get::<Acme>(()).unwrap_or_default(), configured);
         Some(rows.get::<ShopNames>(()).unwrap_or_else(|| Arc::new(single())))
     }
 
-    /// Stores the list of names that redirects use, and the thumbprint with which challenges are answered.
+    /// Updates this node's in-memory copy of the shop's DNS names, which redirects use, and of the
+    /// account thumbprint with which it answers ACME challenges.
     pub(crate) fn serve(&self, names: &ShopNames, thumbprint: String) {
         let address = names.address().map(|it| it.name.clone());
         let all = names.all.iter().map(|it| it.name.clone());
@@ -80,8 +81,8 @@ impl Site {
         self.served.read().address.clone().or_else(|| self.options.name.clone())
     }
 
-    /// Returns the shop's URL, without a slash at the end. The settings decide until the shop is
-    /// renamed.
+    /// Returns the shop's public URL, without a slash at the end. It is the configured URL, if any,
+    /// unless the shop was renamed: then it is built from the new primary DNS name.
     pub fn url(&self) -> Option<String> {
         let renamed = self.address().filter(|it| Some(it) != self.options.name.as_ref());
         renamed.map(|name| self.url_of(&name)).or_else(|| self.options.url.clone())

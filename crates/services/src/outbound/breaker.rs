@@ -91,7 +91,8 @@ impl Default for Breaker {
 }
 
 impl Breaker {
-    /// A closed breaker whose first pause is this long.
+    /// Creates a closed circuit breaker, which permits attempts. After failures it blocks them for
+    /// a time that grows from `pause_min` to `PAUSE_MAX`.
     pub const fn pausing(pause_min: Duration) -> Self {
         Self::pausing_between(pause_min, PAUSE_MAX)
     }
@@ -103,7 +104,8 @@ impl Breaker {
     }
 
     /// Asks the circuit breaker to permit an attempt. The error is the time to wait before asking
-    /// again.
+    /// again. An open breaker whose pause is over becomes half-open, and permits only this one
+    /// trial.
     fn admit(&mut self, now: Instant) -> Result<Permit, Duration> {
         match self.phase {
             Phase::Open { until } if now < until => return Err(until - now),
@@ -151,7 +153,8 @@ impl Breaker {
         self.enter(Phase::Closed);
     }
 
-    /// Its state, for the console and the metrics.
+    /// Returns the circuit breaker's state, its count of consecutive failures and, if it is open,
+    /// the time until the next attempt. The console and the metrics show these.
     pub fn view(&self, now: Instant) -> BreakerView {
         let (state, retry_in) = match self.phase {
             Phase::Closed => (BreakerState::Closed, None),

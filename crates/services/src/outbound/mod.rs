@@ -183,7 +183,8 @@ impl Connection {
         Self::open_at(&resolve(url, allowed).await?, url, tls).await
     }
 
-    /// Connects to the host of a URL, but expects a certificate for this name there.
+    /// Connects to the URL's host, at any IP address. For HTTPS, verifies the certificate against
+    /// `name`, or against the URL's host if `name` is `None`.
     pub async fn open_as(
         url: &WebUrl,
         name: Option<&str>,
@@ -241,7 +242,8 @@ impl Connection {
     }
 }
 
-/// Returns the delay in a server's `Retry-After` header.
+/// Returns the delay in a `Retry-After` header, or `None` if the header is missing or not a number
+/// of seconds.
 pub fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     headers.get(header::RETRY_AFTER)?.to_str().ok()?.parse().ok().map(Duration::from_secs)
 }

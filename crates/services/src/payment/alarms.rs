@@ -26,8 +26,8 @@ pub fn review(rows: &ReadView, _: Millis) -> Option<String> {
     Some(format!("{payment} needs a decision ({review}){more}{remedy}"))
 }
 
-/// Returns English advice on resolving the review of a payment in the seller's other shop. Returns
-/// `None` if the order has no review, or there is no advice for it.
+/// Returns English advice for staff on an order whose payment in an external shop is flagged for
+/// review. Returns `None` if the payment is not flagged, or there is no advice for that reason.
 pub fn review_remedy(order: &Order) -> Option<String> {
     Locale::ENGLISH.lookup(&format!("word-remedy-{}", order.payment.extra.review?.as_str()), None)
 }

@@ -77,7 +77,9 @@ impl Account {
 }
 
 impl Providers {
-    /// Tests a sale against the other shop, and reports every fault that would keep buyers from paying.
+    /// Tests whether buyers could pay for a sale in the connected external shop, and reports each
+    /// problem. If `sale.makes_order` is set, this may create a test order there and remove or
+    /// close it again. Fails if no shop is connected, or it gives no usable answer.
     pub async fn test_checkout(&self, sale: &SampleSale) -> Result<CheckoutReport, TestFailure> {
         let link = self.link(Provider::External);
         let detail = "No other shop is set: run `firstcome connection set external`.".to_owned();
@@ -184,7 +186,8 @@ pub(crate) fn reference(order: &Order, provider: Provider) -> Option<&str> {
     capture.map(|it| it.provider_ref.as_str()).or_else(|| created?.reference.as_deref())
 }
 
-/// Returns whether a buyer is paying at the provider, or a call to it is still to be made.
+/// Returns whether the order still depends on `provider`: it awaits payment with that provider
+/// chosen, or its next pending call, such as a refund, goes there.
 pub(crate) fn is_open(order: &Order, provider: Provider) -> bool {
     let payment = &order.payment;
     let is_chosen = payment.method.as_ref().is_some_and(|it| it.provider == provider);

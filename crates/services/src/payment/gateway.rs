@@ -30,12 +30,14 @@ pub(super) type CallbackResponse<'a> = BoxFuture<'a, Result<Option<Callback>, Ca
 
 /// A payment provider, as one shop uses it.
 pub(super) trait Gateway: Send + Sync {
-    /// Returns why the provider would refuse this total, according to its documentation.
+    /// Returns why the provider would refuse this total, according to its documentation. `None`,
+    /// the default, means that no reason is known.
     fn refusal(&self, _total: Money) -> Option<Unpayable> {
         None
     }
 
-    /// Returns what the buyer's browser needs to pay.
+    /// Returns the data that the buyer's browser needs to pay for the order with this provider, or
+    /// `None` if there is none.
     fn checkout(&self, order: &Order) -> Option<Checkout>;
 
     /// Verifies a callback's signature. Returns `true` for a provider that does not sign callbacks.
@@ -56,17 +58,20 @@ pub(super) trait Gateway: Send + Sync {
     }
 
     /// Asks the provider whether this account has the payment with the given id. Without an id, it
-    /// looks up a dummy id, which still tests the key.
+    /// looks up a dummy id, which still tests the key. The default implementation returns `false`.
     fn has_payment<'a>(&'a self, _: &'a Permit<'a>, _name: Option<&'a str>) -> Response<'a, bool> {
         Box::pin(ready(Ok(false)))
     }
 
     /// Asks the provider whether it has canceled the payment object that [`Self::create`] made.
+    /// `_name` is the provider's id for it. The default implementation returns `false`.
     fn is_canceled<'a>(&'a self, _: &'a Permit<'a>, _name: &'a str) -> Response<'a, bool> {
         Box::pin(ready(Ok(false)))
     }
 
-    /// Creates the provider's object for a payment, if it needs one before the buyer can pay.
+    /// Creates the object that some providers need before the buyer can pay, such as a Stripe
+    /// `PaymentIntent`. `_email` is the address for the receipt. The default implementation fails
+    /// with `not_supported`.
     fn create<'a>(
         &'a self,
         _: &'a ProviderRequest<'a>,
@@ -81,12 +86,14 @@ pub(super) trait Gateway: Send + Sync {
     /// Reads the provider's full record of a payment.
     fn inspect<'a>(&'a self, request: &'a ProviderRequest<'a>) -> Response<'a, PaymentState>;
 
-    /// Releases an authorisation. Returns the charge if the money was captured after all.
+    /// Cancels the payment's uncaptured authorisation at the provider. Returns the charge if the
+    /// money was captured after all, and otherwise `None`. The default implementation does nothing.
     fn void<'a>(&'a self, _: &'a ProviderRequest<'a>) -> Response<'a, Option<Charge>> {
         Box::pin(ready(Ok(None)))
     }
 
-    /// Refunds the charge with this name, unless the provider already has that refund.
+    /// Asks the provider to pay `refund` back from the charge whose provider id is `name`, unless
+    /// the provider already has that refund.
     fn refund<'a>(
         &'a self,
         request: &'a ProviderRequest<'a>,
@@ -94,12 +101,14 @@ pub(super) trait Gateway: Send + Sync {
         refund: &'a RefundEntry,
     ) -> Response<'a, RefundResult>;
 
-    /// Lists our payments whose money moved in a period, keyed by the provider's names for them.
+    /// Fetches this shop's payments that moved money in a period, keyed by the provider's ids for
+    /// them. The default implementation returns an empty list.
     fn list<'a>(&'a self, _: &'a Permit<'a>, _: Range<Millis>) -> Response<'a, ChargeList> {
         Box::pin(ready(Ok(ChargeList::new())))
     }
 
-    /// Reads one listed payment; `None` if the provider took no money for us under that name.
+    /// Fetches the charge with the provider id `_name`, for reconciliation. Returns `None` if the
+    /// provider took no money for this shop under that id, and by default.
     fn charge_record<'a>(
         &'a self,
         _: &'a Permit<'a>,
@@ -161,8 +170,8 @@ impl ProviderRequest<'_> {
             || matches!(&self.effect.work, Work::Payment(call) if call.begun_at.is_some())
     }
 
-    /// Returns how much of a refund must still be requested, given the refunds that the charge
-    /// already has.
+    /// Returns the amount of `refund` to request from the provider, in minor units. It is 0 if
+    /// `charge` already has this refund, and otherwise capped at the charge's unrefunded balance.
     pub(super) fn left_of(&self, refund: &RefundEntry, charge: &Charge) -> i64 {
         // At level 1, all attempts to refund a capture share one id, so a failed one does not count
         // as made.

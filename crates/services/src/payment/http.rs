@@ -121,9 +121,10 @@ pub(super) struct Reply {
 }
 
 impl Reply {
-    /// Returns the error for a failure of the provider. The retry gets a new idempotency key only
-    /// if the provider would replay the failure: after a failed read, an earlier request with the
-    /// old key may still be running.
+    /// Returns the error for a server-side failure with an unknown outcome. Its code is
+    /// `server_error` if the request had an idempotency key, which makes the retry use a new key.
+    /// Otherwise it is `provider_error`, which keeps the key, because an earlier request with it
+    /// may still be running.
     pub(super) const fn failure(&self) -> CallError {
         unknown(if self.was_keyed { "server_error" } else { "provider_error" })
     }
@@ -143,7 +144,8 @@ const fn unknown(code: &'static str) -> CallError {
     CallError { code, kind: Failure::Unknown }
 }
 
-/// Retries a read-only request a few times.
+/// Runs the read-only request `ask`, and retries temporary failures with backoff, for at most
+/// `ASKED_MAX` attempts. A refusal or a configuration error is returned at once.
 pub(super) async fn with_retries<T, A>(ask: impl Fn() -> A) -> Result<T, CallError>
 where
     A: Future<Output = Result<T, CallError>>,
@@ -198,7 +200,8 @@ impl HttpClient {
     }
 
     /// Waits for the rate limiter, then sends a request to the provider. A 429 is an error, and
-    /// lowers the endpoint's rate.
+    /// lowers the endpoint's rate. Any other status is returned as a reply. Successes and a
+    /// rejected key are noted for the provider's incident reports.
     pub(super) async fn send(
         &self,
         permit: &Permit<'_>,

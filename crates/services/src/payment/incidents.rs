@@ -52,8 +52,9 @@ impl Notes {
     }
 }
 
-/// Returns the incidents that are still current. Those about an unexpected event or status expire
-/// sooner, because nothing signals their end.
+/// Returns the unexpired incidents of payment providers, each with the time of its last report.
+/// They expire after a day, but after an hour for an unexpected event or status, whose end nothing
+/// signals, and after five minutes for checkout faults that recur while a buyer waits.
 pub(super) fn current(rows: &ReadView, now: Millis) -> Vec<(Millis, IncidentReport)> {
     let mut all = rows.get::<Incidents>(()).map(|all| all.0.clone()).unwrap_or_default();
     all.retain(|(at, it)| {
@@ -87,7 +88,9 @@ pub(super) async fn record_notes(node: &Node, providers: &Providers) {
     }
 }
 
-/// Proposes an incident; `None` if the proposal must be retried.
+/// Logs a provider incident and stores it in the cluster, or clears it if the report has no code.
+/// Skips a report that changes nothing or was stored recently. Returns `None` if it failed and must
+/// be retried.
 async fn record(node: &Node, report: IncidentReport) -> Option<()> {
     let now = node.log_time();
     let (level, all) = node.read(|rows| (rows.level(), current(rows, now))).ok()?;
@@ -135,7 +138,8 @@ pub(super) fn sentence(IncidentReport { provider, subject, code }: &IncidentRepo
     }
 }
 
-/// Returns a provider's code in a form that is safe to store and to log.
+/// Reduces a provider's error code to at most 64 lower-case ASCII letters, digits and underscores,
+/// so that it is safe to store and to log. Returns `unknown` if nothing remains.
 pub(super) fn plain_code(code: &str) -> String {
     let plain = code.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '_');
     let plain: String = plain.take(64).collect();

@@ -193,7 +193,8 @@ impl Providers {
         &self.options
     }
 
-    /// Shortens the pauses after failures, for tests.
+    /// Replaces all circuit breakers with ones whose first pause after failures is `pause`, for
+    /// tests.
     #[doc(hidden)]
     #[must_use]
     pub fn pausing(mut self, pause: Duration) -> Self {
@@ -230,13 +231,14 @@ impl Providers {
         views.into_iter().max_by_key(badness).unwrap_or(views[0])
     }
 
-    /// Returns whether buyers can pay with this provider. Sandbox payments that have begun are
-    /// finished either way.
+    /// Returns whether buyers can start a payment with this provider: it is configured or, for the
+    /// sandbox, enabled. Disabling the sandbox does not stop payments that have begun.
     pub fn offers(&self, provider: Provider) -> bool {
         self.gateway(provider).is_some() && (provider != Provider::Sandbox || self.options.sandbox)
     }
 
-    /// Why a provider would refuse a total, as far as that is known without asking it.
+    /// Returns why the provider would refuse this amount or currency, without calling it. Returns
+    /// `None` if no reason is known.
     pub fn refusal(&self, provider: Provider, total: Money) -> Option<Unpayable> {
         if !provider.takes(total.amount, total.currency) {
             return Some(Unpayable::CurrencyNotSupported);
@@ -249,7 +251,8 @@ impl Providers {
         matches!(provider, Provider::Stripe)
     }
 
-    /// Returns what the browser needs to pay for an order in the way that its buyer chose.
+    /// Returns the data that the browser needs to pay with the order's chosen provider. Returns
+    /// `None` if no provider is chosen, or it is not configured or has no such data.
     pub fn checkout(&self, order: &Order) -> Option<Checkout> {
         self.gateway(order.payment.method.as_ref()?.provider)?.checkout(order)
     }

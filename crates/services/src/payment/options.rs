@@ -145,7 +145,8 @@ impl Default for PaymentOptions {
 }
 
 impl PaymentOptions {
-    /// Which setting is wrong or has no effect with the others, and what it needs.
+    /// Returns the key of the first payment setting that is invalid or lacks a setting that it
+    /// depends on, and the reason. Returns `None` if all are valid.
     pub fn contradiction(&self) -> Option<(&'static str, String)> {
         let (toss, stripe) = (&self.toss, &self.stripe);
         if self.external.url.is_empty() != self.external.secret_file.is_empty() {
@@ -181,7 +182,8 @@ pub(super) fn is_secret(key: &str) -> bool {
     is_kind(key, &["sk", "rk", "gsk", "whsec"])
 }
 
-/// Whether a key says that it is one of these kinds: `sk_live_...` at Stripe, `live_sk_...` at Toss.
+/// Returns whether either of an API key's first two underscore-separated parts is in `kinds`. Both
+/// are checked, because Stripe writes `sk_live_...` and Toss writes `live_sk_...`.
 pub(super) fn is_kind(key: &str, kinds: &[&str]) -> bool {
     key.trim().split('_').take(2).any(|part| kinds.contains(&part))
 }

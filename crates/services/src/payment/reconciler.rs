@@ -114,7 +114,9 @@ impl Reconciler {
         }
     }
 
-    /// The days from a restored point until `now` that were not compared since the restore.
+    /// Returns the days, from the restore point until `now`, whose payments have not been
+    /// reconciled with `provider` since the restore. Their number and age are capped. The list is
+    /// empty unless the shop is on hold after a restore.
     pub fn owed_after_restore(rows: &ReadView, provider: Provider, now: Millis) -> Vec<u32> {
         let Some(restored) = rows.get::<Restored>(()) else { return Vec::new() };
         let is_owed = |day: &u32| {
@@ -128,8 +130,9 @@ impl Reconciler {
         (first..=today).filter(is_owed).take(WANTED_MAX).collect()
     }
 
-    /// Days to compare now: those that staff asked for, those since a restore, and then those that
-    /// are over and have no report, newest first.
+    /// Returns the days whose payments must be reconciled with `provider`: those that staff
+    /// requested, those owed after a restore, and then recent past days without a final report,
+    /// newest first. The list is empty on a follower, or if the provider is not configured.
     fn due(&self, provider: Provider) -> Result<Vec<u32>, NodeFailure> {
         if !self.node.is_leader() || !self.providers.offers(provider) {
             return Ok(Vec::new());
@@ -235,7 +238,10 @@ impl Reconciler {
         Ok(found)
     }
 
-    /// Compares one charge with its order.
+    /// Compares the charge with the provider id `name` with the order of `payment`. Fetches the
+    /// charge unless `listed`, its entry in the provider's list, already agrees. Returns any
+    /// difference, the provider's amount and an action that would update the order, without
+    /// proposing it.
     async fn compare(
         &self,
         provider: Provider,
@@ -297,9 +303,9 @@ impl Reconciler {
         link.gateway()?.charge_record(&link.limiter.permit(CallKind::Check), name).await
     }
 
-    /// Returns whether the order has a capture whose reference the provider does not know: staff
-    /// may have entered a different one. That is reported, and the provider's charge may be the
-    /// same money.
+    /// Asks the provider about each of the order's unrefunded captures, and returns whether it does
+    /// not know one of them. Staff may have entered a wrong reference, so a charge that seems
+    /// unrecorded may be the same money.
     async fn has_other_name(
         &self,
         provider: Provider,

@@ -146,7 +146,8 @@ impl WebhookSender {
             || (url.is_encrypted && is_public(address))
     }
 
-    /// Sends a message, over the last connection if it still works.
+    /// Delivers a signed webhook message within a timeout, counts the attempt in the metrics, and
+    /// returns its result. Reuses `connection` if it still works, and otherwise opens a new one.
     pub async fn send(
         &self,
         connection: &mut Option<Connection>,

@@ -92,8 +92,9 @@ impl WebhookWorker {
         }
     }
 
-    /// Returns the webhooks that are ready for a delivery, including those with a round in
-    /// progress.
+    /// Returns the enabled webhooks whose next attempt is due, with their progress, even if a
+    /// delivery is running or no event waits. The list is empty on a follower, without the keys,
+    /// and while a restored shop is on hold.
     fn due(&self) -> Vec<(Arc<Webhook>, Arc<WebhookProgress>)> {
         if !runs_effects(&self.node) || !matches!(self.keyring.follow(), Ok(true)) {
             return Vec::new();
@@ -111,7 +112,9 @@ impl WebhookWorker {
         due.unwrap_or_default()
     }
 
-    /// Whether this node may still send, and nobody changed the webhook or had events sent again.
+    /// Returns whether a batch of deliveries may continue: this node still leads a shop that is not
+    /// on hold, and the stored webhook and its progress are unchanged, so nobody has edited it or
+    /// requested a replay.
     fn is_current(&self, webhook: &Webhook, progress: &WebhookProgress) -> bool {
         let id = webhook.id;
         let rows = self.node.read(|rows| {
@@ -121,8 +124,9 @@ impl WebhookWorker {
             && matches!(rows, Ok(Some(rows)) if rows == (webhook.row, progress.row))
     }
 
-    /// Sends the events after the position of a webhook until there are no more, one fails, or it
-    /// is time to report.
+    /// Delivers a webhook's pending events in order, until one fails, the batch's time is up, or
+    /// the webhook changes. Then stores the attempts and the new position in the cluster. Returns
+    /// early if there is nothing to deliver or store.
     async fn round(&self, webhook: &Webhook, progress: &WebhookProgress) {
         let mut report = WebhookReport {
             id: webhook.id,

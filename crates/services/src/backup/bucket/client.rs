@@ -51,8 +51,9 @@ impl Client {
         Self { attempts_max: 1, ..Self::new() }
     }
 
-    /// Sends a request until `read` finds its result in a response, it is refused, or it has failed too
-    /// often. Status 200 proves nothing: S3 may send it first, and then an error or nothing.
+    /// Sends an S3 request, and returns what `read` extracts from the response. Retries temporary
+    /// failures with backoff, up to a limit. It also retries if `read` returns `None`, because S3
+    /// may send status 200 and then an error or nothing.
     pub(super) async fn send<'a, A: S3Action<'a>, T>(
         &self,
         mut action: A,

@@ -157,7 +157,8 @@ impl fmt::Debug for Bucket {
     }
 }
 
-/// The bucket and the folder that a URL names.
+/// Parses a URL of the form `SCHEME://SERVER/BUCKET/FOLDER` into the S3 bucket and the folder's key
+/// prefix, which may be empty. Returns `None` if the URL is invalid.
 fn locate(url: &str, region: &str) -> Option<(rusty_s3::Bucket, String)> {
     WebUrl::parse(url).filter(|_| !url.contains(['?', '#', '%']))?;
     let (scheme, rest) = url.split_once("://")?;

@@ -63,7 +63,7 @@ pub(super) struct State {
 type Reply = Response<Full<Bytes>>;
 type Query = BTreeMap<String, String>;
 
-/// Starts a server, and returns the URL of its bucket.
+/// Starts a fake S3 server on a free loopback port, and returns the URL of its bucket.
 pub(super) async fn start(state: Arc<Mutex<State>>) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/shop", listener.local_addr().unwrap());

@@ -69,7 +69,8 @@ impl HttpsClient {
         tls.map(|tls| Self { tls }).ok_or(IssuerError::NoAuthorities)
     }
 
-    /// Fetches what is at `url`; from a private network only if that is allowed.
+    /// Downloads the key set at `url` within a timeout. Private IP addresses are refused unless
+    /// `private` is true.
     pub(super) async fn get(&self, url: &JwksUrl, private: bool) -> Result<Bytes, FetchError> {
         let fetched = tokio::time::timeout(FETCH_TIME, self.exchange(url, private)).await;
         fetched.map_err(|_| FetchError::Timeout)?

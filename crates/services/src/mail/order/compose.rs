@@ -219,16 +219,19 @@ fn reinstated(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     Some("mail-order-reinstated-subject")
 }
 
-/// Writes prices, deadline and link; `None` once the order no longer waits for payment.
+/// Appends an unpaid order's prices, what the buyer must do by when, and a button to the order.
+/// `deadline` is the message id of the sentence with the payment deadline. Returns `None` if the
+/// order no longer waits for payment.
 fn ask_for_payment(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<()> {
     let link = say_next_step(w, order, deadline)?;
     w.link(link);
     Some(())
 }
 
-/// Asks for payment, and also confirms the address, the delivery time and the legal texts. Any mail
-/// that confirms a binding but unpaid order uses this, so a buyer may get it more than once.
-/// Returns `None` if the order no longer waits for payment.
+/// Appends a request for payment, the address, the delivery time and the legal texts. Every mail
+/// that confirms a binding but unpaid order uses this, so a buyer may get them more than once.
+/// `deadline` is the message id of the sentence with the payment deadline. Returns `None` if the
+/// order no longer waits for payment.
 fn confirm_unpaid(w: &mut Writer<'_>, facts: &OrderFacts, deadline: &str) -> Option<()> {
     let (order, profile) = (&facts.order, &facts.shop.profile);
     let link = say_next_step(w, order, deadline)?;
@@ -243,8 +246,9 @@ fn confirm_unpaid(w: &mut Writer<'_>, facts: &OrderFacts, deadline: &str) -> Opt
     Some(())
 }
 
-/// Writes the prices of an unpaid order, and what its buyer has to do by when. Returns the message id for the
-/// link that ends the mail, or `None` if the order no longer waits for payment.
+/// Writes the prices of an unpaid order, and what its buyer has to do by when. Returns the message
+/// id for the link that ends the mail, or `None` if the order no longer waits for payment.
+/// `deadline` is the message id of the sentence with the payment deadline.
 fn say_next_step(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<&'static str> {
     let pay_by = order.pay_by.filter(|_| order.status == Status::PaymentPending)?;
     w.prices();

@@ -70,7 +70,9 @@ pub(super) struct OrderFacts {
 }
 
 impl OrderFacts {
-    /// Reads an order, with all extensions of its payment deadline applied.
+    /// Collects the data for an order's mail: the order with its deadline extensions applied, its
+    /// products and the shop. The address and signature are left unset. Returns `None` if there is
+    /// no such order.
     pub(super) fn read(rows: &impl View, id: OrderId) -> Option<Self> {
         let order = rows.get::<Order>(id)?;
         let extended = lazy::extended(rows, &order);
@@ -104,12 +106,14 @@ impl OrderFacts {
     }
 }
 
-/// Returns the order's number, or its id if it was placed at level 1.
+/// Returns the order's number as text, or its id if it has no number, as for orders placed at
+/// feature level 1.
 pub(super) fn name_of(order: &Order) -> String {
     order.number().map_or_else(|| order.id.to_string(), |number| number.to_string())
 }
 
-/// Returns the order's stage, ignoring a return that is only requested.
+/// Returns the order's status, when it began, when its timer is due, and whether a timer may have
+/// set it. While a return is requested, these are the values from before that request.
 fn stage(order: &Order) -> BeforeReturn {
     let Order { status, entered_at, due_at, .. } = *order;
     let stage = BeforeReturn { status, entered_at, due_at, is_assumed: order.extra.is_assumed };

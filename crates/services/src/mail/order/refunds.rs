@@ -7,8 +7,9 @@ use firstcome_domain::payment::refunds::listed;
 
 use super::writer::Writer;
 
-/// Describes a refund that did not end its order; `None` if it failed and has since been made up
-/// for.
+/// Appends the amount, status, reason and items of the refund `id`, which did not end its order.
+/// Returns `None` and writes nothing if the refund is unknown, or has failed but no money is owed
+/// any more.
 pub(super) fn write_partial(w: &mut Writer<'_>, order: &Order, id: RefundId) -> Option<()> {
     let refund = order.payment.extra.refunds.iter().find(|refund| refund.id == id)?;
     let state = match refund.status {
@@ -29,7 +30,8 @@ pub(super) fn write_partial(w: &mut Writer<'_>, order: &Order, id: RefundId) -> 
     Some(())
 }
 
-/// Writes what becomes of the money of an order that has ended.
+/// Appends the payment summary to the mail about an ended order: the amounts that are refunded,
+/// pending or still owed, or else that no payment was recorded.
 pub(super) fn write_final(w: &mut Writer<'_>, order: &Order) {
     if order.payment.captures.is_empty() {
         w.say(match (order.payment.status, order.status) {

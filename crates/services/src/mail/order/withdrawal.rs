@@ -8,7 +8,7 @@ use super::refunds;
 use super::writer::Writer;
 
 /// Writes the mail that acknowledges a buyer's withdrawal: what was declared, when, and its effect
-/// on the order.
+/// on the order. `name` is the name with which the buyer signed it.
 pub(super) fn acknowledge(w: &mut Writer<'_>, order: &Order, statement: &Withdrawal, name: &str) {
     w.say_exact_time("mail-withdrawal-received", statement.at);
     w.say_with("mail-withdrawal-statement", "name", name);

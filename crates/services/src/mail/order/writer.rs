@@ -67,14 +67,16 @@ impl<'a> Writer<'a> {
         self.say_with(id, "span", &self.locale.span(span_ms / 1_000));
     }
 
-    /// Adds lines under a heading, if there are any.
+    /// Appends a list of `lines` under the translated message `heading`. Does nothing if `lines` is
+    /// empty.
     pub(super) fn list(&mut self, heading: &str, lines: Vec<String>) {
         if !lines.is_empty() {
             self.body.push(Block::List { heading: self.message(heading, None), lines });
         }
     }
 
-    /// Adds the order lines for which `units` is not zero.
+    /// Appends the order's items under the translated message `heading`, each with the quantity
+    /// that `units` returns. Lines with a quantity of zero are omitted, and so is an empty list.
     pub(super) fn items(&mut self, heading: &str, units: impl Fn(&Line) -> u32) {
         let lines = self.order.lines.iter().filter(|line| units(line) > 0);
         let items: Vec<_> = lines.map(|line| self.item(line, units(line))).collect();
@@ -83,7 +85,8 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Adds what is left of the order, unless the mail has shown items already.
+    /// Appends the order's items with their remaining quantities, unless the mail already has a
+    /// list of items or prices.
     pub(super) fn items_if_none(&mut self) {
         if !self.body.iter().any(|it| matches!(it, Block::Items { .. } | Block::Prices { .. })) {
             self.items("mail-order-items", Line::units_left);
@@ -175,7 +178,8 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Adds where a return goes: to the seller's address, if the profile has one.
+    /// Appends the seller's postal address for returns, or a general request to send the items back
+    /// if the shop has no address.
     pub(super) fn return_address(&mut self) {
         match self.shop.postal_address() {
             Some(lines) => self.list("mail-order-return-send-to", lines),
@@ -188,7 +192,8 @@ impl<'a> Writer<'a> {
         self.body.insert(0, Block::Banner(self.message(id, None)));
     }
 
-    /// Adds the carrier and the tracking number, as far as they are known.
+    /// Appends the carrier, the tracking number and a button to the tracking page, each if it is
+    /// known.
     pub(super) fn tracking(&mut self) {
         let order = self.order;
         if let Some(carrier) = &order.extra.carrier {
@@ -204,7 +209,8 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Adds a button to the order's page, if the shop's address is known.
+    /// Appends a button to the order's page, if the shop's URL is known. `label` is the message id
+    /// of its text.
     pub(super) fn link(&mut self, label: &str) {
         self.body.extend(self.shop.button(self.message(label, None), Page::Order(self.order.id)));
     }

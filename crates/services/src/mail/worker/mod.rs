@@ -129,7 +129,9 @@ impl MailWorker {
         }
     }
 
-    /// Returns the mails to start now, in addition to the `in_flight` ones that are being sent.
+    /// Selects the due mails to send next, by priority and as far as the mailer has capacity beyond
+    /// the `in_flight` sends. Skips the mails in `taken`. Bulk mails need `may_send_bulk`, and use
+    /// up rate limit slots. While a restored shop is on hold, only alarm mails are selected.
     fn due(
         &self,
         taken: &BTreeSet<EffectId>,
@@ -314,7 +316,8 @@ fn retry(code: &str, wait_ms: i64) -> Next {
     Next::Report(Attempt::Retry { wait_ms, code: code.to_owned() })
 }
 
-/// Returns the backoff of a mail that was deferred for a reason specific to it.
+/// Returns the milliseconds to wait before retrying a mail that failed for a reason specific to it.
+/// The wait grows with its attempts, and has a lower cap for urgent mail.
 fn backoff_ms(effect: &Effect) -> i64 {
     let wait = wait_ms(effect.attempts);
     if effect.priority() == Some(Priority::Urgent) { wait.min(SHORT_WAIT_MAX_MS) } else { wait }

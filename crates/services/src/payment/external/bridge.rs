@@ -52,7 +52,9 @@ impl Bridge {
         signing::is_valid(&self.secret, headers, body, now)
     }
 
-    /// Performs a call about a payment link at the bridge, and returns the state of its order.
+    /// Asks the bridge to open, close, flag, release or read the external order of a payment link,
+    /// as `request.call` says, and returns that order's state. With `stays_open_for_transfer`, an
+    /// order that awaits a bank transfer is not closed.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
         // The buyer may have chosen a bank transfer, whose money is still on its way. So the order
         // is read first, and closed only if it is plainly open.
@@ -71,7 +73,9 @@ impl Bridge {
         self.send_action(action, request).await
     }
 
-    /// Sends one action about a payment link to the bridge, and parses the response.
+    /// Posts `action`, such as `open` or `read`, for a payment link to the bridge, and returns the
+    /// external order's state and payment URL. A 422 gives `Answer::NONE`, unless the order is
+    /// known to exist. Unexpected responses are recorded as incidents.
     async fn send_action(
         &self,
         action: &str,
@@ -132,8 +136,9 @@ impl Bridge {
         }
     }
 
-    /// Runs the checkout test, and reports what would keep buyers from paying for the sale. Only a
-    /// test order can show whether the bridge knows the SKUs.
+    /// Checks the bridge's connection and that each item has a SKU, and reports what would keep
+    /// buyers from paying. If all is well and `sale.makes_order` is set, also creates and closes a
+    /// test order, since only that shows whether the bridge knows the SKUs.
     pub(super) async fn test_sale(
         &self,
         permit: &Permit<'_>,

@@ -101,8 +101,8 @@ impl OtherShop {
         }
     }
 
-    /// Performs a call about a payment link in the other shop, and records whether the shop was
-    /// reachable.
+    /// Creates, reads or changes a payment link's order in the external shop, as `request.call`
+    /// says, and returns that order's state. Also records whether the shop was reachable.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
         let answer = match &self.driver {
             Driver::WooCommerce(it) => it.ask(request).await,
@@ -117,7 +117,8 @@ impl OtherShop {
         if matches!(self.driver, Driver::Bridge(_)) { 15_000 } else { 60_000 }
     }
 
-    /// Runs the checkout test with the driver of the connected shop.
+    /// Reports what would keep buyers from paying for the sale in the external shop. If
+    /// `sale.makes_order` is set, this may create a test order there and remove or close it again.
     pub(super) async fn test_sale(
         &self,
         permit: &Permit<'_>,

@@ -74,8 +74,10 @@ impl Limiter {
         }
     }
 
-    /// How many more calls of a kind may start now. Background calls get half of the concurrency
-    /// together, and a quarter each. Few calls wait for a turn: the rest stay in the rows.
+    /// Returns how many more provider calls of this kind may start now. Background calls, for which
+    /// no buyer waits, may use half of the concurrency limit in total and a quarter per kind. The
+    /// number of started calls that still wait for the rate limit is capped too, so that a backlog
+    /// stays in the stored queue.
     pub(super) fn room(&self, kind: CallKind) -> usize {
         let running = |counts: &dyn Fn(CallKind) -> bool| -> usize {
             let kinds = CallKind::ALL.into_iter().filter(|it| counts(*it));
@@ -93,7 +95,8 @@ impl Limiter {
         room.min(together).min(concurrency.div_ceil(4).saturating_sub(running(&|it| it == kind)))
     }
 
-    /// Counts a call as started, whether or not there is [room](Self::room).
+    /// Returns a permit that counts a provider call as running until it is dropped. Always
+    /// succeeds, even if the limiter has no [room](Self::room).
     pub(super) fn permit(&self, kind: CallKind) -> Permit<'_> {
         self.running[index(kind)].fetch_add(1, Relaxed);
         self.unsent[index(kind)].fetch_add(1, Relaxed);
@@ -113,7 +116,8 @@ impl Limiter {
 }
 
 impl Permit<'_> {
-    /// Waits until the endpoint's and the provider's rate limits both allow a request.
+    /// Waits until the endpoint's and the provider's rate limits both allow a request, and counts
+    /// one request against each.
     pub(super) async fn turn(&self, endpoint: &'static str) {
         let is_urgent = is_urgent(self.kind);
         self.limiter.gate(endpoint).pass(is_urgent).await;

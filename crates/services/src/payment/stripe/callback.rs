@@ -23,7 +23,9 @@ const TOLERANCE_SECONDS: u64 = 300;
 const MISMATCHES_MIN: u32 = 3;
 
 impl Stripe {
-    /// Checks a signature, and notes an incident when signatures keep failing.
+    /// Returns whether the `Stripe-Signature` `header` is recent and valid for `body` under an
+    /// unexpired webhook secret. Repeated mismatches record an incident, and a valid signature
+    /// clears it.
     pub(super) fn verify(&self, header: &str, body: &[u8], now: Millis) -> bool {
         let secrets = self.webhook_secrets.iter().filter(|(until, _)| now < *until);
         let is_right = is_signed(header, body, secrets.map(|(_, it)| it.as_bytes()), now);
@@ -40,7 +42,8 @@ impl Stripe {
         is_right
     }
 
-    /// Reads a snapshot event, which has its object, or a thin one, whose object is fetched.
+    /// Parses a Stripe webhook event into a payment update, or `None` if the event is irrelevant.
+    /// If the event has only its object's id (a thin event), fetches the object from Stripe.
     pub(super) async fn read_event(
         &self,
         limiter: &Limiter,
@@ -93,8 +96,9 @@ fn resource_of(kind: &str) -> Option<&'static str> {
     })
 }
 
-/// What an event says about a payment. The shape of an event follows the API version of the webhook
-/// endpoint, not ours, so one that cannot be read in full still counts as a change.
+/// Maps a Stripe event's type and object to the payment change that it reports, or `None` if it is
+/// irrelevant. An unreadable refund or dispute gives `Claim::Changed`, because events follow the
+/// API version of the webhook endpoint, not ours.
 fn claim_of(kind: &str, object: &Value) -> Option<Claim> {
     Some(match kind {
         "payment_intent.amount_capturable_updated" if object["status"] == "requires_capture" => {
@@ -117,7 +121,8 @@ fn claim_of(kind: &str, object: &Value) -> Option<Claim> {
     })
 }
 
-/// Checks `t=SECONDS,v1=HEX,...`: one of the signatures must be that of `SECONDS.BODY` with one of the
+/// Verifies a Stripe signature header, `t=SECONDS,v1=HEX,...`. Returns whether its time is within
+/// `TOLERANCE_SECONDS` of `now`, and one signature is the HMAC of `SECONDS.BODY` under one of the
 /// secrets.
 fn is_signed<'s>(
     header: &str,

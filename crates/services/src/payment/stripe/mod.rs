@@ -425,8 +425,9 @@ impl Stripe {
         }
     }
 
-    /// The money that an intent took, with its refunds and its dispute. The intent does not show
-    /// refunds that failed, so the caller says whether there may be any.
+    /// Returns the charge that a payment intent has captured, fetching its refunds and dispute from
+    /// Stripe, or `None` if nothing was captured. `may_have_refunds` fetches refunds even if the
+    /// intent shows none, because it omits failed ones.
     async fn charge(
         &self,
         permit: &Permit<'_>,
@@ -460,7 +461,8 @@ impl Stripe {
         Ok(Some(charge))
     }
 
-    /// Visits all objects of a list. The visitor returns the id of each.
+    /// Fetches all pages of the Stripe list at path `list`, and calls `visit` with each object.
+    /// `visit` must return the object's id, which is the cursor for the next page.
     async fn each<T: DeserializeOwned>(
         &self,
         permit: &Permit<'_>,
@@ -559,7 +561,8 @@ fn declined(error: &ApiError) -> Progress {
     Progress::declined(code.filter(|it| DECLINED.contains(it)).unwrap_or("card_declined"), false)
 }
 
-/// The query for what was created in a period.
+/// Builds the query string that lists the Stripe objects created in `period`, 100 per page, with
+/// the field `expand` expanded.
 fn created_in(period: &Range<Millis>, expand: &str) -> String {
     let seconds = |at: Millis| at.get().div_euclid(1000).to_string();
     Serializer::for_suffix("?".to_owned(), 1)

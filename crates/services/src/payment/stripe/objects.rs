@@ -84,7 +84,8 @@ pub(super) struct ApiError {
     pub(super) param: Option<String>,
 }
 
-/// The payment of ours that an object's metadata names.
+/// Parses this shop's `payment_id` from a Stripe object's metadata. Returns `None` if it is missing
+/// or invalid.
 pub(super) fn payment_in(metadata: &Metadata) -> Option<PaymentId> {
     metadata.as_ref()?.get("payment_id")?.parse().ok()
 }

@@ -359,7 +359,8 @@ impl Toss {
     }
 }
 
-/// The payment key that the buyer's browser brought.
+/// Returns the Toss payment key that the buyer's browser submitted for the order. Returns `None` if
+/// there is none, or the order uses another provider.
 fn chosen(order: &Order) -> Option<&str> {
     let method = order.payment.method.as_ref().filter(|it| it.provider == Provider::Toss);
     method?.reference.as_deref()

@@ -77,8 +77,10 @@ pub fn attempt_of(order_id: &str) -> Option<(PaymentId, u32)> {
 }
 
 impl Payment {
-    /// The money that was taken, with its refunds. The amounts count, not the status: a whole refund
-    /// may be `PARTIAL_CANCELED`.
+    /// Converts a Toss payment to a charge with its refunds, or `None` if its status shows that no
+    /// money was taken. Refunds follow the amounts, because a full refund may have the status
+    /// `PARTIAL_CANCELED`. Money missing from the balance without a listed cancellation becomes one
+    /// more refund.
     pub(super) fn charge(&self) -> Option<Charge> {
         if !matches!(self.status.as_str(), "DONE" | "CANCELED" | "PARTIAL_CANCELED") {
             return None;

@@ -188,8 +188,9 @@ impl ProviderCall<'_> {
         })
     }
 
-    /// Fetches the provider's full record of the payment, and returns what to record from it.
-    /// `news` is set for a requested check, such as after a webhook, whose start is logged first.
+    /// Fetches the provider's full record of the payment, and returns what to record from it. An
+    /// authorized two-phase payment is reported to the cluster at once. `news` is set for a
+    /// requested check, such as after a webhook, whose start is first committed to the log.
     async fn check(&self, news: Option<Revision>) -> Result<Next, CallError> {
         let request = self.request();
         let inspected = self.gateway()?.inspect(&request);
@@ -345,10 +346,10 @@ impl ProviderCall<'_> {
         }
     }
 
-    /// Returns how long a refund waits for its next try, if the failure of this one must not be
-    /// recorded. Recording it would change the idempotency key, which is derived from the number of
-    /// attempts, while the old request may still be running. A provider could then make a partial
-    /// refund twice, because the balance allows it.
+    /// Returns how long to wait before retrying a failed refund without recording the failure, or
+    /// `None` if the failure can be recorded normally. Recording is unsafe when it would change the
+    /// idempotency key while the old request may still be running, because the provider could then
+    /// make a partial refund twice.
     fn wait_to_keep_key(&self, error: &CallError) -> Option<Duration> {
         let is_refund = self.wanted.call.kind() == CallKind::Refund;
         let wait = match error.kind {
@@ -393,8 +394,9 @@ impl ProviderCall<'_> {
         self.repeat_after(wait_ms, code).await;
     }
 
-    /// Schedules the same call again. Below level 5 the report cannot name its call, so it may delay
-    /// another call that the order needs by the time the report is decided.
+    /// Records this attempt with the reason `code`, and schedules the same provider call again in
+    /// `wait_ms`. Below feature level 5 the record does not identify the call, so it may delay a
+    /// different call that the order needs by then.
     pub(super) async fn repeat_after(&self, wait_ms: i64, code: &str) {
         let (call, code) = (self.wanted.call, code.to_owned());
         let attempt = if self.compares_states() {
@@ -431,7 +433,8 @@ impl ProviderCall<'_> {
         self.propose(Action::EffectReport(EffectReport { id, attempts, attempt })).await
     }
 
-    /// Returns whether the order, as it is now, needs this very call.
+    /// Returns whether this provider call is still the next one that `order` needs, and the order's
+    /// next refund is unchanged since the call was prepared.
     fn is_wanted_by(&self, order: &Order) -> bool {
         order.payment.next_call() == Some(self.wanted.call)
             && refunds::next_to_send(order) == refunds::next_to_send(&self.order)
@@ -453,7 +456,9 @@ impl ProviderCall<'_> {
         })
     }
 
-    /// Proposes what a provider said. If the proposal fails, the provider is asked again.
+    /// Proposes `action` to the cluster, and returns its outcome. If the proposal fails, logs a
+    /// warning and returns `None`; the provider call then stays due, and the worker repeats it
+    /// later.
     async fn propose(&self, action: Action) -> Option<Outcome> {
         let name = action.name();
         let reply = self.node.propose(Command::by_node(action)).await;
@@ -484,7 +489,8 @@ async fn observed<T>(call: Response<'_, T>) -> Result<T, CallError> {
     answer
 }
 
-/// Returns what a result says about the provider. A decline is an answer like any other.
+/// Maps a call's result to a verdict on the provider's health, for the circuit breaker. A decline
+/// or refusal counts as working. A rate limit or `Next::Nothing` counts as unknown.
 const fn verdict(result: &Result<Next, CallError>) -> Verdict {
     match result {
         Ok(Next::Nothing) | Err(CallError { kind: Failure::Busy(_), .. }) => Verdict::Unknown,

@@ -26,8 +26,9 @@ const URL_BYTES_MAX: usize = 2_000;
 const NOT_READY: CallError = CallError::refused("not_ready");
 
 impl ProviderCall<'_> {
-    /// Performs `call` on the order's payment link `number` in the other shop, and returns what to
-    /// propose as its result.
+    /// Creates, reads or changes the external shop's order for the payment link `number`, as `call`
+    /// says, and returns the report to propose. A poll that finds no change schedules the next poll
+    /// instead. A wrong total records an incident, and makes the same cart fail for a while.
     pub(super) async fn link(&self, number: u32, call: LinkCall) -> Result<Next, CallError> {
         let shop = self
             .other_shop
@@ -123,7 +124,8 @@ impl ProviderCall<'_> {
                 || (has_right_review && (has_same_total || seen.state == LinkState::Closed)))
     }
 
-    /// Returns whether the cluster's feature level has `Feature::ComparedStates`.
+    /// Returns whether the cluster's feature level has `Feature::ComparedStates`, which compares an
+    /// order's state and total with those in the external shop to find mismatches.
     pub(super) fn compares_states(&self) -> bool {
         self.node.read(View::level).is_ok_and(|level| level.has(Feature::ComparedStates))
     }

@@ -91,7 +91,9 @@ impl PaymentWorker {
         }
     }
 
-    /// The calls that are due and that their providers have room for, the most urgent kind first.
+    /// Selects the due provider calls that the limits allow, most urgent kind first, takes their
+    /// permits and adds them to `in_flight`. Returns them for the caller to run. The list is empty
+    /// on a follower, and while a restored shop is on hold.
     fn admit(&self, in_flight: &mut InFlight) -> Vec<ProviderCall<'_>> {
         let mut admitted = Vec::new();
         if !runs_effects(&self.node) {

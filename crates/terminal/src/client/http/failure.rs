@@ -29,7 +29,8 @@ impl Client {
     }
 }
 
-/// Why a node cannot be reached, and what to do about it.
+/// Formats a connection error as a message that tells the user why the node at the URL `node`
+/// cannot be reached, and what to do about it.
 pub(super) fn unreachable(node: &str, error: &(dyn std::error::Error + 'static)) -> String {
     if let Some(wrong) = tls_error(error) {
         if is_certificate_rejected(error) {
@@ -93,8 +94,9 @@ fn tls_error<'e>(error: &'e (dyn std::error::Error + 'static)) -> Option<&'e rus
     }
 }
 
-/// Whether the other end refused the client's certificate. TLS 1.3 tells that only after the request
-/// was sent, but nobody has read it.
+/// Returns whether the error is a TLS alert that the client's certificate is missing or rejected.
+/// With TLS 1.3 that alert arrives after the request was sent, but the server has not read the
+/// request.
 pub(super) fn is_certificate_rejected(error: &(dyn std::error::Error + 'static)) -> bool {
     use AlertDescription::{BadCertificate, CertificateExpired, CertificateRequired, UnknownCA};
     let Some(rustls::Error::AlertReceived(alert)) = tls_error(error) else { return false };

@@ -90,7 +90,7 @@ impl Response {
             .map_err(|error| lost(self.is_write, &format!("unexpected response ({error})")))
     }
 
-    /// Like [`Self::parse`], but `None` for an error response.
+    /// Deserializes the body of a successful response. Returns `None` if the status is not 2xx.
     pub fn parse_success<T: DeserializeOwned>(&self) -> Result<Option<T>, ExitError> {
         self.status.is_success().then(|| self.parse()).transpose()
     }
@@ -106,7 +106,8 @@ impl Response {
         ProblemBody::deserialize(&self.body).is_ok_and(|problem| problem.code == code)
     }
 
-    /// Returns the error for a response that is not successful.
+    /// Converts an unsuccessful response to a CLI error, adding any `Retry-After` and hints about
+    /// common causes.
     pub fn refusal(&self) -> ExitError {
         let mut stop = refusal(self.status, &self.body);
         if let Some(seconds) = self.headers.get(RETRY_AFTER).and_then(|it| it.to_str().ok()) {
@@ -137,7 +138,8 @@ fn is_new_route(Call { operation, .. }: &Call) -> bool {
 }
 
 impl Client {
-    /// Returns a client of the node at `url`, with an access token if given.
+    /// Returns a client of the node at `url`, with an access token if given. `limit` is the request
+    /// timeout.
     pub fn new(url: &str, token: Option<String>, limit: Duration) -> anyhow::Result<Self> {
         Self::trusting(&ClientTls::default(), &[url.to_owned()], token, limit)
     }
@@ -220,7 +222,9 @@ impl Client {
         self.nodes.get(1..).unwrap_or_default()
     }
 
-    /// Returns a client with the token of a new user in `role`, for the node at `host:port`.
+    /// Creates a client for the node at `address` (`host:port`), with a 24-hour token that `keys`
+    /// signs for a fresh user id in `role`. It uses HTTPS if `tls` is given. `limit` is the request
+    /// timeout.
     pub fn as_new_user(
         address: &str,
         tls: Option<&ClientTls>,
@@ -235,8 +239,10 @@ impl Client {
         }
     }
 
-    /// Sends a request and returns any response. Without a response it fails: with exit code 1 if
-    /// nothing was changed, with 2 if the request may have been executed.
+    /// Sends a request, and returns the response whatever its status. If the request would
+    /// intervene in a draw and the client is set to ask, prompts the user and resends it. Without a
+    /// response it fails: with exit code 1 if nothing was changed, with 2 if the request may have
+    /// been executed.
     pub async fn send(&self, request: impl Into<Call>) -> anyhow::Result<Response> {
         let mut request = keyed(request);
         request.refuses_interventions =
@@ -249,7 +255,9 @@ impl Client {
         self.send_renewing(&Call { refuses_interventions: false, ..request }).await
     }
 
-    /// Sends a request, and again with a new access token if that of its session has expired.
+    /// Sends a request. On a 401 with a login session, renews the session's tokens and resends it.
+    /// If renewal fails, or an outage keeps the node from checking the session, it may fall back to
+    /// a token signed with the master key.
     async fn send_renewing(&self, request: &Call) -> anyhow::Result<Response> {
         let Some(session) = &self.session else {
             return self.send_as(request, self.token.as_deref(), None).await;
@@ -309,14 +317,16 @@ impl Client {
         timed.unwrap_or_else(|_| Err(self.late(is_write).into()))
     }
 
-    /// The error for a response that took longer than the limit.
+    /// Builds the error for a request that timed out. With `is_write`, it warns that the request
+    /// may have been executed.
     fn late(&self, is_write: bool) -> ExitError {
         let limit = format_duration(self.limit);
         lost(is_write, &format!("no response in time (the limit is {limit}; --timeout raises it)"))
     }
 
     /// Sends a request to the node that answered last, and tries the others in turn if it cannot be
-    /// reached.
+    /// reached. Remembers the node that answers. If `of` names the token's session, nodes outside
+    /// that session's cluster are skipped.
     async fn send_with_failover(
         &self,
         request: &Call,
@@ -382,7 +392,7 @@ impl Client {
     }
 
     /// Streams the body of a response to `take`, chunk by chunk, and fails if it is cut off.
-    /// Returns the revision at which the node read the data.
+    /// Returns the revision at which the node read the data, if the response states it.
     pub async fn download(
         &self,
         request: Request<Document>,
@@ -424,8 +434,9 @@ impl Client {
         Ok(revision)
     }
 
-    /// Sends a write with one idempotency key until it succeeds; retries server errors, because a
-    /// new cluster may still be electing its leader.
+    /// Sends a write, and returns its parsed response. Retries 5xx responses with the same
+    /// idempotency key until the client's timeout, because a new cluster may still be electing its
+    /// leader. Any other failure is returned at once.
     pub async fn retry<T: DeserializeOwned>(&self, request: Request<T>) -> anyhow::Result<T> {
         let request = keyed(request);
         let deadline = Instant::now() + self.limit;
@@ -513,7 +524,8 @@ fn connector(config: ClientConfig) -> HttpsConnector<HttpConnector> {
     builder.enable_http1().wrap_connector(tcp)
 }
 
-/// The error for a response that never arrived, or cannot be read.
+/// Builds the error for a response that never arrived, or cannot be read. With `is_write` it says
+/// that the request may have been executed, and otherwise that nothing was changed.
 fn lost(is_write: bool, why: &str) -> ExitError {
     if is_write {
         let message = format!("{why}: the request may have been executed; check, then retry");

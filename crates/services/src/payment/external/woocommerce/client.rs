@@ -135,7 +135,8 @@ impl Client {
     }
 
     /// Sends a write request to an API route. A 401 or 403 is an error, but other 4xx responses of
-    /// the API are returned for the caller to inspect.
+    /// the API are returned for the caller to inspect. A `DELETE` is permanent, and ignores `body`.
+    /// Also records or clears the incident about a read-only key.
     pub(super) async fn try_write(
         &self,
         permit: &Permit<'_>,
@@ -234,10 +235,9 @@ impl Client {
     }
 }
 
-/// Returns the JSON in a body to which a plugin may have added a byte order mark or PHP warnings.
-///
-/// A warning can contain brackets too. So JSON that follows other text must reach to the end of the body,
-/// and nothing is taken from inside a document that was cut short.
+/// Parses the JSON in a response body, skipping a byte order mark or PHP warnings that a plugin has
+/// added. Returns `None` if there is no JSON, or it is cut short. JSON that follows other text must
+/// end the body, because a warning can contain brackets too.
 fn json_in(body: &[u8]) -> Option<Value> {
     let text = String::from_utf8_lossy(body);
     let text = text.trim_start_matches(|c: char| c == '\u{feff}' || c.is_whitespace());

@@ -88,8 +88,9 @@ impl WooCommerce {
         self.client.success(post(body).await?)
     }
 
-    /// Returns the rate at which WooCommerce will tax the shipping fee. By default that is the rate
-    /// of the goods.
+    /// Returns the tax rate, in basis points, that `WooCommerce` will apply to the shipping fee.
+    /// That is the highest rate of the cart's items if its shipping tax class is `inherit` (the
+    /// default), and otherwise the cart's own shipping rate.
     async fn shipping_rate(&self, permit: &Permit<'_>, cart: &Cart) -> u16 {
         let own = cart.shipping.tax_basis_points;
         let of_goods = cart.lines.iter().map(|it| it.tax_basis_points).max().unwrap_or(own);
@@ -140,8 +141,9 @@ impl WooCommerce {
         })
     }
 
-    /// Returns wooCommerce's code for a region that a buyer has typed. It finds tax rates only by
-    /// that code.
+    /// Looks up the `WooCommerce` state code for a region's name or code, because tax rates are
+    /// found only by that code. Caches each country's states. Returns `None` if nothing matches, or
+    /// the lookup fails.
     async fn state_code(&self, permit: &Permit<'_>, country: &str, region: &str) -> Option<String> {
         let is_code = country.len() == 2 && country.bytes().all(|it| it.is_ascii_alphabetic());
         if region.is_empty() || !is_code {
@@ -179,8 +181,9 @@ impl WooCommerce {
     }
 }
 
-/// Removes the tax from a gross amount in minor units, and formats the result with six decimals.
-/// `WooCommerce` adds its own tax, and with fewer decimals the total would often be a cent off.
+/// Removes the tax from a gross amount in minor units, and formats the result in major units with
+/// six decimals. `WooCommerce` adds its own tax, and with fewer decimals the total would often be a
+/// cent off.
 fn net(currency: Currency, gross: i64, basis_points: u16) -> String {
     let minor = 10_i128.pow(exponent(currency.as_str()).unwrap_or(2).into());
     let divisor = (10_000 + i128::from(basis_points)) * minor;

@@ -85,8 +85,8 @@ impl WooCommerce {
         })
     }
 
-    /// Fetches the WooCommerce order of a payment link. Creating an order is not idempotent, so every call
-    /// looks for an existing one first.
+    /// Fetches the WooCommerce order of a payment link, or returns `None` if there is none.
+    /// Creating an order is not idempotent, so every call looks for an existing one first.
     async fn find(&self, request: &LinkRequest<'_>) -> Result<Option<WooOrder>, CallError> {
         let Some(id) = request.link.seen.as_ref().and_then(|it| it.reference.parse::<u64>().ok())
         else {
@@ -139,9 +139,9 @@ impl WooCommerce {
         Ok(made)
     }
 
-    /// Cancels a WooCommerce order unless it is paid. A buyer may pay between our read and our
-    /// cancellation, and WooCommerce then cancels the order without a refund. In that case the order gets
-    /// its paid status back, even if an earlier call was interrupted before it could do so.
+    /// Cancels a `WooCommerce` order, unless it is paid or may stay open for a bank transfer, and
+    /// returns the resulting order. If the buyer paid just before this or an interrupted earlier
+    /// cancellation, restores the paid status, because `WooCommerce` cancels without a refund.
     async fn close(
         &self,
         request: &LinkRequest<'_>,
@@ -170,7 +170,9 @@ impl WooCommerce {
         }
     }
 
-    /// Puts a paid order on hold, so that it is not shipped. Its status is kept in a custom field, for the release.
+    /// Puts a paid `WooCommerce` order on hold so that it is not shipped, adds an explanatory note,
+    /// and returns the updated order. Saves the previous status in a custom field, to restore it
+    /// when the hold is lifted.
     async fn flag(&self, permit: &Permit<'_>, order: &WooOrder) -> Result<WooOrder, CallError> {
         let mut change = json!({ "status": "on-hold" });
         if order.status != "on-hold" {

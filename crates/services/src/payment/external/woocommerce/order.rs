@@ -73,8 +73,9 @@ impl WooOrder {
         (self.payment_method.as_deref(), self.date_paid.as_deref())
     }
 
-    /// Returns the status that a canceled order had, if its buyer had already finished the pay
-    /// page. Cash on delivery and transfers set no `date_paid`.
+    /// Infers the status that a canceled order had before: `processing` if it was paid or is cash
+    /// on delivery, and `on-hold` for a bank transfer. Those two methods set no `date_paid`.
+    /// Returns `None` otherwise, or if the order is not canceled.
     pub(super) fn status_before_cancellation(&self) -> Option<&'static str> {
         match self.payment_method.as_deref().unwrap_or_default() {
             _ if self.status != "cancelled" => None,
@@ -84,8 +85,9 @@ impl WooOrder {
     }
 }
 
-/// Returns the page that shows an order to its buyer, given its pay page. A bridge has one page for
-/// both.
+/// Converts the URL of a `WooCommerce` payment page to that of the order's confirmation page, or of
+/// the shop's front page if the endpoints were renamed. Any other URL is returned unchanged,
+/// because a bridge has one page for both.
 pub fn order_page(pay_page: &str) -> String {
     if !pay_page.contains("pay_for_order=true&") {
         return pay_page.to_owned();

@@ -61,9 +61,9 @@ pub(in crate::payment) async fn run(
     }
 }
 
-/// Compares the `WooCommerce` orders that were modified after `since` with our records, and returns
-/// the `since` for the next poll. That time stays before every order that differs, so such an order
-/// is compared again until its change is recorded.
+/// Compares the `WooCommerce` orders modified after `since` (milliseconds since 1970) with our
+/// records. Schedules a lookup for those that differ, and cancels or holds duplicates. Returns the
+/// `since` for the next poll, which stays early enough to see the differing orders again.
 async fn poll_changes(
     node: &Node,
     shop: &WooCommerce,
@@ -145,8 +145,9 @@ async fn compare(
     Ok(false)
 }
 
-/// Finds our order and payment link for a `created_via` marker, following reinstatements. Returns
-/// `None` if the marker is not ours.
+/// Finds our order and payment link for a `WooCommerce` order's `created_via` value. If the link
+/// has moved to an order that replaced an expired one, returns that order. Returns `None` if the
+/// value names no link of ours.
 fn find_link(node: &Node, created_via: &str) -> Option<(Arc<Order>, PaymentLink)> {
     let (payment, number) = created_via.strip_prefix(ORIGIN)?.split_once(':')?;
     let (mut id, number) = (payment.parse::<PaymentId>().ok()?.order(), number.parse().ok()?);
